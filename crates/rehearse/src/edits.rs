@@ -80,10 +80,10 @@ impl PlanRunner<'_> {
                 node,
                 file,
                 content,
-            } => self.edit(*node, |disk| disk.put(file, content.clone())),
+            } => self.edit_disk(*node, |disk| disk.put(file, content.clone())),
             Edit::CopyLog { from, to } => self.copy_log(*from, *to),
-            Edit::Remove { node, file } => self.edit(*node, |disk| remove(disk, file)),
-            Edit::Move { node, from, to } => self.edit(*node, |disk| rename(disk, from, to)),
+            Edit::Remove { node, file } => self.edit_disk(*node, |disk| remove(disk, file)),
+            Edit::Move { node, from, to } => self.edit_disk(*node, |disk| rename(disk, from, to)),
             Edit::Format(format) => {
                 let nodes =
                     Nodes::from_ids(edit.nodes().into_iter().map(|id| self.plan.renumbered(id)));
@@ -116,7 +116,7 @@ impl PlanRunner<'_> {
             .chain(quorum_state_file)
             .map(|file| (path::join(&target_dir, file.name), file.content()))
             .collect();
-        self.edit(to, |disk| {
+        self.edit_disk(to, |disk| {
             remove(disk, &target_dir);
             for (file, content) in files {
                 disk.put(&file, content);
@@ -124,7 +124,7 @@ impl PlanRunner<'_> {
         });
     }
 
-    fn edit(&mut self, id: NodeId, edit: impl FnOnce(&mut SimDisk)) {
+    fn edit_disk(&mut self, id: NodeId, edit: impl FnOnce(&mut SimDisk)) {
         let id = self.plan.renumbered(id);
         if let Some(disk) = self.cluster.run.world_mut().disk_mut(id) {
             edit(disk);

@@ -100,7 +100,7 @@ pub(super) fn supported_range(name: &str, rules: &Rules) -> Option<VersionRange>
         .map(|(_, range)| range)
 }
 
-/// Maps the pseudo-feature `release-version` to metadata.version, whose level determines the levels that it sets for all other features.
+/// Maps the pseudo-feature `release-version`, whose level is a metadata.version level, to metadata.version. Other names are unchanged.
 pub(crate) fn underlying_feature(feature: &str) -> &str {
     if feature == RELEASE_VERSION {
         METADATA_VERSION
@@ -142,7 +142,7 @@ pub fn level_name(feature: &str, level: i16) -> String {
     }
 }
 
-/// The nodes that are not voters, although a voter with another directory id has their node id.
+/// The running nodes that the voter set lists under another directory id, as after a disk replacement. They are only observers.
 pub(super) fn replaced_voters(run: &Run) -> Vec<NodeId> {
     let Some(leader) = run.leading_process() else {
         return Vec::new();

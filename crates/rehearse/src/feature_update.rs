@@ -44,9 +44,9 @@ impl PlanRunner<'_> {
 
     /// Why the controller rejects the levels. `None` if it accepts them, or if the request fails in another way.
     fn try_update_for_refusal(mut self, step: &Step) -> Option<String> {
-        let before = self.run().observer().journal().len();
+        let start = self.run().observer().journal().len();
         self.request(step);
-        let mut entries = self.run().observer().journal()[before..].iter();
+        let mut entries = self.run().observer().journal()[start..].iter();
         entries.find_map(|entry| match (&entry.what, &entry.data) {
             (JournalEvent::Answered { outcome, .. }, EventData::Response(_, code))
                 if code.name == "INVALID_UPDATE_VERSION" =>

@@ -88,7 +88,7 @@ impl Inventory {
             .collect()
     }
 
-    /// The first offset since `from` of a state change that may be committed. `from` itself if only a snapshot covers that offset.
+    /// The offset of the first possibly committed state change at or after `from`. Returns `from` if only a snapshot covers that offset.
     fn first_state_change(&self, log: &StoredLog, from: i64) -> Option<i64> {
         if from < log.start() {
             return Some(from);

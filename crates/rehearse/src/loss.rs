@@ -39,7 +39,7 @@ impl LossCause {
 
 pub(super) type LogsByNode = BTreeMap<NodeId, LogBatches>;
 
-/// Whether a batch has more than no-ops, leader changes and controller registrations, which every start writes again.
+/// Whether a batch has any record other than no-ops, leader changes and controller registrations, which every start writes again.
 pub(super) fn changes_state(batch: &Batch) -> bool {
     if batch.is_control() {
         let records = batch.control_records().unwrap_or_default();

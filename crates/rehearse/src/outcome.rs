@@ -53,7 +53,7 @@ pub struct PhaseOutcome {
     pub findings: Vec<Finding>,
     /// The voters and finalized features at the end, or `None` if there is no leader.
     pub facts: Option<QuorumFacts>,
-    /// The nodes that are not voters, although a voter with another directory id has their node id.
+    /// The replaced voters: running nodes that the voter set lists under another directory id, so that they are only observers.
     pub replaced: Vec<NodeId>,
     /// Records that some log held before the phase, and that the cluster does not have after it.
     pub losses: Vec<Loss>,
@@ -193,7 +193,7 @@ impl NodeOutcome {
         self.refusal.is_some() || self.hangs.is_some()
     }
 
-    /// The activation that decided where bootstrap records came from: the last one that had a source, else the last.
+    /// The last activation that had a source of bootstrap records, or else the last activation.
     pub fn deciding_activation(&self) -> Option<&ActivationOutcome> {
         let with_source = self
             .activations
@@ -209,6 +209,7 @@ impl NodeOutcome {
 pub struct ActivationOutcome {
     /// The leader epoch in which the controller became active.
     pub epoch: i32,
+    /// Where the bootstrap records came from.
     pub source: SourceKind,
     /// The bootstrap records that were appended, transaction markers not counted.
     pub records: Vec<VersionedRecord>,

@@ -90,7 +90,7 @@ pub enum Step {
     Kill(NodeId),
     /// Stops the node cleanly, erases its directories, formats them with its current release, and starts it.
     Reformat(NodeId),
-    /// Stops a node or a registered broker cleanly. Restarts and rolls leave it out until [`Step::Start`] or [`Step::Reformat`].
+    /// Stops a node or a registered broker cleanly. Restarts and rolls skip it until [`Step::Start`] or [`Step::Reformat`].
     Stop(NodeId),
     /// Starts a stopped node, and formats it first if it has no files. See also [`Plan::joins_later`].
     Start(NodeId, Release),
@@ -182,7 +182,6 @@ pub enum RollOrder {
 }
 
 impl Step {
-    /// The new releases and configurations of a restart or a roll; `None` for any other step.
     pub(crate) fn node_changes(&self) -> Option<&NodeChanges> {
         match self {
             Step::Restart(changes, _) | Step::Roll(changes, _) => Some(changes),

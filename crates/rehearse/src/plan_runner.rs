@@ -29,7 +29,6 @@ use super::step_audit::StepAudit;
 
 /// The longest time between the first node's start and the last node's, if the order is random.
 const START_SPREAD: Time = Time::from_secs(3);
-/// How long an administrator waits before retrying a request.
 const RETRY_BACKOFF: Time = Time::from_secs(5);
 /// How long an administrator waits for a response: `request.timeout.ms` of Kafka's tools.
 const RESPONSE_TIMEOUT: Time = Time::from_secs(30);
@@ -38,11 +37,11 @@ const RESPONSE_TIMEOUT: Time = Time::from_secs(30);
 pub(super) struct PlanRunner<'a> {
     pub(super) plan: &'a Plan,
     pub(super) cluster: Cluster,
-    /// The node after which a roll ended early.
+    /// The last node restarted by a rolling restart that ended early.
     pub(super) stopped_after: Option<NodeId>,
     /// The time of the last state change, not counting no-op records, fetches and timers.
     pub(super) quiet_since: Time,
-    /// The nodes that this phase took down although the quorum needed them.
+    /// The nodes whose shutdown in this phase left the quorum without a majority.
     pub(super) no_quorum_without: BTreeSet<NodeId>,
     pub(super) brokers: BrokerMonitor,
     pub(super) replication: Replication,

@@ -6,7 +6,6 @@ use node::{Broker, RegistrationState};
 use records::NodeId;
 use world::Machine;
 
-/// The controllers count as quiet after this long without a significant change.
 const QUIET_PERIOD: Time = Time::from_millis(1_500);
 
 /// Detects that a controller is active and the state has been unchanged for [`QUIET_PERIOD`], or that every process has exited.
@@ -53,7 +52,7 @@ impl ClusterState {
             settled |= node.is_active();
             node.digest_stable_state(&mut digest);
         }
-        // A process that was killed is about to be started again, and so is one that never ran.
+        // Only error exits and hangs count: a process that was killed or never ran is about to be started.
         let has_exited = |machine: &Machine| {
             let down = machine.down_reason();
             down.is_some_and(|down| down.is_error_exit() || down.hangs())

@@ -77,6 +77,7 @@ fn run_phases(
     };
     let initial_end = log_end(&runner);
     let last_phase = operator.map_or(plan.steps.len(), |_| 0);
+    // `way_back` is the rollback check.
     let initial_state =
         (plan.way_back == RollbackCheck::Tried).then(|| (runner.clone(), auditor.clone()));
     let phases = (0..=last_phase).map(|phase| {

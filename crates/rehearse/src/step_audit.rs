@@ -14,7 +14,7 @@ const SETTLE_TIME: Time = Time::from_millis(600);
 
 #[derive(Clone, Debug)]
 pub(crate) struct StepAudit {
-    /// Generates the metadata changes. `None` if the path has broker processes, which change the metadata themselves.
+    /// Generates the metadata changes. `None` if the upgrade path has broker processes, which change the metadata themselves.
     request_rng: Option<Rng>,
 }
 

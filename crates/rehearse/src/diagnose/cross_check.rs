@@ -52,7 +52,7 @@ impl CrossCheck {
         let quorum = Quorum::of(runner.run().world());
         let (mut faults, assumption) = addresses::before_start(&quorum, |_| None);
         let mut assumptions = Vec::from_iter(assumption);
-        // In a rolling restart, the leader learns each new address in time.
+        // Only full restarts are checked: in a rolling restart, the leader learns each new address in time.
         for step in &plan.steps {
             if let Step::Restart(changes, _) = step {
                 let (_, assumption) =

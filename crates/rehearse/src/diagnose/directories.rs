@@ -33,7 +33,7 @@ fn move_aside(node: NodeId, dir: &str, name: &str) -> Edit {
     Edit::Remove { node, file }
 }
 
-/// A directory id that differs between nodes: the controller refuses a broker with another broker's directory id.
+/// Derives a new directory id from the node id. Nodes need distinct ids, or the controller refuses to register their brokers.
 pub fn new_directory_id(node: NodeId) -> Uuid {
     let mut rng = Rng::from_seed(node.0 as u64).fork("new directory");
     loop {
@@ -168,7 +168,6 @@ pub(super) fn format_action(quorum: &Quorum<'_>, machine: &Machine) -> Format {
     }
 }
 
-/// Takes directories out of `log.dirs`, if others remain.
 pub(super) fn remove_log_dirs(machine: &Machine, dirs: &[String]) -> Option<RecoveryProcedure> {
     let id = machine.id();
     let all = machine.config().server().log_dirs.iter().cloned();

@@ -56,7 +56,7 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
         return Some(finding);
     }
     let log = facts.log_location();
-    let (cause, why, evidence) = match reason(quorum, machine, facts, down) {
+    let (cause, why, evidence) = match classify_exit(quorum, machine, facts, down) {
         Reason::Damage(location, why) => {
             let why = format!("{} cannot be used: {why}", path::file_name(&location.file));
             (Cause::DamagedFile, why, Some(location))
@@ -158,7 +158,6 @@ fn misnamed_files(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure
 }
 
 enum Reason<'a> {
-    /// A damaged file, and what is wrong with it.
     Damage(&'a FileLocation, String),
     /// A metadata.version level that the release does not support: its location, the level, and the explanation.
     UnsupportedLevel(&'a FileLocation, i16, String),
@@ -168,7 +167,7 @@ enum Reason<'a> {
     Other,
 }
 
-fn reason<'a>(
+fn classify_exit<'a>(
     quorum: &Quorum<'_>,
     machine: &Machine,
     facts: &'a NodeFacts,
@@ -210,7 +209,7 @@ fn recovery_procedures(
 ) -> Vec<RecoveryProcedure> {
     let (id, release) = (machine.id(), machine.rules().release);
     let mut procedures = Vec::new();
-    if let Reason::UnsupportedLevel(_, level, _) = reason(quorum, machine, facts, down) {
+    if let Reason::UnsupportedLevel(_, level, _) = classify_exit(quorum, machine, facts, down) {
         procedures.extend(newer_release(release, level));
         procedures.extend(raise_level_on_older_release(quorum, release, level));
     }
@@ -241,7 +240,7 @@ fn recovery_procedures(
     procedures
 }
 
-/// A new `meta.properties` for the metadata directory, with the ids that are still known.
+/// A procedure that rewrites the `meta.properties` of the metadata directory with the ids that are still known.
 fn rewrite_meta_properties(quorum: &Quorum<'_>, machine: &Machine) -> Option<RecoveryProcedure> {
     let (id, dir) = (machine.id(), machine.metadata_dir());
     // Under another id, a broker's partitions become stray. That is harmless only for a clone of a disk that still exists.

@@ -40,6 +40,7 @@ pub struct NodeFacts {
     pub vote: Option<(ReplicaKey, i32)>,
     /// Each location that sets metadata.version, in order of precedence: the log, snapshots, `bootstrap.checkpoint`.
     pub metadata_versions: Vec<(FileLocation, i16)>,
+    /// Whether the log segments contain any record other than Raft control records.
     pub holds_metadata: bool,
     /// Files that a controller cannot use, with the reason.
     pub damage: Vec<(FileLocation, String)>,
@@ -141,7 +142,7 @@ impl NodeFacts {
         FileLocation::whole_file(path::join(&self.metadata_dir, METADATA_LOG_DIR_NAME))
     }
 
-    /// The level in effect, and where it is set. The snapshot at offset 0, which formatting writes, counts only for a log without metadata.
+    /// The level in effect and its location. The snapshot at offset 0, which formatting writes, counts only for a log without metadata.
     pub fn finalized_metadata_version(&self) -> Option<&(FileLocation, i16)> {
         let zero_checkpoint = snapshot_file_name(OffsetAndEpoch::new(0, 0));
         let is_effective = |location: &FileLocation| {
@@ -306,7 +307,6 @@ pub(super) fn is_in_bootstrap_file(location: &FileLocation) -> bool {
 struct QuorumChanges {
     /// The control records, each with the base offset of its batch.
     control: Vec<(i64, ControlRecord)>,
-    /// The offset and the level of each metadata.version record.
     metadata_versions: Vec<(i64, i16)>,
 }
 

@@ -15,7 +15,7 @@ use crate::plan::{Edit, NodeChanges, Plan, StartOrder, Step};
 pub struct Finding {
     /// The node that the description is about. `None` unless the description has the form `node {node} {fact}`.
     pub(super) node: Option<NodeId>,
-    /// The description without the leading `node N`. [`deduplicate`] merges the findings in which it is equal.
+    /// The description without the leading `node N`. [`deduplicate`] merges findings that share this text.
     fact: Option<String>,
     /// A node and a tag that distinguish findings with the same cause and evidence. `--assume` matches the tag.
     key: (Option<NodeId>, &'static str),
@@ -167,6 +167,7 @@ pub struct RecoveryProcedure {
     pub created: Vec<CreatedNode>,
     /// The release of the first start, or `None` to keep the planned one.
     pub first: Option<Release>,
+    /// The steps that follow the first start.
     pub steps: Vec<Step>,
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::cause::Cause;
 use super::finding::Finding;
 
+/// The `--assume` value that dismisses the finding.
 const ASSUMPTION: &str = crate::diagnose::Assumption::HOST_NAMES;
 /// The maximum number of hosts in the headline. The description lists all of them.
 const MAX_LISTED: usize = 3;

@@ -1,4 +1,4 @@
-//! Findings about records that a majority of the voters lacks.
+//! Findings about metadata logs that lag, diverge or are empty, and the procedures that copy a log between nodes.
 
 use engine::describe::nodes;
 use raft_log::log::METADATA_LOG_DIR_NAME;
@@ -111,8 +111,8 @@ fn undetected_fork(log: &StoredLog, other: &StoredLog) -> Option<i64> {
     });
     // Logs that differ in their first batch belong to different clusters. Another finding reports that case.
     let epochs = log.epoch_at(fork).zip(other.epoch_at(fork));
-    let is_older = epochs.is_none_or(|(own, peer)| own < peer || own == peer && fork > 0);
-    (share_an_epoch && is_older).then_some(fork)
+    let is_not_newer = epochs.is_none_or(|(own, peer)| own < peer || own == peer && fork > 0);
+    (share_an_epoch && is_not_newer).then_some(fork)
 }
 
 /// Copies the log of one node to others, and gives them the cluster id and the directory ids that this log records for them.

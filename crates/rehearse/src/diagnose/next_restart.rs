@@ -38,8 +38,7 @@ fn steps(plans: &[Plan]) -> impl Iterator<Item = &Step> {
     plans.iter().flat_map(|plan| &plan.steps)
 }
 
-/// The releases on which the selected nodes start.
-fn releases(plans: &[Plan], is_selected: impl Fn(NodeId) -> bool) -> BTreeSet<Release> {
+fn start_releases(plans: &[Plan], is_selected: impl Fn(NodeId) -> bool) -> BTreeSet<Release> {
     let starts = plans.iter().flat_map(|plan| {
         let nodes = plan.nodes.iter().filter(|node| is_selected(node.id()));
         nodes.flat_map(|node| plan.starts(node))
@@ -65,7 +64,7 @@ fn absent_nodes_warning(
 ) -> Option<Finding> {
     let absent = Some(inventory.absent_nodes()).filter(|ids| !ids.is_empty())?;
     let replay = Replay::of_absent_node(newest)?;
-    let mut releases = releases(plans, |_| true);
+    let mut releases = start_releases(plans, |_| true);
     releases.extend(steps(plans).filter_map(|step| match step {
         Step::RollBrokers(release) => Some(release.base()),
         _ => None,
@@ -141,7 +140,7 @@ impl NextRestart {
             let Some(replay) = Replay::of(log, newest) else {
                 continue;
             };
-            for release in releases(plans, |id| id == log.node) {
+            for release in start_releases(plans, |id| id == log.node) {
                 match hazards(plans, &replay, release) {
                     Some(hazards) => result.add(log.node, release, hazards),
                     None => _ = result.unchecked.insert(log.node),

@@ -112,6 +112,7 @@ impl RecoveryProcedure {
             .iter()
             .any(|step| matches!(step, Step::UpdateFeature { .. }));
         let others = [
+            // `first` overrides the release of the first start.
             self.first.map(|_| Kind::ChangeRelease),
             raises_feature.then_some(Kind::RaiseFeature),
             self.created.first().map(|_| Kind::RecreateVoters),

@@ -17,7 +17,6 @@ use crate::facts::{has_running_leader, replica_key};
 pub(super) struct Quorum<'a> {
     pub(super) world: &'a World,
     pub(super) running: Vec<NodeView<'a>>,
-    /// The contents of each node's files, whether it is running or not.
     pub(super) facts: BTreeMap<NodeId, NodeFacts>,
 }
 

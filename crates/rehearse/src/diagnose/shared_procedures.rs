@@ -155,7 +155,7 @@ pub(super) fn supports(release: Release, level: i16) -> bool {
     range.is_some_and(|range| range.contains(level))
 }
 
-/// All releases that can be downloaded, the oldest first. `Kip1170` is not one of them.
+/// All releases that can be downloaded, the oldest first. `Kip1170`, a draft that was never released, is excluded.
 pub(super) fn published_releases() -> impl Iterator<Item = Release> {
     let all = Release::ALL.into_iter();
     all.filter(|release| *release != Release::Kip1170)

@@ -27,7 +27,7 @@ pub struct Audit {
     pub is_compared: bool,
     /// The entities that the input holds and the active controller lacks, unless an earlier phase lost them.
     pub missing: BTreeSet<Entity>,
-    /// Nodes that the step takes down although the other voters are not a majority.
+    /// Nodes whose shutdown in this step leaves the quorum without a majority.
     pub no_quorum_without: BTreeSet<NodeId>,
     /// Brokers whose registrations would make the controller refuse the step. The rehearsal rolls them first.
     pub old_brokers: BTreeSet<OldBroker>,
@@ -39,6 +39,7 @@ pub struct Audit {
     pub(crate) missing_effect: Option<crate::effect::MissingEffect>,
     /// The status of each input log, in the first phase that ends with a leader.
     pub(crate) logs: Vec<LogStatus>,
+    /// The registrations of stopped or missing nodes.
     pub(crate) leftovers: Vec<LeftoverRegistration>,
     /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled eligible leader replicas (ELR).
     pub(crate) removed_configs: BTreeSet<Entity>,
@@ -114,7 +115,7 @@ impl<'a> Auditor<'a> {
             let id = self.plan.renumbered(folder.node);
             let machine = world.machine(id).filter(|_| !self.wiped.contains(&id));
             !folder.is_kept(image, machine, world)
-                && !folder.is_copy(all_folders, |other| {
+                && !folder.has_copy(all_folders, |other| {
                     let id = self.plan.renumbered(other.node);
                     !self.wiped.contains(&id) && other.is_kept(image, world.machine(id), world)
                 })

@@ -27,7 +27,7 @@ pub(super) enum Expectation {
     /// A feature level, or the digest of a value.
     Exactly(i64),
     OneOf(Vec<i64>),
-    /// The next producer id, or the number of a topic's last partition.
+    /// The next producer id, or a topic's highest partition index.
     AtLeast(i64),
     /// Present until this expiration time, in ms since 1970.
     Until(i64),
@@ -289,6 +289,7 @@ impl Contents {
     }
 }
 
+/// Checks entities against a `MetadataImage`.
 pub(super) struct Lookup<'a> {
     image: &'a MetadataImage,
     /// An index of the entities that cannot be looked up by name in the image, such as quotas and tokens.

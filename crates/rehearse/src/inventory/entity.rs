@@ -66,7 +66,6 @@ impl Entity {
         self.kind_labels().0
     }
 
-    /// The JSON name of its kind, and the singular and plural labels.
     fn kind_labels(&self) -> (&'static str, &'static str, &'static str) {
         match self {
             Entity::Topic { .. } => ("topic", "topic", "topics"),
@@ -150,7 +149,6 @@ impl fmt::Display for Entity {
     }
 }
 
-/// The maximum number of entities of each kind that [`entity_list`] shows by name.
 const MAX_LISTED: usize = 6;
 
 /// Summarizes entities by kind, for example `topic orders; 3 ACLs; the SCRAM user alice`.

@@ -66,7 +66,6 @@ pub(super) fn unlisted(folders: &[Folder], partitions: &Partitions) -> Vec<(Node
         .collect()
 }
 
-/// The node's id if it has a `-stray` folder.
 pub(super) fn node_with_strays(node: &PlannedNode, dirs: &[String]) -> Option<NodeId> {
     let mut disk = node.disk.clone();
     let mut entries = dirs
@@ -77,7 +76,7 @@ pub(super) fn node_with_strays(node: &PlannedNode, dirs: &[String]) -> Option<No
         .then(|| node.id())
 }
 
-/// Reports renamed metadata logs, recognized by their topic id, whose segments were not loaded. Only for a node without other metadata.
+/// Reports renamed metadata logs, recognized by their topic id, whose segments were not loaded. Empty if the node has a non-empty log.
 pub(super) fn renamed_logs(node: &PlannedNode, logs: &[StoredLog]) -> Vec<FileDamage> {
     let id = node.id();
     let node_logs = || logs.iter().filter(|log| log.node == id);
@@ -156,7 +155,7 @@ impl Folder {
     }
 
     /// Whether another folder of the same partition is kept, as on a cloned disk. The `messages` module compares their contents.
-    pub(super) fn is_copy(&self, sorted: &[Folder], is_kept: impl Fn(&Folder) -> bool) -> bool {
+    pub(super) fn has_copy(&self, sorted: &[Folder], is_kept: impl Fn(&Folder) -> bool) -> bool {
         let from = sorted.partition_point(|other| other.key() < self.key());
         let mut same = sorted[from..]
             .iter()

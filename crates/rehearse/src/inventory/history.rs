@@ -27,6 +27,7 @@ pub(super) struct History {
 }
 
 impl History {
+    /// Groups the non-empty logs into histories, the most up-to-date first.
     pub(super) fn group(logs: &[StoredLog]) -> Vec<History> {
         let mut order: Vec<usize> = (0..logs.len())
             .filter(|index| logs[*index].end > 0)

@@ -136,15 +136,15 @@ fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &Store
 fn copy_newer_quorum_state(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
     let file = |log: &StoredLog| path::join(&log.folder(), quorum_state::FILE_NAME);
     let read = |disk: &SimDisk, file: &str| QuorumStateFile::parse(file, &disk.peek(file)?).ok();
-    let progress = |state: &QuorumStateFile| (state.leader_epoch, state.leader_id.is_some());
+    let recency = |state: &QuorumStateFile| (state.leader_epoch, state.leader_id.is_some());
     if let Some((own, newer)) = read(disk, &file(log)).zip(read(from, &file(ahead)))
-        && progress(&own) < progress(&newer)
+        && recency(&own) < recency(&newer)
     {
         disk.put(&file(log), newer.to_bytes());
     }
 }
 
-/// The size of the valid batches below an offset.
+/// The total size in bytes of the valid batches that start before `offset`.
 fn size_below(segment: &Bytes, offset: i64) -> usize {
     let batches = read_batches("", segment, 0).map_while(Result::ok);
     batches

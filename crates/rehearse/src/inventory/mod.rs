@@ -56,6 +56,7 @@ pub struct Inventory {
     /// Every metadata log in the input, including those in directories that are not configured.
     sources: Vec<StoredLog>,
     histories: Vec<History>,
+    /// The entities that the active controller's metadata is checked against.
     expected: Vec<(Entity, Expectation)>,
     pub(crate) uncommitted: UncommittedBatches,
     /// The nodes that are known to have been stopped, so that their logs cannot be behind merely because they were copied earlier.
@@ -71,7 +72,6 @@ pub struct Inventory {
     strays: BTreeSet<NodeId>,
     damage: Vec<FileDamage>,
     pub(crate) partitions: Arc<Partitions>,
-    /// The directory ids with which each broker has registered.
     pub(crate) registered_directories: BTreeMap<NodeId, Vec<Uuid>>,
 }
 

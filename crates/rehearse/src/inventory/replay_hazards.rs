@@ -19,7 +19,7 @@ pub(crate) const CONFIG_BUG: &str = "CONFIG-OF-A-DELETED-TOPIC";
 pub(crate) const SCRAM_BUG: &str = "LOST-SCRAM-USERS";
 pub(crate) const REPLAY_BUG: &str = "KAFKA-19497";
 
-/// The effects on one log of the three known bugs whose ids are above.
+/// The effects of `CONFIG_BUG`, `SCRAM_BUG` and `REPLAY_BUG` on the replay of one log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReplayHazards {
     /// The topic and key of each config that an existing topic wrongly inherits from a deleted topic of the same name.
@@ -205,7 +205,7 @@ impl<'a> Replay<'a> {
         )
     }
 
-    /// The replay of all that `log` has retained. `None` if it has no hazard, or a restart would replay just as much.
+    /// The replay of everything that `log` has retained. `None` if it has no hazard, or if no later snapshot shortens a restart's replay.
     pub(crate) fn of_whole_log(log: &'a StoredLog) -> Option<Self> {
         let usable = log
             .intact_snapshots()

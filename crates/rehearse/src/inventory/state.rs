@@ -57,7 +57,6 @@ impl StoredLog {
         contents
     }
 
-    /// Applies the batches that have offsets in `from..to`.
     pub(super) fn replay(&self, contents: &mut Contents, from: i64, to: i64) {
         for (offset, batch) in self.batches.range(..to) {
             if batch.next_offset() > from {

@@ -39,7 +39,6 @@ pub(crate) struct StoredLog {
     pub(super) epochs: Vec<(Range<i64>, i32)>,
     /// The valid batches other than no-ops, by base offset.
     pub(crate) batches: BTreeMap<i64, Batch>,
-    /// The base offsets and checksums of the no-op batches.
     pub(super) no_ops: Vec<(i64, u32)>,
     /// The offset that the log is known to have reached, although its last records may be unreadable.
     pub(crate) end: i64,
@@ -243,8 +242,8 @@ impl StoredLog {
                     continue;
                 }
             }
-            if let Some((_, before)) = self.epochs.last().filter(|(_, before)| *before > epoch) {
-                let reason = format!("epoch {epoch} at offset {offset} follows epoch {before}");
+            if let Some((_, last)) = self.epochs.last().filter(|(_, last)| *last > epoch) {
+                let reason = format!("epoch {epoch} at offset {offset} follows epoch {last}");
                 self.add_damage(file, DamageKind::Corrupt, reason);
             }
             (next, after_gap) = (batch.next_offset(), false);
@@ -363,7 +362,7 @@ impl StoredLog {
 
     /// Detects deleted segments and snapshots from the offsets in producer snapshot names and in the leader epoch checkpoint.
     fn check_offset_range(&mut self, disk: &SimDisk, folder: &str, first_segment: Option<i64>) {
-        let producers = files_by_offset(disk, folder, ".snapshot").pop();
+        let producer_snapshot = files_by_offset(disk, folder, ".snapshot").pop();
         let file = path::join(folder, leader_epochs::FILE_NAME);
         let epochs = disk
             .peek(&file)
@@ -373,7 +372,7 @@ impl StoredLog {
         let epoch_start = epochs.and_then(|epochs| Some(epochs.last()?.start_offset));
         let epoch_start = epoch_start
             .map(|start| start.saturating_add(i64::from(first_segment.is_none() || self.end == 0)));
-        let hints = producers
+        let hints = producer_snapshot
             .map(|(offset, file, _)| (offset, file))
             .into_iter();
         let state_file = path::join(folder, quorum_state::FILE_NAME);

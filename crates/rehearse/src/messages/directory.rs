@@ -214,6 +214,7 @@ impl DirectoryReader<'_> {
             .node
             .disk
             .has_entry(&path::join(self.dir, CLEAN_SHUTDOWN_FILE));
+        // `excess` lists the segments that end in invalid bytes.
         for (file, bytes, is_last) in &segments.excess {
             if !is_last || is_clean {
                 let path = path::join(&path::join(self.dir, name), file);

@@ -18,7 +18,7 @@ pub(crate) struct Stage {
     pub(crate) elect: Vec<(String, i32)>,
 }
 
-/// Why the controller can elect a replica.
+/// The reason why a replica qualifies for a clean leader election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Candidacy {
     InSync,
@@ -61,7 +61,7 @@ impl Partitions {
             let origins = partition
                 .replicas()
                 .map(|id| (id, self.origin(partition, id, placement)));
-            // A replica that is not in the input may be the best one, but only a broker without any folder is surely behind it.
+            // A replica that is not in the input may be the best one, but only a replica that starts empty is surely behind it.
             let has_empty = origins.clone().any(|(_, origin)| origin == Origin::Empty);
             let origins = origins.filter(|(_, origin)| has_empty || *origin != Origin::Unknown);
             let logs = origins.clone().map(|(_, origin)| partition.log(origin));

@@ -17,7 +17,7 @@ use records::{NodeId, Uuid};
 pub(super) struct FirstImages(BTreeMap<NodeId, (u32, bool)>);
 
 impl FirstImages {
-    /// The at-risk brokers that have just fetched a snapshot, each with the topic ids and partitions that the snapshot assigns to it.
+    /// Returns the brokers that started without an active controller and have just fetched a snapshot, with the partitions it assigns them.
     pub(super) fn observe(&mut self, run: &Run) -> Vec<(NodeId, BTreeSet<(Uuid, i32)>)> {
         let brokers = run.world().machines().filter_map(|machine| {
             let (id, node) = (machine.id(), machine.process()?);

@@ -129,7 +129,6 @@ impl Log {
         self.end() == Some(0)
     }
 
-    /// Whether both logs have the same offsets, gaps and epochs.
     pub(super) fn is_equivalent(&self, other: &Log) -> bool {
         (&self.segments, &self.gaps, &self.epochs) == (&other.segments, &other.gaps, &other.epochs)
     }

@@ -1,4 +1,4 @@
-//! Tracks what happens to the messages of topics. No message is read, produced or consumed: a replica is a summary of its log.
+//! Tracks whether topic messages survive a run. No message is read, produced or consumed: each replica is modelled by a log summary.
 //!
 //! Reading order: `log` (the summary, and log truncation), `partition`, `directory`, `shutdown` and `partitions` (the replicas that were on disk before the run),
 //! `placement` (each broker's directories), `replication` (followers take their leader's log), `obligations` (kept or lost),

@@ -22,6 +22,7 @@ pub(super) struct Comparison<'a> {
     pub(super) partition: &'a Partition,
     /// The log of its leader; `None` if no leader serves.
     pub(super) leader: Option<Origin>,
+    /// The log that each assigned replica has now.
     pub(super) logs: Vec<(NodeId, Origin)>,
     /// Whether the folder of a replica in the ISR was renamed to `-stray`.
     pub(super) has_stray_in_isr: bool,
@@ -256,7 +257,7 @@ impl Comparison<'_> {
         if self.is_only_on_displaced_brokers() {
             return vec![loss(partition, Vec::new(), None, false)];
         }
-        // If all replicas have one log, it does not matter who will lead.
+        // If all replicas have the same log, it does not matter who will lead.
         let mut logs = self.logs.iter().map(|(_, origin)| *origin);
         let common = logs
             .next()

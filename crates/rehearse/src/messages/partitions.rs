@@ -32,14 +32,14 @@ pub(crate) struct Metadata {
     pub(crate) tiered: BTreeSet<String>,
 }
 
+/// All partitions with their replicas on the input disks, and what those disks show about each broker.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Partitions {
     pub(super) all: Vec<Partition>,
     /// The number of partitions, if no broker is in the input and so `all` is empty.
     pub(super) skipped_count: usize,
-    /// The registered brokers that are not in the input.
     pub(crate) absent_brokers: BTreeSet<NodeId>,
-    /// The nodes that have their registered disks, if no node has partition files. Only their metadata was copied.
+    /// Nodes whose partitions are assumed to be left out of the copy: they have their registered disks, but no node has partition files.
     pub(crate) not_copied: BTreeSet<NodeId>,
     /// Nodes that have their registered disks and a metadata log, but no partition files. If other brokers have partition files, the
     /// replicas of these nodes count as lost, although they may only be missing from the copy.
@@ -51,7 +51,7 @@ pub(crate) struct Partitions {
     pub(crate) anomalies: FileAnomalies,
     /// Brokers whose disks may be older than the cluster, as after restoring a backup.
     pub(crate) restored: BTreeSet<NodeId>,
-    /// The brokers whose metadata logs end before their own registrations.
+    /// The brokers whose metadata logs end before their own registration records, which suggests a restored disk.
     before_registration: BTreeSet<NodeId>,
     shutdowns: BTreeMap<NodeId, Shutdown>,
     /// The nodes that were not running when they were copied, as their shutdown markers or their archives show.
@@ -144,7 +144,6 @@ impl Partitions {
         partitions
     }
 
-    /// The topic id and the number of each partition.
     pub(crate) fn keys(&self) -> BTreeSet<(Uuid, i32)> {
         let records = self.all.iter().map(|partition| &partition.record);
         records

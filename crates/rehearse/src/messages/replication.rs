@@ -23,7 +23,7 @@ use super::{Candidacy, MessageLoss, Messages};
 pub(crate) struct Replication {
     initial_partitions: Arc<Partitions>,
     placement: Placement,
-    /// The logs that followers have fetched, by the index of the partition and the broker.
+    /// The logs that followers have fetched, by partition index (in `Partitions::all`) and broker id.
     fetched: BTreeMap<(usize, NodeId), Origin>,
     /// The partitions whose replicas differ. Replication is modelled only for these; a healthy cluster has none.
     differing: Vec<usize>,
@@ -197,7 +197,6 @@ impl Replication {
     }
 }
 
-/// The brokers whose current process is unfenced.
 fn serving_brokers(run: &Run) -> BTreeSet<NodeId> {
     let unfenced = run
         .brokers()

@@ -17,6 +17,7 @@ pub(super) fn collect(
     verdict: &Verdict<'_>,
     baseline: &Trial,
 ) -> (Vec<Finding>, bool) {
+    // `timings` holds the results of all runs.
     let (plan, inventory, results) = (verdict.plan, &inputs.inventory, verdict.timings);
     let exits = inputs.nodes.iter().filter_map(|(id, node)| {
         let exit = node.exit.as_ref()?;
@@ -93,7 +94,6 @@ pub(super) fn sorted_findings(
     shown
 }
 
-/// Findings for the nodes whose directories are empty, and for the brokers whose directories were formatted again.
 fn new_disk_findings(inputs: &Inputs) -> impl Iterator<Item = Finding> {
     let (plan, inventory) = (&inputs.plans[0], &inputs.inventory);
     let empty_brokers = inventory.partitions.empty_brokers(&Placement::of(plan));

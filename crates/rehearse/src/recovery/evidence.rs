@@ -64,7 +64,7 @@ pub(super) fn remove_unverifiable(
     by_node
 }
 
-/// What the operator must check first. A recovered controller can elect a damaged replica on a broker that is not in the input.
+/// What the operator must check first. This includes the brokers outside the input, whose damaged replicas could be elected.
 pub(super) fn precondition(verified: &VerifiedProcedure, baseline: &Trial) -> Option<String> {
     let unknown = verified.trial.messages.unknown.iter();
     let absent = unknown.filter(|replica| {

@@ -25,7 +25,7 @@ struct Execution<'a, 'b> {
     lines: BTreeMap<NodeId, BTreeMap<String, String>>,
     /// The plan's start order, which applies only to the first start.
     order: StartOrder,
-    /// The partitions of the elections since the last wait.
+    /// The partitions for which an election step has run since the last wait step.
     elected: Vec<(String, i32)>,
     /// The end offset of each node's newest snapshot at the time of the last request.
     snapshot_ends: BTreeMap<NodeId, i64>,

@@ -61,7 +61,7 @@ impl KnownIds {
         }
     }
 
-    /// The procedure with the registered directory id in each new `meta.properties` that has none. The metadata assigns the
+    /// Adds the registered directory id to each `meta.properties` that `procedure` writes without one. The metadata assigns the
     /// partitions to that id, and they would stay offline under a new one.
     pub(super) fn with_registered_ids(&self, procedure: &RecoveryProcedure) -> RecoveryProcedure {
         let mut procedure = procedure.clone();

@@ -1,7 +1,7 @@
 //! Explains why a cluster does not work, and finds procedures that repair it.
 //!
 //! Reading order: [`Diagnosis`], `causes`, [`ProcedureStep`], `schedule` (from a proposal to steps), `execution` (the steps in the
-//! simulator), `search` (which procedures work), `evidence` (which of them the input files support), `script` (the steps as commands),
+//! simulator), `search` (which procedures work), `evidence` (which of them can be verified), `script` (the steps as commands),
 //! `report` (the JSON).
 
 mod causes;

@@ -17,7 +17,7 @@ use crate::verdict::{Inputs, named_brokers};
 /// Keeps the partition list of one election short enough for a command line.
 const MAX_PARTITIONS_PER_ELECTION: usize = 500;
 
-/// How a combined node waits until its broker may start.
+/// How a combined node (broker and controller) waits until its broker may start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum BrokerDelay {
     Stopped,

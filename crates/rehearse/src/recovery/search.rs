@@ -142,19 +142,20 @@ impl Search<'_> {
             let (procedure, trial) = (&candidate.procedure, &candidate.trial);
             (cost(trial), procedure.kind(), procedure.edits.len())
         });
-        let mut needed: Vec<VerifiedProcedure> = Vec::new();
+        let mut minimal: Vec<VerifiedProcedure> = Vec::new();
         for candidate in verified {
             let larger = &candidate.procedure;
+            // `first` is the release of the first start.
             let is_subset = |VerifiedProcedure { procedure, .. }: &VerifiedProcedure| {
                 let is_included = |edit: &Edit| larger.edits.contains(edit);
                 (procedure.first, &procedure.steps) == (larger.first, &larger.steps)
                     && procedure.edits.iter().all(is_included)
             };
-            if !needed.iter().any(is_subset) {
-                needed.push(candidate);
+            if !minimal.iter().any(is_subset) {
+                minimal.push(candidate);
             }
         }
-        needed
+        minimal
     }
 
     /// Verifies a procedure, and returns it if it improves the cluster.
@@ -217,7 +218,7 @@ impl Search<'_> {
             .filter(|_| self.known_ids.has_all_ids_for(procedure))
     }
 
-    /// Tries both variants of [`BrokerDelay`], and returns the better one after which all nodes are healthy.
+    /// Tries both variants of [`BrokerDelay`]. Of those that leave all nodes healthy, returns the one that loses less.
     fn best_schedule(
         &self,
         procedure: &RecoveryProcedure,

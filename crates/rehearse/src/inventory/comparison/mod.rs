@@ -96,7 +96,7 @@ fn origin<'a>(logs: &'a [StoredLog], leader: &Machine, empty: &'a StoredLog) -> 
             content.is_some_and(|bytes| bytes == snapshot.bytes)
         });
         let snapshot_end = snapshots.map(|(id, _)| id.offset).max().unwrap_or(0);
-        let end = identical_end(log, &batches).max(snapshot_end);
+        let end = common_end(log, &batches).max(snapshot_end);
         (log, end, snapshot_end)
     });
     let best = candidates.max_by_key(|(log, end, snapshot_end)| {
@@ -110,7 +110,7 @@ fn origin<'a>(logs: &'a [StoredLog], leader: &Machine, empty: &'a StoredLog) -> 
 }
 
 /// The end offset of the last batch of `log` that is also in `batches`, or 0 if there is none.
-fn identical_end(log: &StoredLog, batches: &LogBatches) -> i64 {
+fn common_end(log: &StoredLog, batches: &LogBatches) -> i64 {
     let batch_at = |offset: i64| {
         batches
             .get(batches.index_at(offset))

@@ -24,7 +24,7 @@ impl Relation {
         let mut cache = cache.lock().unwrap_or_else(PoisonError::into_inner);
         let entry = cache.entry(key(other));
         entry
-            .or_insert_with(|| Arc::new(relate(log, other)))
+            .or_insert_with(|| Arc::new(compare_logs(log, other)))
             .clone()
     }
 
@@ -36,7 +36,6 @@ impl Relation {
         )
     }
 
-    /// Whether one log is shown to be a prefix of the other.
     pub(crate) fn is_prefix(&self) -> bool {
         self.fork.is_none() && self.has_common_prefix()
     }
@@ -47,7 +46,7 @@ impl Relation {
     }
 }
 
-fn relate(log: &StoredLog, other: &StoredLog) -> Relation {
+fn compare_logs(log: &StoredLog, other: &StoredLog) -> Relation {
     let shorter = log.end.min(other.end);
     if std::ptr::eq(log, other) || shorter == 0 {
         let prefix = Prefix::Shared(Evidence::Identical);
@@ -178,7 +177,7 @@ fn compare_by_state(log: &StoredLog, other: &StoredLog, end: i64) -> Prefix {
     }
 }
 
-/// Whether both logs reach `end` from snapshots with the same bytes, or else from offset 0. No replay is needed then.
+/// Whether both logs are contiguous up to `end`, starting from identical snapshots or else from offset 0. No replay is needed then.
 fn have_same_base(log: &StoredLog, other: &StoredLog, end: i64) -> bool {
     fn records(snapshot: &Snapshot) -> impl Iterator<Item = &[u8]> {
         snapshot

@@ -65,7 +65,7 @@ struct Script<'a> {
     facts: &'a [NodeFacts],
     /// The plan, including the procedure's edits and created nodes.
     plan: &'a Plan,
-    /// Distinguishes this backup from those of other procedures and of earlier attempts.
+    /// A hash in the names of backup folders and temporary files, which keeps different procedures and attempts apart.
     tag: u32,
     releases: BTreeMap<NodeId, Release>,
     /// The nodes that an instruction has stopped or created.
@@ -74,7 +74,6 @@ struct Script<'a> {
     serving: Vec<NodeId>,
     /// Paths that earlier instructions created (true) or moved away (false).
     changed: BTreeMap<(NodeId, String), bool>,
-    /// The nodes whose metadata logs were already archived for a transfer.
     archived_nodes: BTreeSet<NodeId>,
     instructions: Vec<Instruction>,
 }

@@ -63,7 +63,6 @@ impl Script<'_> {
         self.add(Some(id), Action::Edit, text, Some(arguments.join(" ")));
     }
 
-    /// Adds the command that sends the request of `step` to the quorum.
     pub(super) fn request(&mut self, step: &Step) {
         let mut controllers: Vec<NodeId> = self.releases.keys().copied().collect();
         controllers.retain(|id| self.server(*id).has_role(config::ProcessRole::Controller));
