@@ -81,7 +81,7 @@ pub(crate) fn api_versions_layout(version: i16) -> Layout {
     Layout::for_version(version, api.first_flexible_version())
 }
 
-/// Builds the response frame for an `ApiVersions` request. `Mode::Kafka` validates it as Kafka does; `Mode::Strict` as kraftsim 0.1.1 did.
+/// Builds the response frame for an `ApiVersions` request. Only `Mode::Kafka` validates the request's fields.
 pub(crate) fn api_versions_response(
     node: &Node,
     mode: Mode,

@@ -15,7 +15,7 @@ use records::wire::{Described as _, Path, Reader, Wire as _};
 use crate::apis;
 use crate::io::{Output, Step};
 
-/// The version of `ApiVersions` that every release has.
+/// A version of `ApiVersions` that every modelled Kafka release supports.
 const HANDSHAKE_VERSION: i16 = 3;
 /// The timeout of a controller registration. Source: `4.4:core/…/server/ControllerServer.scala`.
 const REGISTRATION_TIMEOUT: Time = Time::from_secs(5);
@@ -188,7 +188,7 @@ fn resolve_target(node: &Node, to: &Destination) -> Option<Target> {
                 is_raft: false,
             })
         }
-        // A response uses the connection of its request.
+        // `Answer` addresses a response, which uses the connection of its request.
         Destination::Answer { .. } => None,
     }
 }

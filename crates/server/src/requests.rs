@@ -126,7 +126,7 @@ fn route_envelope(
 ) -> Result<Route, Errors> {
     let parse_error = match mode {
         Mode::Kafka => envelope.check().map(|()| Errors::UNSUPPORTED_VERSION)?,
-        Mode::Strict => Errors::INVALID_REQUEST,
+        Mode::Strict => Errors::INVALID_REQUEST, // As in recordings made by kraftsim 0.1.1.
     };
     let prefix = RequestPrefix::decode(&envelope.request).map_err(|_| parse_error)?;
     apis::check_served(node.rules(), prefix).map_err(|_| Errors::UNSUPPORTED_VERSION)?;

@@ -71,6 +71,7 @@ impl Server {
         }
         while let Some((destination, payload)) = node.poll_send() {
             match destination {
+                // A response. The id of its connection is the request id.
                 Destination::Answer { connection, .. } => {
                     self.requests.respond(connection.0, &payload, &mut step);
                 }

@@ -12,11 +12,9 @@ use crate::ValidationError;
 /// The configured directories, grouped by the state of their `meta.properties`. Each list is sorted.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DirectoryScan {
-    /// Directories with a readable file.
     pub(crate) formatted: Vec<(String, MetaProperties)>,
-    /// Directories without the file.
     pub(crate) unformatted: Vec<String>,
-    /// Directories with an unreadable file, and the reasons.
+    /// Pairs of a directory and the reason why its file is unreadable.
     pub(crate) unreadable: Vec<(String, String)>,
 }
 
@@ -102,7 +100,6 @@ impl DirectoryScan {
     }
 }
 
-/// The state of a directory's `meta.properties`.
 pub(crate) enum MetaFile {
     Missing,
     Unreadable(String),

@@ -5,7 +5,7 @@ use disk::DiskError;
 use crate::dynamic_voters::DynamicVotersError;
 use crate::scram::ScramError;
 
-/// Why formatting is refused, as by `kafka-storage` of the simulated Kafka release. Nothing has been written.
+/// Why `kafka-storage` of the simulated Kafka release would refuse to format. Nothing has been written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ValidationError {
     #[error(
@@ -157,7 +157,7 @@ pub enum ValidationError {
 /// Why formatting failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
-    /// The request was refused, as by the release's kafka-storage. Nothing has been written.
+    /// The release's `kafka-storage` would refuse the request. Nothing has been written.
     #[error(transparent)]
     Refused(#[from] ValidationError),
     /// The disk failed, or the process crashed during a disk operation. Some directories may be incomplete. A directory
@@ -172,7 +172,7 @@ pub(crate) const STATIC_QUORUM_HINT: &str = "static voters need 0: leave --featu
     quorum dynamic by removing controller.quorum.voters and adding --standalone, --initial-controllers or \
     --no-initial-controllers";
 
-/// Builds the `NoQuorumFlag` message. `verb` is the only part that differs between the current and the legacy wording.
+/// Builds the `NoQuorumFlag` message. It says that the controller must `verb` its first voters.
 pub(crate) fn no_quorum_flag_message(verb: &str) -> String {
     format!(
         "controller.quorum.voters is not set, so the quorum is dynamic and this controller must {verb} its first \

@@ -12,7 +12,6 @@ use releases::storage::{FormatKRaftVersion, FormatOptions};
 
 use crate::{QuorumFlag, ValidationError};
 
-/// The level of metadata.version 3.9-IV0, on which kraft.version 1 depends in some releases.
 const METADATA_VERSION_3_9_IV0: i16 = 21;
 
 /// Levels by feature name, including `metadata.version` and `kraft.version`.
@@ -156,7 +155,7 @@ pub(crate) fn dependencies(
     level: &FeatureLevel,
 ) -> Vec<(&'static str, i16)> {
     let mut requirements = level.dependencies.to_vec();
-    // The releases that derive kraft.version from a command-line flag have a dependency on metadata.version.
+    // In releases that derive kraft.version from a command-line flag, level 1 requires metadata.version 3.9-IV0.
     let needs_metadata_version =
         rules.storage.kraft_version != FormatKRaftVersion::WithoutStaticVoters;
     if needs_metadata_version && feature.name == KRAFT_VERSION && level.level == 1 {

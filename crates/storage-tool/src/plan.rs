@@ -114,8 +114,8 @@ impl FormatPlan {
 }
 
 fn build_voters_record(rules: &Rules, voters: &DynamicVoters, listener_name: &str) -> VotersRecord {
-    // `mutant!` guards a deliberate bug for mutation testing; it is `false` in normal builds.
     let mut record = voters_record(voters, listener_name);
+    // `mutant!` guards a deliberate bug for mutation testing; it is `false` in normal builds.
     if mutant!(rules, FormatLosesAVoter) && record.voters.len() > 1 {
         record.voters.pop();
     }
@@ -130,7 +130,7 @@ pub fn plan(
     disk: &mut impl Disk,
     values: &mut impl ValueSource,
 ) -> Result<FormatPlan, FormatError> {
-    check_options(rules, request)?;
+    check_options_supported(rules, request)?;
     if config.process_roles.is_empty() {
         return Err(ValidationError::NoRoles.into());
     }
@@ -162,7 +162,7 @@ pub fn plan(
         bootstrap_records.extend(scram_records(rules, version, &request.scram, values)?);
     }
     let is_controller = config.has_role(ProcessRole::Controller);
-    check_size(rules, is_controller, &bootstrap_records)?;
+    check_batch_size(rules, is_controller, &bootstrap_records)?;
     let scan = DirectoryScan::read(config, disk)?;
     scan.check(&request.cluster_id, config.node_id)?;
     if let (AlreadyFormatted::Refused, Some(directory)) =
@@ -194,8 +194,7 @@ pub fn plan(
     })
 }
 
-/// Checks that the release's kafka-storage supports the requested options.
-fn check_options(rules: &Rules, request: &FormatRequest) -> Result<(), ValidationError> {
+fn check_options_supported(rules: &Rules, request: &FormatRequest) -> Result<(), ValidationError> {
     let has_features = !request.features.is_empty();
     let (option, since) = match (rules.storage.format_options, &request.quorum) {
         (FormatOptions::FeaturesAndQuorum, _) => return Ok(()),
@@ -231,7 +230,7 @@ fn check_log_dirs(
 }
 
 /// Checks that the bootstrap records fit into one batch. In `bootstrap.checkpoint`, only each individual record must fit.
-fn check_size(
+fn check_batch_size(
     rules: &Rules,
     is_controller: bool,
     records: &[VersionedRecord],
@@ -365,12 +364,12 @@ fn plan_directories(
             meta: MetaProperties::v1(request.cluster_id.as_str(), config.node_id, id),
         });
     }
-    in_hash_order(planned, scan)
+    sort_in_hash_order(planned, scan)
 }
 
 /// Sorts the new directories into Kafka's write order. Kafka passes them through two Java hash maps: first a copy of the map of
 /// formatted directories, then an initially empty map.
-fn in_hash_order(
+fn sort_in_hash_order(
     mut planned: Vec<PlannedDirectory>,
     scan: &DirectoryScan,
 ) -> Vec<PlannedDirectory> {

@@ -19,8 +19,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 );
 
 const DEFAULT_ITERATIONS: i32 = 4096;
-/// Minimum and maximum number of iterations for both mechanisms.
-const ITERATIONS: std::ops::RangeInclusive<i32> = 4096..=16_384;
+const ITERATION_RANGE: std::ops::RangeInclusive<i32> = 4096..=16_384;
 
 /// The hash function for the password.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +49,6 @@ impl ScramMechanism {
 const CLIENT_KEY: &[u8] = b"Client Key";
 const SERVER_KEY: &[u8] = b"Server Key";
 
-/// A password, either in plain text or already salted.
 #[derive(Clone, PartialEq, Eq)]
 enum Secret {
     Password(String),
@@ -95,7 +93,7 @@ pub enum ScramError {
         "--add-scram: an unknown part: expected name, salt, iterations, password or saltedpassword"
     )]
     UnknownPart,
-    #[error("--add-scram: {found} iterations for {name}: expected {} to {}", ITERATIONS.start(), ITERATIONS.end())]
+    #[error("--add-scram: {found} iterations for {name}: expected {} to {}", ITERATION_RANGE.start(), ITERATION_RANGE.end())]
     Iterations {
         /// Name of the user.
         name: String,
@@ -141,7 +139,7 @@ impl ScramArgument {
         if !parts.is_empty() {
             return Err(ScramError::UnknownPart);
         }
-        if !ITERATIONS.contains(&iterations) {
+        if !ITERATION_RANGE.contains(&iterations) {
             return Err(ScramError::Iterations {
                 name,
                 found: iterations,

@@ -79,7 +79,7 @@ pub(crate) fn choose(
     Ok(version_info)
 }
 
-/// Checks that the version is not too old for bootstrap records.
+/// Checks that the version is not too old for a new cluster.
 pub(crate) fn check_bootstrap(
     rules: &Rules,
     version: &'static MetadataVersionInfo,

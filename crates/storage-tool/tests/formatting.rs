@@ -65,7 +65,7 @@ struct CrashingDisk<'a> {
 }
 
 impl CrashingDisk<'_> {
-    fn charge_op(&mut self) -> Result<&mut MemDisk, DiskError> {
+    fn count_op(&mut self) -> Result<&mut MemDisk, DiskError> {
         self.ops_left = self.ops_left.checked_sub(1).ok_or(DiskError::Crash)?;
         Ok(self.inner)
     }
@@ -76,31 +76,31 @@ impl Disk for CrashingDisk<'_> {
         self.inner.list(dir)
     }
     fn create_dir_all(&mut self, dir: &str) -> disk::Result<()> {
-        self.charge_op()?.create_dir_all(dir)
+        self.count_op()?.create_dir_all(dir)
     }
     fn create(&mut self, path: &str) -> disk::Result<()> {
-        self.charge_op()?.create(path)
+        self.count_op()?.create(path)
     }
     fn append(&mut self, path: &str, bytes: &Bytes) -> disk::Result<()> {
-        self.charge_op()?.append(path, bytes)
+        self.count_op()?.append(path, bytes)
     }
     fn sync(&mut self, path: &str) -> disk::Result<()> {
-        self.charge_op()?.sync(path)
+        self.count_op()?.sync(path)
     }
     fn rename(&mut self, from: &str, to: &str) -> disk::Result<()> {
-        self.charge_op()?.rename(from, to)
+        self.count_op()?.rename(from, to)
     }
     fn sync_dir(&mut self, dir: &str) -> disk::Result<()> {
-        self.charge_op()?.sync_dir(dir)
+        self.count_op()?.sync_dir(dir)
     }
     fn truncate(&mut self, path: &str, size: u64) -> disk::Result<()> {
-        self.charge_op()?.truncate(path, size)
+        self.count_op()?.truncate(path, size)
     }
     fn remove(&mut self, path: &str) -> disk::Result<()> {
-        self.charge_op()?.remove(path)
+        self.count_op()?.remove(path)
     }
     fn remove_dir(&mut self, dir: &str) -> disk::Result<()> {
-        self.charge_op()?.remove_dir(dir)
+        self.count_op()?.remove_dir(dir)
     }
     fn read(&mut self, path: &str) -> disk::Result<Bytes> {
         self.inner.read(path)
@@ -112,7 +112,7 @@ impl Disk for CrashingDisk<'_> {
         self.inner.size(path)
     }
     fn set_read_only(&mut self, path: &str) -> disk::Result<()> {
-        self.charge_op()?.set_read_only(path)
+        self.count_op()?.set_read_only(path)
     }
 }
 

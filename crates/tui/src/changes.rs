@@ -43,7 +43,7 @@ pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
 fn preceding_comments(replay: &Replay, stop: usize) -> Vec<String> {
     let first_line = stop
         .checked_sub(1)
-        .map_or(0, |before| replay.line_index(before) + 1);
+        .map_or(0, |previous| replay.line_index(previous) + 1);
     let mut paragraphs: Vec<String> = Vec::new();
     let mut follows_comment = false;
     let command_line = replay.line_index(stop);

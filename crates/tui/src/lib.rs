@@ -67,7 +67,7 @@ fn terminal_error(error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("the terminal cannot be used: {error}"))
 }
 
-/// Exits after a signal if the event loop is stuck. That happens when the terminal window is closed, because crossterm loops on EOF.
+/// Forces an exit one second after a signal. The event loop hangs when the terminal window is closed, because crossterm loops on EOF.
 fn exit_watchdog(interrupt: Interrupt) {
     while !interrupt.is_received() {
         thread::sleep(POLL_INTERVAL);

@@ -147,7 +147,7 @@ impl Replay {
 
     /// The simulation's state before a stop; `None` for the first stop.
     pub(super) fn state_before(&self, stop: usize) -> Option<Run> {
-        stop.checked_sub(1).map(|before| self.history.state(before))
+        stop.checked_sub(1).map(|index| self.history.state(index))
     }
 }
 

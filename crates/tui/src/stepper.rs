@@ -129,7 +129,7 @@ impl Stepper {
         nodes.nth(self.node_index).expect("a scenario has nodes")
     }
 
-    /// Clamps the node selection to the nodes of the new replay, and returns the previous replay.
+    /// Installs `replay`, keeps the node selection in range, and returns the previous replay.
     fn replace_replay(&mut self, replay: Replay) -> Replay {
         let last_index = replay.lanes.nodes().count().saturating_sub(1);
         self.node_index = self.node_index.min(last_index);
@@ -207,7 +207,7 @@ impl Stepper {
     /// Runs a query such as `log 1`, or inserts a command into the scenario. If the cursor is in the middle of a command,
     /// the new command is scheduled with an `after step N` prefix. Returns the view to show next, or an error message.
     fn execute_command(&mut self, text: &str) -> Result<Mode, String> {
-        let command = parse_command(text).map_err(|problem| describe(&problem))?;
+        let command = parse_command(text).map_err(|problem| summarize(&problem))?;
         let stop = self.replay.stops()[self.cursor].clone();
         let statement = self.replay.statement(self.cursor);
         // Time can pass after the last event of a `run` command, so an action on the next line would run too late.
@@ -284,7 +284,7 @@ impl Stepper {
         let replay = Replay::new(text, self.replay.secrets, &mut self.loader);
         let replay = replay.map_err(|problem| {
             let line = LineColumn::from_offset(text, problem.span.start).line;
-            format!("line {line}: {}", describe(&problem.without_secrets(text)))
+            format!("line {line}: {}", summarize(&problem.without_secrets(text)))
         })?;
         let previous = self.replace_replay(replay);
         self.undo_stack.push((previous.text, self.cursor));
@@ -301,7 +301,7 @@ impl Stepper {
                 self.replace_replay(replay);
                 self.cursor = cursor;
             }
-            Err(problem) => self.message = describe(&problem),
+            Err(problem) => self.message = summarize(&problem),
         }
     }
 
@@ -315,7 +315,7 @@ impl Stepper {
 
     fn run_until(&mut self, text: &str) -> Result<Mode, String> {
         let line = format!("expect {text}");
-        let command = parse_command(&line).map_err(|problem| describe(&problem))?;
+        let command = parse_command(&line).map_err(|problem| summarize(&problem))?;
         let Some(Assertion::Expect(condition, _)) = command.as_assertion() else {
             return Err(format!("`{text}` is not a condition"));
         };
@@ -356,10 +356,10 @@ impl Stepper {
 
 fn validate_scenario(text: &str) -> Result<(), String> {
     let scenario = parse(text).and_then(|scenario| check(&scenario));
-    scenario.map_err(|problem| describe(&problem))
+    scenario.map_err(|problem| summarize(&problem))
 }
 
-fn describe(problem: &Problem) -> String {
+fn summarize(problem: &Problem) -> String {
     let hint = problem.suggestion.as_ref().map(|hint| format!(" ({hint})"));
     problem.message.clone() + &hint.unwrap_or_default()
 }

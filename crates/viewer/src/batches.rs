@@ -32,7 +32,7 @@ struct InternedBatch {
     has_records: bool,
 }
 
-/// The structured content of a batch that the report's scripts use.
+/// The properties of a batch that the report's JavaScript reads.
 #[derive(Serialize)]
 #[serde(untagged, rename_all_fields = "camelCase")]
 enum BatchAttributes {

@@ -211,7 +211,7 @@ fn details<'a>(event: &'a JournalEvent, batches: &mut Batches) -> Details<'a> {
         Event::Refused(reason) => ("refuse", vec![text(reason)]),
         Event::Ended(reason) => ("end", vec![text(reason)]),
         Event::DiskChanged => ("disk-changed", vec![]),
-        Event::Acted(command) => ("act", vec![text(command)]),
+        Event::Acted(command) => ("act", vec![text(command)]), // A scenario command ran.
         Event::Role(role, epoch) => ("role", vec![text(role), number(*epoch)]),
         Event::Leads(epoch) => ("role", vec![text("Leader"), number(*epoch)]),
         Event::Claimed(epoch) => ("claim", vec![number(*epoch)]),

@@ -10,7 +10,7 @@ pub struct Grid {
     pub rows: Vec<GridRow>,
 }
 
-/// A table row. It is named after the Kafka release that formatted the log directories, and has a cell for each one that runs on them.
+/// A table row. `name` is the Kafka release that formatted the log directories; each cell is for a release that then runs on them.
 #[derive(Clone, Debug, Serialize)]
 pub struct GridRow {
     pub name: String,

@@ -111,16 +111,16 @@ pub struct PlaygroundScenario {
     pub text: String,
 }
 
-/// Writes a report that shows `grids` above `runs`. `made_by` is the command that generated the runs; `None` for scenario files.
+/// Writes a report that shows `grids` above `runs`. `command_line` is what generated the runs; `None` for scenario files.
 pub fn write(
     out: &mut impl Write,
     runs: &[Recording<'_>],
     grids: &[Grid],
-    made_by: Option<&str>,
+    command_line: Option<&str>,
 ) -> io::Result<()> {
     Report {
         grids,
-        made_by,
+        made_by: command_line,
         ..Report::default()
     }
     .write(out, runs)
@@ -192,14 +192,14 @@ struct PageIndex<'a, R> {
 fn page_index<'a, R>(
     runs: &'a [R],
     grids: &'a [Grid],
-    made_by: Option<&'a str>,
+    command_line: Option<&'a str>,
 ) -> PageIndex<'a, R> {
     PageIndex {
         runs,
         releases: Release::ALL.map(Release::name).into(),
         known_bugs: KNOWN_BUGS.iter().map(|bug| (bug.id, bug.summary)).collect(),
         grids,
-        made_by,
+        made_by: command_line,
     }
 }
 

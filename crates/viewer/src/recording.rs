@@ -157,7 +157,7 @@ impl Serialize for ReportRun<'_> {
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
         write_nodes(&mut map, outcome)?;
-        let first_events = &outcome.began;
+        let first_events = &outcome.began; // The journal index at which each statement started.
         let commands = zip(scenario.statements(), first_events).zip(&outcome.printed);
         let commands = commands.map(|((statement, first_event), printed)| {
             let LineColumn { line, .. } =
@@ -309,7 +309,7 @@ fn output_mismatches(
     mismatches.collect()
 }
 
-/// Whether the run passed. If the scenario lists no expected output (no transcript), its output is not compared.
+/// Output is compared only if the scenario has a transcript, which lists the expected output.
 fn has_passed(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
     outcome.verdict() == Verdict::PASSED
         || (!scenario.has_transcript() && outcome.expectations_hold())

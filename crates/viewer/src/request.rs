@@ -21,10 +21,10 @@ struct Request {
     /// The Kafka release that all processes run, instead of those in the scenario.
     #[serde(default)]
     release: Option<String>,
-    /// The Jira ids, such as `KAFKA-20839`, of known bugs to inject into the releases.
+    /// The ids, such as `KAFKA-20839`, of known bugs to inject into the releases.
     #[serde(default)]
     with: Vec<String>,
-    /// The Jira ids of known bugs to remove from the releases.
+    /// The ids of known bugs to remove from the releases.
     #[serde(default)]
     without: Vec<String>,
     /// For each path of a `load` command: the names of the files, and their contents as base64.

@@ -21,7 +21,6 @@ pub(crate) enum Download {
     Unavailable(DownloadError),
 }
 
-/// The reason why a run cannot be offered as a scenario file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum DownloadError {
@@ -115,7 +114,7 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
         .map(|declaration| {
             ScenarioLine::Statement(Statement::new(Command::Declaration(declaration)))
         });
-    // Insert them after the scenario's leading declarations, which options override.
+    // Insert the options' declarations after the scenario's leading ones, so that they take precedence.
     let mut end = 0;
     for (index, line) in lines.iter().enumerate() {
         if let ScenarioLine::Statement(statement) = line {
@@ -145,7 +144,8 @@ fn allow_redundant_bug_lines(lines: &mut [ScenarioLine]) {
             && let Command::Declaration(Declaration::With(_) | Declaration::Without(_)) =
                 statement.command.value
         {
-            statement.demand.value = ExpectedOutcome::Any;
+            let expected_outcome = &mut statement.demand.value;
+            *expected_outcome = ExpectedOutcome::Any;
         }
     }
 }

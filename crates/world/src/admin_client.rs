@@ -108,7 +108,7 @@ fn to_admin_response(payload: Payload) -> Option<(u32, AdminResponse)> {
         Payload::UpdateFeaturesReply { number, outcome } => {
             Some((number, AdminResponse::Features(outcome)))
         }
-        // `Told` is the response that lists the finalized features.
+        // `AdminResponse::Told` lists the finalized features; `AdminResponse::Features` is the result of an update.
         Payload::Features { number, features } => Some((number, AdminResponse::Told(features))),
         Payload::ControllerReply { number, outcome } => {
             Some((number, AdminResponse::Controller(outcome)))

@@ -20,7 +20,7 @@ const ALLOW: i8 = 3;
 const CLUSTER_NAME: &str = "kafka-cluster";
 
 impl World {
-    /// Validates the configurations of all machines. Missing ACLs and SCRAM credentials are reported once a node has loaded metadata.
+    /// Validates the configurations of all machines. Missing ACLs and SCRAM credentials are reported only after a node loads metadata.
     pub fn configuration_problems(&self) -> Vec<Problem> {
         let nodes = self
             .machines()
@@ -70,7 +70,7 @@ impl World {
         };
         let image = LoadedImage::from_node(receiver);
         let metadata = image.as_ref().map(LoadedImage::as_dyn);
-        // Raft treats an authorization failure as fatal and retries after any other error, so one code can stand for all of those
+        // Raft treats an authorization failure as fatal and retries after any other error, so one code stands for all the others
         // (`4.0:raft/…/KafkaRaftClient.java`, `handleTopLevelError`).
         Some(
             match preflight::rejection(sender, receiver.config().server(), port, metadata)? {
@@ -101,13 +101,13 @@ impl LoadedMetadata for LoadedImage<'_> {
     }
 
     fn cluster_action(&self, principal: &str) -> AclMatch {
-        cluster_action(self.0.acls().iter(), principal)
+        evaluate_acls(self.0.acls().iter(), principal)
     }
 }
 
 /// Evaluates the ACLs for `CLUSTER_ACTION` by `principal`. Simulated machines have no IP addresses, so a host-specific ALLOW
 /// always matches, and a host-specific DENY never does.
-fn cluster_action<'a>(
+fn evaluate_acls<'a>(
     acls: impl Iterator<Item = &'a AccessControlEntryRecord>,
     principal: &str,
 ) -> AclMatch {
@@ -162,7 +162,7 @@ mod tests {
             acl(CLUSTER, "User:*", ALLOW),
             acl(CLUSTER, "User:a", DENY),
         ];
-        let results = [1, 2, 3, 4].map(|count| cluster_action(acls[..count].iter(), "User:a"));
+        let results = [1, 2, 3, 4].map(|count| evaluate_acls(acls[..count].iter(), "User:a"));
         assert_eq!(results, [NoAcls, Denied, Allowed, Denied]);
     }
 }

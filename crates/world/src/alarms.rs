@@ -80,6 +80,7 @@ impl Alarms {
         alarms.map(|(slot, &Alarm { at, rank, .. })| Wakeup { at, rank, slot })
     }
 
+    /// Clears the alarm that has fired.
     pub(super) fn take(&mut self, wakeup: Wakeup) {
         self.slots[wakeup.slot].at = Time::MAX;
     }

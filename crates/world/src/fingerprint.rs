@@ -5,7 +5,7 @@ use determinism::Fingerprint;
 use crate::{Machine, World};
 
 impl World {
-    /// Adds all state that affects later events. Worlds with equal fingerprints behave identically from now on.
+    /// Hashes all state that affects later events. Worlds with equal fingerprints behave identically from now on.
     pub fn fingerprint(&self, hasher: &mut Fingerprint) {
         let World {
             now,
@@ -70,7 +70,7 @@ impl Machine {
             busy_until,
             resumed_at,
             fetches,
-            // Derived from the configuration, or held by the process too.
+            // Derived from the configuration, or already hashed as part of `process`.
             reparsed_config: _,
             partition_dir: _,
             startup_settings: _,

@@ -63,7 +63,7 @@ pub fn load(
     read: impl FnOnce(&[String], &mut EntryFilter) -> Vec<ScannedDirectory>,
 ) -> LoadedNode {
     let mut node = LoadedNode {
-        config: NodeConfig::new(config).with_advertised(AdvertisedRouting::AlsoMapped),
+        config: NodeConfig::new(config).with_advertised(AdvertisedRouting::AlsoMapped), // As if ports were forwarded.
         disk: SimDisk::new(),
         missing: Vec::new(),
         not_read: Vec::new(),
@@ -81,9 +81,10 @@ pub fn load(
         None => filter_entry(dir, entry, notes),
     });
     for directory in directories {
-        match directory.reading {
-            Ok(contents) => node.copy(&directory.dir, &directory.place, contents, &folders),
-            Err(error) => node.record_error(directory.place, error),
+        let (source, read_result) = (directory.place, directory.reading);
+        match read_result {
+            Ok(contents) => node.copy(&directory.dir, &source, contents, &folders),
+            Err(error) => node.record_error(source, error),
         }
     }
     for folder in folders {
@@ -208,7 +209,7 @@ fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPo
             ));
             ReadPolicy::Openable
         }
-        (FileKind::Index, _) => ReadPolicy::Openable,
+        (FileKind::Index, _) => ReadPolicy::Openable, // Only checks that the file can be opened.
         (FileKind::Unknown, EntryKind::Directory) => ReadPolicy::IGNORE,
         // Kafka examines every file of the metadata log's directory, whatever its name
         // (4.4:storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java).

@@ -100,7 +100,7 @@ pub struct Machine {
     pub(super) exited_process: Option<AnyNode>,
     /// The reason and the exception with which a real Kafka process has refused to start.
     pub(super) refusal: Option<(ExitReason, Option<&'static str>)>,
-    /// The fatal fault because of which the process is about to exit.
+    /// The fatal fault that is about to end the process.
     pub(super) halt_reason: Option<Termination>,
     /// For each thread, whether a fatal fault has stopped it.
     pub(super) stopped_threads: [bool; Thread::ALL.len()],
@@ -318,7 +318,7 @@ impl Machine {
         self.clock_behind_until
     }
 
-    /// When `replica` last fetched from this machine, successful or not.
+    /// When `replica` last fetched from this machine, successfully or not.
     pub fn last_fetch_of(&self, replica: NodeId) -> Option<Time> {
         let mut fetches = self.fetches.iter();
         let entry = fetches.find(|(id, _)| *id == replica);

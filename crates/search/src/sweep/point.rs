@@ -56,7 +56,7 @@ pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
             TraceEvent::Disk { operation, path } if operation.changes_disk() => {
                 let number = operation_counts.entry(node).or_default();
                 *number += 1;
-                // A removal by the scenario is no crash point. It is recognized because a process would have read the disk first.
+                // Skip removals made by a scenario command. Unlike those of a process, they follow `DiskChanged` with no read in between.
                 if *operation == disk::Operation::Remove && edited_by_scenario.contains(&node) {
                     continue;
                 }

@@ -38,7 +38,7 @@ impl Stage {
         }
     }
 
-    fn violated_id(self) -> Spanned<String> {
+    fn spanned_id(self) -> Spanned<String> {
         Spanned::unspanned(self.invariant().to_owned())
     }
 
@@ -116,12 +116,12 @@ impl Recovery {
             recovery.exits = machines.filter_map(Machine::exit_reason).collect();
             Ok(())
         };
-        let (count, policy) = (scenario.statements().count(), &fault_free.judgement.policy);
+        let statement_count = scenario.statements().count();
         let (extended_run, _) = run_continued(
             scenario,
-            (options, policy),
+            (options, &fault_free.judgement.policy),
             &mut file_loader(files),
-            count,
+            statement_count,
             &mut CrashOverlaps::default(),
             observe,
         )?;
@@ -141,14 +141,14 @@ impl Recovery {
         missing_stages.next().map(Stage::invariant)
     }
 
-    /// Waits until `restart`, and then for each stage that the fault-free run reached. A timeout violates a liveness property.
+    /// Waits past `restart_at`, and then for each stage that the fault-free run reached. A timeout violates a liveness property.
     pub(super) fn await_recovery(
         &self,
         cluster: &mut Continuation<'_, '_, '_>,
-        restart: Time,
+        restart_at: Time,
     ) -> Result<(), Problem> {
         cluster.stop_watching(&self.expiring_assertions);
-        let earliest = restart + detection_time(cluster.run());
+        let earliest = restart_at + detection_time(cluster.run());
         if cluster.run().now() <= earliest {
             cluster.execute(Timing::RunFor(earliest.since(cluster.run().now())).into())?;
         }
@@ -168,7 +168,7 @@ impl Recovery {
         let running = Fact::Running(Nodes::from_ids(exited)).into();
         cluster.execute(Command::from(Assertion::Expect(
             running,
-            Some(Stage::CaughtUp.violated_id()),
+            Some(Stage::CaughtUp.spanned_id()),
         )))
     }
 
@@ -193,7 +193,7 @@ fn wait_for(stage: Stage, cluster: &mut Continuation<'_, '_, '_>) -> Result<bool
     let Some(condition) = stage.condition(cluster.run()) else {
         return Ok(true);
     };
-    let wait = Timing::RunUntil(condition.clone(), LIVENESS_BOUND, Some(stage.violated_id()));
+    let wait = Timing::RunUntil(condition.clone(), LIVENESS_BOUND, Some(stage.spanned_id()));
     cluster.execute(wait.into())?;
     Ok(cluster.run().holds(&condition))
 }

@@ -11,7 +11,8 @@ const BOOTSTRAP: &str =
 fn every_point_injects_its_fault() {
     let (scenario, files) = (parse(BOOTSTRAP).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    assert_eq!(*sweep.without.outcome(), SweepOutcome::PASSED);
+    let baseline = &sweep.without;
+    assert_eq!(*baseline.outcome(), SweepOutcome::PASSED);
     let is_crash = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
     let crashes = sweep.points.iter().filter(is_crash).count();
     assert!(
@@ -59,8 +60,8 @@ fn a_crash_that_ends_a_wait_does_not_make_a_roll_skip_the_node() {
                 run until quiet within 20s\nroll all\n";
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    let is_case = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { node, number: 37, .. } if node.0 == 11);
-    let trial = sweep.judge(sweep.points.iter().find(is_case).unwrap());
+    let is_target = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { node, number: 37, .. } if node.0 == 11);
+    let trial = sweep.judge(sweep.points.iter().find(is_target).unwrap());
     assert!(matches!(trial.fault[1], Command::Timing(Timing::After(..))));
     let replay = run(
         &trial.scenario,

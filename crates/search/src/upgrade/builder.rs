@@ -109,14 +109,14 @@ impl UpgradePathBuilder {
 
     /// Adds an upgrade of a feature. The arguments are those of [`FeatureLevel::parse`].
     pub fn upgrade(self, feature: &str, level: &str) -> Self {
-        self.with_level(feature, level, |path, parsed| {
+        self.push_update(feature, level, |path, parsed| {
             path.push(Step::Upgrade(parsed));
         })
     }
 
     /// Adds a downgrade of a feature.
     pub fn downgrade(self, feature: &str, level: &str) -> Self {
-        self.with_level(feature, level, |path, parsed| {
+        self.push_update(feature, level, |path, parsed| {
             path.push(Step::Downgrade(parsed));
         })
     }
@@ -149,7 +149,7 @@ impl UpgradePathBuilder {
         }
     }
 
-    fn with_level(
+    fn push_update(
         mut self,
         feature: &str,
         level: &str,

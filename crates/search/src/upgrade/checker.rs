@@ -73,7 +73,7 @@ impl Checker {
         self
     }
 
-    /// Also accepts the violations with this [`invariants::signature`] on paths that run real Kafka jars, where causes are unknown.
+    /// Also accepts the violations with this [`invariants::signature`] if a node runs real Kafka jars, where causes are unknown.
     pub fn accept_signature(mut self, signature: &str) -> Self {
         self.accepted_signatures.push(signature.to_owned());
         if let AcceptedBugs::Only(names) = &mut self.accepted {
@@ -157,8 +157,8 @@ impl Checker {
         releases: impl IntoIterator<Item = releases::Release>,
     ) -> Result<(), Error> {
         let bugs = self.bugs()?;
-        let refuses_configuration = |row: &KnownFailure| {
-            row.matches(Symptom::ProcessExits, Some(ExitReason::Configuration))
+        let refuses_configuration = |known: &KnownFailure| {
+            known.matches(Symptom::ProcessExits, Some(ExitReason::Configuration))
         };
         if let Some(id) = bugs.with.iter().find(|id| {
             id.starts_with("config.") || KnownFailure::named(id).is_some_and(refuses_configuration)

@@ -156,8 +156,8 @@ impl Rerunnable for Execution<'_> {
     fn may_reach(&self, bug: &KnownBug) -> bool {
         let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
         let mut releases = self.path.releases().into_iter();
-        let is_released = releases.any(|release| bug.is_in(release));
-        (is_released || lists_bug(&self.bugs.with)) && !lists_bug(&self.bugs.without)
+        let is_in_release = releases.any(|release| bug.is_in(release));
+        (is_in_release || lists_bug(&self.bugs.with)) && !lists_bug(&self.bugs.without)
     }
 
     fn loses_unsynced_tail(&self) -> bool {
@@ -170,9 +170,9 @@ impl Rerunnable for Execution<'_> {
         injected
     }
 
-    fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
+    fn rerun(&self, without: &[&str], seed_offset: Option<u64>) -> Option<Evidence> {
         let (mut path, mut bugs) = (self.path.clone(), self.bugs.clone());
-        path.seed = path.seed.wrapping_add(schedule.unwrap_or(0));
+        path.seed = path.seed.wrapping_add(seed_offset.unwrap_or(0));
         bugs.without
             .extend(without.iter().map(|id| (*id).to_owned()));
         Some(Execution::run_steps(self.executed.len(), &path, &bugs, &[]).evidence())
@@ -186,6 +186,7 @@ impl Rerunnable for Execution<'_> {
         self.injected_ids()
     }
 
+    /// The original failures that recur when every injected bug and behavior change is disabled.
     fn as_released(&self) -> Option<Evidence> {
         let injected = Some(self.injected_ids()).filter(|ids| !ids.is_empty())?;
         let (mut released, original) = (self.rerun(&injected, None)?, self.evidence());

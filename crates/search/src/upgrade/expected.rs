@@ -43,7 +43,7 @@ pub(super) struct ExpectedState {
 pub(super) fn finalization(release: Release) -> FeatureLevel {
     let feature = match release.rules().controller.feature_updates {
         FeatureUpdates::AllOrNothing => RELEASE_VERSION,
-        FeatureUpdates::EachForItself => METADATA_VERSION,
+        FeatureUpdates::EachForItself => METADATA_VERSION, // Not atomic.
     };
     FeatureLevel::new(feature, release.features().latest_production.0)
 }
@@ -97,9 +97,9 @@ impl ExpectedState {
     /// Returns the state after each step of a path, or the number of the first unsupported step with the reason.
     pub(super) fn after_each_step(path: &UpgradePath) -> Result<Vec<Self>, (usize, Unsupported)> {
         let mut states = vec![ExpectedState::new(path.setup).map_err(|reason| (0, reason))?];
-        for (before, step) in path.steps().into_iter().enumerate() {
-            let state = states[before].after(step);
-            states.push(state.map_err(|reason| (before + 1, reason))?);
+        for (index, step) in path.steps().into_iter().enumerate() {
+            let state = states[index].after(step);
+            states.push(state.map_err(|reason| (index + 1, reason))?);
         }
         Ok(states)
     }
@@ -219,23 +219,23 @@ impl ExpectedState {
 
     /// The downgrades after which the initial release can run again; `None` if Kafka supports no rollback.
     pub(super) fn downgrades_for_rollback(&self) -> Option<Vec<Step>> {
-        let first = self.setup.release;
+        let initial = self.setup.release;
         let mut too_new: Vec<_> = self
             .levels
             .iter()
-            .filter(|(feature, level)| check_level(first, feature, **level).is_err())
+            .filter(|(feature, level)| check_level(initial, feature, **level).is_err())
             .collect();
         // The other features can depend on metadata.version.
         too_new.sort_by_key(|(feature, _)| **feature == METADATA_VERSION);
         let downgrades = too_new.into_iter().map(|(feature, level)| {
-            let highest = (1..*level).rfind(|level| supports(first, feature, *level));
+            let highest = (1..*level).rfind(|level| supports(initial, feature, *level));
             Step::Downgrade(FeatureLevel::new(feature, highest.unwrap_or(0)))
         });
         let downgrades: Vec<Step> = downgrades.collect();
         let mut steps = downgrades
             .iter()
             .copied()
-            .chain([Step::Roll(first, RollOrder::LeaderLast)]);
+            .chain([Step::Roll(initial, RollOrder::LeaderLast)]);
         steps
             .try_fold(self.clone(), |state, step| state.after(step))
             .ok()?;
@@ -328,9 +328,9 @@ impl ExpectedState {
                 too_old,
             )?;
             require(feature != KRAFT_VERSION || !kraft_version_is_fixed, too_old)?;
-            let before = self.level(feature);
+            let current = self.level(feature);
             require(
-                level == before || (level > before) == is_upgrade,
+                level == current || (level > current) == is_upgrade,
                 Unsupported::WrongDirection,
             )?;
             require(!self.is_lossy(feature, level), Unsupported::LossyDowngrade)?;

@@ -193,7 +193,7 @@ fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
     *rng.pick(choices).expect("no list of choices is empty")
 }
 
-/// An upgrade path under construction. Unless documented otherwise, a method that returns `bool` reports whether it added its steps.
+/// An upgrade path under construction. A method that returns `bool` reports whether it added its steps, unless noted.
 struct Draft<'a> {
     path: UpgradePath,
     state: ExpectedState,
@@ -234,13 +234,13 @@ impl Draft<'_> {
         if self.rng.chance(1, 3)
             && self.roll_partly(to)
             && self.rng.chance(1, 2)
-            && self.ends_with_rollback()
+            && self.try_final_rollback()
         {
             return;
         }
         self.switch_release(to);
         self.add_maintenance(1, 3);
-        if self.rng.chance(1, 4) && self.ends_with_rollback() {
+        if self.rng.chance(1, 4) && self.try_final_rollback() {
             return;
         }
         if self.state.release != to {
@@ -300,7 +300,7 @@ impl Draft<'_> {
     }
 
     /// Tries a rollback, and returns whether the path ends with it. Otherwise the operator continues with the upgrade.
-    fn ends_with_rollback(&mut self) -> bool {
+    fn try_final_rollback(&mut self) -> bool {
         self.roll_back() && self.rng.chance(2, 3)
     }
 

@@ -29,7 +29,7 @@ const PRECONDITIONS: &[(&str, &str)] = &[
         Logs can diverge only if a controller was killed during that deletion."),
 ];
 
-/// The workaround for each hazard. `docs/findings` and `tests/workarounds` show that they work.
+/// The workarounds by hazard name. `docs/findings` and `tests/workarounds` show that they work.
 #[rustfmt::skip]
 const WORKAROUNDS: &[(&str, &str)] = &[
     ("first-level-too-old", "Before the roll, let every node write a snapshot. By default that takes an hour."),

@@ -43,7 +43,7 @@ fn response_is(code: &str) -> Fact {
 }
 
 impl Operator<'_> {
-    /// Runs the fault-free preparation of a step. A disk is erased only after the other voters have all committed records.
+    /// Runs the fault-free preparation of a step. A disk is erased only after the other nodes hold every committed record.
     pub(super) fn prepare(&mut self, step: Step) -> Option<()> {
         match step {
             Step::AddController => self.format(self.newest_controller(), None),
@@ -107,11 +107,11 @@ impl Operator<'_> {
                 self.cluster.declare(Declaration::Unset { node: None, key });
                 self.roll(release, RollOrder::LeaderLast, usize::MAX)
             }
-            Step::AddController => self.join(self.newest_controller()),
+            Step::AddController => self.start_and_add_voter(self.newest_controller()),
             Step::RetireController(id) => self.retire(id),
             Step::ReplaceController(id) if self.goal.has_bootstrap_servers => {
                 self.change_voters(&remove_voter(id), Fact::NonVoter(Spanned::unspanned(id)))?;
-                self.join(id)
+                self.start_and_add_voter(id)
             }
             Step::ReplaceController(id) => {
                 self.cluster.start(id, release);
@@ -236,9 +236,9 @@ impl Operator<'_> {
 
     fn roll(&mut self, release: Release, order: RollOrder, limit: usize) -> Option<()> {
         let mut nodes = self.goal.nodes();
-        let differs = |id: &NodeId| self.cluster.director.release_of(*id) != Some(release);
-        if nodes.iter().any(differs) {
-            nodes.retain(differs);
+        let must_switch = |id: &NodeId| self.cluster.director.release_of(*id) != Some(release);
+        if nodes.iter().any(must_switch) {
+            nodes.retain(must_switch);
         }
         let leader = self.cluster.run.leader();
         let is_controller = |id: &NodeId| self.goal.voters.contains(id);
@@ -308,7 +308,7 @@ impl Operator<'_> {
         self.wait(committed.chain([ready_fact]), CATCH_UP_LIVENESS)
     }
 
-    fn join(&mut self, id: NodeId) -> Option<()> {
+    fn start_and_add_voter(&mut self, id: NodeId) -> Option<()> {
         self.cluster.start(id, self.goal.release);
         self.await_recovery(&[id])?;
         self.change_voters(&add_voter(id), Fact::Voter(Spanned::unspanned(id)))

@@ -138,7 +138,7 @@ impl Checker {
         let Some(target) = failure_and_causes(&verdict) else {
             return verdict;
         };
-        self.search(verdict, event_budget, should_stop, |execution| {
+        self.minimize(verdict, event_budget, should_stop, |execution| {
             let verdict = execution
                 .evidence()
                 .has(&target.0)
@@ -156,7 +156,7 @@ impl Checker {
         event_budget: u64,
         should_stop: &dyn Fn() -> bool,
     ) -> Verdict {
-        self.search(verdict, event_budget, should_stop, |execution| {
+        self.minimize(verdict, event_budget, should_stop, |execution| {
             Some(self.judge(execution)).filter(|verdict| {
                 verdict
                     .judgement
@@ -166,7 +166,7 @@ impl Checker {
         })
     }
 
-    fn search(
+    fn minimize(
         &self,
         mut best: Verdict,
         mut event_budget: u64,

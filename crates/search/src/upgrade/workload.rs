@@ -30,7 +30,7 @@ const SCRAM_COMMANDS: [&str; 3] = [
 
 /// The requests that create a cluster's initial metadata. Each of them must succeed.
 pub(super) fn initial_requests(state: &ExpectedState, has_jars: bool) -> Vec<ClientAction> {
-    let has_scripted_brokers = state.setup.brokers == Brokers::None;
+    let has_scripted_brokers = state.setup.brokers == Brokers::None; // Registered by requests; they have no process.
     let brokers = SCRIPTED_BROKERS
         .into_iter()
         .filter(|_| has_scripted_brokers)
@@ -84,7 +84,7 @@ pub(super) fn random_request(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
     Some(MetadataRequests { rng, image }.generate(kind))
 }
 
-/// Requests that re-register the scripted brokers with the leader's features. These brokers have no process for a roll to upgrade.
+/// Requests that re-register the scripted brokers, which have no process for a roll to upgrade, with the leader's features.
 pub(super) fn broker_reregistrations(run: &Run) -> Vec<ClientAction> {
     let requests = SCRIPTED_BROKERS.into_iter().filter_map(|broker| {
         let registration = run.leading_process()?.image().cluster().broker(broker)?;

@@ -1,5 +1,5 @@
 //! Tests that `History` reconstructs earlier states of a run. A stop is a point of the run whose state can be restored.
-//! The journal is the run's event log, and a stop's `entries` are the journal indexes that it added.
+//! The journal is the run's event log, and a stop's `entries` are the indexes of the events since the previous stop.
 
 use records::NodeId;
 use simulator::run::condition::Fact;

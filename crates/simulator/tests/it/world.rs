@@ -34,7 +34,6 @@ pub(crate) fn config_with(id: i32, overrides: &[(&'static str, &str)]) -> NodeCo
     NodeConfig::new(ServerConfig::parse(&Release::V4_4_0.rules(), entries).unwrap())
 }
 
-/// Creates a run with three formatted controllers that are not started yet.
 fn formatted_cluster(seed: u64, release: Release) -> Run {
     let config = |id| config_with(id, &[("metadata.max.idle.interval.ms", "0")]);
     let mut world = World::new(seed);
@@ -51,11 +50,11 @@ pub(crate) fn add_formatted_voters(
     for id in VOTERS {
         let config = config(id);
         world.add(config.clone(), release.rules());
-        let mut rng = SeededValues::new(Rng::from_seed(id as u64), 1_700_000_000_000);
+        let mut values = SeededValues::new(Rng::from_seed(id as u64), 1_700_000_000_000);
         let disk = world.disk_mut(NodeId(id)).unwrap();
         let request = FormatRequest::new("cluster");
-        let plan = plan(&rules, config.server(), &request, disk, &mut rng).unwrap();
-        plan.write(disk, &mut rng).unwrap();
+        let plan = plan(&rules, config.server(), &request, disk, &mut values).unwrap();
+        plan.write(disk, &mut values).unwrap();
         disk.sync_all();
     }
 }
@@ -74,7 +73,6 @@ fn active_id(run: &Run) -> Option<NodeId> {
         .map(node::Node::id)
 }
 
-/// Starts the controllers, and returns the active one.
 fn start_and_elect(run: &mut Run) -> NodeId {
     start_all(run);
     assert!(run.run_until(Time::from_secs(10), |run| active_id(run).is_some()));

@@ -73,7 +73,7 @@ fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
         let lane = replay.lanes.state_after(index, stop).to_string();
         let dot = if node == Some(id) { '•' } else { ' ' };
         let label = format!("{dot}{lane}");
-        spans.push(Span::styled(format!("{label:<LANE_WIDTH$}"), style(&lane)));
+        spans.push(Span::styled(format!("{label:<LANE_WIDTH$}"), colour(&lane)));
     }
     let text = Span::raw(text);
     spans.push(if replay.has_violation(stop) {
@@ -89,7 +89,7 @@ fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
     }
 }
 
-fn style(lane: &str) -> Style {
+fn colour(lane: &str) -> Style {
     match lane.chars().next() {
         Some('L') => Style::new().fg(Color::Green).bold(),
         Some('F') => Style::new(),

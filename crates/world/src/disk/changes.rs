@@ -1,7 +1,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// The number of changes kept. Only startup and the deletion of old segments and snapshots change more paths in one event.
+/// Enough for the paths that one event changes, except at startup and when old segments and snapshots are deleted.
 const MAX_CHANGES: usize = 16;
 
 /// A bounded history of changed paths, which lets an observer find changes without listing directories.

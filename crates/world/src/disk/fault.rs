@@ -41,7 +41,6 @@ pub struct DiskFault {
 }
 
 impl DiskFault {
-    /// Whether the fault applies to `operation` on `path`.
     pub(super) fn matches(&self, operation: Operation, path: &str) -> bool {
         let operation_matches = match self.operation {
             Some(target) => target == operation,

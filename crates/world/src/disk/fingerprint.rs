@@ -6,7 +6,7 @@ use super::names::DirEntry;
 use super::sim_disk::SimDisk;
 
 impl SimDisk {
-    /// Adds all state that affects later operations or a power loss. Files are identified by content, not by id.
+    /// Hashes all state that affects later operations or a power loss. Files are identified by content, not by id.
     pub(crate) fn fingerprint(&self, hasher: &mut Fingerprint) {
         let SimDisk {
             names,

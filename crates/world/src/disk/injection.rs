@@ -75,7 +75,6 @@ impl SimDisk {
         Ok(!std::mem::take(&mut self.ignores_sync))
     }
 
-    /// Applies a pending bit flip to the result of a read.
     pub(super) fn apply_flip(&mut self, bytes: Bytes) -> Bytes {
         let Some(bit) = self.pending_flip.take() else {
             return bytes;

@@ -15,7 +15,6 @@ pub(super) enum DirEntry {
     File(FileId),
 }
 
-/// Normalizes a path for use as a map key.
 pub(super) fn normalize(path: &str) -> Cow<'_, str> {
     // This runs for every operation, so a single pass detects the paths that need normalizing.
     let bytes = path.as_bytes();

@@ -47,12 +47,12 @@ pub struct SimDisk {
     pub(super) operation_log: Option<Vec<(Operation, Arc<str>)>>,
     pub(super) crash_at_operation: Option<u64>,
     pub(super) crash_state: CrashState,
-    /// Whether the current sync does nothing.
+    /// Whether an injected fault turns the sync in progress into a no-op.
     pub(super) ignores_sync: bool,
-    /// The bit that the current read flips.
+    /// The bit that an injected fault flips in the result of the read in progress.
     pub(super) pending_flip: Option<u64>,
     pub(super) disk_state: DiskState,
-    /// How long the operations since the last call of `take_latency` took.
+    /// The I/O latency accumulated since the last call of `take_latency`.
     pub(super) disk_latency: Time,
 }
 
@@ -114,7 +114,7 @@ impl SimDisk {
         }
     }
 
-    /// Sets the state of the whole disk.
+    /// Makes the disk healthy, full, read-only or slow.
     pub fn set_disk_state(&mut self, disk_state: DiskState) {
         self.disk_state = disk_state;
     }
@@ -201,7 +201,6 @@ impl SimDisk {
         self.unsynced_entries.push(change);
     }
 
-    /// Makes the entries of `dir` durable.
     pub(super) fn sync_entries(&mut self, dir: &str) {
         for path in self
             .changed_paths
