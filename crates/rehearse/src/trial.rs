@@ -14,7 +14,7 @@ pub struct Trial {
     pub runs: usize,
     /// The number of runs in which each node is the final leader.
     pub led_by: BTreeMap<NodeId, usize>,
-    /// The unhealthy nodes, which are left out of the cluster: they are down, fenced or know no leader at the end of some run.
+    /// The unhealthy nodes: those that are down, fenced or know no leader at the end of some run.
     pub left_out: BTreeSet<NodeId>,
     /// The number of runs that end with a leader that has no metadata.version.
     pub without_version: usize,

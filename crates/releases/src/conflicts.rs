@@ -46,7 +46,6 @@ const DEPENDENCY_TABLE: &[(&str, &str, &str)] = &[
     ),
 ];
 
-/// A row of [`DEPENDENCY_TABLE`] with its names resolved.
 struct Dependency {
     dependents: Vec<RuleChange>,
     prerequisites: Vec<RuleChange>,

@@ -178,7 +178,7 @@ impl Definitions {
         let mut by_key: Vec<_> = by_key.collect();
         by_key.sort_unstable();
         let is_known =
-            |side: &str| side.parse::<i64>().is_ok() || index_of(&by_key, side).is_some();
+            |operand: &str| operand.parse::<i64>().is_ok() || index_of(&by_key, operand).is_some();
         let relations: Vec<Relation> = parse_relations(release)
             .filter(|relation| {
                 let lists_names = relation.is == Comparison::Names;
@@ -281,9 +281,9 @@ fn parse_validator(kind: ValueKind, text: &'static str) -> Validator {
         Some(("in", list)) => Validator::OneOf(items(list)),
         Some(("any-case", list)) => Validator::OneOfAnyCase(items(list)),
         Some(("list", list)) => Validator::ListOf(items(list)),
-        Some((distinct, list)) => Validator::Distinct {
+        Some((prefix, list)) => Validator::Distinct {
             words: items(list),
-            needs_item: distinct.contains("nonempty"),
+            needs_item: prefix.contains("nonempty"),
         },
         None => parse_range(kind, text),
     }

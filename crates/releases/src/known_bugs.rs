@@ -152,7 +152,7 @@ impl Rules {
         rules
     }
 
-    /// Enables or disables a rule change. A disabled change is only suspended: it stays in the release's name, so runs remain comparable.
+    /// Enables or disables a rule override. A disabled one is listed in `suspended`, and stays in the custom release's name.
     fn with_change(&self, change: RuleChange, is_enabled: bool) -> Self {
         let mut rules = self.clone();
         rules.suspended.retain(|suspended| *suspended != change);

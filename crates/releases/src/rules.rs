@@ -90,7 +90,7 @@ impl Rules {
         if changes.is_empty() {
             return;
         }
-        let before = self.clone();
+        let original = self.clone();
         for change in changes {
             self.config.apply(change);
             self.storage.apply(change);
@@ -103,7 +103,7 @@ impl Rules {
             self.safeguards.apply(change);
         }
         // Two rules describe the deletion of `bootstrap.checkpoint`. If one has changed, the other must follow.
-        self.align_deletion(&before);
+        self.align_deletion(&original);
     }
 
     /// Whether this mutant is injected.

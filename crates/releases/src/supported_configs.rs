@@ -15,7 +15,7 @@ const GROUP: i8 = 32;
 /// `4.4:server/…/server/metrics/ClientMetricsConfigs.java`.
 const CLIENT_METRICS_CONFIGS: [&str; 3] = ["interval.ms", "match", "metrics"];
 
-/// Each group config, with the first minor release that defines it. Configs older than 4.2 are listed as 4.2, where filtering began
+/// Each group config, with the first minor release that defines it. Older configs are listed as 4.2, the first to skip unknown configs
 /// (`group-coordinator/…/coordinator/group/GroupConfig.java` of 4.2, 4.3 and 4.4).
 const GROUP_CONFIGS: &[(&str, ReleaseLine)] = &[
     ("consumer.assignment.interval.ms", V4_3),

@@ -23,8 +23,7 @@ use crate::action::{
 use crate::invariant_ids::LIVENESS;
 use crate::{Problem, Span, Spanned, VersionDefault, duration, feature_level};
 
-/// The maximum drift of a wall clock per second.
-const MAX_CLOCK_DRIFT: Time = Time::from_millis(500);
+const MAX_DRIFT_PER_SECOND: Time = Time::from_millis(500);
 
 /// Checks that the scenario has controllers and uses only declared nodes and known bugs. The header, which declares
 /// the cluster, must come first. Only commands that take no simulated time can be scheduled with `at`, `after` or `when`.
@@ -38,7 +37,6 @@ pub fn check(scenario: &Scenario) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Checks the number of commands. The commands in a `repeat` count once for each repetition.
 fn check_command_count(scenario: &Scenario) -> CheckResult {
     let mut count = 0_u64;
     for statement in scenario.statements() {
@@ -69,6 +67,7 @@ fn check_outcome_prefix(statement: &Statement) -> CheckResult {
     Err(Problem::new(prefix.span.clone(), message).with_suggestion("remove this word"))
 }
 
+/// The number of commands that a statement executes. Those in a `repeat` count once for each repetition.
 fn command_count(statement: &Statement) -> u64 {
     match &statement.command.value {
         Command::Timing(Timing::Repeat(times, body)) => {
@@ -122,6 +121,7 @@ impl Checker {
                 self.check_action(action, span)
             }
             Command::Timing(timing) => self.check_timing(timing, span),
+            // `Looking` commands only print state. `Judging` commands are assertions.
             Command::Looking(inspection) => {
                 self.end_header(span)?;
                 self.check_inspection(inspection)
@@ -174,9 +174,9 @@ impl Checker {
             Action::Machine(machine) => {
                 if let MachineAction::Clock(_, ClockChange::Gains(by) | ClockChange::Loses(by)) =
                     machine
-                    && *by > MAX_CLOCK_DRIFT
+                    && *by > MAX_DRIFT_PER_SECOND
                 {
-                    let max_drift = duration::print(MAX_CLOCK_DRIFT);
+                    let max_drift = duration::print(MAX_DRIFT_PER_SECOND);
                     let problem = format!("a clock gains or loses at most {max_drift} in a second");
                     return Err(Problem::new(span.clone(), problem));
                 }
@@ -207,7 +207,7 @@ impl Checker {
                 self.declare_nodes(nodes)?;
             }
             Declaration::Observers(nodes) => self.declare_nodes(nodes)?,
-            Declaration::Brokers(nodes) => self.add_brokers(nodes, span)?,
+            Declaration::Brokers(nodes) => self.declare_brokers(nodes, span)?,
             Declaration::With(bug) | Declaration::Without(bug) => {
                 Rules::known_bug(&bug.value)
                     .map_err(|error| Problem::new(bug.span.clone(), error.to_string()))?;
@@ -254,8 +254,8 @@ impl Checker {
         Ok(())
     }
 
-    /// Adds the brokers. A node that is also a controller is a combined node, not a duplicate.
-    fn add_brokers(&mut self, nodes: &[Spanned<NodeId>], span: &Span) -> CheckResult {
+    /// A broker that is also a controller is a combined node, not a duplicate declaration.
+    fn declare_brokers(&mut self, nodes: &[Spanned<NodeId>], span: &Span) -> CheckResult {
         if !self.has_controllers {
             let hint = "move it below a line such as `controllers 1 2 3`";
             return reject(span, "no controllers are named before this line", hint);
@@ -428,7 +428,7 @@ impl Checker {
                 self.check_node(node)
             }
             ClientAction::UpdateFeature { feature, level, .. } => {
-                // An unknown name is only a warning: a scenario can test the response to it.
+                // Only the level is validated. An unknown feature name is allowed, so that a scenario can test the response to it.
                 feature_level(&feature.value, level).map(|_| ())
             }
             // Other requests may refer to a controller or broker that is not simulated.

@@ -61,7 +61,7 @@ impl Command {
         }
     }
 
-    /// Whether the command may have no effect, so that `try` may precede it.
+    /// Whether the command accepts the `try` prefix, which lets it fail or have no effect.
     pub fn allows_try(&self) -> bool {
         use Declaration::{Release, Set, Unset, With, Without};
         match self {

@@ -21,7 +21,6 @@ use crate::entity::{count, entity};
 
 const VERSION_HINT: &str = "a metadata.version such as 4.4-IV2";
 
-/// Parses a condition: clauses with `and` between them.
 pub(crate) fn condition(input: &mut Input<'_>) -> ParseResult<Condition> {
     separated(1.., clause, keyword("and"))
         .map(|clauses| Condition { clauses })

@@ -33,8 +33,7 @@ impl fmt::Display for Count {
     }
 }
 
-/// Prints the quantifier and the nodes of a fact.
-fn format_nodes(fact: &Fact, nodes: &Nodes) -> String {
+fn format_quantified_nodes(fact: &Fact, nodes: &Nodes) -> String {
     match fact {
         Fact::Quantified(Quantifier::Any, _) if *nodes == Nodes::all() => "any".to_owned(),
         Fact::Quantified(Quantifier::Any, _) => format!("any of {nodes}"),
@@ -45,7 +44,7 @@ fn format_nodes(fact: &Fact, nodes: &Nodes) -> String {
 
 impl fmt::Display for Fact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let group = |nodes: &Nodes| format_nodes(self, nodes);
+        let group = |nodes: &Nodes| format_quantified_nodes(self, nodes);
         let suffix = |word: &str, on: &OnNode| match on {
             Some(node) => format!("{word}{}", group(&Nodes(vec![node.clone()]))),
             None => String::new(),

@@ -38,7 +38,7 @@ impl Statement {
 }
 
 impl Scenario {
-    /// Creates a scenario from commands and a header comment. Uses format version 1, which allows commands to have no effect.
+    /// Creates a scenario from commands and a header comment. Uses format version 1, in which a command without effect is no error.
     pub fn from_commands(comment: &str, script: &[Command]) -> Self {
         let comment = comment
             .split('\n')
@@ -91,7 +91,7 @@ impl Scenario {
     #[doc(hidden)]
     #[must_use]
     pub fn with_jars(&self, jar_releases: &[Release]) -> Self {
-        // Each `release` line also changes the default release, so a last one restores it.
+        // Each `release` line also changes the default release, so one more is appended to restore the default.
         let default_release = jar_releases.first().map(|_| &Release::V4_4_0);
         let header = jar_releases
             .iter()

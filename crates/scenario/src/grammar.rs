@@ -35,13 +35,11 @@ impl TokenKind {
     }
 }
 
-/// The next token and its position, if it is an unquoted word.
 fn peek_word<'t>(input: &Input<'t>) -> Option<(&'t str, &'t Span)> {
     let token = input.peek_token()?;
     matches!(token.kind, TokenKind::Word(_)).then(|| (token.kind.as_written(), &token.span))
 }
 
-/// Records that `expected` would be accepted at the current position.
 pub(crate) fn record_expected(input: &mut Input<'_>, expected: Expected) {
     let position = input.previous_tokens().count();
     input.state.record(position, expected);
@@ -81,7 +79,6 @@ pub(crate) fn nesting_error(span: Span) -> Problem {
     Problem::new(span, message).with_suggestion("docs/limits.md lists the limits")
 }
 
-/// Parses the keyword `word`, and returns its span.
 pub(crate) fn keyword<'t>(
     word: &'static str,
 ) -> impl Parser<Input<'t>, Span, ErrMode<EmptyError>> + Copy {
@@ -136,7 +133,7 @@ pub(crate) fn word_of_kind<'t, T>(
     fail(input, Expected::Kind(kind))
 }
 
-/// Runs `parser`, and adds the position of its first word.
+/// Runs `parser`, and attaches the span of its first token to the result.
 pub(crate) fn spanned<'t, T>(
     mut parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
 ) -> impl Parser<Input<'t>, Spanned<T>, ErrMode<EmptyError>> {
@@ -224,7 +221,6 @@ pub(crate) fn text_of_kind<'t, T>(
     fail(input, Expected::Kind(kind))
 }
 
-/// Parses text in double quotes on one line.
 pub(crate) fn quoted_text(input: &mut Input<'_>) -> ParseResult<String> {
     match input.peek_token().map(|token| &token.kind) {
         Some(TokenKind::Text(text)) => {

@@ -30,12 +30,10 @@ fn feature_tables() -> impl Iterator<Item = &'static FeatureTable> {
         .chain(Build::all().map(|build| &build.features))
 }
 
-/// Names of the levels of `metadata.version` in all releases.
 pub(super) fn metadata_versions() -> impl Iterator<Item = &'static str> {
     feature_tables().flat_map(|table| table.metadata_versions.iter().map(|info| info.name))
 }
 
-/// Names of the features in all releases.
 pub(super) fn features() -> impl Iterator<Item = &'static str> {
     let table_features =
         feature_tables().flat_map(|table| table.features.iter().map(|feature| feature.name));
@@ -67,7 +65,6 @@ pub(super) fn check_property(key: &Spanned<String>) -> Result<(), Problem> {
     })
 }
 
-/// The names of the error codes that a response can have.
 pub(super) fn error_codes() -> impl Iterator<Item = &'static str> {
     let all = protocol::message::Errors::ALL.iter();
     all.map(|code| code.name())
@@ -105,7 +102,7 @@ const FILES: [&str; 18] = [
     METADATA_LOG_DIR_NAME,
 ];
 
-/// No suffix, and the suffixes of temporary files.
+/// The suffixes that can follow a name in `FILES`: none, or that of a temporary file.
 const SUFFIXES: [&str; 5] = ["", ".tmp", ".part", ".deleted", ".swap"];
 
 /// Checks the path of a file in a node's directory. An unknown path is accepted if it is not similar to a known one,
@@ -168,16 +165,16 @@ pub fn feature_level(feature: &str, level: &Spanned<String>) -> Result<i16, Prob
         return Ok(number);
     }
     let accepts_version_name = [METADATA_VERSION, RELEASE_VERSION].contains(&feature);
-    let in_line =
+    let find_in_line =
         |line: &ReleaseLine| FeatureTable::for_line(*line).metadata_version_named(&level.value);
-    let in_jars =
+    let find_in_jars =
         || Build::all().find_map(|build| build.features.metadata_version_named(&level.value));
     if accepts_version_name
         && let Some(info) = ReleaseLine::ALL
             .iter()
             .rev()
-            .find_map(in_line)
-            .or_else(in_jars)
+            .find_map(find_in_line)
+            .or_else(find_in_jars)
     {
         return Ok(info.version.0);
     }

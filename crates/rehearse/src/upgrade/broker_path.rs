@@ -43,6 +43,7 @@ impl BrokerPath {
     }
 
     /// Extends the path with a topic, a roll of the brokers for each controller roll, and the brokers in each restart.
+    /// `legs` are the steps of a path, and `trouble` is the fault injected during a step.
     fn with_broker_steps(&self) -> Path {
         let without_fault = |step| PathStep {
             step,

@@ -17,7 +17,7 @@ use crate::{NodeChanges, PhaseFault, RollOrder, StartOrder, Step};
 pub enum PathError {
     #[error("a path needs at least one voter, and has at most {MAX_NODES} nodes")]
     NodeCount,
-    /// Step 0 is the first start.
+    /// A `step` of 0 means the first start of the nodes.
     #[error("step {step} names node {node}, which the path does not have")]
     UnknownNode { step: usize, node: NodeId },
     #[error("{release} has no metadata.version `{name}`")]
@@ -35,7 +35,7 @@ pub struct PathBuilder {
 }
 
 impl Path {
-    /// Begins a path: a static quorum of three, formatted by and started on this release.
+    /// Begins a path: a static quorum of three, formatted by and started on this release, with no fault (`trouble`) or steps (`legs`).
     pub fn builder(release: Release) -> PathBuilder {
         let path = Path {
             quorum: QuorumKind::Static,
@@ -114,7 +114,7 @@ impl PathBuilder {
     pub fn formatted_by(mut self, tool: Release, metadata_version: Option<&str>) -> Self {
         self.path.tool = tool;
         self.path.metadata_version = metadata_version.map(|name| {
-            records::feature::MetadataVersion(self.resolve_metadata_version(tool, name))
+            records::feature::MetadataVersion(self.metadata_version_level(tool, name))
         });
         self
     }
@@ -133,7 +133,7 @@ impl PathBuilder {
 
     /// Raises metadata.version to a level such as `4.4-IV2`.
     pub fn upgrade_metadata_version(mut self, name: &str) -> Self {
-        let level = self.resolve_metadata_version(self.release, name);
+        let level = self.metadata_version_level(self.release, name);
         self.upgrade_feature(METADATA_VERSION, level)
     }
 
@@ -196,7 +196,7 @@ impl PathBuilder {
     }
 
     /// The level that has this name. An unknown name returns 0, and makes [`Self::build`] fail.
-    fn resolve_metadata_version(&mut self, release: Release, name: &str) -> i16 {
+    fn metadata_version_level(&mut self, release: Release, name: &str) -> i16 {
         let version = release.rules().features.metadata_version_named(name);
         if version.is_none() {
             let name = name.to_owned();

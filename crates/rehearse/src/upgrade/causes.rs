@@ -16,7 +16,7 @@ use super::outcome::{Outcome, OutcomeKind, run_in};
 use super::unsupported::UnsupportedOperation;
 use crate::{PhaseVerdict, Step};
 
-/// The id of the failure of a path that has neither a violation nor an exit.
+/// The failure id for a path that ends in an unexpected state, without an invariant violation or a process exit.
 const UNEXPECTED_OUTCOME: &str = "ending";
 /// The maximum number of reruns in a chain, each of which fixes a known bug to reveal a failure that the bug was hiding.
 const MAX_DEPTH: usize = 3;
@@ -115,15 +115,15 @@ impl Outcome {
     }
 
     fn is_healthy_before(&self, phase: usize) -> bool {
-        let before = self.rehearsal.phases.iter().take(phase).next_back();
-        before.is_none_or(|phase| {
+        let previous = self.rehearsal.phases.iter().take(phase).next_back();
+        previous.is_none_or(|phase| {
             phase.verdict == PhaseVerdict::Active
                 && phase.nodes.values().all(|node| node.exit.is_none())
         })
     }
 
     /// Attributes `failure` to a node that was reformatted during an outage, and adds the causes of that outage. `None` if there is no
-    /// such step, if the outage has no known cause, or if the failure needs an injected bug.
+    /// such step, if the outage has no known cause, or if a rerun without injected bugs (`as_released`) lacks the failure.
     fn causes_before_reformat_during_outage(
         &self,
         failure: &Failure,
@@ -139,8 +139,8 @@ impl Outcome {
         })?;
         let mut path = self.path.clone();
         path.steps_mut().truncate(reformat_index);
-        let before = self.rerun_in(&path, self.topology);
-        let mut causes = before.find_causes(remaining_depth.checked_sub(1)?)?;
+        let prefix_run = self.rerun_in(&path, self.topology);
+        let mut causes = prefix_run.find_causes(remaining_depth.checked_sub(1)?)?;
         causes.push(FORMATTED_IN_OUTAGE);
         self.as_released()
             .is_none_or(|run| run.has(failure))
@@ -257,6 +257,7 @@ impl Rerunnable for Outcome {
         summary.preconditions_at(at, failure.exit)
     }
 
+    /// The ids of the injected bugs and the rule overrides.
     fn additions(&self) -> Vec<&'static str> {
         let ids = self.bug_overrides().with.iter();
         let added = ids.filter_map(|id| Rules::known_bug(id).ok());

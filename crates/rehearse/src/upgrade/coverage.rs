@@ -76,7 +76,7 @@ impl Outcome {
             from: self.path.tool,
             to: release,
             step: STEPS[0],
-            trouble: self.fired_fault(0, self.path.start.fault()),
+            trouble: self.fired_fault_name(0, self.path.start.fault()),
         }];
         for (entry, phase) in self.path.steps().iter().zip(1..) {
             let from = release;
@@ -87,14 +87,13 @@ impl Outcome {
                 from,
                 to: release,
                 step: step_kind(&entry.step),
-                trouble: self.fired_fault(phase, entry.fault()),
+                trouble: self.fired_fault_name(phase, entry.fault()),
             });
         }
         transitions
     }
 
-    /// The name of the fault of a phase, or `None` if it did not fire.
-    fn fired_fault(&self, phase: usize, planned: Option<&PhaseFault>) -> Option<String> {
+    fn fired_fault_name(&self, phase: usize, planned: Option<&PhaseFault>) -> Option<String> {
         let phase = self.rehearsal.phases.get(phase)?;
         let planned = planned.filter(|_| phase.fault_fired())?;
         Some(match planned {

@@ -29,11 +29,11 @@ impl Path {
     /// support.
     pub fn expected_state(&self) -> (ExpectedState, Option<UnsupportedOperation>) {
         let mut state = ExpectedState::formatted(self);
-        let mut operation = state.start(self.start.release).err();
+        let mut unsupported = state.start(self.start.release).err();
         for entry in self.steps() {
-            operation = operation.or(state.apply(&entry.step).err());
+            unsupported = unsupported.or(state.apply(&entry.step).err());
         }
-        (state, operation)
+        (state, unsupported)
     }
 
     /// Every unsupported operation on the path, with the number of its phase.
@@ -173,12 +173,12 @@ impl ExpectedState {
         level: i16,
         change: UpgradeType,
     ) -> Result<(), UnsupportedOperation> {
-        let before = if feature == METADATA_VERSION {
+        let old_level = if feature == METADATA_VERSION {
             self.facts.metadata_version.replace(level).unwrap_or(0)
         } else {
-            let before = self.facts.features.insert(feature.to_owned(), level);
+            let previous = self.facts.features.insert(feature.to_owned(), level);
             self.facts.features.retain(|_, level| *level > 0);
-            before.unwrap_or(0)
+            previous.unwrap_or(0)
         };
         let rules = self.release.rules();
         if !supported_range(feature, &rules).is_some_and(|range| range.contains(level)) {
@@ -189,8 +189,8 @@ impl ExpectedState {
         {
             return Err(UnsupportedOperation::KRaftVersionTooEarly);
         }
-        if change != UpgradeType::Upgrade || level < before {
-            return self.check_downgrade(feature, level, before);
+        if change != UpgradeType::Upgrade || level < old_level {
+            return self.check_downgrade(feature, level, old_level);
         }
         Ok(())
     }

@@ -40,8 +40,7 @@ pub const CRASH_POINTS: [(Operation, &str); 7] = [
 /// The lowest metadata.version for kraft.version 1. Some releases refuse to format a dynamic quorum below it (KAFKA-19719).
 const MIN_DYNAMIC_QUORUM_VERSION: &str = "3.9-IV0";
 const MAX_STEPS: u64 = 5;
-/// The maximum number of attempts to generate a step that is within the scope.
-const MAX_ATTEMPTS: usize = 16;
+const MAX_ATTEMPTS_PER_STEP: usize = 16;
 
 impl Path {
     /// Generates the path of a seed from the releases in [`Release::DEFAULT_UPGRADE_POOL`].
@@ -78,6 +77,7 @@ struct Generator<'a> {
 }
 
 impl Generator<'_> {
+    /// Generates the steps (`legs`) and faults (`trouble`) of a path; `None` if the scope does not allow its first start.
     fn try_path(&mut self) -> Option<Path> {
         self.has_unsupported_step = false;
         let mut rules = self.releases.iter().map(|release| release.rules());
@@ -108,7 +108,7 @@ impl Generator<'_> {
         self.try_admit(started.is_ok()).then_some(())?;
         path.start.trouble = self.random_fault(&path);
         for _ in 0..self.rng.below(MAX_STEPS + 1) {
-            let step = self.path_step(&path, &mut state);
+            let step = self.random_path_step(&path, &mut state);
             path.steps_mut().extend(step);
         }
         Some(path)
@@ -119,13 +119,13 @@ impl Generator<'_> {
         if is_supported {
             return true;
         }
-        let accepted = self.scope == Scope::Beyond && !self.has_unsupported_step;
+        let accepted = self.scope == Scope::WITH_UNSUPPORTED && !self.has_unsupported_step;
         self.has_unsupported_step |= accepted;
         accepted
     }
 
-    fn path_step(&mut self, path: &Path, state: &mut ExpectedState) -> Option<PathStep> {
-        for _ in 0..MAX_ATTEMPTS {
+    fn random_path_step(&mut self, path: &Path, state: &mut ExpectedState) -> Option<PathStep> {
+        for _ in 0..MAX_ATTEMPTS_PER_STEP {
             let step = self.random_step(path, state);
             let mut next = state.clone();
             let is_supported = next.apply(&step).is_ok();
@@ -163,9 +163,9 @@ impl Generator<'_> {
             13 => {
                 let source = match self.scope {
                     Scope::Supported => state.release,
-                    Scope::Beyond => self.random_release(),
+                    Scope::WITH_UNSUPPORTED => self.random_release(),
                 };
-                let level = self.random_version(source);
+                let level = self.random_production_version(source);
                 let change = if Some(level.0) < state.facts.metadata_version {
                     self.pick(&[UpgradeType::Downgrade, UpgradeType::UnsafeDowngrade])
                 } else {
@@ -204,8 +204,7 @@ impl Generator<'_> {
         self.pick(self.releases)
     }
 
-    /// A random production metadata.version of the release.
-    fn random_version(&mut self, release: Release) -> MetadataVersion {
+    fn random_production_version(&mut self, release: Release) -> MetadataVersion {
         let table = release.rules().features;
         let versions = table.metadata_versions.iter().map(|info| info.version);
         let versions: Vec<_> = versions
@@ -222,7 +221,7 @@ impl Generator<'_> {
             (QuorumKind::Dynamic, Some(first)) => first.version,
             _ => table.minimum_bootstrap,
         };
-        self.random_version(tool).max(minimum)
+        self.random_production_version(tool).max(minimum)
     }
 
     fn pick<T: Clone>(&mut self, choices: &[T]) -> T {

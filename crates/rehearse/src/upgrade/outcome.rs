@@ -28,11 +28,12 @@ pub struct Outcome {
     pub topology: Topology,
 }
 
-/// The outcome of a path. If several variants apply, it is the most severe one.
+/// The state in which a path ends, from the best to the worst. If several variants apply, the worst one is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum OutcomeKind {
     /// The cluster is healthy, with the requested features and voters.
     AsAsked,
+    /// The cluster is healthy, but a controller refused a request.
     Refused,
     /// No request was refused, but the cluster is not in the requested state.
     NotAsAsked,
@@ -332,8 +333,8 @@ impl fmt::Display for Outcome {
         }
         for phase in &self.rehearsal.phases {
             for (id, node) in &phase.nodes {
-                if let Some(refusal) = node.refusal.as_ref().or(node.hangs.as_ref()) {
-                    writeln!(f, "  node {id} on {} exits: {refusal}", node.release)?;
+                if let Some(reason) = node.refusal.as_ref().or(node.hangs.as_ref()) {
+                    writeln!(f, "  node {id} on {} exits: {reason}", node.release)?;
                 }
             }
             for (id, why) in &phase.audit.brokers.not_serving {

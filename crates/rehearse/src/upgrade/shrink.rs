@@ -32,6 +32,7 @@ impl Path {
         for index in (0..self.steps().len()).rev() {
             paths.push(variant(&|path| _ = path.steps_mut().remove(index)));
         }
+        // Remove each injected fault (`trouble`).
         paths.push(variant(&|path| path.start.trouble = None));
         for index in 0..self.steps().len() {
             paths.push(variant(&|path| path.steps_mut()[index].trouble = None));

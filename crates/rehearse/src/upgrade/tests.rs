@@ -1,5 +1,4 @@
-use engine::playback as scenarios;
-use engine::playback::Options;
+use engine::playback::{self, Options};
 use scenario::parse;
 
 use super::{OutcomeKind, Path, PathStep, Scope, Table, UnsupportedOperation, run};
@@ -13,7 +12,7 @@ fn an_exported_scenario_replays_with_the_same_hash() {
         let outcome = run(&Path::generate(seed, scope), seed);
         let text = outcome.scenario().to_string();
         let scenario = parse(&text).expect("a path's run can be read again");
-        let replayed = scenarios::run(&scenario, &Options::default(), &mut |_| {
+        let replayed = playback::run(&scenario, &Options::default(), &mut |_| {
             unreachable!("no file is named")
         });
         let replayed = replayed.expect("a path's run can be run again");

@@ -21,7 +21,7 @@ pub struct JudgedOutcome {
 }
 
 impl JudgedOutcome {
-    /// Runs the audit, and searches for the causes.
+    /// Judges `outcome`: reruns it with the audit, and looks for the known bugs and findings that explain a failure.
     pub fn of(outcome: Outcome, checker: &Checker) -> Self {
         let mut result = JudgedOutcome {
             audited: outcome.audited(),

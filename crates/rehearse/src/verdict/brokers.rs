@@ -4,7 +4,7 @@ use records::NodeId;
 
 use crate::{Availability, OldBroker, join_ids, level_name};
 
-/// Partitions that are offline or below `min.insync.replicas`, and when.
+/// The partitions that are offline or below `min.insync.replicas` during one period of a step.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Unavailable {
     pub(super) partitions: Availability,

@@ -79,14 +79,15 @@ impl Claim {
         }
     }
 
-    /// Whether the runs were compared with the input, and no loss was found. Uncertainties up to a gap between logs are tolerated.
+    /// Whether the runs were compared with the input, and no loss was found. `Uncertainty` is ordered by severity: `Gap`
+    /// (logs that do not overlap) and the milder variants are tolerated.
     pub(crate) fn finds_no_loss(&self) -> bool {
         self.metadata != MetadataState::Lost
             && self.messages <= MessageState::Unchecked
             && self.uncertainty <= Some(Uncertainty::Gap)
     }
 
-    /// Why an input log may be lost; `None` if the only uncertainties are nodes that the input lacks, or empty logs.
+    /// Why the records of an input log may be lost; `None` if the only uncertainties are nodes missing from the input, or empty logs.
     pub(crate) fn input_uncertainty(&self) -> Option<Uncertainty> {
         self.uncertainty
             .filter(|uncertainty| *uncertainty > Uncertainty::NoContent)

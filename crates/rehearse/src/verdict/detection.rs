@@ -26,7 +26,7 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
         .iter()
         .filter_map(|(id, node)| Some(ProblemKind::EntryPoint(*id, node.exit.clone()?)));
     let check = &inputs.check;
-    let assumed = check
+    let unconfirmed = check
         .assumptions
         .iter()
         .filter(|assumption| !inputs.is_confirmed(assumption));
@@ -46,7 +46,7 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
         .chain(exits)
         .chain(faults.into_iter().map(ProblemKind::Fault))
         .chain(warnings.into_iter().map(ProblemKind::Irregularity))
-        .chain(assumed.cloned().map(ProblemKind::Assumption))
+        .chain(unconfirmed.cloned().map(ProblemKind::Assumption))
         .chain(ignored.into_iter().map(ProblemKind::IgnoredProperty));
     let volumes = plan
         .nodes
@@ -88,7 +88,7 @@ fn missing_volume_problem(inputs: &Inputs, plan: &Plan, node: &PlannedNode) -> O
     })
 }
 
-/// The configured properties that the release on which a node starts no longer supports, over all of its starts.
+/// The configured properties that Kafka has removed, and so ignores, in any release on which the plan starts their node.
 fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
     let mut ignored = BTreeSet::new();
     for (config, release) in plan.nodes.iter().flat_map(|node| plan.starts(node)) {
@@ -146,7 +146,6 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults) -> Vec<Problem> {
     problems
 }
 
-/// The metadata that any run loses in the phase `index`; `None` if no run loses any.
 fn metadata_loss(results: &RunResults, index: usize) -> Option<Problem> {
     let runs = results.count_where(|run| run.phases[index].loses_metadata());
     let phases = || results.phase_outcomes(index);
@@ -271,7 +270,7 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind>
         .last()
         .filter(|code| **code != engine::observer::ResponseCode::NONE);
     kinds.extend(refusal.map(|_| ProblemKind::Refused));
-    // The removal of a node that is neither in the input nor a dynamic voter cannot even be sent: it has no directory id.
+    // A remove-voter request needs a directory id, so it is never sent for a node that is neither in the input nor a dynamic voter.
     let is_unsent = matches!(step, Some(Step::RemoveVoter(_))) && phase.codes.is_empty();
     kinds.extend((is_unsent && phase.leader.is_some()).then_some(ProblemKind::Refused));
     if !kinds.iter().any(explains_missing_effect) {

@@ -34,7 +34,7 @@ pub struct NodeInput {
     pub not_checked: Vec<(&'static str, String)>,
     /// The parts of its deployment that are assumed to work: they are not simulated, and could make the node fail.
     pub assumed: Vec<String>,
-    /// Whether it can vote only if the `assumed` parts work.
+    /// Whether its participation in elections depends on the `assumed` parts.
     pub is_vote_assumed: bool,
     /// Controller host names that match no service of its Compose project, each with the service that was probably intended.
     pub unknown_hosts: Vec<(String, String)>,
@@ -77,7 +77,7 @@ impl EarlyExit {
 #[derive(Clone, Debug)]
 pub struct Inputs {
     pub(crate) plans: Vec<Plan>,
-    /// The nodes before any log has caught up.
+    /// The nodes as they were copied, before [`Self::of_running`] extends the shorter logs.
     pub(crate) original_nodes: Vec<crate::PlannedNode>,
     pub(crate) inventory: Inventory,
     pub(crate) nodes: BTreeMap<NodeId, NodeInput>,
@@ -243,7 +243,7 @@ impl Inputs {
                 decides_leader,
             });
         }
-        // Editing files does not help, because a new container would be formatted with a different cluster id again.
+        // For mismatched cluster ids, advise setting the variable: the image formats each new container, so edited files would not last.
         let mut formatted = self
             .nodes
             .values()

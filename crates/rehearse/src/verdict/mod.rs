@@ -61,7 +61,7 @@ impl<'a> Verdict<'a> {
         let messages = Trial::of(results).messages;
         let obligations = inputs.inventory.obligations_after(&results.audits());
         let mut not_checked = unchecked::collect(inputs, &obligations, &messages);
-        not_checked.extend(unchecked::on_real_nodes(results));
+        not_checked.extend(unchecked::skipped_for_jars(results));
         let unverified_logs = obligations.iter().filter(|log| {
             matches!(
                 log.uncertainty(),
@@ -101,7 +101,7 @@ impl<'a> Verdict<'a> {
     /// Adds a problem if the requirement is not met.
     pub fn require(&mut self, requirement: Requirement) {
         use ProblemKind as Kind;
-        if self.has(|kind| matches!(kind, Kind::Unmet(known, _) if *known == requirement)) {
+        if self.has(|kind| matches!(kind, Kind::Unmet(unmet, _) if *unmet == requirement)) {
             return;
         }
         // An interruption and an early exit have their own exit statuses, and do not count as a detected loss.

@@ -73,6 +73,7 @@ pub enum ProblemKind {
     NodesDown(Vec<NodeId>),
     /// The metadata was not compared with the input, because the active controller had not loaded it.
     NotCompared,
+    /// The admin request of a step is rejected.
     Refused,
     /// Every node follows the leader, but there is a finding with this cause.
     Degraded(Cause),
@@ -96,9 +97,9 @@ pub enum ProblemKind {
         /// Whether the step requests kraft.version explicitly. `--release-version` raises it as a side effect (KAFKA-21426).
         is_requested: bool,
     },
-    /// A registration blocks a step, or remains at the end.
+    /// The registration of a stopped or absent node blocks a feature upgrade, or remains after the last step.
     Leftover(LeftoverRegistration),
-    /// Enabling eligible leader replicas removes these settings of single brokers.
+    /// Enabling eligible leader replicas removes these per-broker configs.
     RemovedConfigs(BTreeSet<Entity>),
     /// Nothing fails in a step, but the cluster does not reach the requested state.
     NoEffect(MissingEffect),
@@ -307,7 +308,7 @@ fn message_loss_headline(losses: &BTreeSet<MessageLoss>) -> String {
     format!("{prefix} in {}", counted(names.len() as u64, "partition"))
 }
 
-/// `step` is the number of the step that replaces the container, or 0 if there is none.
+/// `step` is the 1-based number of the step that replaces the container, or 0 if there is none.
 fn no_volume_headline(node: NodeId, step: usize) -> String {
     match step {
         0 => format!("node {node} keeps its data only as long as its container"),

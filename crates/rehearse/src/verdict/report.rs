@@ -138,6 +138,7 @@ impl Verdict<'_> {
     }
 
     pub(crate) fn report_with_headline(&self, headline: String) -> VerdictReport {
+        let run_results = self.timings;
         let problems = self.problems.iter().filter(|problem| {
             problem.kind.status() > Status::Passed
                 || matches!(problem.kind, ProblemKind::DynamicQuorum { .. })
@@ -147,7 +148,7 @@ impl Verdict<'_> {
             status: problem.kind.status(),
             step: problem.step.map(|index| index + 1),
             runs: problem.runs,
-            text: problem.headline(self.timings),
+            text: problem.headline(run_results),
             details: problem.kind.details(),
             remedy: problem.kind.remedy(),
         });
@@ -171,7 +172,7 @@ impl Verdict<'_> {
             status: self.status(),
             exit_status: self.exit_status(),
             headline,
-            runs: self.timings.count(),
+            runs: run_results.count(),
             lossless: self.is_lossless(),
             missing: missing.flatten().map(EntityReport::of).collect(),
             metadata: MetadataReport::of(&self.claim()),

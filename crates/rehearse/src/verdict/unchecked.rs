@@ -60,7 +60,7 @@ pub(super) fn collect(
     };
     for config in inputs.plans[0].all_configs() {
         let parts = config::preflight::not_checked(config.server()).into_iter();
-        // A rehearsal simulates the broker, so that part is checked.
+        // `BrokerHalf` is the broker role of a combined node. A rehearsal simulates it, so it is checked.
         for part in parts.filter(|part| *part != config::preflight::NotChecked::BrokerHalf) {
             add(part.name(), part.to_string(), Some(config.node_id()));
         }
@@ -113,7 +113,7 @@ pub(super) fn collect(
 }
 
 /// The checks that are skipped on nodes that run real Kafka jars; `None` without such a node.
-pub(super) fn on_real_nodes(results: &RunResults) -> Option<Unchecked> {
+pub(super) fn skipped_for_jars(results: &RunResults) -> Option<Unchecked> {
     let mut runs = results.groups().iter().map(|group| &group.example);
     runs.any(|run| run.check_summary.skipped.contains(&Skip::RealNode))
         .then(|| Unchecked {
@@ -179,8 +179,8 @@ fn describe_brokers(brokers: &[NodeId]) -> Option<String> {
     Some(format!("the releases, configurations and disks of {names}"))
 }
 
-/// The nodes that name a voter address which no controller lists. A run can miss this, because a listener without a host matches by
-/// port alone.
+/// The nodes with an entry in `controller.quorum.voters` that is in no controller's own list. A run can miss such a wrong address,
+/// because a listener without a host matches by port alone.
 fn nodes_with_unknown_voters(inputs: &Inputs) -> impl Iterator<Item = NodeId> {
     let is_listed = move |voter| {
         inputs.plans[0].servers().any(|server| {

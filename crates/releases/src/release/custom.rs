@@ -56,7 +56,7 @@ impl Release {
         }
     }
 
-    /// The rules in which this release differs from its [base](Self::base).
+    /// The rule overrides by which this release differs from its [base](Self::base).
     pub fn changes(self) -> &'static [RuleChange] {
         match self {
             Release::Custom(custom) => &custom.changes,

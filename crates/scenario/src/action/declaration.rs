@@ -46,7 +46,7 @@ pub enum Declaration {
     Without(Spanned<String>),
     /// `random delays`: adds a random delay to each message.
     RandomDelays,
-    /// `small appends 2`: controllers append a transaction in batches of this many records.
+    /// `small appends 2`: controllers append a metadata transaction in batches of this many records.
     SmallAppends(u32),
     /// `wire on`: every message is serialized to Kafka's wire format and parsed again.
     Wire(Wire),

@@ -54,7 +54,7 @@ pub struct LinkEnds {
     pub to: Spanned<NodeSelector>,
 }
 
-/// The messages of a kind that `drop`, `delay` or `strand` affects.
+/// Which of the matching messages `drop`, `delay` or `strand` affects, by their position in the sequence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageRange {
     /// All messages from now on, until `heal`.

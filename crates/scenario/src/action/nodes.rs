@@ -7,7 +7,7 @@ use crate::Spanned;
 pub enum NodeSelector {
     /// A node id, such as `3`.
     Number(NodeId),
-    /// `leader`: the replica that leads in the highest epoch.
+    /// `leader`: the Raft leader with the highest epoch.
     Leader,
     /// `old-leader`: the leader before the current one.
     OldLeader,

@@ -24,6 +24,7 @@ impl Checker {
                 node.iter().try_for_each(|node| self.check_node(node))
             }
             Fact::Quantified(_, fact) => self.check_fact(fact),
+            // `MovedOn`: one of the nodes is active, with its high watermark above an offset.
             Fact::Running(nodes)
             | Fact::InIsr(nodes)
             | Fact::Down(nodes)
