@@ -96,7 +96,7 @@ pub struct Search {
 pub type Searches = BTreeMap<String, Search>;
 
 impl Bug {
-    /// Runs a seed with no known bug except `injected`.
+    /// Runs one seed of [`Self::exploration`].
     pub fn run(self, profile: &str, seed: u64, injected: Option<&str>) -> SeedOutcome {
         self.exploration(profile, injected).run_seed(seed)
     }
@@ -107,9 +107,10 @@ impl Bug {
         older.into_iter().chain([self.release]).collect()
     }
 
-    /// Configures random runs of `profile` with all known bugs disabled, except `injected`.
+    /// Configures random runs of `profile` with the bug `injected` enabled, and the other known bugs disabled.
     pub fn exploration(self, profile: &str, injected: Option<&str>) -> Exploration {
         let releases = self.releases(profile);
+        // Bugs outside the fault model stay as they are, and so do minor (`is_pedantic`) bugs, except in the `limits` profile.
         let other_bugs = KNOWN_BUGS
             .iter()
             .filter(|bug| {
@@ -169,7 +170,7 @@ impl Bug {
         }
     }
 
-    /// Yields the hits among `max_runs` runs in seed range number `range`. Each run uses the profile with the fewest events so far.
+    /// Yields the hits among `max_runs` runs in seed range number `range`. Each run uses the profile that has simulated the fewest events.
     fn hits(self, profiles: &[&str], range: usize, max_runs: u64) -> impl Iterator<Item = Hit> {
         let base_seed = range as u64 * SEED_RANGE_STRIDE;
         let mut profiles: Vec<_> = profiles

@@ -60,7 +60,6 @@ pub fn by_name(name: &str) -> Reader {
         .expect("a reader has that name")
 }
 
-/// The errors in the records of a batch at `position`.
 fn record_errors(batch: &Batch, position: u64, rules: RecordRules) -> Vec<Corrupt> {
     let mut errors = Vec::new();
     errors.extend(batch.records_with(rules).filter_map(Result::err));

@@ -15,8 +15,7 @@ pub fn golden() -> PathBuf {
     root().join("tests").join("golden")
 }
 
-/// The files below `folder` whose names end in one of `suffixes`, sorted by name. Build output and hidden folders are
-/// left out.
+/// The files below `folder` whose names end in one of `suffixes`, sorted by name. Build output and hidden folders are left out.
 pub fn files(folder: &Path, suffixes: &[&str]) -> Vec<PathBuf> {
     let mut paths = Vec::new();
     for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {

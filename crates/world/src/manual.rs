@@ -88,7 +88,7 @@ impl World {
 
     /// Delivers a message. Returns whether a process received it.
     pub fn deliver(&mut self, pending: PendingMessage) -> bool {
-        let Some((to, index)) = self.receiver(pending.to) else {
+        let Some((to, index)) = self.running_receiver(pending.to) else {
             return false;
         };
         if pending.payload.in_reply_to().is_some() && !self.is_awaited(&pending) {
@@ -107,7 +107,7 @@ impl World {
         true
     }
 
-    /// Fails the request that `pending` carries or responds to with `error`. Returns whether the requester was notified.
+    /// Reports `error` for the request that `pending` carries or responds to. Returns whether the requester was notified.
     pub fn fail(&mut self, pending: &PendingMessage, error: Errors) -> bool {
         let (requester, request) =
             match (pending.payload.request_id(), pending.payload.in_reply_to()) {
@@ -124,7 +124,7 @@ impl World {
         requester.is_some()
     }
 
-    fn receiver(&self, to: Option<NodeId>) -> Option<(NodeId, u16)> {
+    fn running_receiver(&self, to: Option<NodeId>) -> Option<(NodeId, u16)> {
         let to = to?;
         let index = *self.by_id.get(&to)?;
         self.machines[usize::from(index)].process()?.model()?;
@@ -138,11 +138,11 @@ impl World {
         destination: Destination,
         payload: Payload,
     ) {
-        let to = self.resolve(&destination);
+        let to = self.find_receiver(&destination);
         let connection = match (&destination, payload.request_id()) {
             (Destination::Answer { connection, .. }, _) => *connection,
             (_, Some(request)) => {
-                // If the address does not resolve, the sender is recorded as a placeholder for the receiver.
+                // If the address does not resolve, the connection is opened from the sender to itself.
                 let to = to.unwrap_or(from);
                 self.in_flight.open(Direction { from, to }, request)
             }

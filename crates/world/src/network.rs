@@ -4,7 +4,7 @@ use determinism::{Rng, Time};
 use protocol::delivery::MessageFault;
 use records::NodeId;
 
-/// The limit on head-of-line blocking. After Kafka's default request timeout, the sender opens a new connection.
+/// The longest time that a delayed message holds up later ones: Kafka's default request timeout, after which the sender reconnects.
 const MAX_BLOCKING_TIME: Time = Time::from_secs(2);
 
 /// One direction of the link between two machines.
@@ -54,7 +54,7 @@ impl MessageRule {
     }
 
     /// Counts a matching message against `after` or `count`, and returns whether to inject the rule's fault into it.
-    fn count_and_apply(&mut self, direction: Direction, kinds: &[&str]) -> bool {
+    fn count_message(&mut self, direction: Direction, kinds: &[&str]) -> bool {
         if !self.matches(direction, kinds) {
             return false;
         }
@@ -202,9 +202,9 @@ impl Network {
     }
 
     /// Overrides how `direction.from` resolves the host name of `direction.to`. `None` removes the override.
-    pub fn override_dns(&mut self, direction: Direction, to: Option<DnsResult>) {
-        match to {
-            Some(overridden) => self.dns_overrides.insert(direction, overridden),
+    pub fn override_dns(&mut self, direction: Direction, result: Option<DnsResult>) {
+        match result {
+            Some(result) => self.dns_overrides.insert(direction, result),
             None => self.dns_overrides.remove(&direction),
         };
     }
@@ -307,7 +307,7 @@ impl Network {
         // Every rule counts every matching message, even if another rule drops the message.
         let (mut dropped, mut extra_delay, mut delay_after_disconnect) = (false, Time::ZERO, None);
         for (rule, index) in &mut self.rules {
-            if rule.count_and_apply(direction, kinds) {
+            if rule.count_message(direction, kinds) {
                 self.has_applied.0[index.0] = true;
                 match rule.fate {
                     MessageFault::Dropped => dropped = true,
@@ -357,6 +357,7 @@ impl Network {
         (self.state(direction) == LinkState::Open).then_some(latency)
     }
 
+    /// The kinds of messages, such as `fetch-request`, of which at least one was lost.
     pub fn lost_kinds(&self) -> &BTreeSet<&'static str> {
         &self.lost_kinds
     }

@@ -1,7 +1,7 @@
 //! Models when Kafka's network client fails a request to a peer that does not respond.
 //!
 //! The request in flight times out and closes the connection. During the reconnect backoff, requests fail at once. Later requests
-//! wait until the request or the connection setup times out. Each failure reaches raft as `BROKER_NOT_AVAILABLE`.
+//! wait until the request or the connection setup times out. `KafkaRaftClient` sees each failure as `BROKER_NOT_AVAILABLE`.
 //!
 //! Sources: `4.4:server-common/…/util/InterBrokerSendThread.java`, `clients/…/ClusterConnectionStates.java`,
 //! `core/…/raft/KafkaRaftManager.scala`, `raft/…/KafkaNetworkChannel.java`.
@@ -18,8 +18,8 @@ use crate::Direction;
 
 /// The initial and the maximum backoff.
 const RECONNECT_BACKOFF_MS: (u64, u64) = (50, 500);
-/// How much later than raft the network client detects a request timeout.
-const CLIENT_LAG: Time = Time::from_millis(1);
+/// How much later than `KafkaRaftClient` the network client detects a request timeout.
+const DETECTION_DELAY: Time = Time::from_millis(1);
 
 /// The reconnect state of each raft connection that has lost a message since its last successful delivery.
 #[derive(Clone, Debug, Default)]
@@ -70,6 +70,7 @@ fn exponential_backoff((initial, max): (u64, u64), attempts: u32, rng: &mut Rng)
 }
 
 impl NetworkClients {
+    /// Whether the sender gets an error if this message is lost.
     pub(super) fn reports_loss_of(&self, payload: &Payload) -> bool {
         let Payload::RaftRequest { request, .. } = payload else {
             return false;
@@ -89,7 +90,7 @@ impl NetworkClients {
         timeouts: Timeouts,
         rng: &mut Rng,
     ) -> Time {
-        let deadline = now + timeouts.request + CLIENT_LAG;
+        let deadline = now + timeouts.request + DETECTION_DELAY;
         let (fails_at, connect_count) = match self.attempts.get(&direction) {
             None => (deadline, 0),
             Some(attempt) if now < attempt.retry_at => {

@@ -62,14 +62,15 @@ impl World {
         };
         machine.startup_settings = (start.config.clone(), start.rules.clone());
         (machine.exited_process, machine.refusal) = (None, None);
+        // An external node runs real Kafka classes instead of the model. `refusal` records why it failed to start.
         let result = if ExternalNode::is_needed(&start.config, &start.rules) {
             let result = ExternalNode::start(start, now, &mut machine.disk);
             result
                 .map(Box::new)
                 .map(AnyNode::External)
-                .map_err(|refusal| {
-                    machine.refusal = Some((refusal.reason, refusal.exception));
-                    refusal.error
+                .map_err(|failure| {
+                    machine.refusal = Some((failure.reason, failure.exception));
+                    failure.error
                 })
         } else {
             Node::start(start, now, &mut machine.disk)
@@ -116,7 +117,7 @@ impl World {
         }
     }
 
-    /// Whether a node lost power after its process had started on a log that was not durable.
+    /// Whether any node lost power after its process had started with log data that was not yet synced to disk.
     pub fn has_lost_unsynced_tail(&self) -> bool {
         self.machines().any(|machine| machine.lost_unsynced_log)
     }

@@ -20,7 +20,7 @@ use super::trace::TraceEvent;
 /// The target of the tracing spans with the simulated time and the node. A subscriber must always enable it.
 pub const SCOPE_TARGET: &str = "simulated";
 
-/// How long a thread is busy with one event.
+/// The simulated time for which a thread is busy with one event.
 const EVENT_COST: Time = Time::from_micros(20);
 /// Maximum time from a fatal fault to the end of the process. It is long enough to write a batch after its linger
 /// time (25 ms). Real Kafka takes up to 400 ms on a busy machine.
@@ -61,7 +61,7 @@ impl World {
         let Scheduler::Seeded(seeded) = &mut self.scheduler else {
             return None;
         };
-        match seeded.choose(self.alarms.next())? {
+        match seeded.peek_next(self.alarms.next())? {
             NextStep::Thread(wakeup) => self.run_wakeup(wakeup),
             NextStep::Event(event) => {
                 seeded.take(event.number);
@@ -147,7 +147,7 @@ impl World {
         let Scheduler::Seeded(seeded) = &self.scheduler else {
             return None;
         };
-        Some(match seeded.choose(self.alarms.next())? {
+        Some(match seeded.peek_next(self.alarms.next())? {
             NextStep::Thread(wakeup) => wakeup.at,
             NextStep::Event(event) => event.at,
         })
@@ -206,7 +206,7 @@ impl World {
                 }
                 Ok(())
             }
-            // In a manually scheduled world, a hang is also handled as a halt, so that the caller can still inspect the process.
+            // A fatal fault halts the process after a delay. Under manual scheduling, so does a hang, so that the caller can inspect it.
             Err(termination)
                 if matches!(termination, Termination::Fault { .. })
                     || matches!(termination, Termination::Hangs { .. })
@@ -297,7 +297,7 @@ impl World {
         match content {
             Delivery::Message(payload) => {
                 if payload.in_reply_to().is_some() && !self.in_flight.close(connection) {
-                    return; // The requesting process has exited, and its successor must not receive the response.
+                    return; // The requesting process has exited, and a restarted one must not receive the response.
                 }
                 let (from, kind) = (direction.from, payload.kind());
                 self.trace

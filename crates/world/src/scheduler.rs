@@ -9,7 +9,7 @@ use crate::alarms::Wakeup;
 use crate::event::{Event, ScheduledEvent};
 use crate::pending_message::PendingMessage;
 
-/// Holds the events that have not happened yet, other than the work of threads.
+/// Holds the future events, except thread wake-ups, which `Alarms` holds.
 #[derive(Clone, Debug)]
 pub(crate) enum Scheduler {
     Seeded(SeededScheduler),
@@ -63,7 +63,7 @@ impl SeededScheduler {
     }
 
     /// Peeks at the earlier of `alarm` (the next thread wake-up) and the first queued event; `None` if there is neither.
-    pub(crate) fn choose(&self, alarm: Option<Wakeup>) -> Option<NextStep> {
+    pub(crate) fn peek_next(&self, alarm: Option<Wakeup>) -> Option<NextStep> {
         match (alarm, self.queue.peek()) {
             (Some(alarm), Some(event)) if (alarm.at, alarm.rank) < (event.at, event.rank) => {
                 Some(NextStep::Thread(alarm))

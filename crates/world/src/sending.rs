@@ -54,8 +54,8 @@ impl World {
         destination: &Destination,
         payload: Payload,
     ) {
-        // If no process listens at that address, the failure is reported on the sender's own machine.
-        let receiver = self.resolve(destination);
+        // If there is no receiver, the connection failure travels over the sender's link to itself.
+        let receiver = self.find_receiver(destination);
         let to = receiver.unwrap_or(from);
         let mut direction = Direction { from, to };
         if let Some(request) = payload.request_id() {
@@ -166,7 +166,7 @@ impl World {
         self.scheduler.schedule(at, Order::Random, event);
     }
 
-    pub(super) fn resolve(&self, destination: &Destination) -> Option<NodeId> {
+    pub(super) fn find_receiver(&self, destination: &Destination) -> Option<NodeId> {
         match destination {
             Destination::Node(id) | Destination::Answer { node: id, .. } => {
                 (*id == ADMINISTRATOR || self.by_id.contains_key(id)).then_some(*id)

@@ -42,6 +42,7 @@ pub struct World {
     pub(super) root_rng: Rng,
     pub(super) event_count: u64,
     pub(super) messages_sent: u64,
+    /// The index of the machine that the last event changed.
     pub(super) touched_machine: Option<u16>,
     pub(super) touched_thread: Option<node::Thread>,
     pub(super) digest: Digest,
@@ -101,8 +102,7 @@ impl World {
         self.scheduler = Scheduler::Seeded(SeededScheduler::new(self.root_rng.fork("schedule")));
     }
 
-    /// Adds a machine with an empty disk. If the machine exists, sets the configuration and the release for its next
-    /// process.
+    /// Adds a machine with an empty disk. If the machine exists, sets the configuration and the release for its next process.
     pub fn add(&mut self, config: NodeConfig, rules: Rules) {
         let id = config.node_id();
         self.may_reject |= config::preflight::may_reject(config.server());

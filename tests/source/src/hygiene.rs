@@ -1,5 +1,4 @@
-//! Rules for the source that no lint checks: the size of files and functions, and text that must not be in the
-//! repository.
+//! Rules for the source that no lint checks: the size of files and functions, and text that must not be in the repository.
 
 use std::fs;
 use std::path::Path;

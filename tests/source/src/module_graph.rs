@@ -20,8 +20,7 @@ pub(crate) struct ModuleGraph {
 /// The paths that one module uses and re-exports.
 #[derive(Default)]
 struct ModuleImports {
-    /// The path of this module.
-    current: Module,
+    module: Module,
     children: BTreeSet<String>,
     /// The paths that the module uses, from the root of the crate. Paths in tests are left out.
     used: Vec<Module>,
@@ -55,17 +54,17 @@ impl ModuleGraph {
             .map(|(current, text)| {
                 let file = syn::parse_file(text);
                 let file = file.unwrap_or_else(|error| panic!("{}: {error}", current.join("::")));
-                let source = ModuleImports::from_file(&current, &file);
-                (current, source)
+                let imports = ModuleImports::from_file(&current, &file);
+                (current, imports)
             })
             .collect();
         let mut graph = ModuleGraph::default();
-        // `compat` adapts the rest of its crate to old releases, so it may use the modules that use it.
-        for (current, source) in sources
+        // `compat` keeps the API of earlier kraftsim versions working, and is exempt from the cycle check.
+        for (current, imports) in sources
             .iter()
             .filter(|(current, _)| !current.starts_with(&["compat".to_owned()]))
         {
-            let used = source
+            let used = imports
                 .used
                 .iter()
                 .map(|path| defining_module(&sources, path, 0));
@@ -91,7 +90,7 @@ impl ModuleGraph {
                 if reached.contains(current) {
                     let reaches_back =
                         |other: &&Module| graph.reachable_from(other).contains(current);
-                    cycles.insert(reached.iter().filter(reaches_back).map(label).collect());
+                    cycles.insert(reached.iter().filter(reaches_back).map(name_of).collect());
                 }
             }
         }
@@ -130,7 +129,7 @@ impl ModuleGraph {
     }
 }
 
-fn label(module: &Module) -> String {
+fn name_of(module: &Module) -> String {
     if module.is_empty() {
         "lib".to_owned()
     } else {
@@ -150,8 +149,8 @@ fn defining_module(
         .find(|part| sources.contains_key(part))
         .unwrap_or_default();
     let re_exported = path.get(module.len()).and_then(|name| {
-        let source = sources.get(&module)?;
-        source.re_exported.get(name)
+        let imports = sources.get(&module)?;
+        imports.re_exported.get(name)
     });
     match re_exported {
         // Valid Rust has no cycles of re-exports. The limit only guards against endless recursion.
@@ -168,13 +167,13 @@ impl ModuleImports {
             Item::Mod(child) => Some(child.ident.to_string()),
             _ => None,
         });
-        let mut source = ModuleImports {
-            current: current.clone(),
+        let mut imports = ModuleImports {
+            module: current.clone(),
             children: children.collect(),
             ..ModuleImports::default()
         };
-        source.visit_file(file);
-        source
+        imports.visit_file(file);
+        imports
     }
 
     /// Resolves `segments` to a path from the crate root. Returns `None` for a path into another crate.
@@ -182,10 +181,10 @@ impl ModuleImports {
         let (first, mut rest) = segments.split_first()?;
         let mut base = match first.as_str() {
             "crate" => Vec::new(),
-            "self" => self.current.clone(),
-            "super" => self.current.split_last()?.1.to_vec(),
+            "self" => self.module.clone(),
+            "super" => self.module.split_last()?.1.to_vec(),
             child if self.children.contains(child) => {
-                [self.current.as_slice(), &segments[..1]].concat()
+                [self.module.as_slice(), &segments[..1]].concat()
             }
             _ => return None,
         };

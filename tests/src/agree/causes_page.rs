@@ -17,7 +17,6 @@ current:
     cargo xtask agree --causes --table tests/golden tests/lived tests/ways-out
 ";
 
-/// Renders the Markdown page that lists all outages.
 pub fn causes_page(outages: &[DiagnosedOutage]) -> String {
     let mut page = INTRODUCTION.to_owned();
     let count =

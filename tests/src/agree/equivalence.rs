@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::placeholder;
-use crate::recorded::json_diff::{Equivalence, RANDOM_FIELDS, is_empty, is_set};
+use crate::recorded::json_diff::{Equivalence, RANDOM_FIELDS, is_empty, is_unordered};
 use crate::recorded::unquoted;
 
 /// The matching rules for recorded cases: a placeholder matches any value, a number can be text, and default values can be missing.
@@ -27,7 +27,7 @@ impl Equivalence for CaseEquivalence {
     }
 
     fn sort_key_fn(&self, _: &str, expected: &[Value]) -> Option<fn(&Value) -> String> {
-        is_set(expected).then_some(|item| {
+        is_unordered(expected).then_some(|item| {
             let text = |name| item.get(name).map(unquoted).unwrap_or_default();
             format!("{} {}", text("voterId"), text("name"))
         })

@@ -179,8 +179,7 @@ fn replace_bytes(content: &[u8], needle: &[u8], replacement: &[u8]) -> Vec<u8> {
     result
 }
 
-/// A file without the values that depend on the clock: CRCs and times of batches, the time in a snapshot header, and
-/// comment lines.
+/// A file without the values that depend on the clock: CRCs and times of batches, the time in a snapshot header, and comment lines.
 fn without_timestamps(name: &str, content: &[u8]) -> Vec<u8> {
     if name.ends_with(".properties") {
         let text = String::from_utf8_lossy(content);

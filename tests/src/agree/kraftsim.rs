@@ -22,7 +22,6 @@ pub enum Invocation {
     Program(PathBuf),
 }
 
-/// The exit status and output of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommandOutput {
     /// The exit status; `None` after a panic or a signal.

@@ -101,7 +101,6 @@ pub(super) fn node_args(
     Ok(args)
 }
 
-/// Runs `kraftsim rehearse` on the input directories of a phase, and parses its output.
 fn rehearse(
     kraftsim: &Kraftsim,
     base: &Path,
@@ -136,8 +135,8 @@ fn rehearse(
     phases.next().ok_or("no phase".to_owned())
 }
 
-/// The timestamp of the newest record below a folder. The simulated clock starts at this time, because the recorded servers started
-/// seconds later, whereas a server that starts days later rolls the active segment.
+/// The timestamp of the newest record below a folder. The simulated clock starts there, as the recorded servers started only seconds
+/// later. With the current time, the active log segment would be old enough to roll.
 pub(super) fn newest_record_time(folder: &Path) -> Option<String> {
     let holds_batches =
         |name: &str| matches!(name.rsplit_once('.'), Some((_, "log" | "checkpoint")));
@@ -185,7 +184,7 @@ impl Comparison<'_> {
         if leader_differs {
             self.compare_sources_as_a_set()?;
         }
-        let outcome = outcome(expected);
+        let outcome = outcome_name(expected);
         if actual.outcome != outcome {
             return fail(format!(
                 "phase {number}: outcome {outcome}, got {}",
@@ -312,7 +311,7 @@ impl Comparison<'_> {
 }
 
 /// Classifies a recorded phase with the outcome names of `rehearse --json`.
-fn outcome(phase: &Phase) -> &'static str {
+fn outcome_name(phase: &Phase) -> &'static str {
     if phase.leader.is_some() {
         "active"
     } else if phase.nodes.values().all(|node| node.exited) {

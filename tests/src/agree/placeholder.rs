@@ -1,5 +1,4 @@
-//! The placeholders in recorded results, such as `<dir-1>` and `<port-2>`. They replace values that differ between
-//! runs.
+//! The placeholders in recorded results, such as `<dir-1>` and `<port-2>`. They replace values that differ between runs.
 
 use std::collections::BTreeMap;
 use std::fs;

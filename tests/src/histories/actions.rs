@@ -144,7 +144,7 @@ impl Player<'_, '_, '_> {
         }
     }
 
-    /// Whether node `id`, started in action `number`, registered only in a later action or was stopped unregistered within two actions.
+    /// Whether the recorded node `id`, started in action `number`, registered late, or was stopped within two actions without registering.
     pub(super) fn should_delay_registration(&self, number: u64, id: NodeId) -> bool {
         let later_actions = self.recording.actions().iter();
         let later_actions = later_actions.skip_while(|entry| entry.number <= number);
@@ -319,7 +319,7 @@ impl Player<'_, '_, '_> {
         self.await_log_cleanup(&nodes_to_clean)
     }
 
-    /// Waits until every running controller has the whole log of the leader.
+    /// Waits until the high watermark of every running controller has reached the leader's log end offset.
     pub(super) fn await_catch_up(&mut self) -> StepResult<()> {
         let Some(leader) = self.session.leader().and_then(|id| self.session.node(id)) else {
             return self.execute("run 3s").map(|_| ());
@@ -367,13 +367,13 @@ impl Player<'_, '_, '_> {
     /// Injects the recorded batches at `path` through the active controller. `options` is empty or ` uncommitted`.
     pub(super) fn inject_batches(&mut self, path: &str, options: &str) -> StepResult<()> {
         let id = self.recording.id();
-        // Batches that stay uncommitted are written by an isolated leader.
-        let state = if options.is_empty() {
+        // Uncommitted batches need an isolated leader: it is active, but cannot commit (`no writable`).
+        let condition = if options.is_empty() {
             "active"
         } else {
             "active and no writable"
         };
-        self.run_until(state, 30, has_active_controller)?;
+        self.run_until(condition, 30, has_active_controller)?;
         let command = format!("write ../../tests/lived/{id}/result.json/{path}{options}");
         for line in self.execute(&command)? {
             if line.starts_with("not written") || line.starts_with("warning") {

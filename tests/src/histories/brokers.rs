@@ -2,7 +2,8 @@
 //!
 //! Only the records that admin tools caused are injected from the recording. Registrations, fencing, elections and ISR changes come
 //! from the simulated brokers and controllers. Their order and batching depend on timing, so states are compared, not logs: after each
-//! action, the simulated cluster must reach the recorded state of every broker and partition.
+//! action, the simulated cluster must reach the recorded state of every broker and partition. In the messages, "there" is real Kafka
+//! and "here" is the simulation.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,7 +41,7 @@ pub struct BrokerVerdict {
 type ClusterSummary = BTreeMap<String, String>;
 
 /// Describes `image`, without the partitions of the `ignored` brokers. Broker epochs are offsets and differ between the logs, so the
-/// state only notes whether an epoch has changed since `before`.
+/// summary only notes whether an epoch has changed since `before`.
 fn summarize(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> ClusterSummary {
     let set = |ids: &[i32]| ids.iter().copied().collect::<BTreeSet<i32>>();
     let brokers = image.cluster().brokers().map(|broker| {
@@ -238,15 +239,15 @@ impl Replay<'_, '_, '_> {
         self.session.execute(command).map(drop)
     }
 
-    /// Runs until the active controller's state is `expected`, and stores its image in `before`. On a timeout, returns the difference.
+    /// Runs until the active controller's state is `expected`, and stores its image in `last_image`. On a timeout, returns the difference.
     fn await_state(
         &mut self,
         expected: &ClusterSummary,
-        before: &mut MetadataImage,
+        last_image: &mut MetadataImage,
     ) -> StepResult<Option<String>> {
         let current_state = |run: &Run| {
             run.active_node()
-                .map(|node| summarize(node.image(), before, &self.reconfigured_brokers))
+                .map(|node| summarize(node.image(), last_image, &self.reconfigured_brokers))
         };
         let mut lookahead = self.session.run().clone();
         let mut last_hash = None;
@@ -272,7 +273,7 @@ impl Replay<'_, '_, '_> {
                 name.map_or("no controller is active".to_owned(), describe),
             ));
         }
-        *before = lookahead
+        *last_image = lookahead
             .active_node()
             .map_or_else(MetadataImage::empty, |node| node.image().clone());
         let micros = (lookahead.now() - self.session.run().now()).as_micros();
@@ -412,7 +413,7 @@ impl Replay<'_, '_, '_> {
             return Ok(None);
         };
         let response_index = self.session.responses().len();
-        // The tool took seconds to start, in which restarted controllers registered.
+        // The real tool took seconds to start, which gave restarted controllers time to register.
         for line in ["run 2s", &command, "run until answered within 40s"] {
             self.execute(line)?;
         }
@@ -451,13 +452,13 @@ fn tool_batches(entry: &RecordedAction) -> Vec<&Batch> {
         return Vec::new();
     };
     let mut expects_change = tool == "leader-election" || tool.starts_with("reassign");
-    let is_membership =
+    let is_node_record =
         |record: &Record| is_broker_record(record) || record.is_controller_registration();
     entry
         .records
         .iter()
         .filter(|batch| tool != "features" && !batch.control)
-        .filter(|batch| !batch.records.iter().any(is_membership))
+        .filter(|batch| !batch.records.iter().any(is_node_record))
         .filter(|batch| {
             !batch.records.iter().all(changes_partition) || std::mem::take(&mut expects_change)
         })

@@ -25,7 +25,7 @@ pub(super) struct Checkpoints {
 pub(super) struct CheckpointsVerdict {
     /// Number of recorded checkpoints that the simulation wrote with the same offset and content.
     pub equal_count: usize,
-    /// Number of recorded checkpoints that the simulation lacks at that offset, although enough log bytes justify one there.
+    /// Number of recorded checkpoints that were due by log size, but that the simulation did not write at the same offset.
     pub shifted_count: usize,
     /// The equal checkpoints, by node and offset.
     pub matched: BTreeSet<(NodeId, i64)>,

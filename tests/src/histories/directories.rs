@@ -40,8 +40,7 @@ impl DirectorySummary {
         }
     }
 
-    /// All parts as text, by name.
-    fn describe(&self) -> BTreeMap<String, String> {
+    fn text_by_part(&self) -> BTreeMap<String, String> {
         let mut parts = self.small_files.clone();
         for base in &self.segment_offsets {
             parts.insert(format!("segment from {base}"), String::new());
@@ -100,7 +99,7 @@ impl Player<'_, '_, '_> {
                 continue;
             };
             let mut recorded = summarize_recorded(files, &self.recorded);
-            // Each node cleans its log at its own time, so only the common part is compared.
+            // The time at which old segments are deleted varies, so only the offsets that both logs still have are compared.
             let start = recorded.log_start.max(simulated.log_start);
             let is_common_start = |start: i64| start == 0 || matched.contains(&(id, start));
             let has_comparable_segments =
@@ -115,7 +114,7 @@ impl Player<'_, '_, '_> {
                     files.segment_offsets.clear();
                 }
             }
-            for mismatch in mismatches(&recorded.describe(), &simulated.describe()) {
+            for mismatch in mismatches(&recorded.text_by_part(), &simulated.text_by_part()) {
                 differences.push(format!("{label}, node {node}: {mismatch}"));
             }
         }

@@ -1,4 +1,4 @@
-//! Replays recorded `kafka-features` calls, and compares the finalized feature levels.
+//! Replays recorded `kafka-features` calls, and compares the finalized feature levels ("there": Kafka, "here": the simulation).
 
 use super::player::{Player, StepResult};
 use super::recording::LogEffect;

@@ -20,7 +20,7 @@ use crate::recorded::histories::Operation;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActionVerdict {
-    /// Number of the action, counted from 1.
+    /// Counted from 1.
     pub number: u64,
     pub differences: Vec<String>,
 }
@@ -234,8 +234,8 @@ fn compare_logs(
     let (mut only_recorded, mut only_simulated) = (Vec::new(), Vec::new());
     for step in align(&recorded.entries, &simulated.entries) {
         match step {
-            DiffOp::Both(index, actual) => {
-                let (expected, actual) = (&recorded.entries[index], &simulated.entries[actual]);
+            DiffOp::Both(index, sim_index) => {
+                let (expected, actual) = (&recorded.entries[index], &simulated.entries[sim_index]);
                 if !entries_match(expected, actual) {
                     report(
                         index,
@@ -254,9 +254,9 @@ fn compare_logs(
                 only_recorded.push(entry.raw_offset);
                 report(index, format!("only there: {}", describe(entry)));
             }
-            DiffOp::OnlySimulated(index, actual) => {
+            DiffOp::OnlySimulated(index, sim_index) => {
                 explained_drift += 1;
-                let entry = &simulated.entries[actual];
+                let entry = &simulated.entries[sim_index];
                 only_simulated.push(entry.raw_offset);
                 report(index, format!("only here: {}", describe(entry)));
             }
@@ -281,20 +281,20 @@ fn describe(entry: &Entry) -> String {
 
 /// Checks that each controller registered equally often in both logs, with the same endpoints and features.
 fn compare_registrations(recorded: &Log, simulated: &Log, global_differences: &mut Vec<String>) {
-    let names = recorded
+    let ids = recorded
         .registrations
         .keys()
         .chain(simulated.registrations.keys());
-    let names: BTreeSet<&String> = names.collect();
-    for name in names {
+    let ids: BTreeSet<&String> = ids.collect();
+    for id in ids {
         let records_of = |log: &Log| -> Vec<Record> {
-            let registrations = log.registrations.get(name).into_iter().flatten();
+            let registrations = log.registrations.get(id).into_iter().flatten();
             registrations.map(|(_, record)| record.clone()).collect()
         };
         let (expected, actual) = (records_of(recorded), records_of(simulated));
         if expected.len() != actual.len() {
             global_differences.push(format!(
-                "controller {name} registers {} times there, {} here",
+                "controller {id} registers {} times there, {} here",
                 expected.len(),
                 actual.len()
             ));
@@ -302,7 +302,7 @@ fn compare_registrations(recorded: &Log, simulated: &Log, global_differences: &m
             let mut pairs = expected.iter().zip(&actual);
             let mismatch = pairs.find(|(recorded, other)| recorded != other);
             global_differences.push(format!(
-                "controller {name} registers otherwise: {mismatch:?}"
+                "controller {id} registers otherwise: {mismatch:?}"
             ));
         }
     }

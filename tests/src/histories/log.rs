@@ -10,7 +10,7 @@ use simulator::SimDisk;
 use super::id_placeholders::IdPlaceholders;
 use super::recording::Recording;
 use crate::recorded::histories::Placeholders;
-use crate::recorded::json_diff::{RANDOM_FIELDS, is_empty, is_set};
+use crate::recorded::json_diff::{RANDOM_FIELDS, is_empty, is_unordered};
 use crate::recorded::{Batch as RecordedBatch, Record};
 
 /// The directory of the metadata partition on every simulated node.
@@ -104,11 +104,11 @@ impl Log {
 
     /// Converts a log offset to one that does not count the excluded records.
     pub(crate) fn normalized_offset(&self, offset: i64) -> i64 {
-        let before = self
+        let earlier_exclusions = self
             .excluded_offsets
             .iter()
             .filter(|excluded| **excluded < offset);
-        offset - before.count() as i64
+        offset - earlier_exclusions.count() as i64
     }
 
     /// Excludes the record at `offset`, which the other log lacks, from all normalized offsets.
@@ -138,7 +138,7 @@ pub(crate) fn normalize(value: &Value) -> Value {
         }
         Value::Array(items) => {
             let mut items: Vec<Value> = items.iter().map(normalize).collect();
-            if is_set(&items) {
+            if is_unordered(&items) {
                 items.sort_by_key(Value::to_string);
             }
             items.into()
@@ -162,13 +162,13 @@ fn is_default(value: &Value) -> bool {
 /// The ids and ports of the recording that the simulated cluster also uses: all except those that controllers generate.
 pub(crate) fn shared_placeholders(recording: &Recording) -> Placeholders {
     let Placeholders { ids, ports } = &recording.outcome.placeholders;
-    let is_controller_id = |name: &str| {
+    let is_controller_uuid = |name: &str| {
         let stem = name.split_once(['>', '.']).map_or("", |(stem, _)| stem);
         let mut controllers = recording.controllers().into_iter();
         controllers.any(|id| stem == format!("<dir-{id}") || stem == format!("<incarnation-{id}"))
     };
     let mut ids = ids.clone();
-    ids.retain(|name, _| !is_controller_id(name));
+    ids.retain(|name, _| !is_controller_uuid(name));
     Placeholders {
         ids,
         ports: ports.clone(),

@@ -1,4 +1,4 @@
-//! Drives a simulated cluster so that its elections and registrations follow a recording of real Kafka.
+//! Drives a simulated cluster ("here" in the messages) so that its elections and registrations follow a recording of Kafka ("there").
 
 use std::collections::BTreeSet;
 
@@ -76,8 +76,8 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         self.differences.push(difference.into());
     }
 
-    /// Runs until `condition` holds, which is `predicate` in scenario syntax. A copy of the run tries this first: if it times out, the
-    /// real run advances by only two seconds, and the result is `false`.
+    /// Runs until `predicate` holds; `condition` says the same in scenario syntax. A copy of the run tries this first: if it times out,
+    /// the real run advances by only two seconds, and the result is `false`.
     pub(super) fn run_until(
         &mut self,
         condition: &str,
@@ -280,8 +280,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         }
     }
 
-    /// The machine with the committed log, and its high watermark. This is the leader; without one, it is the machine
-    /// with the longest log of the newest epoch.
+    /// The leader and its high watermark. Without a leader: the machine with the most up-to-date log, and its log end offset.
     fn committed_log(&self) -> Option<(&Machine, i64)> {
         let world = self.session.world();
         if let Some(id) = self.session.leader() {
@@ -310,6 +309,7 @@ pub(super) fn has_active_controller(world: &World) -> bool {
     node.is_some_and(node::Node::is_active)
 }
 
+/// Whether the controller has no registration request to send (`Settled`), and its own metadata image lists it.
 fn is_registered(world: &World, id: NodeId) -> bool {
     let node = world.machine(id).and_then(Machine::node);
     node.is_some_and(|node| {

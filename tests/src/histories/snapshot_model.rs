@@ -2,7 +2,7 @@
 
 use image::{Delta, Dialect, MetadataImage};
 use kraftsim::json::{self, Secrets};
-use kraftsim::recorded::record;
+use kraftsim::recorded::record as encode_record;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Release;
 use serde_json::json;
@@ -57,7 +57,7 @@ pub(super) fn apply_record(
     recorded: &Record,
     dialect: &Dialect,
 ) -> Option<()> {
-    let record = VersionedRecord::decode(&record(&json!(recorded)).ok()?).ok()?;
+    let record = VersionedRecord::decode(&encode_record(&json!(recorded)).ok()?).ok()?;
     let is_transaction_marker = matches!(
         record.record,
         MetadataRecord::BeginTransaction(_)

@@ -34,7 +34,7 @@ impl Player<'_, '_, '_> {
         let has_arg = |word: &str| args.contains(&word);
         match tool.tool.as_str() {
             "metadata-quorum" if has_arg("describe") => {
-                self.await_described_effects(entry, pending)?;
+                self.await_printed_effects(entry, pending)?;
                 self.compare_quorum(entry, has_arg("--replication"))
             }
             "metadata-quorum" if has_arg("add-controller") => {
@@ -52,7 +52,7 @@ impl Player<'_, '_, '_> {
                 self.send_request(entry, &command, pending)
             }
             "features" if has_arg("describe") => {
-                self.await_described_effects(entry, pending)?;
+                self.await_printed_effects(entry, pending)?;
                 self.compare_features(entry);
                 Ok(())
             }
@@ -68,19 +68,19 @@ impl Player<'_, '_, '_> {
     }
 
     /// Replays the pending effects up to the log end offset that a `describe` command printed.
-    fn await_described_effects(
+    fn await_printed_effects(
         &mut self,
         entry: &RecordedAction,
         pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
-        let end = described_end(entry).unwrap_or(i64::MAX);
+        let end = highest_printed_offset(entry).unwrap_or(i64::MAX);
         let first_later = pending.iter().position(|effect| match effect {
             LogEffect::NewLeader(_, batch) | LogEffect::Generated(batch) => batch.end() > end,
             LogEffect::Injected(_, _, to) => *to >= end,
         });
         let rest = pending.split_off(first_later.unwrap_or(pending.len()));
-        let before = std::mem::replace(pending, rest);
-        self.await_effects(&before)?;
+        let printed_effects = std::mem::replace(pending, rest);
+        self.await_effects(&printed_effects)?;
         if !pending.is_empty() {
             return Ok(());
         }
@@ -315,7 +315,7 @@ impl Player<'_, '_, '_> {
 }
 
 /// The highest offset in the output of `kafka-metadata-quorum describe`, or `None` if the output has none.
-fn described_end(entry: &RecordedAction) -> Option<i64> {
+fn highest_printed_offset(entry: &RecordedAction) -> Option<i64> {
     let ends = entry.output.iter().filter_map(|line| {
         let status = line.strip_prefix("HighWatermark:").map(str::trim);
         let row = || line.split('\t').nth(2).map(str::trim);
@@ -345,7 +345,6 @@ fn resolve_ports(text: &str, placeholders: &Placeholders) -> String {
     })
 }
 
-/// The argument that follows a flag.
 pub(crate) fn flag_value<'a>(args: &[&'a str], flag: &str) -> Option<&'a str> {
     let index = args.iter().position(|arg| *arg == flag)?;
     args.get(index + 1).copied()
@@ -364,7 +363,7 @@ pub(crate) fn field<'a>(line: &'a str, label: &str) -> Option<&'a str> {
     rest.split_whitespace().next()
 }
 
-/// The name of the response's error code. `AdminResponse::Told` is a successful query.
+/// The name of the response's error code. `AdminResponse::Told` holds the result of a feature query, so it has no error.
 pub(super) fn simulated_code(admin_response: &AdminResponse) -> String {
     let code = match admin_response {
         AdminResponse::Raft(response) => match response {
@@ -413,7 +412,6 @@ pub(super) fn recorded_code(entry: &RecordedAction) -> String {
     format!("an error: {}", entry.output.join(" "))
 }
 
-/// Converts `DuplicateVoter` to `DUPLICATE_VOTER`.
 fn upper_snake_case(name: &str) -> String {
     let mut upper_snake_case = String::new();
     for (index, letter) in name.char_indices() {

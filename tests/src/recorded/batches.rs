@@ -21,7 +21,7 @@ pub struct Batch {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub noops_before: Option<u64>,
     pub records: Vec<Record>,
-    /// Set if the batch was moved to the earlier operator action that wrote it: the number of the action under which it was recorded.
+    /// The number of the operator action under which `result.json` lists this batch, if an earlier action wrote it; otherwise `None`.
     #[serde(skip)]
     pub found_in_action: Option<u64>,
 }

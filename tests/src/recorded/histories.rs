@@ -57,7 +57,7 @@ pub struct Outcome {
     /// Checkpoint files, in the order in which the recorder first found them on disk.
     #[serde(default)]
     pub checkpoints_seen: Vec<CheckpointFile>,
-    /// The contents of checkpoint files, by label.
+    /// The contents of checkpoint files, by [`CheckpointFile::content_key`].
     #[serde(default)]
     pub checkpoints: BTreeMap<String, DecodedCheckpoint>,
     /// The files of every controller, by the label of the `save` action and by node.

@@ -117,7 +117,7 @@ fn sorted(items: &[Value], sort_key: Option<fn(&Value) -> String>) -> Vec<&Value
 pub const RANDOM_FIELDS: [&str; 1] = ["lastContainedLogTimestamp"];
 
 /// Whether the items are the features or voters of a record. These are sets, so their order does not matter.
-pub fn is_set(items: &[Value]) -> bool {
+pub fn is_unordered(items: &[Value]) -> bool {
     items.iter().all(|item| {
         ["minSupportedVersion", "maxSupportedVersion", "voterId"]
             .iter()

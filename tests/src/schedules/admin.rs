@@ -62,7 +62,7 @@ const HOSTS: [&str; 14] = [
 ];
 
 impl Generator {
-    /// Sends a few requests, usually to the active controller. If none is active, usually runs the cluster until one is instead.
+    /// Sends a few requests, usually to the active controller. Without an active controller, it usually just waits for one.
     pub(super) fn send_admin_requests(&mut self) {
         if self.view.active_controllers().is_empty() && !self.rng.chance(1, 5) {
             return self.execute(
@@ -72,7 +72,7 @@ impl Generator {
         let Some(node) = self.pick_controller() else {
             return self.start_stopped_node();
         };
-        self.keep_brokers_alive(node);
+        self.register_or_heartbeat_brokers(node);
         for _ in 0..=self.rng.below(6) {
             let (op, mut request) = match self.rng.below(100) {
                 0..17 => (
@@ -114,7 +114,7 @@ impl Generator {
         }
     }
 
-    fn keep_brokers_alive(&mut self, node: i32) {
+    fn register_or_heartbeat_brokers(&mut self, node: i32) {
         for id in BROKERS {
             let command = match self.view.broker_epochs.get(&id).copied() {
                 None if self.rng.chance(3, 4) => json!({ "op": "registerBroker", "id": id }),
@@ -170,7 +170,7 @@ impl Generator {
         }
     }
 
-    fn config(&mut self, keys: &[ConfigKey]) -> Value {
+    fn random_config(&mut self, keys: &[ConfigKey]) -> Value {
         let (name, usual, unusual) = self.one_of(keys);
         let value = self.pick_biased(usual, unusual);
         match self.rng.below(60) {
@@ -187,7 +187,7 @@ impl Generator {
             _ => format!("t{}", self.rng.below(100)),
         };
         let configs: Value = (0..self.rng.below(4))
-            .map(|_| self.config(&TOPIC_KEYS))
+            .map(|_| self.random_config(&TOPIC_KEYS))
             .collect();
         let (mut partitions, mut replication_factor) = (
             self.pick_biased(&[1, 2, 3, 5, -1], &[0, -2, 10_001]),
@@ -246,7 +246,7 @@ impl Generator {
             } else {
                 keys
             };
-            let mut config = generator.config(keys);
+            let mut config = generator.random_config(keys);
             config["configOperation"] = operation.into();
             config
         });

@@ -22,7 +22,6 @@ impl Generator {
         }
     }
 
-    /// Appends a batch with many records or many bytes.
     pub(super) fn append_large_batch(&mut self) {
         if self.profile.has_controllers && self.rng.chance(2, 3) {
             return self.send_large_controller_request();
@@ -138,6 +137,7 @@ impl Generator {
                 if let Some(node) = self.pick(&self.view.running_nodes()) {
                     let end = self.view.state(node).log_end.max(0) as u64;
                     let offset = self.rng.below(end + 2);
+                    // `keep_below` truncates the log to this offset.
                     self.execute(json!({ "cmd": "restart", "node": node, "keep_below": offset }));
                 }
             }

@@ -50,7 +50,7 @@ pub fn first_difference(kafka: &[Value], simulated: &[Value]) -> Option<Differen
     })
 }
 
-/// Fields that are not compared: error messages and version strings.
+/// Error messages and version strings (`kafka` is the Kafka version).
 const IGNORED_FIELDS: [&str; 3] = ["errorMessage", "kafka", "clientSoftwareVersion"];
 
 /// Compares responses of `kraftsim drive` with those of the driver of real Kafka classes. The message of an error or of a
@@ -90,8 +90,8 @@ impl Equivalence for ResponseEquivalence {
     }
 
     fn sort_key_fn(&self, path: &str, _: &[Value]) -> Option<fn(&Value) -> String> {
-        let is_set = path.ends_with("grantingVoters") || path.ends_with("observers");
-        is_set.then_some(ToString::to_string as fn(&Value) -> String)
+        let is_unordered = path.ends_with("grantingVoters") || path.ends_with("observers");
+        is_unordered.then_some(ToString::to_string as fn(&Value) -> String)
     }
 
     fn may_be_missing(&self, kafka: &Value) -> bool {

@@ -23,7 +23,7 @@ pub struct Generator {
     /// Nodes that are partitioned from all others until the next connectivity change.
     isolated: Vec<i32>,
     pub(super) has_low_fault_rate: bool,
-    /// Whether controllers delay some work, such as writing no-op records when idle.
+    /// Whether controllers schedule deferred events: the periodic no-op records of `metadata.max.idle.interval.ms`.
     has_deferred_events: bool,
     schedule: Vec<Value>,
     responses: Vec<Value>,
@@ -278,7 +278,7 @@ impl Generator {
         }
     }
 
-    /// Injects a random fault or client request.
+    /// Injects a random fault or client request, regardless of the profile's event kinds.
     fn inject_generic_event(&mut self) {
         match self.rng.below(100) {
             0..30 => self.append(),

@@ -34,7 +34,6 @@ pub enum Termination {
     Died,
 }
 
-/// Why real Kafka could not run a schedule.
 #[derive(Debug, thiserror::Error)]
 pub enum KafkaError {
     #[error("the driver of Kafka's classes: {0}")]

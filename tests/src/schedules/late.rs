@@ -12,19 +12,18 @@ const MAX_RECENT_REQUESTS: usize = 60;
 /// The messages to deliver late, and the requests that can be duplicated.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LateMessages {
-    /// The ids of the messages that are held back.
-    delayed: BTreeSet<u64>,
+    delayed_ids: BTreeSet<u64>,
     /// The most recent requests, oldest first.
     requests: Vec<SentMessage>,
 }
 
 impl LateMessages {
     pub(super) fn is_delayed(&self, id: u64) -> bool {
-        self.delayed.contains(&id)
+        self.delayed_ids.contains(&id)
     }
 
     pub(super) fn delay(&mut self, id: u64) {
-        self.delayed.insert(id);
+        self.delayed_ids.insert(id);
     }
 
     pub(super) fn observe(&mut self, response: &DriverResponse) {
@@ -41,10 +40,10 @@ impl LateMessages {
 impl Generator {
     pub(super) fn deliver_late_or_duplicate(&mut self) {
         let in_flight = &self.view.in_flight;
-        self.late.delayed.retain(|id| in_flight.contains_key(id));
-        let delayed: Vec<u64> = self.late.delayed.iter().copied().collect();
+        self.late.delayed_ids.retain(|id| in_flight.contains_key(id));
+        let delayed: Vec<u64> = self.late.delayed_ids.iter().copied().collect();
         if let (Some(id), true) = (self.pick(&delayed), self.rng.chance(1, 2)) {
-            self.late.delayed.remove(&id);
+            self.late.delayed_ids.remove(&id);
             return self.execute(json!({ "cmd": "deliver", "id": id }));
         }
         self.send_duplicate();

@@ -21,8 +21,7 @@ impl Generator {
         }
     }
 
-    /// Kills a process. With a probability of one half, it restarts immediately. It may have lost the end of its log,
-    /// or all its data.
+    /// Kills a process. Half of the time it restarts immediately. It may lose the end of its log, or all its data.
     pub(super) fn kill(&mut self, node: i32) {
         let restarts = self.rng.chance(1, 2);
         let mut command =
@@ -164,7 +163,6 @@ impl Generator {
         }
     }
 
-    /// Makes the clock jump far ahead, or back.
     pub(super) fn jump_clock(&mut self) {
         let ms = self.one_of(&[
             3_000,

@@ -78,17 +78,17 @@ fn add_unusual_properties(line: ReleaseLine, props: &mut Value, rng: &mut Rng) {
             props[key] = (*rng.pick(values).unwrap_or(&"1")).into();
         }
     };
-    let quorum = |name: &str| format!("controller.quorum.{name}");
+    let key = |name: &str| format!("controller.quorum.{name}");
     let election = ["300", "1500", "50"];
-    set(3, &quorum("election.timeout.ms"), &election, rng);
+    set(3, &key("election.timeout.ms"), &election, rng);
     let backoff = ["50", "300", "5000"];
-    set(3, &quorum("election.backoff.max.ms"), &backoff, rng);
+    set(3, &key("election.backoff.max.ms"), &backoff, rng);
     let fetch = ["400", "1000", "5000"];
-    set(3, &quorum("fetch.timeout.ms"), &fetch, rng);
+    set(3, &key("fetch.timeout.ms"), &fetch, rng);
     let request = ["200", "700", "4000"];
-    set(3, &quorum("request.timeout.ms"), &request, rng);
-    set(3, &quorum("retry.backoff.ms"), &["0", "5", "100"], rng);
-    set(3, &quorum("append.linger.ms"), &["0", "10", "200"], rng);
+    set(3, &key("request.timeout.ms"), &request, rng);
+    set(3, &key("retry.backoff.ms"), &["0", "5", "100"], rng);
+    set(3, &key("append.linger.ms"), &["0", "10", "200"], rng);
     let segment_key = if line <= ReleaseLine::V4_0 {
         "metadata.log.segment.bytes"
     } else {
@@ -99,9 +99,9 @@ fn add_unusual_properties(line: ReleaseLine, props: &mut Value, rng: &mut Rng) {
     set(4, "metadata.max.retention.bytes", &["400", "1500"], rng);
     set(4, "metadata.max.retention.ms", &["100", "2000"], rng);
     if matches!(line, ReleaseLine::V4_3 | ReleaseLine::V4_4) {
-        set(3, &quorum("fetch.max.bytes"), &["1", "300"], rng);
+        set(3, &key("fetch.max.bytes"), &["1", "300"], rng);
         let snapshot = ["1", "100", "400"];
-        set(3, &quorum("fetch.snapshot.max.bytes"), &snapshot, rng);
+        set(3, &key("fetch.snapshot.max.bytes"), &snapshot, rng);
     }
     if line <= ReleaseLine::V4_0 {
         props["metadata.log.segment.min.bytes"] = "100".into();

@@ -21,7 +21,7 @@ pub const RELEASES: [Release; 6] = [
 pub(super) const CONTROLLERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const MAX_STEPS: usize = 3;
 
-/// Generates one to three steps (`Path::legs`) for three voters, plus one `kill -9`. Half of the paths may contain an unsupported
+/// Generates one to three steps for three voters, plus one `kill -9`. Half of the paths may contain an unsupported
 /// operation. No fault (`trouble`) is injected, because real servers cannot be crashed at a chosen disk operation.
 pub fn generate_path(seed: u64) -> Path {
     let mut rng = Rng::from_seed(seed).fork("path of real servers");
@@ -46,16 +46,17 @@ pub fn generate_path(seed: u64) -> Path {
             Step::Roll(changes, _) => {
                 let mut order = CONTROLLERS;
                 rng.shuffle(&mut order);
-                let release = common_release(&changes);
+                let release = target_release(&changes);
                 steps.extend(order.map(|id| roll_step(id, release)));
             }
-            Step::Restart(changes, _) => steps.push(restart_step(common_release(&changes))),
+            Step::Restart(changes, _) => steps.push(restart_step(target_release(&changes))),
             step => steps.push(step),
         }
     }
     let kill = Step::Kill(CONTROLLERS[rng.below(3) as usize]);
     steps.insert(rng.below(steps.len() as u64 + 1) as usize, kill);
     *path.steps_mut() = path_steps(steps);
+    // Kafka's default snapshot interval.
     path.checkpoints = Checkpoints::Hourly;
     // `tool` is the release of the `kafka-storage` that formats the nodes.
     path.tool = recorded_release(path.tool);
@@ -111,8 +112,8 @@ fn node_changes(releases: BTreeMap<NodeId, Release>) -> NodeChanges {
     }
 }
 
-/// The release in [`RELEASES`] for the minor version to which `changes` upgrades all nodes.
-fn common_release(changes: &NodeChanges) -> Release {
+/// The release in [`RELEASES`] for the minor version that all nodes run after `changes`.
+fn target_release(changes: &NodeChanges) -> Release {
     let first = changes.releases.values().next();
     recorded_release(*first.expect("a generated path names every node's release"))
 }

@@ -1,4 +1,4 @@
-//! Extracts a comparable outcome of an upgrade path from a recording of real Kafka or from a rehearsal (a simulation).
+//! Extracts a comparable outcome of an upgrade path from a recording of real Kafka ("there") or from a rehearsal (a simulation, "here").
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -79,6 +79,7 @@ impl PathOutcome {
         // `refusal` is the error with which a process exited.
         let exited_nodes = nodes.filter(|(_, node)| node.refusal.is_some());
         let last_phase = phases.last();
+        // `facts` holds the final voters and feature levels.
         let quorum = last_phase.and_then(|phase| phase.facts.as_ref());
         let version = quorum.and_then(|state| state.metadata_version);
         let version = version.map(|level| ("metadata.version".to_owned(), level));

@@ -24,8 +24,7 @@ const RAFT_TIMEOUTS_MS: [(&str, u32); 3] = [
     ("controller.quorum.fetch.timeout.ms", 8_000),
     ("controller.quorum.request.timeout.ms", 8_000),
 ];
-/// Maximum time from a start until a leader is elected.
-const START_TIMEOUT_SECS: u32 = 240;
+const LEADER_WAIT_SECS: u32 = 240;
 const ADMIN_CONFIG_ARGS: [&str; 2] = ["--command-config", "@FILES@/admin.properties"];
 /// The number of actions at the end of a recording that query the quorum and the finalized features.
 const FINAL_QUERIES: usize = 2;
@@ -150,7 +149,7 @@ fn stop(id: NodeId, signal: &str) -> Value {
 
 fn start(nodes: impl Into<Value>, release: Option<Release>) -> Value {
     let mut action =
-        json!({"start": nodes.into(), "may_fail": true, "quiet": 2, "timeout": START_TIMEOUT_SECS});
+        json!({"start": nodes.into(), "may_fail": true, "quiet": 2, "timeout": LEADER_WAIT_SECS});
     if let Some(release) = release {
         action["version"] = release.name().into();
     }
@@ -196,7 +195,7 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[RecordedActi
         checkpoints: Checkpoints::Hourly,
         start: Start {
             release: release_of(first)?,
-            trouble: None,
+            trouble: None, // No injected fault.
         },
         legs: path_steps(steps),
     };

@@ -39,7 +39,7 @@ const PGO_WORKLOAD: [&str; 3] = [
     "rehearse --path simulations/upgrades/to-4.4.path",
 ];
 
-/// Builds the program for the `host` target, with an optional extra rustc `flag`. `.ci/page` embeds the WebAssembly simulator in it.
+/// Builds the program for the `host` target, with an optional rustc `flag`. The script `.ci/page` builds it with the WebAssembly simulator.
 fn build(host: &str, flag: Option<String>) -> Result<(), String> {
     let mut flags = Vec::from_iter(flag);
     flags.extend(cfg!(target_os = "linux").then(|| "-Ctarget-feature=+crt-static".to_owned()));
@@ -104,13 +104,13 @@ fn write_checksum(path: &Path) -> Result<(), Box<dyn Error>> {
 }
 
 pub(super) fn run() -> TaskResult {
-    let target =
+    let target_dir =
         std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| "target".into(), PathBuf::from);
-    let (target, host) = (root().join(target), rustc_print("host-tuple")?);
-    let dist = target.join("dist");
+    let (target_dir, host) = (root().join(target_dir), rustc_print("host-tuple")?);
+    let dist = target_dir.join("dist");
     let program = format!("kraftsim{}", std::env::consts::EXE_SUFFIX);
     let kraftsim = |args: &[&str]| stdout_of(Command::new(dist.join(&program)).args(args));
-    let built_program = target.join(&host).join("dist").join(&program);
+    let built_program = target_dir.join(&host).join("dist").join(&program);
     build_optimised(&host, &built_program)?;
     fs::create_dir_all(&dist)?;
     fs::copy(built_program, dist.join(&program))?;

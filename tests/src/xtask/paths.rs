@@ -86,7 +86,7 @@ fn relevant_fields(mut result: Value) -> Value {
     result
 }
 
-fn verdicts(args: &Args) -> Result<Vec<(String, PathVerdict)>, Box<dyn Error>> {
+fn record_and_compare(args: &Args) -> Result<Vec<(String, PathVerdict)>, Box<dyn Error>> {
     let seeds = args.path_seeds.map_or(0..0, |range| range.from..range.to);
     for seed in seeds.clone() {
         record_path(seed, &args.folder)?;
@@ -121,7 +121,7 @@ fn report(verdicts: &[(String, PathVerdict)]) -> io::Result<()> {
 }
 
 pub(super) fn run(args: &Args) -> TaskResult {
-    let (verdicts, known) = (verdicts(args)?, known_differences());
+    let (verdicts, known) = (record_and_compare(args)?, known_differences());
     // Ignore write errors, such as a closed pipe.
     let _ = if args.table {
         io::stdout().write_all(page(&verdicts, &known).as_bytes())
