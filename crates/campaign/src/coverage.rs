@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use disk::regular;
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use files::format_version;
 use files::limits::MAX_COVERAGE_BYTES;
 use files::new_folder::save_file;
@@ -75,8 +75,9 @@ impl CoverageFile {
             Some((key, seeds.parse().ok().filter(|_| fields.next().is_none())?))
         };
         let lines = lines.map(|(index, text)| {
-            parse_line(text)
-                .ok_or_else(|| unreadable(format!("line {}: {}", index + 1, visible(text))))
+            parse_line(text).ok_or_else(|| {
+                unreadable(format!("line {}: {}", index + 1, escape_unprintable(text)))
+            })
         });
         lines.collect::<Result<_, _>>().map(CoverageFile)
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use scenario::{duration, nearest};
 use search::explore::{
     FAULT_ALIASES, FaultContract, QuorumKind, Recipe, RecipeError, stored_fault,
@@ -59,7 +59,7 @@ struct FaultsOnly {
 pub(super) fn parse_recipe(text: &str) -> Result<Recipe, String> {
     let entries: Entries = toml::from_str(text).map_err(|error| {
         let line = error.span().map_or(1, |span| line_of(text, span.start));
-        format!("line {line}: {}", visible(error.message()))
+        format!("line {line}: {}", escape_unprintable(error.message()))
     })?;
     let faults = toml::from_str::<FaultsOnly>(text).map(|only| only.faults);
     let mut file = ProfileFile {
@@ -163,7 +163,7 @@ impl ProfileFile<'_> {
             Some(suggestion) => format!("did you mean `{suggestion}`?"),
             None => format!("there are {}", KEYS.join(", ")),
         };
-        let message = format!("there is no key `{}`; {advice}", visible(key));
+        let message = format!("there is no key `{}`; {advice}", escape_unprintable(key));
         Err(self.error_at(value, &message))
     }
 
@@ -227,8 +227,8 @@ impl ProfileFile<'_> {
         }
         let message = format!(
             "`{}` is {}, and must be {expected}",
-            visible(key),
-            visible(&excerpt)
+            escape_unprintable(key),
+            escape_unprintable(&excerpt)
         );
         self.error_at(value, &message)
     }

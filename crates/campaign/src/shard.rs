@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use files::format_version;
 use files::limits::MAX_SHARD_BYTES;
 use files::new_folder::save_file;
@@ -107,12 +107,12 @@ impl ShardFile {
             Diagnosis::new("this is not the file of a shard")
                 .at(path.display().to_string())
                 .expected("a file that `explore --shard I/N --out FILE` wrote")
-                .found(visible(reason))
+                .found(escape_unprintable(reason))
         };
         let text = files::text_file::read(path, MAX_SHARD_BYTES).map_err(|reason| {
             Diagnosis::new("the file of a shard cannot be read")
                 .at(path.display().to_string())
-                .found(visible(&reason))
+                .found(escape_unprintable(&reason))
                 .advice("name the files that `explore --shard I/N --out FILE` wrote")
         })?;
         let document: Value =
@@ -190,10 +190,17 @@ impl ShardFile {
             let skipped = common_prefix.count().saturating_sub(30);
             let excerpt = |text: &str| {
                 let part: String = text.chars().skip(skipped).take(60).collect();
-                format!("{}{}", if skipped > 0 { "…" } else { "" }, visible(&part))
+                format!(
+                    "{}{}",
+                    if skipped > 0 { "…" } else { "" },
+                    escape_unprintable(&part)
+                )
             };
             let (ours, theirs) = (excerpt(&ours), excerpt(&theirs));
-            Some(format!("`{}` {ours}, not {theirs}", visible(key)))
+            Some(format!(
+                "`{}` {ours}, not {theirs}",
+                escape_unprintable(key)
+            ))
         } else if self.seeds != other.seeds {
             Some(format!("the seeds {}, not {}", self.seeds, other.seeds))
         } else if self.shard.count != other.shard.count {
@@ -207,7 +214,7 @@ impl ShardFile {
                 || versions
                     .iter()
                     .all(|version| COMPATIBLE_VERSIONS.contains(version));
-            let [ours, theirs] = versions.map(visible);
+            let [ours, theirs] = versions.map(escape_unprintable);
             (!have_same_runs).then(|| format!("kraftsim {ours}, not {theirs}"))
         }
     }

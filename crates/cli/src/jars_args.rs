@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::path::Path;
 
 use clap::Args;
-use engine::describe::{shell, visible};
+use engine::describe::{escape_unprintable, shell};
 use invariants::Skip;
 use jvm::Jars;
 use releases::Release;
@@ -75,7 +75,12 @@ impl JvmGuard {
         for jars in &self.0 {
             let path = jars.path().to_string_lossy();
             for note in jars.notes() {
-                writeln!(console.err, "note: {}: {}", visible(&path), visible(&note))?;
+                writeln!(
+                    console.err,
+                    "note: {}: {}",
+                    escape_unprintable(&path),
+                    escape_unprintable(&note)
+                )?;
             }
         }
         Ok(())

@@ -5,7 +5,7 @@
 //!
 //! Reading order: [`Time`] (simulated microseconds), [`Rng`] (xoshiro256++ with named streams), [`Draws`] (random numbers that a test can
 //! override and log), [`Digest`] (the hash with which runs are compared), [`java`] (the iteration orders of Java's collections).
-//! [`visible`] escapes unprintable characters; its output is stored in scenario files and must not change. [`unless_stopped`] makes a run
+//! [`escape_unprintable`] writes text that scenario files store, so its output must not change. [`unless_stopped`] makes a run
 //! cancellable.
 //!
 //! ```
@@ -20,19 +20,19 @@
 mod compat;
 mod digest;
 mod draws;
+mod escape;
 mod fingerprint;
 pub mod java;
 mod recent;
 mod rng;
 mod stop;
 mod time;
-mod visible;
 
 pub use digest::Digest;
 pub use draws::{Draw, Draws};
+pub use escape::{escape_unprintable, needs_escape, push_escape};
 pub use fingerprint::Fingerprint;
 pub use recent::RecentResults;
 pub use rng::Rng;
 pub use stop::{unless_stopped, unwind_if_stopped};
 pub use time::Time;
-pub use visible::{needs_escape, push_escape, visible};

@@ -21,6 +21,7 @@ pub use crate::playback::{
 };
 pub use crate::run::setting::ClusterSpec as Setting;
 pub use crate::run::{ActionOutput as Said, BugOverrides as Quirks};
+pub use determinism::escape_unprintable as visible;
 
 #[doc(hidden)]
 impl Run {

@@ -82,11 +82,11 @@ pub fn config_for_any_release(
     releases: &[Rules],
     properties: &Properties,
 ) -> Result<ServerConfig, ConfigError> {
-    parse_for_any(releases, &resolve(properties.iter(), &mut RealSources)?)
+    parse_with_first_accepting_release(releases, &resolve(properties.iter(), &mut RealSources)?)
 }
 
 /// Like [`config_for_any_release`], for `values` whose config provider references are already resolved.
-pub(crate) fn parse_for_any(
+pub(crate) fn parse_with_first_accepting_release(
     releases: &[Rules],
     values: &BTreeMap<String, String>,
 ) -> Result<ServerConfig, ConfigError> {

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use disk::path::{PathError, sanitize_relative};
 use disk::{Disk, EntryKind, path};
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use terminal::{Console, Diagnosis};
 
 use crate::replace::{folder_of, temp_builder};
@@ -62,7 +62,7 @@ impl Access {
             let _ = writeln!(
                 console.err,
                 "warning: {} can hold secrets, such as SCRAM keys and passwords; it is written with mode 0600, do not share it",
-                visible(&path.display().to_string())
+                escape_unprintable(&path.display().to_string())
             );
         }
     }

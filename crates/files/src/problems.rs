@@ -1,7 +1,7 @@
 //! Formats an error in the text of a scenario: the line, a marker, the description and a suggestion.
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use scenario::Problem;
 use terminal::Style;
 
@@ -37,16 +37,16 @@ pub fn render(name: &str, text: &str, problem: &Problem, style: Style) -> String
     let annotation = AnnotationKind::Primary.span(span);
     let snippet = Snippet::source(text)
         .line_start(1)
-        .path(visible(name))
+        .path(escape_unprintable(name))
         .annotation(annotation);
     let mut report = vec![
         Level::ERROR
-            .primary_title(visible(&problem.message).into_owned())
+            .primary_title(escape_unprintable(&problem.message).into_owned())
             .element(snippet),
     ];
     if let Some(suggestion) = &problem.suggestion {
         report.push(Group::with_title(
-            Level::HELP.secondary_title(visible(suggestion).into_owned()),
+            Level::HELP.secondary_title(escape_unprintable(suggestion).into_owned()),
         ));
     }
     let renderer = match style {

@@ -7,7 +7,7 @@ use records::feature::{METADATA_VERSION, MetadataVersion, UnstableFeatureVersion
 use records::metadata::{VersionedRecord, record_version_for};
 use releases::Rules;
 
-use crate::content::{CommittedBatch, introducing_builds};
+use crate::content::{CommittedBatch, custom_builds_for_version};
 use crate::controller_model::{Replay, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
@@ -73,7 +73,7 @@ fn find_snapshot_difference(
     let mut capable_readers = readers.iter().filter(|rules| supports_levels(rules, state));
     // A custom Kafka build and a later release may give one level different meanings, so check custom records only with that build.
     let is_custom_record = |record: &VersionedRecord| {
-        record.as_opaque().is_some() || introducing_builds(record).next().is_some()
+        record.as_opaque().is_some() || custom_builds_for_version(record).next().is_some()
     };
     if let Some(rules) = custom_build_rules(state, readers)
         && (capable_readers.clone().next().is_none() || records.iter().any(is_custom_record))

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::content::{introducing_builds, sets_metadata_version};
+use super::content::{custom_builds_for_version, sets_metadata_version};
 use super::{Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation};
 use crate::SourceKind;
 
@@ -205,7 +205,7 @@ impl BootstrapAsFormatted {
 fn are_as_expected(written: &[VersionedRecord], expected: &[VersionedRecord]) -> bool {
     let mut rest = expected.iter().peekable();
     let all_match = written.iter().all(|record| {
-        let has_custom_version = introducing_builds(record).next().is_some();
+        let has_custom_version = custom_builds_for_version(record).next().is_some();
         let matched = rest.next_if(|next| {
             next.record == record.record && (has_custom_version || next.version == record.version)
         });

@@ -69,7 +69,9 @@ fn decode_records(batch: &Batch) -> impl Iterator<Item = VersionedRecord> {
 }
 
 /// The custom Kafka builds (user-supplied jars) that may have introduced this record's version.
-pub(crate) fn introducing_builds(record: &VersionedRecord) -> impl Iterator<Item = &'static Build> {
+pub(crate) fn custom_builds_for_version(
+    record: &VersionedRecord,
+) -> impl Iterator<Item = &'static Build> {
     let kind = record.record.kind();
     // A version that no release's schema declares can come from any build, because Kafka does not reject undeclared versions.
     let is_unknown = move || {

@@ -6,7 +6,7 @@ use records::NodeId;
 use records::build::Schemas;
 
 use crate::check_summary::Skip;
-use crate::content::{CommittedBatch, introducing_builds};
+use crate::content::{CommittedBatch, custom_builds_for_version};
 use crate::image_replays::{ImageReplays, ReplayResult};
 use crate::observation::{Observation, Observed};
 
@@ -21,7 +21,7 @@ pub(crate) fn checks_to_skip(event: Observed<'_>) -> impl Iterator<Item = Skip> 
         .iter()
         .filter_map(|record| match record.as_opaque() {
             Some(_) => Some(Skip::UnknownRecord),
-            None => introducing_builds(record)
+            None => custom_builds_for_version(record)
                 .next()
                 .and(Some(Skip::UnknownRecordVersion)),
         })

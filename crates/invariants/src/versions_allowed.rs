@@ -9,7 +9,7 @@ use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
 use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
 use releases::Rules;
 
-use super::content::introducing_builds;
+use super::content::custom_builds_for_version;
 use super::logs::Logs;
 use super::{Breach, Checker, Context, Coverage, Observed};
 
@@ -96,7 +96,7 @@ impl VersionsAllowed {
     /// does not support, which ensures that no node still runs that release.
     fn allows_build_version(&self, record: &VersionedRecord) -> bool {
         let version = MetadataVersion(self.metadata_version);
-        introducing_builds(record).any(|build| {
+        custom_builds_for_version(record).any(|build| {
             let since = build
                 .record(record.record.api_key(), record.version)
                 .and_then(|new| new.since);

@@ -16,7 +16,7 @@ use crate::plan_runner::PlanRunner;
 
 impl PlanRunner<'_> {
     /// The broker-only nodes that no step has stopped. Combined nodes are left out, because they are rolled as controllers.
-    pub(super) fn separate_brokers(&self) -> Vec<NodeId> {
+    pub(super) fn broker_only_nodes(&self) -> Vec<NodeId> {
         let mut all = BTreeSet::from_iter(self.cluster.ids());
         all.retain(|id| !self.is_controller(*id));
         all.extend(self.run().registered_brokers().keys());
@@ -30,8 +30,12 @@ impl PlanRunner<'_> {
     }
 
     /// Restarts a broker that is known only from its registration. Returns `false` if it did not stop in time.
-    pub(super) fn restart_registered(&mut self, id: NodeId, release: Option<Release>) -> bool {
-        if !self.stop_registered(id) {
+    pub(super) fn restart_registered_broker(
+        &mut self,
+        id: NodeId,
+        release: Option<Release>,
+    ) -> bool {
+        if !self.stop_registered_broker(id) {
             return false;
         }
         self.cluster.act(ClientAction::StartBroker(id, release));
@@ -40,7 +44,7 @@ impl PlanRunner<'_> {
     }
 
     /// Stops a broker that is known only from its registration. Returns `false` if it did not stop in time.
-    pub(super) fn stop_registered(&mut self, id: NodeId) -> bool {
+    pub(super) fn stop_registered_broker(&mut self, id: NodeId) -> bool {
         let is_down = |run: &Run| !run.registered_brokers()[&id].is_up();
         self.cluster.act(ClientAction::StopBroker(id));
         if !self.cluster.run_until(STOP_TIMEOUT, is_down) {
@@ -65,7 +69,7 @@ impl PlanRunner<'_> {
         let Some(active) = active.filter(|_| !has_broker_roll) else {
             return true;
         };
-        let old = self.separate_brokers().into_iter().filter_map(|id| {
+        let old = self.broker_only_nodes().into_iter().filter_map(|id| {
             let max_level = max_level(active.image().cluster().broker(id)?, feature);
             (max_level < level).then_some(OldBroker { max_level, id })
         });

@@ -75,7 +75,7 @@ impl PlanRunner<'_> {
                 self.missing_node_changes(changes, None, phase)
             }
             Step::RollBrokers(release) => {
-                let mut ids = self.separate_brokers();
+                let mut ids = self.broker_only_nodes();
                 if ids.is_empty() {
                     ids.extend(self.stopped.iter().filter(|id| {
                         !self.is_controller(**id) && !starts_node(later, **id, Some(*release))

@@ -15,7 +15,7 @@ impl PlanRunner<'_> {
         if self.run().world().machine(id).is_some() {
             self.stop(&[id]);
         } else if self.run().brokers().any(|broker| broker.id() == id) {
-            self.stop_registered(id);
+            self.stop_registered_broker(id);
         }
         self.stopped.insert(id);
     }

@@ -182,7 +182,7 @@ impl<'a> PlanRunner<'a> {
                 self.start(&all, order);
             }
             Step::Roll(changes, order) => self.roll(changes, order),
-            Step::RollBrokers(release) => self.roll_brokers(&self.separate_brokers(), *release),
+            Step::RollBrokers(release) => self.roll_brokers(&self.broker_only_nodes(), *release),
             Step::UpdateFeature { feature, level, .. }
                 if !self.roll_old_brokers(feature, *level) => {}
             Step::UpdateFeature { .. } => self.update_features(step),
@@ -326,7 +326,7 @@ impl<'a> PlanRunner<'a> {
     /// Restarts a node with `changes`. Returns `false` if it could not be stopped.
     fn restart(&mut self, id: NodeId, changes: &NodeChanges) -> bool {
         if self.run().world().machine(id).is_none() {
-            return self.restart_registered(id, changes.releases.get(&id).copied());
+            return self.restart_registered_broker(id, changes.releases.get(&id).copied());
         }
         if !self.stopped.contains(&id) {
             self.stop(&[id]);

@@ -1,6 +1,6 @@
 //! Reproduces the output of Kafka's own tools for a cluster, line for line.
 
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use engine::run::Run;
 use raft::message::{DescribeQuorumResponse, ReplicaStateInfo, Response, VoterListeners};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions};
@@ -57,7 +57,7 @@ fn status(run: &Run, response: &DescribeQuorumResponse) -> Option<Vec<String>> {
     let machine = run.world().machine(leader.replica.id)?;
     let cluster_id = machine.process()?.cluster_id();
     let lines = [
-        ("ClusterId", visible(cluster_id).into_owned()),
+        ("ClusterId", escape_unprintable(cluster_id).into_owned()),
         ("LeaderId", quorum.leader_id.to_string()),
         ("LeaderEpoch", quorum.leader_epoch.to_string()),
         ("HighWatermark", quorum.high_watermark.to_string()),

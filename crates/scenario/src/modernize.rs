@@ -2,7 +2,7 @@
 //! preserved.
 
 use crate::condition_table::standard_name;
-use crate::group::is_ambiguous;
+use crate::quantifier::is_ambiguous;
 use crate::token::tokenize;
 use crate::verbs::assertion::Assertion;
 use crate::{Command, Problem, parse, parse_command};

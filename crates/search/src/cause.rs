@@ -129,7 +129,8 @@ fn trigger_positions(journal: &[JournalEntry]) -> Vec<usize> {
 /// Finds the messages that advanced the receiver's vector clock. Maps each one's arrival position to its send position.
 fn clock_advancing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
     let mut clocks: BTreeMap<NodeId, VectorClock> = BTreeMap::new();
-    let mut in_flight: BTreeMap<(NodeId, NodeId, &str), VecDeque<InFlightMessage>> = BTreeMap::new();
+    let mut in_flight: BTreeMap<(NodeId, NodeId, &str), VecDeque<InFlightMessage>> =
+        BTreeMap::new();
     let mut clock_advancing_arrivals = BTreeMap::new();
     for (at, entry) in journal.iter().enumerate() {
         let Some(node) = entry.node else { continue };

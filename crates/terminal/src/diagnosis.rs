@@ -2,7 +2,7 @@
 
 use std::{fmt, io};
 
-use determinism::visible;
+use determinism::escape_unprintable;
 use disk::tree::SkippedEntry;
 
 #[doc(hidden)]
@@ -86,7 +86,7 @@ impl Diagnosis {
 
 impl fmt::Display for Diagnosis {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "error: {}", visible(&self.message))?;
+        writeln!(f, "error: {}", escape_unprintable(&self.message))?;
 
         let parts = [
             ("at:", self.location.as_slice()),
@@ -97,7 +97,7 @@ impl fmt::Display for Diagnosis {
         for (label, lines) in parts {
             for (index, line) in lines.iter().enumerate() {
                 let label = if index == 0 { label } else { "" };
-                writeln!(f, "  {label:<9} {}", visible(line))?;
+                writeln!(f, "  {label:<9} {}", escape_unprintable(line))?;
             }
         }
         Ok(())

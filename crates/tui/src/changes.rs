@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use engine::playback::inspect;
 use engine::run::Run;
 use records::NodeId;
@@ -34,7 +34,11 @@ pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
     }
     if stop + 1 == replay.stops().len() {
         let verdict = format!("The run has {}", replay.judgement);
-        lines.extend(verdict.lines().map(|line| visible(line).into_owned()));
+        lines.extend(
+            verdict
+                .lines()
+                .map(|line| escape_unprintable(line).into_owned()),
+        );
     }
     lines
 }

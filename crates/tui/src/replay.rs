@@ -1,6 +1,6 @@
 //! [`Replay`]: a scenario that was run, with everything that is needed to show it event by event.
 
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use engine::judge::{Judgement, Transcript};
 use engine::observer::{EventData, Importance, JournalEntry, JournalEvent};
 use engine::playback::{History, Options, Stop};
@@ -142,7 +142,7 @@ impl Replay {
 
     pub(super) fn describe(&self, entry: &JournalEntry) -> String {
         let line = entry.description();
-        self.id_placeholders.replace(&visible(&line))
+        self.id_placeholders.replace(&escape_unprintable(&line))
     }
 
     /// The simulation's state before a stop; `None` for the first stop.

@@ -301,9 +301,7 @@ fn compare_registrations(recorded: &Log, simulated: &Log, global_differences: &m
         } else if expected != actual {
             let mut pairs = expected.iter().zip(&actual);
             let mismatch = pairs.find(|(recorded, other)| recorded != other);
-            global_differences.push(format!(
-                "controller {id} registers otherwise: {mismatch:?}"
-            ));
+            global_differences.push(format!("controller {id} registers otherwise: {mismatch:?}"));
         }
     }
 }

@@ -40,7 +40,9 @@ impl LateMessages {
 impl Generator {
     pub(super) fn deliver_late_or_duplicate(&mut self) {
         let in_flight = &self.view.in_flight;
-        self.late.delayed_ids.retain(|id| in_flight.contains_key(id));
+        self.late
+            .delayed_ids
+            .retain(|id| in_flight.contains_key(id));
         let delayed: Vec<u64> = self.late.delayed_ids.iter().copied().collect();
         if let (Some(id), true) = (self.pick(&delayed), self.rng.chance(1, 2)) {
             self.late.delayed_ids.remove(&id);

@@ -87,7 +87,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
         writeln!(
             console.err,
             "failed: {}",
-            engine::describe::visible(failure)
+            engine::describe::escape_unprintable(failure)
         )?;
     }
     Ok(Exit::failed_if(jar_checks.failures.len() as u64))

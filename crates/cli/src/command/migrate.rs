@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::Args;
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use engine::playback::Options;
 use engine::{migrate_scenario, with_expected_violations};
 use files::scenarios;
@@ -65,7 +65,7 @@ fn migrate(
 ) -> Result<Exit, CommandError> {
     let reseed = args.reseed;
     let has_passed = run.status() == RunStatus::Passed;
-    let name = visible(&run.source.name).into_owned();
+    let name = escape_unprintable(&run.source.name).into_owned();
     if let Some(version) = run.scenario.version().filter(|version| *version >= args.to) {
         let state = if has_passed {
             ""
@@ -119,7 +119,7 @@ fn report_failure(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     render::print_details(console, run)?;
-    let name = visible(&run.source.name);
+    let name = escape_unprintable(&run.source.name);
     writeln!(console.out, "{name}: NOT migrated{advice}")?;
     Ok(Exit::Failed)
 }
@@ -131,7 +131,11 @@ fn write(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     overwrite(&run.source, text, "migrate")?;
-    writeln!(console.out, "{}: {message}", visible(&run.source.name))?;
+    writeln!(
+        console.out,
+        "{}: {message}",
+        escape_unprintable(&run.source.name)
+    )?;
     Ok(Exit::SUCCESS)
 }
 
@@ -224,7 +228,7 @@ fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
     let lines = changed.map(|statement| {
         let span = statement.demand.span.start..statement.command.span.end;
         let line = LineColumn::from_offset(&text, span.start).line;
-        format!("check line {line}: {}", visible(&text[span]))
+        format!("check line {line}: {}", escape_unprintable(&text[span]))
     });
     lines.collect()
 }

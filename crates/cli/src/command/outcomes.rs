@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use engine::describe::{shell, visible};
+use engine::describe::{escape_unprintable, shell};
 use engine::judge::Checks;
 use engine::observer::{BootstrapOutcome, Difference};
 use engine::playback::{Options, ScenarioOutcome};
@@ -71,20 +71,24 @@ pub(crate) fn most_frequent_first(mut rows: Vec<Row>) -> Vec<Row> {
 
 pub(crate) fn print(console: &mut Console, heading: &str, rows: &[Row]) -> io::Result<()> {
     if !rows.is_empty() {
-        print_line(console, Tone::Strong, &visible(heading))?;
+        print_line(console, Tone::Strong, &escape_unprintable(heading))?;
     }
     for row in rows {
         let is_clean = row.outcome.differences.is_empty()
             && row.outcome.exited.is_empty()
             && row.outcome.source.is_some();
         let tone = if is_clean { Tone::Good } else { Tone::Warning };
-        let text = console.paint(tone, &visible(&row.outcome.to_string()));
+        let text = console.paint(tone, &escape_unprintable(&row.outcome.to_string()));
         writeln!(console.out, "{:>7}  {text}", row.count)?;
         for failure in &row.failures {
-            let failure = console.paint(Tone::Bad, &visible(failure));
+            let failure = console.paint(Tone::Bad, &escape_unprintable(failure));
             writeln!(console.out, "         {failure}")?;
         }
-        writeln!(console.out, "         {}", visible(&row.repeat_command))?;
+        writeln!(
+            console.out,
+            "         {}",
+            escape_unprintable(&row.repeat_command)
+        )?;
     }
     Ok(())
 }

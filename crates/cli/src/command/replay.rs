@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use determinism::Time;
 use disk::regular;
-use engine::describe::{counted, visible};
+use engine::describe::{counted, escape_unprintable};
 use engine::playback::Options;
 use files::json::Secrets;
 use files::limits::MAX_RECORDED_RUN_BYTES;
@@ -307,7 +307,7 @@ fn compare(
         writeln!(console.out, "  {name}  {text}")?;
     }
     for problem in warnings.iter().chain(&failures) {
-        let message = visible(&problem.message);
+        let message = escape_unprintable(&problem.message);
         writeln!(
             console.out,
             "only in the second run, line {}: {message}",
@@ -352,6 +352,6 @@ impl TraceEvent {
 impl fmt::Display for TraceEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let time = Time::from_micros(self.at_us);
-        write!(f, "{time}  {}", visible(&self.message))
+        write!(f, "{time}  {}", escape_unprintable(&self.message))
     }
 }

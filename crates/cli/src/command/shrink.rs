@@ -8,7 +8,7 @@ use std::time::Instant;
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use engine::TrialEnd;
-use engine::describe::{counted, visible};
+use engine::describe::{counted, escape_unprintable};
 use engine::judge::{Checks, Status, describe_causes};
 use engine::playback::Options;
 use files::json::Secrets;
@@ -127,7 +127,7 @@ impl ShrinkResult {
         bugs: Vec<&'static str>,
         checks: Checks,
     ) -> Self {
-        let verdict = visible(&shrunk.failure).into_owned();
+        let verdict = escape_unprintable(&shrunk.failure).into_owned();
         ShrinkResult {
             text: format!("# {verdict}.\n{}", shrunk.scenario),
             verdict: match &bugs[..] {
@@ -263,7 +263,12 @@ fn report_nothing_to_shrink(
             )
         },
     );
-    writeln!(console.err, "{}: {}", source.name, visible(&reason))?;
+    writeln!(
+        console.err,
+        "{}: {}",
+        source.name,
+        escape_unprintable(&reason)
+    )?;
     Ok(Exit::Failed)
 }
 
@@ -331,7 +336,7 @@ fn shrink_folder(
                 console.out,
                 "{commands_before:>3} commands became {commands:>2} in {seconds:>4.1} s  {:<8} {}",
                 shrunk.invariant.unwrap_or("expect"),
-                visible(&source.name)
+                escape_unprintable(&source.name)
             )?;
         }
     }
@@ -358,7 +363,7 @@ fn shrink(
     };
     let judgement = judgement.map_err(locate)?;
     let checks = judgement.checks();
-    let message = format!("looking for a shorter {}", visible(&source.name));
+    let message = format!("looking for a shorter {}", escape_unprintable(&source.name));
     let shrinker = Shrinker {
         jobs,
         max_events,
@@ -424,7 +429,7 @@ fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
     let (violation, scenario) = (&shrunk.violation, &shrunk.scenario);
     format!(
         "# {}.\n# {}: {}\n{scenario}",
-        visible(&violation.to_string()),
+        escape_unprintable(&violation.to_string()),
         violation.id,
         violation.statement()
     )

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::{Args, ValueEnum};
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use engine::judge::AddedFaults;
 use engine::playback::Options;
 use files::json::Secrets;
@@ -215,7 +215,7 @@ fn reports(
 ) -> Result<Vec<RunReport>, Diagnosis> {
     let has_run = |group: &&Group<'_>| !matches!(group.trial.run.outcome(), SweepOutcome::Stuck(_));
     let reports = groups.iter().filter(has_run).map(|group| {
-        let title = Declaration::Title(visible(group.description()).into_owned());
+        let title = Declaration::Title(escape_unprintable(group.description()).into_owned());
         let scenario = without_title_and_output(&group.trial.scenario.to_string());
         let text = format!(
             "# {}. Number of runs that end like this: {}.\n{title}\n{scenario}",
@@ -263,7 +263,10 @@ fn write_failing_scenarios(
     NewFolder::with_access(dir, "--write", access, |folder| {
         for (index, group) in failed.enumerate() {
             let name = format!("{}.scenario", index + 1);
-            let (scenario, description) = (&group.trial.scenario, visible(group.description()));
+            let (scenario, description) = (
+                &group.trial.scenario,
+                escape_unprintable(group.description()),
+            );
             let scenario = viewer::with_options(scenario, sweep.options());
             let heading = format!("# {}.\n# {description}.\n", group.first_fault);
             let text = file_text(&heading, &scenario, sweep);

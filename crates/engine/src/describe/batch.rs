@@ -1,4 +1,4 @@
-use determinism::visible;
+use determinism::escape_unprintable;
 use raft_log::batch::{Batch, RecordView};
 use records::build::Schemas;
 use records::control::ControlRecord;
@@ -38,5 +38,5 @@ fn describe(batch: &Batch, view: &RecordView) -> String {
             .decode(value)
             .map(|decoded| record(&decoded))
     };
-    decoded.unwrap_or_else(|error| visible(&format!("unreadable: {error}")).into_owned())
+    decoded.unwrap_or_else(|error| escape_unprintable(&format!("unreadable: {error}")).into_owned())
 }

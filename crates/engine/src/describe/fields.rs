@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::cmp::Reverse;
 use std::ops::Range;
 
-use determinism::visible;
+use determinism::escape_unprintable;
 use invariants::one_line::OneLineFormatter;
 use raft_log::batch::{Batch, BatchField, RecordView};
 use records::control::ControlRecord;
@@ -110,7 +110,7 @@ impl FieldTrace for FieldCollector {
         self.fields.borrow_mut().push(RecordField {
             name,
             bytes: self.start + bytes.start..self.start + bytes.end,
-            value: visible(&value.finish()).into_owned(),
+            value: escape_unprintable(&value.finish()).into_owned(),
             secrecy,
         });
     }

@@ -1,5 +1,5 @@
 use bytes::Bytes;
-use determinism::visible;
+use determinism::escape_unprintable;
 use raft_log::batch::{Batch, RecordView, read_batches};
 use raft_log::log::{check_offsets, offset_in_name};
 use records::control::ControlRecord;
@@ -10,7 +10,7 @@ const MAX_LISTED_RECORDS: usize = 8;
 
 /// Describes the content of a file in a controller's directory on one line. `name` is its path or its file name.
 pub fn file(name: &str, content: &Bytes) -> String {
-    visible(&describe(name, content)).into_owned()
+    escape_unprintable(&describe(name, content)).into_owned()
 }
 
 fn describe(name: &str, content: &Bytes) -> String {

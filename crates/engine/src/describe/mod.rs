@@ -3,7 +3,7 @@
 //! The text does not change from run to run, because it contains no times and no random ids. It also contains no
 //! secrets, and no control characters from external input.
 //!
-//! Reading order: [`record`] and [`control_record`], [`batch_lines`], [`record_fields`], [`file()`], [`visible`] (escaping).
+//! Reading order: [`record`] and [`control_record`], [`batch_lines`], [`record_fields`], [`file()`], [`escape_unprintable`] (escaping).
 
 mod batch;
 mod counted;
@@ -17,7 +17,7 @@ mod without_numbers;
 
 pub use batch::{RecordLine, batch_lines};
 pub use counted::counted;
-pub use determinism::{needs_escape, push_escape, visible};
+pub use determinism::{escape_unprintable, needs_escape, push_escape};
 pub use fields::{RecordField, record_fields};
 pub use file::file;
 pub use nodes::nodes;
@@ -27,4 +27,4 @@ pub use version::version_name;
 pub use without_numbers::without_numbers;
 
 #[doc(hidden)]
-pub use crate::compat::is_hidden;
+pub use crate::compat::{is_hidden, visible};

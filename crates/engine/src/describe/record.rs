@@ -1,4 +1,4 @@
-use determinism::visible;
+use determinism::escape_unprintable;
 use invariants::one_line::{OneLineFormatter, joined};
 use records::control::ControlRecord;
 use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
@@ -18,7 +18,7 @@ pub fn feature_level(name: &str, level: i16) -> String {
 
 /// Describes a metadata record.
 pub fn record(record: &VersionedRecord) -> String {
-    visible(&describe(record)).into_owned()
+    escape_unprintable(&describe(record)).into_owned()
 }
 
 fn describe(record: &VersionedRecord) -> String {

@@ -10,7 +10,7 @@ use world::Machine;
 
 use super::show;
 use super::table::Table;
-use crate::describe::visible;
+use crate::describe::escape_unprintable;
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::{Run, is_active};
 
@@ -18,7 +18,7 @@ use crate::run::{Run, is_active};
 pub fn inspect(run: &Run, inspection: &Inspection) -> Vec<String> {
     let lines = lines(run, inspection, false).into_iter();
     lines
-        .map(|line| run.placeholders().replace(&visible(&line)))
+        .map(|line| run.placeholders().replace(&escape_unprintable(&line)))
         .collect()
 }
 

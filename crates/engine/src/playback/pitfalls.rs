@@ -9,7 +9,7 @@ use scenario::action::{Action, DiskAction, NodeSelector, Nodes};
 use scenario::condition::{Entity, Fact, Polarity, Quantifier};
 use scenario::verbs::time::Timing;
 use scenario::{
-    Command, Condition, ExpectedOutcome, Problem, Scenario, Span, VersionDefault, group,
+    Command, Condition, ExpectedOutcome, Problem, Scenario, Span, VersionDefault, quantifier,
 };
 
 use crate::run::Run;
@@ -38,8 +38,8 @@ pub(super) fn missing_quantifier_warnings(scenario: &Scenario, run: &Run) -> Vec
     let statements = scenario.all_statements().into_iter().filter(|_| has_peers);
     let problems = statements.filter_map(|statement| {
         let (command, span) = (&statement.command.value, &statement.command.span);
-        group::missing_quantifier(command, span)
-            .or_else(|| group::missing_quantifier(command.deferred()?, span))
+        quantifier::missing_quantifier(command, span)
+            .or_else(|| quantifier::missing_quantifier(command.deferred()?, span))
     });
     // A warning prints only its message, so move the suggestion into the message.
     problems
@@ -177,15 +177,15 @@ pub(super) fn weak_assertion_warning(
 
 /// Warns if a fact about `all` holds for only some nodes: `never exited all` passes unless every node exits.
 fn implicit_all_warning(run: &Run, fact: &Fact) -> Option<String> {
-    let ids = run.select_all(&group::nodes_of(fact).filter(|nodes| *nodes == Nodes::all())?);
+    let ids = run.select_all(&quantifier::nodes_of(fact).filter(|nodes| *nodes == Nodes::all())?);
     let holds = |fact: Fact| run.holds(&fact.into());
     let id = ids
         .iter()
-        .find(|id| ids.len() > 1 && holds(group::with_nodes(fact, Nodes::single(**id))))?;
+        .find(|id| ids.len() > 1 && holds(quantifier::with_nodes(fact, Nodes::single(**id))))?;
     (!holds(fact.clone())).then(|| format!(
         "`{}` is true for node {id}, and this line passes because it is not true for all of these nodes; to exclude it for each, write `{}`",
         run.format_condition(&fact.clone().into()),
-        run.format_condition(&group::with_quantifier(Quantifier::Any, fact).into())
+        run.format_condition(&quantifier::with_quantifier(Quantifier::Any, fact).into())
     ))
 }
 
@@ -212,7 +212,7 @@ fn trimmed_log_warning(run: &Run, fact: &Fact) -> Option<String> {
     let Fact::Records(name, count, on) = fact.unquantified() else {
         return None;
     };
-    let id = run.trimmed_node(name, *count, on)?;
+    let id = run.node_with_deleted_log_prefix(name, *count, on)?;
     Some(format!(
         "the log of node {id} no longer starts at offset 0, and `records` does not count its snapshot; `topic`, `config`, `acl`, `scram-user` and `feature` ask what exists"
     ))

@@ -12,7 +12,7 @@ use world::{Direction, LinkState, Machine};
 
 use super::saver::SavePoint;
 use super::show::abridged_image;
-use crate::describe::visible;
+use crate::describe::escape_unprintable;
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::Run;
 
@@ -195,7 +195,9 @@ impl RecordedNode {
             }
             self.files.insert(name, RecordedFile { skipped, parts });
         }
-        let removed = old_files.into_keys().map(|path| StateDelta::Removed { path });
+        let removed = old_files
+            .into_keys()
+            .map(|path| StateDelta::Removed { path });
         deltas.extend(removed);
         deltas
     }
@@ -247,7 +249,7 @@ impl RecordedNode {
         self.image = key;
         let lines = lines
             .iter()
-            .map(|line| run.placeholders().replace(&visible(line)));
+            .map(|line| run.placeholders().replace(&escape_unprintable(line)));
         Some(StateDelta::Image(lines.collect()))
     }
 }

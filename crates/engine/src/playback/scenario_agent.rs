@@ -15,7 +15,7 @@ use super::recorder::Recorder;
 use super::requirements::Requirements;
 use super::saver::{SavePoint, StateSaver};
 use super::trial_end::TrialEnd;
-use crate::describe::visible;
+use crate::describe::escape_unprintable;
 use crate::judge::{ExpectedFailures, Policy};
 use crate::observer::{CommandKind, Importance};
 use crate::run::{ActionOutput, Agent, Effect, Refusal, Run, Truth};
@@ -390,7 +390,7 @@ impl ScenarioAgent {
     // ── Printing ────────────────────────────────────────────────────────────────────────────────────────────────────
 
     pub(super) fn print(&mut self, run: &Run, line: &str) {
-        let line = run.placeholders().replace(&visible(line));
+        let line = run.placeholders().replace(&escape_unprintable(line));
         self.printed_bytes += line.len() + 1;
         self.output.push(line);
     }

@@ -104,7 +104,8 @@ pub(super) fn format(
     });
     let stored: Vec<(&str, Option<String>)> = stored.collect();
     let mut random = SeededValues::new(Rng::from_seed(config.node_id.0 as u64), clock_ms);
-    let id = choose_cluster_id(source, &stored)?.unwrap_or_else(|| random.directory_id("").to_string());
+    let id =
+        choose_cluster_id(source, &stored)?.unwrap_or_else(|| random.directory_id("").to_string());
     let ignores_formatted = matches!(image, None | Some(Image::Bitnami));
     if stored.len() == dirs.len() || !stored.is_empty() && !ignores_formatted {
         return Ok(());

@@ -14,7 +14,7 @@ use super::conflicts::is_loopback;
 use super::container::mounts::Mount;
 use super::node_source::NodeSource;
 use super::not_checked::UncheckedInput;
-use crate::config_file::{RealSources, parse_for_any, read_referenced_file};
+use crate::config_file::{RealSources, parse_with_first_accepting_release, read_referenced_file};
 use crate::misplaced_secret::{check_joined_lines, masked_name};
 
 /// Properties that must be resolved, because falling back to their defaults would change the cluster.
@@ -116,7 +116,7 @@ pub(super) fn validate(
             }
         }
     }
-    let config = parse_for_any(releases, &values).map_err(|error| {
+    let config = parse_with_first_accepting_release(releases, &values).map_err(|error| {
         let is_unresolved = |key: &&str| has_unknown_value(key) && values.get(*key).is_some_and(|value| value.contains("${"));
         match ESSENTIAL_KEYS.into_iter().find(is_unresolved) {
             Some(key) => Diagnosis::new(format!("the value of {key} is needed, but it cannot be resolved here"))

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use serde::Serialize;
 use serde_json::Value;
 use terminal::console::Tone;
@@ -277,7 +277,7 @@ pub fn print(
     }
     for report in [left, right] {
         for line in list_unreadable(&report.source.not_read) {
-            let line = visible(&format!("{}: {line}", report.source.path)).into_owned();
+            let line = escape_unprintable(&format!("{}: {line}", report.source.path)).into_owned();
             writeln!(console.out, "  {}", console.paint(Tone::Bad, &line))?;
         }
     }
@@ -300,10 +300,10 @@ pub fn print(
                 "could not be read completely on at least one side",
             ),
         };
-        let name = console.paint(Tone::Strong, &visible(&file.path));
+        let name = console.paint(Tone::Strong, &escape_unprintable(&file.path));
         writeln!(console.out, "{name}: {}", console.paint(tone, label))?;
         for difference in file.differences.iter().take(MAX_PRINTED_PER_FILE) {
-            writeln!(console.out, "  {}", visible(&difference.at))?;
+            writeln!(console.out, "  {}", escape_unprintable(&difference.at))?;
             for (sign, value) in [("-", &difference.left), ("+", &difference.right)] {
                 if let Some(value) = value {
                     writeln!(console.out, "    {sign} {value}")?;

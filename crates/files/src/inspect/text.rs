@@ -1,7 +1,7 @@
 //! Prints a report as text.
 
 use config::java_date;
-use engine::describe::{batch_lines, visible};
+use engine::describe::{batch_lines, escape_unprintable};
 use raft_log::FileKind;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use serde_json::Value;
@@ -42,12 +42,12 @@ pub fn print(
             writeln!(
                 console.out,
                 "  {}",
-                console.paint(Tone::Bad, &visible(&line))
+                console.paint(Tone::Bad, &escape_unprintable(&line))
             )?;
         }
     }
     for line in &report.source.in_use {
-        let line = console.paint(Tone::Warning, &visible(line));
+        let line = console.paint(Tone::Warning, &escape_unprintable(line));
         writeln!(console.out, "{line}")?;
     }
     for file in &report.files {
@@ -80,7 +80,7 @@ fn print_file(
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    let name = console.paint(Tone::Strong, &visible(&file.path));
+    let name = console.paint(Tone::Strong, &escape_unprintable(&file.path));
     writeln!(
         console.out,
         "{name}: {}, {} bytes{}",
@@ -97,11 +97,11 @@ fn print_file(
     for damage in &file.damage {
         let (at, expected, found) = (damage.position, &damage.expected, &damage.found);
         let line = format!("damage at byte {at}: expected {expected}, found {found}");
-        let line = console.paint(Tone::Bad, &visible(&line));
+        let line = console.paint(Tone::Bad, &escape_unprintable(&line));
         writeln!(console.out, "  {line}")?;
     }
     for note in &file.notes {
-        let note = console.paint(Tone::Warning, &visible(note));
+        let note = console.paint(Tone::Warning, &escape_unprintable(note));
         writeln!(console.out, "  {note}")?;
     }
     Ok(())
@@ -230,21 +230,28 @@ fn print_fields(
         None => {}
         Some((_, Value::Object(fields))) => {
             for (name, value) in fields {
-                writeln!(console.out, "  {} = {}", visible(&name), unquoted(&value))?;
+                writeln!(
+                    console.out,
+                    "  {} = {}",
+                    escape_unprintable(&name),
+                    unquoted(&value)
+                )?;
             }
         }
         Some((_, Value::Array(entries))) => {
             for entry in entries {
                 let fields = entry.as_object().into_iter().flatten();
                 let pairs: Vec<String> = fields
-                    .map(|(name, value)| format!("{} {}", visible(name), unquoted(value)))
+                    .map(|(name, value)| {
+                        format!("{} {}", escape_unprintable(name), unquoted(value))
+                    })
                     .collect();
                 writeln!(console.out, "  {}", pairs.join(", "))?;
             }
         }
         Some((_, value)) => {
             for line in value.as_str().unwrap_or_default().lines() {
-                writeln!(console.out, "  {}", visible(line))?;
+                writeln!(console.out, "  {}", escape_unprintable(line))?;
             }
         }
     }
@@ -253,7 +260,7 @@ fn print_fields(
 
 fn unquoted(value: &Value) -> String {
     match value {
-        Value::String(text) => visible(text).into_owned(),
+        Value::String(text) => escape_unprintable(text).into_owned(),
         Value::Null => "none".to_owned(),
         other => other.to_string(),
     }

@@ -91,7 +91,10 @@ impl Invariant for MaxUpdates {
 
 #[test]
 fn a_custom_invariant_checks_the_committed_records() {
-    let path = roll_to_4_4().upgrade_metadata_version("4.4-IV2").build().unwrap();
+    let path = roll_to_4_4()
+        .upgrade_metadata_version("4.4-IV2")
+        .build()
+        .unwrap();
     let bugs = BugOverrides::default();
     let outcome = run_with_invariants(&path, 1, &bugs, &[&MaxUpdates(2)]);
     assert!(outcome.is_as_requested(), "{outcome}");

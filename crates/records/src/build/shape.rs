@@ -70,7 +70,9 @@ impl Shape {
             (Shape::Struct(fields), FieldKind::Struct(schema)) => untagged_fields(schema, version)
                 .find_map(|field| {
                     field_index(fields, field).map_or(Some(field.name), |index| {
-                        fields[index].1.find_mismatch(field.name, field.kind, version)
+                        fields[index]
+                            .1
+                            .find_mismatch(field.name, field.kind, version)
                     })
                 }),
             (Shape::Fixed(1), FieldKind::Bool | FieldKind::Int8)

@@ -127,7 +127,10 @@ fn is_unreachable(config: &NodeConfig, address: &Address, voter_count: usize) ->
 }
 
 /// The input node that has the voter's address, if the voter itself does not have it.
-fn node_at_address<'a>(quorum: &Quorum<'a>, (id, address): &(NodeId, Address)) -> Option<&'a Machine> {
+fn node_at_address<'a>(
+    quorum: &Quorum<'a>,
+    (id, address): &(NodeId, Address),
+) -> Option<&'a Machine> {
     let is_own = quorum
         .world
         .machine(*id)

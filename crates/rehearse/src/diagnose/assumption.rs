@@ -75,7 +75,7 @@ impl Assumption {
         }
     }
 
-    pub(crate) fn follows_from(&self, other: &Assumption) -> bool {
+    pub(crate) fn is_implied_by(&self, other: &Assumption) -> bool {
         match (self, other) {
             (
                 Self::VoterAddresses { addresses, .. },

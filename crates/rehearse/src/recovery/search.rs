@@ -204,7 +204,7 @@ impl Search<'_> {
         check.faults.retain(|fault| !fault.is_about_replicas());
         let known = &self.inputs.check.assumptions;
         let is_known =
-            |new: &crate::diagnose::Assumption| known.iter().any(|old| new.follows_from(old));
+            |new: &crate::diagnose::Assumption| known.iter().any(|old| new.is_implied_by(old));
         check
             .assumptions
             .iter()

@@ -113,9 +113,8 @@ impl PathBuilder {
     /// Sets the release of the `kafka-storage` tool that formats the nodes, and its `--release-version`.
     pub fn formatted_by(mut self, tool: Release, metadata_version: Option<&str>) -> Self {
         self.path.tool = tool;
-        self.path.metadata_version = metadata_version.map(|name| {
-            records::feature::MetadataVersion(self.metadata_version_level(tool, name))
-        });
+        self.path.metadata_version = metadata_version
+            .map(|name| records::feature::MetadataVersion(self.metadata_version_level(tool, name)));
         self
     }
 

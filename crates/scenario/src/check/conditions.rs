@@ -2,13 +2,13 @@
 
 use super::{CheckResult, Checker};
 use crate::condition::{Condition, Fact};
-use crate::{Command, Span, group, names};
+use crate::{Command, Span, names, quantifier};
 
 impl Checker {
     /// Rejects an ambiguous condition on a group of nodes, if the scenario version requires quantifiers.
     pub(super) fn check_quantifiers(&self, command: &Command, span: &Span) -> CheckResult {
         if self.needs_quantifiers && self.node_ids.len() > 1 {
-            return group::missing_quantifier(command, span).map_or(Ok(()), Err);
+            return quantifier::missing_quantifier(command, span).map_or(Ok(()), Err);
         }
         Ok(())
     }

@@ -10,7 +10,7 @@ use super::arguments::{Gen, any_text, feature, file, id, metadata_version, node,
 use crate::condition::{
     Clause, Condition, Count, Entity, Fact, OnNode, PartitionState, Polarity, Quantifier,
 };
-use crate::{group, names};
+use crate::{names, quantifier};
 
 fn count() -> Gen<Count> {
     prop_oneof![
@@ -103,7 +103,7 @@ pub(super) fn condition() -> Gen<Condition> {
     let fact =
         (quantifier, prop_oneof![facts, more_facts]).prop_map(
             |(quantifier, fact)| match quantifier {
-                Some(quantifier) => group::with_quantifier(quantifier, &fact),
+                Some(quantifier) => quantifier::with_quantifier(quantifier, &fact),
                 None => fact,
             },
         );

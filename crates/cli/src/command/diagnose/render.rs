@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use engine::describe::{self, counted, visible};
+use engine::describe::{self, counted, escape_unprintable};
 use rehearse::diagnose::{Cause, NodeFacts};
 use rehearse::recovery::{Diagnosis, Instruction, Procedure};
 use rehearse::verdict::{ProblemKind, Status};
@@ -38,7 +38,7 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
     };
     let mut lines = vec![line(
         summary::tone(verdict.status()),
-        visible(&diagnosis.first_line()),
+        escape_unprintable(&diagnosis.first_line()),
     )];
     lines.extend(truncate(causes(diagnosis, verbose), MAX_CAUSES, "causes"));
     let mut risks = risks(diagnosis);
@@ -79,10 +79,10 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
 fn causes(diagnosis: &Diagnosis, verbose: bool) -> Vec<SummaryLine> {
     let mut lines = Vec::new();
     for finding in &diagnosis.findings {
-        let reason = format!("why: {}", visible(finding.description()));
+        let reason = format!("why: {}", escape_unprintable(finding.description()));
         lines.push(line(Tone::Strong, reason));
         if verbose && let Some(location) = &finding.evidence {
-            let reference = format!("     see {}", visible(&location.to_string()));
+            let reference = format!("     see {}", escape_unprintable(&location.to_string()));
             lines.push(line(Tone::Faint, reference));
         }
     }
@@ -105,7 +105,7 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
             }
             ProblemKind::Violation(_) | ProblemKind::BrokersDown(_) if has_findings => Vec::new(),
             ProblemKind::Violation(violation) => {
-                vec![line(Tone::Bad, visible(&violation.message()))]
+                vec![line(Tone::Bad, escape_unprintable(&violation.message()))]
             }
             ProblemKind::Damage(_) if has_damage && problem.kind.status() == Status::Failed => {
                 Vec::new()
@@ -153,7 +153,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, line_budget: usize) -> Vec<Summa
     };
     for (number, procedure) in (1..).zip(&procedures[..shown_count]) {
         let heading = format!("  {number}. {}", title(procedure));
-        let outcome = format!("     {}", visible(&procedure.outcome()));
+        let outcome = format!("     {}", escape_unprintable(&procedure.outcome()));
         lines.extend([line(Tone::Strong, heading), line(tone(procedure), outcome)]);
         if verbose {
             lines.extend(script_lines(&procedure.commands));
@@ -177,7 +177,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, line_budget: usize) -> Vec<Summa
 fn missing_logs_message(diagnosis: &Diagnosis) -> Option<String> {
     let missing_logs = &diagnosis.unread_replicas;
     let partitions: BTreeSet<&String> = missing_logs.values().flatten().collect();
-    let example = visible(partitions.first()?);
+    let example = escape_unprintable(partitions.first()?);
     Some(format!(
         "the given files do not show the log ends of {} (such as {example}) on {}; stop these brokers, and run `kraftsim collect` on them",
         counted(partitions.len() as u64, "partition"),
@@ -229,7 +229,7 @@ fn title(procedure: &Procedure) -> String {
         .only_if
         .as_ref()
         .map(|text| format!("only if {text}: "));
-    visible(&(condition.unwrap_or_default() + &procedure.title)).into_owned()
+    escape_unprintable(&(condition.unwrap_or_default() + &procedure.title)).into_owned()
 }
 
 fn tone(procedure: &Procedure) -> Tone {
@@ -258,11 +258,14 @@ pub(super) fn print_procedure(
                 line(Tone::Faint, format!("# {}", title(procedure))),
                 line(
                     tone(procedure),
-                    format!("# {}", visible(&procedure.outcome())),
+                    format!("# {}", escape_unprintable(&procedure.outcome())),
                 ),
             ];
             for assumption in diagnosis.verdict.assumptions() {
-                let comment = format!("# It is assumed that {}.", visible(&assumption.to_string()));
+                let comment = format!(
+                    "# It is assumed that {}.",
+                    escape_unprintable(&assumption.to_string())
+                );
                 lines.push(line(Tone::Warning, comment));
             }
             lines.extend(script_lines(&procedure.commands));
@@ -299,11 +302,11 @@ fn script_lines(instructions: &[Instruction]) -> Vec<SummaryLine> {
             format!(
                 "# {}{}",
                 location.unwrap_or_default(),
-                visible(&group[0].text)
+                escape_unprintable(&group[0].text)
             ),
         ));
         let commands = group.iter().filter_map(|step| step.shell.as_ref());
-        lines.extend(commands.map(|shell| line(Tone::Strong, visible(shell))));
+        lines.extend(commands.map(|shell| line(Tone::Strong, escape_unprintable(shell))));
     }
     lines
 }
@@ -350,7 +353,7 @@ fn print_node(console: &mut Console, facts: &NodeFacts) -> io::Result<()> {
         parts.push(format!("voted for {} in epoch {epoch}", key.id));
     }
     if let Some(id) = &facts.cluster_id {
-        parts.push(format!("cluster {}", visible(id)));
+        parts.push(format!("cluster {}", escape_unprintable(id)));
     }
     if let Some(id) = facts.directory_id {
         parts.push(format!("directory {id}"));
@@ -359,7 +362,7 @@ fn print_node(console: &mut Console, facts: &NodeFacts) -> io::Result<()> {
     writeln!(console.out, "{name}: {}", parts.join("; "))?;
     for (location, reason) in &facts.damage {
         let description = format!("{location}: {reason}");
-        writeln!(console.out, "  {}", visible(&description))?;
+        writeln!(console.out, "  {}", escape_unprintable(&description))?;
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! Prints the result of an exhaustive search as text or JSON. A path is one combination of faults.
 
-use engine::describe::{counted, visible};
+use engine::describe::{counted, escape_unprintable};
 use scenario::Command;
 use search::exhaust::{Bounds, SearchResult};
 use serde::Serialize;
@@ -197,7 +197,7 @@ pub(super) fn print(
     }
     let (states, paths) = (outcome.results.states, outcome.results.paths);
     let size = format!("{}, {}", counted(states, "state"), counted(paths, "path"));
-    print_line(console, Tone::Strong, &visible(name))?;
+    print_line(console, Tone::Strong, &escape_unprintable(name))?;
     writeln!(console.out, "bounds: {}", bounds_text(bounds))?;
     if let Some(example) = &outcome.results.counterexample {
         let heading = format!(
@@ -205,7 +205,11 @@ pub(super) fn print(
             counted(example.deviations.len() as u64, "fault")
         );
         print_line(console, Tone::Bad, &heading)?;
-        writeln!(console.out, "{}", visible(&example.violation.to_string()))?;
+        writeln!(
+            console.out,
+            "{}",
+            escape_unprintable(&example.violation.to_string())
+        )?;
         let causes = known_bugs(report);
         writeln!(console.out, "{}", engine::judge::describe_causes(causes))?;
         writeln!(

@@ -21,7 +21,11 @@ fn keywords(syntax: &str) -> impl Iterator<Item = &str> {
 
 fn older_name(syntax: &str) -> Option<&'static str> {
     let mut pairs = OLDER_NAMES.iter();
-    pairs.find_map(|(old, standard)| keywords(syntax).any(|name| name == *standard).then_some(*old))
+    pairs.find_map(|(old, standard)| {
+        keywords(syntax)
+            .any(|name| name == *standard)
+            .then_some(*old)
+    })
 }
 
 /// Looks up a condition by name. The query `conditions` selects all of them.

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use campaign::Replay;
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use engine::playback::Options;
 use files::scenarios::{ScenarioText, write_new};
 use scenario::action::Declaration;
@@ -95,7 +95,7 @@ pub(super) fn run_without_causes(
         name,
         text: format!(
             "{}\n{}",
-            Declaration::Title(visible(&title).into_owned()),
+            Declaration::Title(escape_unprintable(&title).into_owned()),
             replay.scenario
         ),
     };

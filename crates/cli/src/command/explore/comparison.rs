@@ -1,7 +1,7 @@
 //! Formats the comparison between a patched Kafka build and its baseline.
 
 use campaign::{Change, ComparedFailure, Summary};
-use engine::describe::{counted, visible};
+use engine::describe::{counted, escape_unprintable};
 
 use super::accept::is_signature;
 use super::arguments::ExploreArgs;
@@ -79,7 +79,7 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
             MAX_LISTED_CLASSES
         };
         for class in unloaded.iter().take(limit) {
-            lines.push(format!("  not loaded: {}", visible(class)));
+            lines.push(format!("  not loaded: {}", escape_unprintable(class)));
         }
         if let more @ 1.. = unloaded.len().saturating_sub(limit) {
             lines.push(format!("  and {more} more, which --verbose lists"));

@@ -5,7 +5,7 @@ use std::io;
 
 use campaign::coverage::MIN_SEEDS;
 use campaign::{CoveragePoint, Ledger, Summary};
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
@@ -73,7 +73,12 @@ pub(super) fn print(console: &mut Console, summary: &Summary, ledger: &Ledger) -
     ] {
         writeln!(console.out, "{heading}: {}", points.len())?;
         for (point, _) in points {
-            writeln!(console.out, "  {}: {}", point.kind, visible(&point.what))?;
+            writeln!(
+                console.out,
+                "  {}: {}",
+                point.kind,
+                escape_unprintable(&point.what)
+            )?;
         }
     }
     Ok(())

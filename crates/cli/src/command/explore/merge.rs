@@ -6,7 +6,7 @@ use campaign::jobs::MAX_JOBS;
 use campaign::shard::{ShardFile, ShardProblem};
 use campaign::{Ledger, LedgerFiles, Runner, StopReason};
 use clap::Args;
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use files::new_folder::{check_different, check_folder};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
@@ -61,7 +61,7 @@ pub struct MergeArgs {
 
 fn report_problems(problems: &[ShardProblem], console: &mut Console) -> Result<Exit, CommandError> {
     for problem in problems {
-        writeln!(console.err, "{}", visible(&problem.to_string()))?;
+        writeln!(console.err, "{}", escape_unprintable(&problem.to_string()))?;
     }
     let advice = "name each shard of one campaign once; `explore --shard` with the same options and build runs a missing or unfinished one";
     Err(
@@ -85,7 +85,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     let mut args = stored_options::decode_args(&combined, &merge.jars).map_err(|reason| {
         Diagnosis::new("the options of the shards cannot be read")
             .at(files[0].0.display().to_string())
-            .found(visible(&reason))
+            .found(escape_unprintable(&reason))
             .advice(
                 "merge with the kraftsim that ran them, and name each \
                  set of their jars with --jars DIR",

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use campaign::shard::{MAX_SEEDS_PER_SHARD, Shard, ShardFile};
 use campaign::{Campaign, Runner, Summary};
-use engine::describe::{counted, visible};
+use engine::describe::{counted, escape_unprintable};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::arguments::ExploreArgs;
@@ -103,7 +103,7 @@ pub(super) fn run(
         console.out,
         "shard {shard}: {seed_count} of {} seeds ran ({range}), {result}; {state}: {}",
         range.count(),
-        visible(&path)
+        escape_unprintable(&path)
     )?;
     // An unfinished shard exits as interrupted even if seeds failed, so that a scheduler reruns it.
     Ok(if file.remaining_seeds().is_some() {

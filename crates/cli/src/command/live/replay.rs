@@ -6,7 +6,7 @@ use std::path::Path;
 
 use config::ServerConfig;
 use determinism::Digest;
-use engine::describe::{counted, visible};
+use engine::describe::{counted, escape_unprintable};
 use engine::playback::{ExternalRun, Files, Options, ScenarioOutcome};
 use engine::run::BugOverrides;
 use files::new_folder::{discard_partial_file, new_file};
@@ -41,7 +41,7 @@ pub(super) fn run(
         Diagnosis::new("the recording cannot be read")
             .at(path.display().to_string())
             .expected("a file that `kraftsim live --record` wrote")
-            .found(visible(&reason))
+            .found(escape_unprintable(&reason))
     };
     let corruption_error = |error: RecordingError| read_error(error.to_string());
     check_output_file(args.report.as_deref(), "--report")?;
@@ -87,7 +87,10 @@ pub(super) fn run(
         }
     };
     let exit_note = match (&result.termination, &result.difference) {
-        (Some(exit), _) => Some(format!("node {id} exits: {}", visible(&exit.to_string()))),
+        (Some(exit), _) => Some(format!(
+            "node {id} exits: {}",
+            escape_unprintable(&exit.to_string())
+        )),
         (None, None) => Some(format!(
             "node {id} has not exited: it was killed or still runs, or the recording is truncated"
         )),

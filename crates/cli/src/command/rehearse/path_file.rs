@@ -125,7 +125,10 @@ fn options_in(
                 None => error.expected("an option without its dashes, such as: roll 4.4.0"),
             });
         }
-        if let Some(ignored) = ignored.as_mut().filter(|_| !diagnose_options.contains(&name)) {
+        if let Some(ignored) = ignored
+            .as_mut()
+            .filter(|_| !diagnose_options.contains(&name))
+        {
             ignored.push(name.to_owned());
             continue;
         }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::describe::{self, visible};
+use engine::describe::{self, escape_unprintable};
 use files::given::node_files::NodeFile;
 use files::given::subject::InputNode;
 use records::NodeId;
@@ -94,7 +94,10 @@ impl Summary {
         }
         Summary {
             status: verdict.status(),
-            headline: line(tone(verdict.status()), visible(&verdict.headline())),
+            headline: line(
+                tone(verdict.status()),
+                escape_unprintable(&verdict.headline()),
+            ),
             details,
             not_checked: not_checked(verdict),
             phases,
@@ -143,7 +146,7 @@ pub(in crate::command) fn problem_lines(problem: &Problem) -> impl Iterator<Item
         .kind
         .details()
         .into_iter()
-        .map(move |text| line(color, visible(&text)))
+        .map(move |text| line(color, escape_unprintable(&text)))
 }
 
 /// Lists the diagnosed causes, and then the other problems. Invariant violations are omitted if a fault or a data loss explains them.
@@ -163,7 +166,7 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
         match &problem.kind {
             ProblemKind::Violation(_) if is_explained => {}
             ProblemKind::Violation(violation) => {
-                lines.push(line(Tone::Bad, visible(&violation.message())));
+                lines.push(line(Tone::Bad, escape_unprintable(&violation.message())));
             }
             // The headline already states the requirement.
             ProblemKind::Unmet(_, reason)
@@ -171,7 +174,10 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
                     .worst()
                     .is_some_and(|worst| worst.kind == problem.kind) =>
             {
-                lines.push(line(Tone::Bad, format!("why: {}", visible(reason))));
+                lines.push(line(
+                    Tone::Bad,
+                    format!("why: {}", escape_unprintable(reason)),
+                ));
             }
             ProblemKind::Damage(_) if damaged_count > MAX_LISTED_DAMAGED_FILES => {}
             kind if is_cause(kind) => lines.extend(
@@ -193,13 +199,13 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
 pub(in crate::command) fn notes(verdict: &Verdict) -> Vec<SummaryLine> {
     let notes = verdict.notes.iter();
     notes
-        .map(|note| line(Tone::Faint, format!("note: {}", visible(note))))
+        .map(|note| line(Tone::Faint, format!("note: {}", escape_unprintable(note))))
         .collect()
 }
 
 pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
     let all = verdict.not_checked.iter();
-    all.map(|unchecked| visible(&unchecked.to_string()).into_owned())
+    all.map(|unchecked| escape_unprintable(&unchecked.to_string()).into_owned())
         .collect()
 }
 
@@ -284,7 +290,8 @@ impl PhaseSummary {
             title: descriptions::phase(plan, step),
             active_controller: describe_active(&results.active[index], results),
             lines,
-            failure: failure.map(|problem| visible(&problem.headline(results)).into_owned()),
+            failure: failure
+                .map(|problem| escape_unprintable(&problem.headline(results)).into_owned()),
         }
     }
 }
@@ -321,10 +328,10 @@ fn phase_problems(phase: &PhaseOutcome) -> Vec<SummaryLine> {
         let text = if *code == engine::observer::ResponseCode::DISCONNECTED {
             format!(
                 "`{command}` got {}; it may or may not have been applied",
-                visible(response)
+                escape_unprintable(response)
             )
         } else {
-            format!("`{command}` is refused: {}", visible(response))
+            format!("`{command}` is refused: {}", escape_unprintable(response))
         };
         lines.push(line(Tone::Bad, text));
     }
@@ -335,7 +342,7 @@ fn phase_problems(phase: &PhaseOutcome) -> Vec<SummaryLine> {
         lines.push(line(Tone::Bad, text));
     }
     for finding in deduplicate(&phase.findings) {
-        let text = format!("why: {}", visible(finding.description()));
+        let text = format!("why: {}", escape_unprintable(finding.description()));
         lines.push(line(Tone::Warning, text));
     }
     lines
@@ -358,7 +365,7 @@ fn rollbacks(phase: &PhaseOutcome) -> Vec<SummaryLine> {
             let text = format!(
                 "cannot roll back to {}: {}",
                 rollback.release,
-                visible(reason)
+                escape_unprintable(reason)
             );
             lines.push(line(Tone::Warning, text));
         }

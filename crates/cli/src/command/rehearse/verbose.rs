@@ -3,7 +3,7 @@
 use std::io;
 
 use engine::describe;
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use files::given::node_files::{NodeFile, files};
 use files::given::subject::InputNode;
 use invariants::SourceKind;
@@ -29,7 +29,7 @@ pub(super) fn print(
         print_phase(console, sources, before, outcome)?;
     }
     for violation in &rehearsal.violations {
-        let violation = console.paint(Tone::Bad, &visible(&violation.to_string()));
+        let violation = console.paint(Tone::Bad, &escape_unprintable(&violation.to_string()));
         writeln!(console.out, "  {violation}")?;
     }
     for source in sources {
@@ -43,14 +43,18 @@ pub(super) fn print(
 
 fn print_inputs(console: &mut Console, source: &InputNode) -> io::Result<()> {
     let title = console.paint(Tone::Strong, &format!("node {}", source.node()));
-    writeln!(console.out, "{title}: {}", visible(&source.config_path))?;
+    writeln!(
+        console.out,
+        "{title}: {}",
+        escape_unprintable(&source.config_path)
+    )?;
     if source.found.is_empty() {
         writeln!(console.out, "  no file")?;
     }
     print_files(console, &source.found.iter().collect::<Vec<_>>())?;
     for note in &source.loaded.notes {
         let label = console.paint(Tone::Warning, "note");
-        writeln!(console.out, "  {label}: {}", visible(note))?;
+        writeln!(console.out, "  {label}: {}", escape_unprintable(note))?;
     }
     Ok(())
 }
@@ -60,11 +64,11 @@ fn print_files(console: &mut Console, files: &[&NodeFile]) -> io::Result<()> {
     files.sort_by_key(|file| (folder(&file.name), &file.name));
     for group in files.chunk_by(|a, b| folder(&a.name) == folder(&b.name)) {
         let dir = folder(&group[0].name);
-        let name = |file: &NodeFile| visible(&file.name[dir.len()..]).into_owned();
+        let name = |file: &NodeFile| escape_unprintable(&file.name[dir.len()..]).into_owned();
         let widths = group.iter().map(|file| name(file).chars().count());
         let width = widths.max().unwrap_or(0);
         if !dir.is_empty() {
-            writeln!(console.out, "  {}", visible(dir))?;
+            writeln!(console.out, "  {}", escape_unprintable(dir))?;
         }
         for file in group {
             let description = describe::file(&file.name, &file.content);
@@ -109,7 +113,11 @@ fn print_phase(
         }
     }
     for finding in deduplicate(&phase.findings) {
-        writeln!(console.out, "  why: {}", visible(finding.description()))?;
+        writeln!(
+            console.out,
+            "  why: {}",
+            escape_unprintable(finding.description())
+        )?;
     }
     logs::print(console, sources, before, phase)?;
     tool_outputs::print(console, &phase.tools)
@@ -157,12 +165,16 @@ fn print_node(
         for record in &activation.records {
             writeln!(console.out, "      {}", describe::record(record))?;
         }
-        let text = console.paint(Tone::Faint, &visible(&activation.text));
+        let text = console.paint(Tone::Faint, &escape_unprintable(&activation.text));
         writeln!(console.out, "      {text}")?;
     }
     for warning in &node.warnings {
         let label = console.paint(Tone::Warning, "warns");
-        writeln!(console.out, "  {name} {label}: {}", visible(warning))?;
+        writeln!(
+            console.out,
+            "  {name} {label}: {}",
+            escape_unprintable(warning)
+        )?;
     }
     if let Some(reason) = &node.hangs {
         let description = console.paint(Tone::Bad, reason);
@@ -173,7 +185,7 @@ fn print_node(
             writeln!(console.out, "  {name} is stopped")
         }
         Some(exit_reason) => {
-            let reason = console.paint(Tone::Bad, &visible(exit_reason));
+            let reason = console.paint(Tone::Bad, &escape_unprintable(exit_reason));
             writeln!(console.out, "  {name} exited: {reason}")
         }
         None if node.activations.is_empty() => {

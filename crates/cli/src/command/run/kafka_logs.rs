@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use jvm::{LogEntry, Logs};
 use terminal::Diagnosis;
 
@@ -21,7 +21,7 @@ fn format_entry(prefix: &str, entry: &LogEntry) -> String {
     let message = entry.text.replace('\t', "    ");
     let text = format!("[{}] {prefix}{message}", entry.at);
     text.lines()
-        .flat_map(|line| [visible(line), "\n".into()])
+        .flat_map(|line| [escape_unprintable(line), "\n".into()])
         .collect()
 }
 

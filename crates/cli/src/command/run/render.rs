@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::describe::{counted, shell, visible};
+use engine::describe::{counted, escape_unprintable, shell};
 use engine::judge::{Checks, Status, describe_causes};
 use engine::observer::{ActivationRow, JournalEvent};
 use engine::playback::Mismatch;
@@ -44,7 +44,7 @@ pub(crate) fn print(
 fn print_table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandError> {
     let folder = common_folder(reports);
     let label = folder.map_or("scenario".to_owned(), |folder| {
-        format!("scenario in {}", visible(folder))
+        format!("scenario in {}", escape_unprintable(folder))
     });
     let headings = [&label, "verdict", "bootstrap records from", "what it shows"];
     let mut rows = vec![(Tone::Strong, headings.map(str::to_owned))];
@@ -54,7 +54,10 @@ fn print_table(console: &mut Console, reports: &[RunReport]) -> Result<(), Comma
         let source = bootstrap_sources(&report.outcome.activations);
         let title = report.outcome.title.as_deref().unwrap_or("");
         let cells = [name, verdict, &source, title];
-        rows.push((tone, cells.map(|cell| visible(cell).into_owned())));
+        rows.push((
+            tone,
+            cells.map(|cell| escape_unprintable(cell).into_owned()),
+        ));
     }
     let [name_width, verdict_width, source_width] = [0, 1, 2].map(|column| {
         let widths = rows.iter().map(|(_, cells)| cells[column].chars().count());
@@ -213,10 +216,12 @@ pub(crate) fn print_warnings(
     source: &ScenarioText,
     warnings: &[Problem],
 ) -> std::io::Result<()> {
-    let (name, text) = (visible(&source.name), source.masked_text());
+    let (name, text) = (escape_unprintable(&source.name), source.masked_text());
     warnings.iter().try_for_each(|warning| {
-        let (LineColumn { line, .. }, message) =
-            (warning.position(&text), visible(&warning.message));
+        let (LineColumn { line, .. }, message) = (
+            warning.position(&text),
+            escape_unprintable(&warning.message),
+        );
         writeln!(console.err, "{name}:{line}: warning: {message}")
     })
 }
@@ -251,9 +256,12 @@ pub(crate) fn print_search_warnings(
 
 /// Prints the details of one scenario: warnings, failed expectations, violations, transcript differences and failed seeds.
 pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
-    let (name, text) = (&*visible(&report.source.name), &report.display_text());
+    let (name, text) = (
+        &*escape_unprintable(&report.source.name),
+        &report.display_text(),
+    );
     let file = shell::path(&report.source.path);
-    let file = visible(&file);
+    let file = escape_unprintable(&file);
     print_warnings(console, &report.source, &report.outcome.warnings)?;
     print_seed_warnings(console, report)?;
     for failure in &report.outcome.failures {
@@ -304,13 +312,16 @@ pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result
 
 /// Prints the violations that fail the run, and the known bugs behind process exits that only cause a warning.
 fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
-    let (name, judgement) = (visible(&report.source.name), &report.outcome.judgement);
+    let (name, judgement) = (
+        escape_unprintable(&report.source.name),
+        &report.outcome.judgement,
+    );
     let mut failures: Vec<_> = judgement.failures().collect();
     while !failures.is_empty() {
         let failure = failures.remove(0);
         let violation = &failure.violation;
         let line = format!("{name}: {violation} (after {})", violation.at);
-        print_line(console, Tone::Bad, &visible(&line))?;
+        print_line(console, Tone::Bad, &escape_unprintable(&line))?;
         writeln!(console.out, "  {}: {}", violation.id, violation.statement())?;
         if let Some(causes) = &failure.causes {
             writeln!(console.out, "  {}", describe_causes(causes))?;
@@ -321,7 +332,7 @@ fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Resul
                     "  it also causes: {} (after {})",
                     later.violation, later.violation.at
                 );
-                writeln!(console.out, "{}", visible(&line))?;
+                writeln!(console.out, "{}", escape_unprintable(&line))?;
             }
         }
     }
@@ -359,11 +370,15 @@ fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Res
     for (causes, (count, seed, message)) in by_causes {
         let line =
             format!("{name}: fails in {count} of {total} seeds, first with seed {seed}: {message}");
-        print_line(console, Tone::Bad, &visible(&line))?;
+        print_line(console, Tone::Bad, &escape_unprintable(&line))?;
         if !causes.is_empty() {
             writeln!(console.out, "  {}", describe_causes(causes))?;
         }
-        writeln!(console.out, "  {}", visible(&report.repeat_command(seed)))?;
+        writeln!(
+            console.out,
+            "  {}",
+            escape_unprintable(&report.repeat_command(seed))
+        )?;
     }
     writeln!(console.out, "  `step` and `shrink` take --seed too")
 }
@@ -386,7 +401,7 @@ fn print_seed_warnings(console: &mut Console, report: &RunReport) -> Result<(), 
     });
     print_warnings(console, &report.source, &new.collect::<Vec<_>>())?;
     if report.has_denied_warnings() {
-        let name = visible(&report.source.name);
+        let name = escape_unprintable(&report.source.name);
         writeln!(console.out, "{name}: fails because of --deny-warnings")?;
     }
     Ok(())
@@ -407,7 +422,7 @@ fn print_causal_chain(console: &mut Console, report: &RunReport) -> Result<(), C
         .take(MAX_CAUSAL_EVENTS)
         .collect();
     for index in commands.iter().rev() {
-        writeln!(console.out, "  {}", visible(&lines[*index]))?;
+        writeln!(console.out, "  {}", escape_unprintable(&lines[*index]))?;
     }
     let omitted = tail_start - commands.len();
     if omitted > 0 {
@@ -417,7 +432,7 @@ fn print_causal_chain(console: &mut Console, report: &RunReport) -> Result<(), C
         )?;
     }
     for line in &lines[tail_start..] {
-        writeln!(console.out, "  {}", visible(line))?;
+        writeln!(console.out, "  {}", escape_unprintable(line))?;
     }
     Ok(())
 }
@@ -430,14 +445,14 @@ fn print_diff(
     mismatch: &Mismatch,
 ) -> Result<(), CommandError> {
     let LineColumn { line, .. } = LineColumn::from_offset(text, mismatch.span.start);
-    let command = visible(&text[mismatch.span.clone()]);
+    let command = escape_unprintable(&text[mismatch.span.clone()]);
     let message = if mismatch.expected.is_empty() {
         "printed lines that are not in the scenario"
     } else {
         "did not print the lines that are in the scenario"
     };
     writeln!(console.out, "{name}:{line}: `{command}` {message}")?;
-    let escape = |lines: &[String]| strings(lines.iter().map(|line| visible(line)));
+    let escape = |lines: &[String]| strings(lines.iter().map(|line| escape_unprintable(line)));
     let (expected, printed) = (&escape(&mismatch.expected), &escape(&mismatch.printed));
     let head = expected
         .iter()
@@ -462,10 +477,14 @@ fn print_diff(
 }
 
 pub(crate) fn print_trace(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
-    print_line(console, Tone::Strong, &visible(&report.source.name))?;
+    print_line(
+        console,
+        Tone::Strong,
+        &escape_unprintable(&report.source.name),
+    )?;
     for entry in &report.outcome.journal {
         let (time, event) = (entry.at.to_string(), report.describe(entry));
-        writeln!(console.out, "{time:>12}  {}", visible(&event))?;
+        writeln!(console.out, "{time:>12}  {}", escape_unprintable(&event))?;
     }
     writeln!(console.out)?;
     Ok(())

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use campaign::runs_hash::RunsHash;
-use engine::describe::{shell, visible};
+use engine::describe::{escape_unprintable, shell};
 use engine::judge::Checks;
 use engine::observer::JournalEntry;
 use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, convert_scenario};
@@ -105,7 +105,7 @@ impl RunReport {
             .scenario
             .bless(&self.display_text(), &self.outcome.printed);
         text.lines()
-            .flat_map(|line| [visible(line), "\n".into()])
+            .flat_map(|line| [escape_unprintable(line), "\n".into()])
             .collect()
     }
 

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use engine::describe::{counted, visible};
+use engine::describe::{counted, escape_unprintable};
 use engine::judge::describe_causes;
 use serde::Serialize;
 use terminal::console::Tone;
@@ -22,7 +22,7 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
     };
     let heading = format!(
         "{}: {runs} with one fault each",
-        visible(&results.source.name)
+        escape_unprintable(&results.source.name)
     );
     print_line(console, Tone::Strong, &heading)?;
     if results.scenario.has_transcript() {
@@ -57,7 +57,7 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
         ),
         (false, false) => (Tone::Good, group.description()),
     };
-    let text = console.paint(tone, &visible(text));
+    let text = console.paint(tone, &escape_unprintable(text));
     writeln!(console.out, "{:>7}  {text}", group.count)?;
     if !group.causes.is_empty() {
         writeln!(console.out, "         {}", describe_causes(&group.causes))?;
@@ -65,8 +65,12 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
     if group.has_failed() || group.has_exit_warning {
         let fault = group.first_fault.to_string();
         let command = results.repeat_command(&group.trial);
-        writeln!(console.out, "         first: {}", visible(&fault))?;
-        writeln!(console.out, "         {}", visible(&command))?;
+        writeln!(
+            console.out,
+            "         first: {}",
+            escape_unprintable(&fault)
+        )?;
+        writeln!(console.out, "         {}", escape_unprintable(&command))?;
     }
     Ok(())
 }

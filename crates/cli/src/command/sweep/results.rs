@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use campaign::jobs::Jobs;
-use engine::describe::visible;
+use engine::describe::escape_unprintable;
 use engine::judge::Status;
 use files::scenarios::ScenarioText;
 use releases::Release;
@@ -154,6 +154,6 @@ impl<'a> Results<'a> {
         baseline
             .outcome()
             .is_failure()
-            .then(|| format!("without a fault: {}", visible(&baseline.text)))
+            .then(|| format!("without a fault: {}", escape_unprintable(&baseline.text)))
     }
 }

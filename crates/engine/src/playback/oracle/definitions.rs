@@ -147,14 +147,15 @@ impl<'a> Reference<'a> {
                 *count,
                 self.running().map(Node::epoch).max()?.into(),
             )),
-            Fact::Quantified(Quantifier::Any, fact) => {
-                not(self.each(&scenario::group::nodes_of(fact)?, |machine| {
-                    not(self.fact(&scenario::group::with_nodes(
+            Fact::Quantified(Quantifier::Any, fact) => not(self.each(
+                &scenario::quantifier::nodes_of(fact)?,
+                |machine| {
+                    not(self.fact(&scenario::quantifier::with_nodes(
                         fact,
                         Nodes::single(machine.id()),
                     )))
-                }))
-            }
+                },
+            )),
             Fact::Quantified(_, fact) => self.fact(fact),
             Fact::LeaderUnchanged => self.is_leader_unchanged(),
             other => self.storage_fact(other),

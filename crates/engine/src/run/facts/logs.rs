@@ -119,7 +119,12 @@ impl Run {
     }
 
     /// A node whose log prefix was deleted, if the deleted records could change the result of the `records` condition.
-    pub(crate) fn trimmed_node(&self, name: &str, count: Count, on: &OnNode) -> Option<NodeId> {
+    pub(crate) fn node_with_deleted_log_prefix(
+        &self,
+        name: &str,
+        count: Count,
+        on: &OnNode,
+    ) -> Option<NodeId> {
         let threshold = match count {
             Count::AtLeast(min) => min,
             Count::Exactly(max) | Count::AtMost(max) => max.saturating_add(1),

@@ -13,7 +13,7 @@ use node::{NodeView, RegistrationState};
 use records::NodeId;
 use scenario::action::{NodeSelector, Nodes};
 use scenario::condition::{Clause, Condition, Count, Fact, Polarity, Quantifier};
-use scenario::{Spanned, group};
+use scenario::{Spanned, quantifier};
 use world::Machine;
 
 pub use self::truth::Truth;
@@ -175,13 +175,13 @@ impl Run {
 
     /// Whether a fact holds for at least one of the nodes that it selects.
     fn evaluate_on_any_node(&self, fact: &Fact, reason: &mut Reason<'_>) -> Truth {
-        let Some(nodes) = group::nodes_of(fact) else {
+        let Some(nodes) = quantifier::nodes_of(fact) else {
             return self.evaluate_fact(fact, reason);
         };
         let mut none_holds = self.all_selectors_match(&nodes);
         for id in self.select_all(&nodes) {
             let truth = self.evaluate_fact(
-                &group::with_nodes(fact, Nodes::single(id)),
+                &quantifier::with_nodes(fact, Nodes::single(id)),
                 &mut Reason::Discard,
             );
             if truth == Truth::True {

@@ -197,7 +197,10 @@ fn deleted_segments_are_a_loss_unless_the_input_omits_all_segments() {
     assert_eq!(messages("")["state"], "lost");
     assert_eq!(messages(" --live-copies"), messages(""));
     strip_segments(&incident, ".");
-    assert_eq!(unknown_reasons(&messages("")), ["segments-not-given"].into());
+    assert_eq!(
+        unknown_reasons(&messages("")),
+        ["segments-not-given"].into()
+    );
 }
 
 #[test]

@@ -6,10 +6,10 @@ use std::fmt::Write as _;
 /// or are invisible.
 ///
 /// ```
-/// use determinism::visible;
-/// assert_eq!(visible("a\u{1b}[2Jb\n"), "a\\u001b[2Jb\\n");
+/// use determinism::escape_unprintable;
+/// assert_eq!(escape_unprintable("a\u{1b}[2Jb\n"), "a\\u001b[2Jb\\n");
 /// ```
-pub fn visible(text: &str) -> Cow<'_, str> {
+pub fn escape_unprintable(text: &str) -> Cow<'_, str> {
     if !text.contains(needs_escape) {
         return Cow::Borrowed(text);
     }
@@ -45,14 +45,14 @@ pub fn needs_escape(c: char) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::visible;
+    use super::escape_unprintable;
 
     #[test]
     fn only_invisible_characters_are_escaped() {
-        assert_eq!(visible("žluť — \\n 日本"), "žluť — \\n 日本");
-        assert_eq!(visible("a\r\n\tb"), "a\\r\\n\\tb");
-        assert_eq!(visible("\u{7f}\u{9b}31m"), "\\u007f\\u009b31m");
-        assert_eq!(visible("gpj.\u{202e}exe"), "gpj.\\u202eexe");
-        assert_eq!(visible("\u{e0041}"), "\\udb40\\udc41");
+        assert_eq!(escape_unprintable("žluť — \\n 日本"), "žluť — \\n 日本");
+        assert_eq!(escape_unprintable("a\r\n\tb"), "a\\r\\n\\tb");
+        assert_eq!(escape_unprintable("\u{7f}\u{9b}31m"), "\\u007f\\u009b31m");
+        assert_eq!(escape_unprintable("gpj.\u{202e}exe"), "gpj.\\u202eexe");
+        assert_eq!(escape_unprintable("\u{e0041}"), "\\udb40\\udc41");
     }
 }
