@@ -23,7 +23,7 @@ fn sorted<'a>(table: HashTable, items: &[&'a str]) -> Vec<&'a str> {
 }
 
 /// The iteration order of `Set.of` in a JVM whose randomized iteration begins at slot `start`.
-fn immutable_set<'a>(items: &[&'a str], start: usize, is_upward: bool) -> Vec<&'a str> {
+fn set_of_order<'a>(items: &[&'a str], start: usize, is_upward: bool) -> Vec<&'a str> {
     let slots = items.len() * 2;
     let mut table = vec![None; slots];
     let mut downward = items.to_vec();

@@ -248,7 +248,7 @@ fn decompress<'a>(compression: Compression, compressed: impl Read + 'a) -> Input
     })
 }
 
-/// The maximum uncompressed size of an archive with this compressed size, not counting partition directories.
+/// The decompression limit for an archive of this size. The `members` module exempts the files of Kafka's partition directories.
 fn unpacked_limit(size: u64) -> u64 {
     size.saturating_mul(MAX_COMPRESSION_RATIO)
         .clamp(MIN_UNPACK_LIMIT_BYTES, MAX_UNPACKED_BYTES)

@@ -14,11 +14,11 @@ pub struct AcknowledgedIsDurable;
 
 impl Checker for AcknowledgedIsDurable {
     const ID: &str = "DUR-1";
-    const SENTENCE: &str = "A process acknowledges a vote or appended records only when they are durable, except for records that it \
+    const STATEMENT: &str = "A process acknowledges a vote or appended records only when they are durable, except for records that it \
         found in its log at start.";
     const SOURCE: &str = "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/FileQuorumStateStore.java, KafkaRaftClient.java \
         (log.flush); TLA+: CommittedIsDurable";
-    const INPUT: &str = "a process that writes to its disk";
+    const EXERCISED_BY: &str = "a process that writes to its disk";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -26,10 +26,10 @@ const BOOTSTRAP_TRANSACTION_NAME: &str = "Bootstrap records";
 
 impl Checker for BootstrapAsFormatted {
     const ID: &str = "BOOT-3";
-    const SENTENCE: &str = "The committed bootstrap records are those of the source that the leader's release takes from its disk, plus \
+    const STATEMENT: &str = "The committed bootstrap records are those of the source that the leader's release takes from its disk, plus \
         those that the release adds; they are committed only once, and all of them or none.";
     const SOURCE: &str = "KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java";
-    const INPUT: &str = "an activation that writes bootstrap records";
+    const EXERCISED_BY: &str = "an activation that writes bootstrap records";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -17,10 +17,10 @@ pub(super) struct BrokerImage {
 
 impl Checker for BrokerImage {
     const ID: &str = "BRK-1";
-    const SENTENCE: &str =
+    const STATEMENT: &str =
         "The metadata on which a broker acts are a replay of a committed prefix of the log.";
     const SOURCE: &str = "KIP-500; KIP-631";
-    const INPUT: &str = "a broker that has loaded metadata";
+    const EXERCISED_BY: &str = "a broker that has loaded metadata";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
@@ -60,10 +60,10 @@ pub(super) struct BrokerFeatures {
 
 impl Checker for BrokerFeatures {
     const ID: &str = "BRK-2";
-    const SENTENCE: &str =
+    const STATEMENT: &str =
         "The release of every unfenced broker supports all finalized feature levels.";
     const SOURCE: &str = "KIP-584; KIP-778";
-    const INPUT: &str = "an unfenced broker of a known release";
+    const EXERCISED_BY: &str = "an unfenced broker of a known release";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

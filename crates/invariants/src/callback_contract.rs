@@ -13,7 +13,7 @@ impl<const K: u8> Checker for CallbackContract<K> {
         2 => "CB-2",
         _ => "CB-3",
     };
-    const SENTENCE: &str = match K {
+    const STATEMENT: &str = match K {
         1 => {
             "Each listener receives at most one snapshot or bootstrap load per jump, and then commits without \
                 gaps; it learns that it leads an epoch only after it has passed the start offset of this epoch."
@@ -31,7 +31,7 @@ impl<const K: u8> Checker for CallbackContract<K> {
         1 | 2 => "4.4:raft/src/main/java/org/apache/kafka/raft/RaftClient.java (Listener)",
         _ => "KIP-631; KAFKA-14155",
     };
-    const INPUT: &str = match K {
+    const EXERCISED_BY: &str = match K {
         1 => "a callback of a listener",
         2 => "a callback of an active, modelled controller",
         _ => "a modelled leader",

@@ -26,10 +26,10 @@ pub const CHECK_INTERVAL_MS: u64 = 500;
 
 impl Checker for CheckQuorum {
     const ID: &str = "LDR-4";
-    const SENTENCE: &str = "A leader resigns if no majority of the voters has fetched from it for three fetch timeouts, and if it was \
+    const STATEMENT: &str = "A leader resigns if no majority of the voters has fetched from it for three fetch timeouts, and if it was \
         removed from the voters.";
     const SOURCE: &str = "KIP-595 (check quorum); KAFKA-15489; 4.4:raft/src/main/java/org/apache/kafka/raft/LeaderState.java";
-    const INPUT: &str = "a leader";
+    const EXERCISED_BY: &str = "a leader";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

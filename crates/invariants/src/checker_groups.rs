@@ -43,9 +43,9 @@ macro_rules! checkers {
         }
 
         impl $group {
-            /// Returns each checker with its [`Checker::INPUT`] and its coverage.
+            /// Returns each checker with its [`Checker::EXERCISED_BY`] and its coverage.
             pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, Coverage)> {
-                vec![$((&self.$name.checker, <$kind>::INPUT, self.$name.coverage),)*]
+                vec![$((&self.$name.checker, <$kind>::EXERCISED_BY, self.$name.coverage),)*]
             }
 
             /// Passes an observation to every checker. Static dispatch lets the compiler omit the checkers that ignore it.

@@ -18,11 +18,11 @@ pub(crate) type Members = Vec<(i32, Uuid)>;
 
 impl Checker for CheckpointVoters {
     const ID: &str = "SNAP-4";
-    const SENTENCE: &str =
+    const STATEMENT: &str =
         "The voter set in a snapshot is the one that applies at the end of the snapshot.";
     const SOURCE: &str =
         "KIP-853; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/PartitionListener.java";
-    const INPUT: &str = "a new snapshot of a dynamic quorum";
+    const EXERCISED_BY: &str = "a new snapshot of a dynamic quorum";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

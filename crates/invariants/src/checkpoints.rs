@@ -12,10 +12,10 @@ pub struct CheckpointOfCommitted;
 
 impl Checker for CheckpointOfCommitted {
     const ID: &str = "SNAP-1";
-    const SENTENCE: &str = "A snapshot ends at or below the high watermark, its epoch matches the log, and it ends at a batch boundary \
+    const STATEMENT: &str = "A snapshot ends at or below the high watermark, its epoch matches the log, and it ends at a batch boundary \
         if the release requires this.";
     const SOURCE: &str = "KIP-630; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java (createNewSnapshot)";
-    const INPUT: &str = "a new snapshot";
+    const EXERCISED_BY: &str = "a new snapshot";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
@@ -60,9 +60,9 @@ pub struct CheckpointAtLogStart;
 
 impl Checker for CheckpointAtLogStart {
     const ID: &str = "SNAP-2";
-    const SENTENCE: &str = "If a log starts above offset 0, there is a durable snapshot that ends at the log start offset or later.";
+    const STATEMENT: &str = "If a log starts above offset 0, there is a durable snapshot that ends at the log start offset or later.";
     const SOURCE: &str = "KIP-630; Kafka's raft simulation: SnapshotAtLogStart";
-    const INPUT: &str = "a log that starts above offset 0";
+    const EXERCISED_BY: &str = "a log that starts above offset 0";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -26,11 +26,11 @@ struct ProcessState {
 
 impl Checker for CommittedIsKept {
     const ID: &str = "LOG-1";
-    const SENTENCE: &str = "Committed records are never lost or changed, the high watermark never decreases, and no log is truncated \
+    const STATEMENT: &str = "Committed records are never lost or changed, the high watermark never decreases, and no log is truncated \
         below it.";
     const SOURCE: &str =
         "Raft §5.4 (leader completeness); KIP-595; Kafka's raft simulation: MonotonicHighWatermark";
-    const INPUT: &str = "a high watermark";
+    const EXERCISED_BY: &str = "a high watermark";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -13,11 +13,11 @@ pub struct FormattedAsRequested;
 
 impl Checker for FormattedAsRequested {
     const ID: &str = "TOOL-1";
-    const SENTENCE: &str =
+    const STATEMENT: &str =
         "A formatted disk contains the given voters and the levels of all features.";
     const SOURCE: &str =
         "KIP-853; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java";
-    const INPUT: &str = "a formatted controller";
+    const EXERCISED_BY: &str = "a formatted controller";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -32,7 +32,7 @@ impl<const K: u8> Checker for ImageChecker<K> {
         BOOT_2 => "BOOT-2",
         _ => "SNAP-3",
     };
-    const SENTENCE: &str = match K {
+    const STATEMENT: &str = match K {
         TXN_1 => {
             "Only the active controller sees the metadata of an open transaction; all others see it after the \
                 end of the transaction."
@@ -55,7 +55,7 @@ impl<const K: u8> Checker for ImageChecker<K> {
         }
         _ => "KIP-630; Kafka's raft simulation: ConsistentCommittedData",
     };
-    const INPUT: &str = match K {
+    const EXERCISED_BY: &str = match K {
         BOOT_2 => "a controller's stable state, and the committed log from offset 0",
         _ => "loaded metadata, and the committed log from offset 0",
     };

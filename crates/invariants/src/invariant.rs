@@ -44,10 +44,10 @@ impl<'a> Context<'a> {
 /// A built-in invariant. It reports a typed [`Breach`], which [`Invariant::observe`] renders.
 pub trait Checker {
     const ID: &str;
-    const SENTENCE: &str;
+    const STATEMENT: &str;
     const SOURCE: &str;
     /// The input that this check needs from a run, as a noun phrase such as "a new snapshot".
-    const INPUT: &str;
+    const EXERCISED_BY: &str;
 
     /// Handles an observed event, and returns the violation that it reveals, if any.
     fn check(&mut self, _cx: &mut Context<'_>, _event: &Observed<'_>) -> Result<(), Breach> {
@@ -66,7 +66,7 @@ impl<T: Checker> Invariant for T {
     }
 
     fn sentence(&self) -> &'static str {
-        T::SENTENCE
+        T::STATEMENT
     }
 
     fn source(&self) -> &'static str {

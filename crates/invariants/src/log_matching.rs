@@ -177,9 +177,9 @@ fn offsets_to_compare(first: &SharedBatches, other: &SharedBatches, mut offset: 
 
 impl Checker for LogMatching {
     const ID: &str = "LOG-2";
-    const SENTENCE: &str = "If two logs have a record with the same offset and epoch, all earlier records are the same too.";
+    const STATEMENT: &str = "If two logs have a record with the same offset and epoch, all earlier records are the same too.";
     const SOURCE: &str = "Raft §5.3 (log matching); KIP-595; TLA+: NoLogDivergence";
-    const INPUT: &str = "a batch that is seen in a log twice";
+    const EXERCISED_BY: &str = "a batch that is seen in a log twice";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -11,11 +11,11 @@ pub struct MajorityHolds;
 
 impl Checker for MajorityHolds {
     const ID: &str = "LOG-3";
-    const SENTENCE: &str =
+    const STATEMENT: &str =
         "A majority of the current voters has all records below the high watermark.";
     const SOURCE: &str =
         "Raft §5.3; KIP-595; Kafka's raft simulation: MajorityReachedHighWatermark";
-    const INPUT: &str = "a leader with a high watermark";
+    const EXERCISED_BY: &str = "a leader with a high watermark";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -9,10 +9,10 @@ pub struct MemoryIsStored;
 
 impl Checker for MemoryIsStored {
     const ID: &str = "DUR-2";
-    const SENTENCE: &str = "The epoch, the leader, the vote and the log end offset of a process are the same in its memory and in its \
+    const STATEMENT: &str = "The epoch, the leader, the vote and the log end offset of a process are the same in its memory and in its \
         files.";
     const SOURCE: &str = "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/QuorumState.java (durableTransitionTo)";
-    const INPUT: &str = "a process with a quorum-state file";
+    const EXERCISED_BY: &str = "a process with a quorum-state file";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -34,10 +34,10 @@ struct OpenTransaction {
 
 impl Checker for MetadataVersionFirst {
     const ID: &str = "BOOT-1";
-    const SENTENCE: &str = "Once a controller is active and its first write is committed, the committed log or snapshot contains a \
+    const STATEMENT: &str = "Once a controller is active and its first write is committed, the committed log or snapshot contains a \
         metadata.version record, and no other data record comes before it.";
     const SOURCE: &str = "KIP-778; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; KAFKA-20839";
-    const INPUT: &str = "a committed metadata record";
+    const EXERCISED_BY: &str = "a committed metadata record";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

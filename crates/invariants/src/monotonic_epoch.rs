@@ -15,9 +15,9 @@ pub struct MonotonicEpoch {
 
 impl Checker for MonotonicEpoch {
     const ID: &str = "LDR-2";
-    const SENTENCE: &str = "The epoch of a replica never decreases, in memory or on disk.";
+    const STATEMENT: &str = "The epoch of a replica never decreases, in memory or on disk.";
     const SOURCE: &str = "Raft §5.1; KIP-595; Kafka's raft simulation: MonotonicEpoch";
-    const INPUT: &str = "a second epoch or a restart";
+    const EXERCISED_BY: &str = "a second epoch or a restart";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -19,9 +19,9 @@ pub struct OneVoterChange {
 
 impl Checker for OneVoterChange {
     const ID: &str = "Q-1";
-    const SENTENCE: &str = "A change adds or removes one voter, and a leader starts it only after the previous voter set is committed.";
+    const STATEMENT: &str = "A change adds or removes one voter, and a leader starts it only after the previous voter set is committed.";
     const SOURCE: &str = "KIP-853; Raft dissertation §4.1; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java";
-    const INPUT: &str = "a change of the voter set";
+    const EXERCISED_BY: &str = "a change of the voter set";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

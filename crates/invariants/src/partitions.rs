@@ -30,11 +30,11 @@ pub(super) struct Partitions {
 
 impl Checker for Partitions {
     const ID: &str = "BRK-3";
-    const SENTENCE: &str = "A leader is an unfenced member of the ISR, and only an unclean election takes it from outside the ISR and \
+    const STATEMENT: &str = "A leader is an unfenced member of the ISR, and only an unclean election takes it from outside the ISR and \
         the ELR; an ISR has no fenced member except its last one; a new leader has a higher leader epoch, and no \
         epoch decreases.";
     const SOURCE: &str = "KIP-631; KIP-841; KIP-966";
-    const INPUT: &str = "a change of a partition while brokers run";
+    const EXERCISED_BY: &str = "a change of a partition while brokers run";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -26,10 +26,10 @@ pub struct ReportedFeatures {
 
 impl Checker for ReportedFeatures {
     const ID: &str = "FEAT-1";
-    const SENTENCE: &str = "The finalized features that a client sees are those of the committed log up to some offset; a node that does \
+    const STATEMENT: &str = "The finalized features that a client sees are those of the committed log up to some offset; a node that does \
         not know them says so.";
     const SOURCE: &str = "KIP-584; KAFKA-19964";
-    const INPUT: &str = "a node that reports its finalized features";
+    const EXERCISED_BY: &str = "a node that reports its finalized features";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

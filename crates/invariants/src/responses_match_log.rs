@@ -13,10 +13,10 @@ pub struct ResponsesMatchLog(pub(crate) History);
 
 impl Checker for ResponsesMatchLog {
     const ID: &str = "LIN-1";
-    const SENTENCE: &str = "A change that was confirmed to an administrator is committed, and a change that was refused is never \
+    const STATEMENT: &str = "A change that was confirmed to an administrator is committed, and a change that was refused is never \
         committed.";
     const SOURCE: &str = "KIP-853; KIP-584; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java";
-    const INPUT: &str = "a confirmed or refused change of voters, features or topics";
+    const EXERCISED_BY: &str = "a confirmed or refused change of voters, features or topics";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

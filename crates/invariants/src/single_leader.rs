@@ -18,10 +18,10 @@ pub struct SingleLeader {
 
 impl Checker for SingleLeader {
     const ID: &str = "LDR-1";
-    const SENTENCE: &str = "Each epoch has at most one leader, and each replica has at most one durable vote per epoch.";
+    const STATEMENT: &str = "Each epoch has at most one leader, and each replica has at most one durable vote per epoch.";
     const SOURCE: &str =
         "Raft §5.2 (election safety); KIP-595; Kafka's raft simulation: SingleLeader";
-    const INPUT: &str = "a leader or a vote";
+    const EXERCISED_BY: &str = "a leader or a vote";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -27,10 +27,10 @@ pub struct VersionsAllowed {
 
 impl Checker for VersionsAllowed {
     const ID: &str = "FEAT-2";
-    const SENTENCE: &str = "Every written record has a version that the finalized metadata.version and kraft.version allow, and every \
+    const STATEMENT: &str = "Every written record has a version that the finalized metadata.version and kraft.version allow, and every \
         raft request has a version that its receiver supports.";
     const SOURCE: &str = "KIP-584; KIP-853; 4.4:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java";
-    const INPUT: &str = "a committed record or a raft request";
+    const EXERCISED_BY: &str = "a committed record or a raft request";
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {

@@ -246,7 +246,7 @@ impl Machine {
         self.config.server().has_role(role)
     }
 
-    /// The release-specific behaviour of the running process, or, if there is none, of the next one.
+    /// The release rules for the next start. For those of the running process, see [`Self::started_rules`].
     pub fn rules(&self) -> &Rules {
         &self.rules
     }

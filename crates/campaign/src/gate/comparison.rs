@@ -170,8 +170,8 @@ impl Gate {
         });
         let mut occurred_first = false;
         let (result, attempts) = Evidence {
-            seeds,
-            diverged,
+            failure_counts: seeds,
+            diverged_share: diverged,
             is_known,
         }
         .decide(|schedule, is_mandatory| {

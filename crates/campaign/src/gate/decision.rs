@@ -20,9 +20,9 @@ const MAX_ROUNDS: u64 = 200;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Evidence {
     /// The number of failing seeds: only on the suspected build, only on the other build, and on both.
-    pub(super) seeds: [u64; 3],
+    pub(super) failure_counts: [u64; 3],
     /// The share of all seeds whose runs differ between the builds.
-    pub(super) diverged: f64,
+    pub(super) diverged_share: f64,
     /// Whether the failure resembles a known bug, or the suspected build is the baseline.
     pub(super) is_known: bool,
 }
@@ -34,13 +34,13 @@ impl Evidence {
         self,
         mut round: impl FnMut(u64, bool) -> Option<[bool; 2]>,
     ) -> (Change, Attempts) {
-        let [suspected, other, both] = self.seeds;
+        let [suspected, other, both] = self.failure_counts;
         let mut attempts = Attempts::default();
         let is_on_both = other + both > 0;
         let p_seeds = sign_test(suspected, other);
         // If few runs diverge, a failure common to both builds is unlikely to occur only in a diverged run.
         let p_divergence = if other == 0 && suspected > 0 {
-            self.diverged
+            self.diverged_share
         } else {
             1.0
         };

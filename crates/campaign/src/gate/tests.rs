@@ -10,33 +10,33 @@ use crate::{Change, SeedResult, Summary, ViolationRecord};
 
 /// Counts the campaigns, out of 1,000 with 200 seeds each, that classify a failure as introduced. The failure rates are per
 /// thousand runs, as `[patched, baseline]`.
-fn count_regressions(seed_rates: [u64; 2], search_rates: [u64; 2], is_known: bool) -> usize {
+fn count_regressions(campaign_rates: [u64; 2], rerun_rates: [u64; 2], is_known: bool) -> usize {
     let mut rng = Rng::from_seed(1);
     let mut campaign = || {
         let runs: Vec<_> = (0..200)
-            .map(|_| seed_rates.map(|rate| rng.chance(rate as _, 1000)))
+            .map(|_| campaign_rates.map(|rate| rng.chance(rate as _, 1000)))
             .collect();
-        let seeds = [[true, false], [false, true], [true, true]]
+        let failure_counts = [[true, false], [false, true], [true, true]]
             .map(|kind| runs.iter().filter(|run| **run == kind).count() as u64);
         let evidence = Evidence {
-            seeds,
-            diverged: 1.0,
+            failure_counts,
+            diverged_share: 1.0,
             is_known,
         };
-        seeds[0] > 0
+        failure_counts[0] > 0
             && evidence
-                .decide(|_, _| Some(search_rates.map(|rate| rng.chance(rate as _, 1000))))
+                .decide(|_, _| Some(rerun_rates.map(|rate| rng.chance(rate as _, 1000))))
                 .0
                 == Change::Introduced
     };
     (0..1000).filter(|_| campaign()).count()
 }
 
-/// Classifies a new failure. In every attempt to reproduce it, `round` is whether the `[patched, baseline]` builds fail.
-fn decide_new(seeds: [u64; 3], diverged: f64, round: Option<[bool; 2]>) -> Change {
+/// Classifies a new failure of `[patched only, baseline only, both]` seeds. In each rerun, `round` is whether `[patched, baseline]` fail.
+fn decide_new(failure_counts: [u64; 3], diverged_share: f64, round: Option<[bool; 2]>) -> Change {
     let evidence = Evidence {
-        seeds,
-        diverged,
+        failure_counts,
+        diverged_share,
         is_known: false,
     };
     evidence.decide(|_, _| round).0
@@ -45,12 +45,12 @@ fn decide_new(seeds: [u64; 3], diverged: f64, round: Option<[bool; 2]>) -> Chang
 #[test]
 fn a_failure_on_both_builds_is_rarely_classified_as_a_regression() {
     for rate in [2, 10, 40, 200] {
-        for reproduction_rate in [0, 50, 300, 900] {
+        for rerun_rate in [0, 50, 300, 900] {
             let [known, new] = [true, false]
-                .map(|is_known| count_regressions([rate; 2], [reproduction_rate; 2], is_known));
+                .map(|is_known| count_regressions([rate; 2], [rerun_rate; 2], is_known));
             assert!(
                 known <= 3 && new <= 12,
-                "{rate} {reproduction_rate}: {known} {new}"
+                "{rate} {rerun_rate}: {known} {new}"
             );
         }
     }
@@ -74,7 +74,7 @@ fn an_unreproduced_failure_is_undecided_unless_few_runs_diverge() {
 
 #[test]
 fn a_higher_failure_rate_is_undecided_without_reproduction_runs() {
-    let decide = |seeds| decide_new(seeds, 1.0, None);
+    let decide = |counts| decide_new(counts, 1.0, None);
     assert_eq!(
         [[4, 0, 1], [2, 1, 1]].map(decide),
         [Change::Undecided, Change::Shared]

@@ -4,9 +4,9 @@
 macro_rules! property_constants {
     ($property:ident) => {
         const ID: &str = $crate::StrictProperty::$property.definition().0;
-        const SENTENCE: &str = $crate::StrictProperty::$property.definition().1;
+        const STATEMENT: &str = $crate::StrictProperty::$property.definition().1;
         const SOURCE: &str = $crate::StrictProperty::$property.definition().2;
-        const INPUT: &str = $crate::StrictProperty::$property.input();
+        const EXERCISED_BY: &str = $crate::StrictProperty::$property.input();
     };
 }
 
