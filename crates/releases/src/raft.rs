@@ -459,12 +459,6 @@ rules! {
     }
 }
 
-impl RaftRules {
-    pub fn high_watermark_propagation(&self) -> HighWatermarkPropagation {
-        self.high_watermark_news
-    }
-}
-
 impl ElectionBackoff {
     /// The preferred alias for [`Self::SoonTheSame`].
     pub const WITHOUT_JITTER: Self = Self::SoonTheSame;

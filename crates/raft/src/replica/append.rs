@@ -85,7 +85,7 @@ impl Leader {
             }
         }
         // Newer releases complete waiting fetches as soon as the high watermark advances.
-        match shared.rules.raft.high_watermark_propagation() {
+        match shared.rules.raft.high_watermark_news {
             HighWatermarkPropagation::Pushed => {
                 self.complete_fetches_up_to(shared, cx, i64::MAX)?;
             }

@@ -216,7 +216,7 @@ impl Shared {
         let Some(partition) = &response.partition else {
             return true;
         };
-        let has_newer_high_watermark = match self.rules.raft.high_watermark_propagation() {
+        let has_newer_high_watermark = match self.rules.raft.high_watermark_news {
             HighWatermarkPropagation::Pushed => request.high_watermark < partition.high_watermark,
             HighWatermarkPropagation::WithNextData => false,
         };

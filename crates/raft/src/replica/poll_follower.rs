@@ -245,7 +245,7 @@ impl Shared {
     pub(super) fn build_fetch_request(&self, state: &dyn EpochState) -> Result<Request, RaftFault> {
         let end = self.end_of_log()?;
         // In newer releases, the request carries the high watermark, so that the leader can respond as soon as it advances.
-        let high_watermark = match self.rules.raft.high_watermark_propagation() {
+        let high_watermark = match self.rules.raft.high_watermark_news {
             HighWatermarkPropagation::Pushed => state.high_watermark().unwrap_or(-1),
             HighWatermarkPropagation::WithNextData => i64::MAX,
         };

@@ -200,7 +200,7 @@ pub(super) fn check_prompt_commit(cluster: &mut Cluster) -> Option<Time> {
     // The fetch requests of older releases carry no high watermark, so followers learn of a commit only with the next data.
     let delays_commits = |machine: &world::Machine| {
         let published = machine.rules().release.base().rules();
-        published.raft.high_watermark_propagation() == HighWatermarkPropagation::WithNextData
+        published.raft.high_watermark_news == HighWatermarkPropagation::WithNextData
     };
     if cluster.machines().any(delays_commits) {
         cluster.skip(Skip::Promptness);
