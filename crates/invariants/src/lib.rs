@@ -103,6 +103,8 @@ pub mod single_leader;
 mod strict;
 mod strict_property;
 #[cfg(test)]
+mod test_images;
+#[cfg(test)]
 mod testing;
 mod unknown_records;
 pub mod versions_allowed;

@@ -1,16 +1,16 @@
 //! Builds batches and observations for the tests of the invariants.
 
-use image::{Delta, Dialect, MetadataImage};
 use raft_log::batch::{Batch, BatchBuilder};
 use records::NodeId;
 use records::control::{ControlRecord, Voter, VotersRecord};
 use records::metadata::{
-    AbortTransactionRecord, BeginTransactionRecord, EndTransactionRecord, FeatureLevelRecord,
-    NoOpRecord, VersionedRecord,
+    AbortTransactionRecord, BeginTransactionRecord, EndTransactionRecord, NoOpRecord,
+    VersionedRecord,
 };
 
 use super::logs::Logs;
 use super::observation::AdminChange;
+pub(super) use super::test_images::{feature_level, metadata_version, replay};
 use super::{Checker, Context, Coverage, Observation, Observed};
 
 pub(super) fn begin() -> VersionedRecord {
@@ -31,27 +31,6 @@ pub(super) fn abort() -> VersionedRecord {
 
 pub(super) fn no_op() -> VersionedRecord {
     VersionedRecord::new(0, NoOpRecord::default())
-}
-
-pub(super) fn metadata_version(level: i16) -> VersionedRecord {
-    feature_level("metadata.version", level)
-}
-
-pub(super) fn feature_level(name: &str, level: i16) -> VersionedRecord {
-    let record = FeatureLevelRecord {
-        name: name.to_owned(),
-        feature_level: level,
-        ..FeatureLevelRecord::default()
-    };
-    VersionedRecord::new(0, record)
-}
-
-pub(super) fn replay(records: &[VersionedRecord], dialect: &Dialect) -> MetadataImage {
-    let mut image = MetadataImage::default();
-    for record in records {
-        image.apply(record, dialect, &mut Delta::default()).unwrap();
-    }
-    image
 }
 
 pub(super) fn data(offset: i64, epoch: i32, records: &[VersionedRecord]) -> Batch {

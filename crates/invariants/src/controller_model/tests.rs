@@ -10,7 +10,7 @@ use records::metadata::{
 
 use super::*;
 use crate::Symptom;
-use crate::testing::{metadata_version, replay};
+use crate::test_images::{metadata_version, replay};
 
 const TEST_ID: Uuid = Uuid::from_bytes([7; 16]);
 
