@@ -47,7 +47,7 @@ enum Step {
     Truncate(usize, u64),
     Remove(usize),
     RemoveDir(usize),
-    ReadOnly(usize),
+    SetReadOnly(usize),
 }
 
 const PATHS: [&str; 7] = ["a", "b", "a/f", "a/g", "b/f", "b/c", "b/c/f"];
@@ -63,7 +63,7 @@ fn any_step() -> impl Strategy<Value = Step> {
         1 => (index.clone(), 0..6_u64).prop_map(|(index, size)| Step::Truncate(index, size)),
         1 => index.clone().prop_map(Step::Remove),
         1 => index.clone().prop_map(Step::RemoveDir),
-        1 => index.prop_map(Step::ReadOnly),
+        1 => index.prop_map(Step::SetReadOnly),
     ]
 }
 
@@ -78,7 +78,7 @@ fn apply(disk: &mut dyn Disk, root: &str, step: &Step) -> Result<(), &'static st
         Step::Truncate(index, size) => disk.truncate(&path_of(index), *size),
         Step::Remove(index) => disk.remove(&path_of(index)),
         Step::RemoveDir(index) => disk.remove_dir(&path_of(index)),
-        Step::ReadOnly(index) => disk.set_read_only(&path_of(index)),
+        Step::SetReadOnly(index) => disk.set_read_only(&path_of(index)),
     };
     result.map_err(|error| match error {
         DiskError::NotFound { .. } => "not found",

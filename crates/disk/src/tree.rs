@@ -21,7 +21,7 @@ pub use crate::compat::{NotRead, Reading, Want};
 pub const MAX_ENTRIES: usize = 1_000_000;
 /// Maximum size of all files together in memory: 12 GiB. Enough for five nodes, each with a full log segment and large snapshots.
 pub const MAX_BYTES: u64 = 12 << 30;
-/// The maximum number of components in a path, relative to the directory that is being read.
+/// Maximum number of nested directories below the directory that is being read.
 pub const MAX_DEPTH: usize = 32;
 
 /// The number of entries and bytes that one kraftsim command may still read, over all of its directory walks.
@@ -142,14 +142,14 @@ impl Candidate<'_> {
     }
 }
 
-/// A regular file below the directory, with its content if the caller needs it.
+/// A regular file that was found in a directory tree or an archive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReadFile {
     /// Path below the directory that was read.
     pub path: String,
     /// Size in bytes, according to the directory listing.
     pub size: u64,
-    /// The content; `None` if the caller needs only the name.
+    /// The content; `None` for [`ReadPolicy::Name`] and [`ReadPolicy::Openable`].
     pub content: Option<Bytes>,
     /// Number of bytes that were appended during the read. The content does not include them.
     pub grew_by: u64,

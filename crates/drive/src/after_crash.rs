@@ -14,7 +14,7 @@ use super::driver_node::fault_call;
 /// Drains the event queue of a paused controller whose process has crashed, and returns the resulting faults.
 ///
 /// The Java harness, which runs real Kafka classes, resumes the controller's thread after a crash. The thread handles its queued
-/// events, but every call to the replica throws an exception, which is recorded as a fault.
+/// events, but its calls to the replica throw exceptions, which are recorded as faults.
 pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call> {
     let mut faults = Vec::new();
     let mut claim_failed = false;
@@ -33,9 +33,9 @@ pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call
             Ok(Some(EventKind::CompleteActivation)) if claim_failed => claim_failed = false,
             Ok(handled_event) => {
                 claim_failed |= handled_event == Some(EventKind::HandleLeaderChange)
-                    && replica.was_called.get();
+                    && replica.has_thrown.get();
                 let new_fault_count = controller.faults().len() - faults_before;
-                let count = new_fault_count.max(usize::from(replica.was_called.get()));
+                let count = new_fault_count.max(usize::from(replica.has_thrown.get()));
                 faults.extend((0..count).map(|_| non_fatal_fault()));
             }
             // Not expected: the driver configures controllers to log fatal faults instead of returning them.
@@ -53,15 +53,15 @@ fn non_fatal_fault() -> Call {
     }
 }
 
-/// A stub for the replica of a crashed process. It records whether the controller has made a call that would throw in Java.
+/// A stub for the replica of a crashed process. Instead of throwing as in Java, it sets `has_thrown` and returns a dummy value.
 #[derive(Default)]
 struct CrashedReplica {
-    was_called: Cell<bool>,
+    has_thrown: Cell<bool>,
 }
 
 impl CrashedReplica {
-    fn record_call<T>(&self, result: T) -> T {
-        self.was_called.set(true);
+    fn mark_thrown<T>(&self, result: T) -> T {
+        self.has_thrown.set(true);
         result
     }
 }
@@ -72,7 +72,7 @@ impl RaftClient for CrashedReplica {
     }
 
     fn leader_and_epoch(&self) -> LeaderAndEpoch {
-        self.record_call(LeaderAndEpoch {
+        self.mark_thrown(LeaderAndEpoch {
             leader: None,
             epoch: 0,
         })
@@ -99,19 +99,19 @@ impl RaftClient for CrashedReplica {
     }
 
     fn log_end_offset(&self) -> i64 {
-        self.record_call(i64::MAX)
+        self.mark_thrown(i64::MAX)
     }
 
     fn high_watermark(&self) -> Option<i64> {
-        self.record_call(None)
+        self.mark_thrown(None)
     }
 
     fn latest_snapshot_id(&self) -> Option<OffsetAndEpoch> {
-        self.record_call(None)
+        self.mark_thrown(None)
     }
 
     fn kraft_version(&self) -> i16 {
-        self.record_call(0)
+        self.mark_thrown(0)
     }
 
     fn upgrade_kraft_version(
@@ -121,11 +121,11 @@ impl RaftClient for CrashedReplica {
         _version: i16,
         _mode: UpgradeMode,
     ) -> Result<(), UpgradeError> {
-        self.record_call(Err(UpgradeError::NotLeader { epoch }))
+        self.mark_thrown(Err(UpgradeError::NotLeader { epoch }))
     }
 
     fn voter_ids(&self) -> Vec<NodeId> {
-        self.record_call(Vec::new())
+        self.mark_thrown(Vec::new())
     }
 
     fn close_reader(&mut self, _listener: ListenerId, _next_offset: i64) {}

@@ -10,7 +10,7 @@ use super::CommandRefusal;
 /// A command for [`Drive`](crate::Drive), which runs a cluster one step at a time.
 #[derive(Clone, Debug)]
 pub enum DriveCommand {
-    /// Advances the clock in one step, and then runs all due work.
+    /// Advances the clock in one step, then runs background tasks and due controller events. It polls no replica.
     Advance {
         ms: i64,
     },
@@ -96,7 +96,7 @@ pub enum DriveCommand {
     },
 }
 
-/// Whether the bytes of a log are part of the response.
+/// Whether the response to a `log` command includes the raw bytes of each batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogBytes {
     Shown,

@@ -124,7 +124,6 @@ pub(super) fn read_log_batches(disk: &mut SimDisk) -> Result<Vec<Batch>, Command
     Ok(batches)
 }
 
-/// The file names of the log segments; empty if the directory was never formatted.
 fn segment_names(disk: &mut SimDisk) -> Vec<String> {
     let entries = disk.list(METADATA_PARTITION_DIR).unwrap_or_default();
     let names = entries.into_iter().map(|entry| entry.name);

@@ -68,7 +68,7 @@ impl Drive {
 
     fn create_nodes(&mut self) -> Result<CommandResult, CommandRefusal> {
         for node in self.setup.all_nodes() {
-            // An invalid configuration is reported only when the node starts, as in the Java harness, which formats without it.
+            // An invalid configuration is reported only when the node starts, because the Java harness formats without parsing it.
             if let Ok(config) = directories::node_config(&self.setup, node) {
                 let disk = directories::format_disk(&self.setup, &config, 0)?;
                 self.world.add(config, self.setup.rules.clone());
@@ -108,7 +108,7 @@ impl Drive {
         self.respond(outcome, trace)
     }
 
-    /// Returns the pending messages and state changes without executing a command.
+    /// Returns the messages sent and the state changes since the last response, without executing a command.
     pub fn take_pending(&mut self) -> CommandResponse {
         self.respond(Ok(CommandResult::Done), Trace::Changes)
     }
@@ -337,12 +337,12 @@ impl Drive {
         records: &[VersionedRecord],
     ) -> Result<CommandResult, CommandRefusal> {
         let now_ms = self.now_ms;
-        let rule = self
+        let empty_append = self
             .world
             .machine(node)
             .map(|machine| machine.rules().raft.empty_snapshot_append);
         // Only a `snapshot` command can append an empty record list; a node never does.
-        let skips_append = records.is_empty() && rule == Some(EmptySnapshotAppend::Ignored);
+        let skips_append = records.is_empty() && empty_append == Some(EmptySnapshotAppend::Ignored);
         self.as_listener(node, |replica, now, disk| {
             let offset = offset.unwrap_or(replica.high_watermark().unwrap_or(0));
             let id = OffsetAndEpoch::new(offset, epoch);

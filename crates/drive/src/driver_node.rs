@@ -42,6 +42,7 @@ pub(super) struct DriverNode {
 /// The effect of faults on a process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum ProcessStatus {
+    /// No fatal fault. A node without a process also has this status.
     #[default]
     Healthy,
     /// The process has had a fatal fault. The driver still reports its last state.
@@ -101,7 +102,7 @@ impl DriverNode {
         };
     }
 
-    /// Records a fatal fault before the replica had a role. The random numbers of the process are not reported.
+    /// Records that startup failed before the replica had a role. The random numbers of the process are not reported.
     pub(crate) fn fail_at_startup(&mut self) {
         self.status = ProcessStatus::FailedAtStartup;
         self.random_values.clear();
@@ -180,8 +181,8 @@ impl DriverNode {
             message: fault.event.clone(),
             cause: fault.text.clone(),
         });
-        // A `Renounce` fault can occur only after the resignation, so it is listed with `rest`, at the end.
-        let (first, rest) = match fatal_faults.split_first() {
+        // A `Renounce` fault can occur only after the resignation, so it is listed after it, with `remaining`.
+        let (first, remaining) = match fatal_faults.split_first() {
             Some((first, rest)) if !matches!(first, FatalFault::Renounce(_)) => (Some(first), rest),
             _ => (None, fatal_faults),
         };
@@ -189,7 +190,7 @@ impl DriverNode {
         let fault_calls: Vec<Call> = non_fatal_calls.chain(fatal_calls).collect();
         calls.splice(resign_index..resign_index, fault_calls);
         // Kafka catches the remaining faults where they are thrown, so each is reported only once.
-        calls.extend(rest.iter().map(|fault| fault_call(fault, true)));
+        calls.extend(remaining.iter().map(|fault| fault_call(fault, true)));
         if !fatal_faults.is_empty() {
             self.status = ProcessStatus::Failed;
         }
@@ -229,7 +230,6 @@ impl DriverNode {
         }
     }
 
-    /// Stores the replica's response to the client request with this request number.
     pub(crate) fn record_replica_response(&mut self, number: u32, response: Response) {
         if let Some(PendingRequest::Replica { operation, version }) = self.pending.remove(&number) {
             let outcome = OperationOutcome::Raft { version, response };

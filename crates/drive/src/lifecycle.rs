@@ -38,7 +38,7 @@ impl Drive {
         Ok(CommandResult::Done)
     }
 
-    /// Whether the node has a process that can be crashed.
+    /// Whether the node has a process that can be crashed. A process that failed at startup counts as one.
     fn has_process(&mut self, node: NodeId) -> Result<bool, CommandRefusal> {
         let has_failed_at_startup =
             self.driver_node_mut(node)?.status == ProcessStatus::FailedAtStartup;

@@ -24,9 +24,9 @@ fn convert_to_version(
     let mut request = request
         .at_version(version)
         .map_err(CommandRefusal::unsupported_version)?;
-    let is_older = version < latest_version;
+    let is_older_version = version < latest_version;
     match &mut request {
-        Request::EndQuorumEpoch(end) if is_older => end.preferred_candidates.clear(),
+        Request::EndQuorumEpoch(end) if is_older_version => end.preferred_candidates.clear(),
         Request::Fetch(_) if version < 15 => {
             return Err(CommandRefusal::unsupported_version(
                 "a replica that fetches",
@@ -43,7 +43,7 @@ fn is_unencodable(response: &Response) -> bool {
     matches!(response, Response::FetchSnapshot(fetch) if fetch.error_code == Errors::UNKNOWN_SERVER_ERROR)
 }
 
-/// Even a standby responds at once to a request without entries; `None` for other requests (`4.4:…/controller/QuorumController.java`).
+/// The immediate response, even from a standby, to an empty request; otherwise `None` (`4.4:…/controller/QuorumController.java`).
 fn response_to_empty_request(request: &ControllerRequest) -> Option<ControllerResponse> {
     use ControllerRequest as Req;
     use ControllerResponse as Res;
@@ -309,7 +309,7 @@ impl Drive {
         Ok(CommandResult::Operation(operation))
     }
 
-    /// Sends a client request to a controller, whose thread handles it immediately.
+    /// Sends a client request to a controller, whose thread handles it immediately unless it is paused.
     pub(super) fn send_to_controller(
         &mut self,
         node: NodeId,

@@ -49,7 +49,6 @@ impl CommandRefusal {
         Self::with_exception(ILLEGAL_ARGUMENT, text.into())
     }
 
-    /// Creates the refusal of a command that would never terminate.
     pub(super) fn non_terminating(text: impl Into<String>) -> Self {
         Self::with_exception("endless", text.into())
     }

@@ -29,10 +29,10 @@ pub enum CommandResult {
     Polled {
         /// The id of the message that the replica handled, if any.
         handled: Option<u64>,
-        /// The poll timeout: how long the replica would have waited for a message, in ms.
+        /// The poll timeout: how long the replica would have waited for a message, in ms; -1 if it has not begun to wait.
         next_poll_within: i64,
     },
-    /// The message was lost, because its receiver is down or no longer awaits it.
+    /// The message was lost, because its receiver is down or no longer awaits that response.
     Lost,
     Ran {
         /// The steps that were executed, such as `poll 1`.

@@ -4,7 +4,7 @@ use quorum_controller::Controller;
 use super::driver_node::ProcessStatus;
 use super::{CommandRefusal, CommandResult, Drive, RunPlan, StopCondition};
 
-/// Maximum number of steps in one run. A run with more steps is assumed not to terminate.
+/// Maximum number of deliveries, drops, polls and clock advances in one run. A run with more is assumed not to terminate.
 const MAX_STEPS: usize = 1_000_000;
 
 #[derive(Default)]
@@ -22,10 +22,10 @@ impl Drive {
                 "run by steps of {step_ms} ms would never end: expected at least 1"
             )));
         }
-        let clock_steps = plan.ms / plan.step_ms.max(1);
-        if clock_steps > MAX_STEPS as i64 {
+        let clock_advances = plan.ms / plan.step_ms.max(1);
+        if clock_advances > MAX_STEPS as i64 {
             return Err(CommandRefusal::refused(format!(
-                "run would move the clock {clock_steps} times: at most {MAX_STEPS} are taken"
+                "run would move the clock {clock_advances} times: at most {MAX_STEPS} are taken"
             )));
         }
         let end_ms = self.now_ms.saturating_add(plan.ms);

@@ -130,7 +130,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Reads the required `clusterId` field; `None` if it is null.
+    /// Reads `clusterId` as a required field; `None` if it is null.
     fn cluster_id(&self) -> Result<Option<Arc<str>>, Exception> {
         match self.read("clusterId", Some)? {
             Value::Null => Ok(None),
@@ -138,7 +138,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Reads the optional `clusterId` field; `None` if it is missing or null.
+    /// Reads `clusterId` as a tagged field; `None` if it is missing or null.
     fn tagged_cluster_id(&self) -> Result<Option<Arc<str>>, Exception> {
         match self.value.get("clusterId") {
             Some(_) => self.cluster_id(),
@@ -259,8 +259,8 @@ fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
         None => -1,
     };
     let (max_wait_ms, max_bytes) = (body.int32("maxWaitMs")?, body.int32("maxBytes")?);
-    for field in ["minBytes", "isolationLevel", "sessionId", "sessionEpoch"] {
-        body.int32(field)?;
+    for unused_field in ["minBytes", "isolationLevel", "sessionId", "sessionEpoch"] {
+        body.int32(unused_field)?;
     }
     body.array("forgottenTopicsData")?;
     body.text("rackId")?;

@@ -226,8 +226,8 @@ pub(super) fn as_i32(value: &Value) -> Option<i32> {
 }
 
 /// Suggests the most similar known word, as a suffix for an error message. Returns an empty string if no word is similar.
-pub(super) fn spelling_hint<'a>(keyword: &str, known: impl IntoIterator<Item = &'a str>) -> String {
-    nearest(keyword, known).map_or_else(String::new, |suggestion| {
+pub(super) fn spelling_hint<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> String {
+    nearest(word, known).map_or_else(String::new, |suggestion| {
         format!("; did you mean `{suggestion}`?")
     })
 }

@@ -31,7 +31,7 @@ impl<R: BufRead> ScheduleLines<R> {
     }
 }
 
-/// A line, or the reason why it cannot be used.
+/// A line of a command file, or a marker for a line that exceeds the size limit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ScheduleLine {
     /// A complete line, without its newline. Invalid UTF-8 is replaced by U+FFFD.

@@ -15,7 +15,7 @@ use super::fields::{Fields, spelling_hint, type_error};
 use crate::directories::uuid;
 use crate::{CommandRefusal, ControllerOperation};
 
-/// The operations whose arguments are fields of the command. All others take a complete Kafka request in `request`.
+/// The operations whose arguments are fields of the command. All others take a Kafka request as JSON in `request`.
 const SHORTHAND_OPERATIONS: [&str; 7] = [
     "registerController",
     "updateFeatures",
@@ -190,13 +190,13 @@ fn parse_method_call(
     fields: &Fields<'_>,
     context: &ScheduleContext,
 ) -> Result<ControllerOperation, Exception> {
-    fields.number::<i16>("version")?;
+    fields.number::<i16>("version")?; // Validated but unused.
     let request = fields.get("request").unwrap_or(&Value::Null);
-    let line = context.rules.features.line;
+    let release_line = context.rules.features.line;
     if let Some(api) = admin_requests::api_for_operation(operation) {
-        return admin_requests::read_complete(api, request, line);
+        return admin_requests::read_complete(api, request, release_line);
     }
-    if let Some(request) = admin_requests::read_partial(operation, request, line)? {
+    if let Some(request) = admin_requests::read_partial(operation, request, release_line)? {
         return Ok(ControllerOperation::Request(request));
     }
     let refusal = if OTHER_METHODS.contains(&operation) {

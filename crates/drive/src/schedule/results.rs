@@ -37,13 +37,13 @@ pub(super) fn result_json(response: &ControllerResponse, rules: &Rules) -> Value
     }
 }
 
-/// A placeholder request, needed to build a wire response. Only a feature update's JSON result depends on its request.
-fn empty_request() -> ControllerMessage {
+/// A wire response is built from its request. An empty feature update serves for all APIs, because no other JSON result depends on it.
+fn placeholder_request() -> ControllerMessage {
     ControllerMessage::UpdateFeaturesRequest(UpdateFeaturesRequest::default())
 }
 
 fn rpc_response(response: &ControllerResponse, line: ReleaseLine) -> Option<Value> {
-    let mut message = empty_request().response(response)?;
+    let mut message = placeholder_request().response(response)?;
     let mut version = NEWEST_VERSION;
     // The Java harness prints Kafka's defaults where the wire format has null.
     match (&mut message, response) {
@@ -127,7 +127,7 @@ pub(super) fn error_result_json(error: &RequestError) -> Option<Value> {
         return None;
     };
     let code = Errors(ErrorCode::InvalidUpdateVersion.code());
-    let message = empty_request().error_response(code, Some(&error.to_string()))?;
+    let message = placeholder_request().error_response(code, Some(&error.to_string()))?;
     let message = Message::Controller(message);
     Some(bodies::to_json(&message, NEWEST_VERSION))
 }
