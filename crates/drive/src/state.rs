@@ -60,7 +60,7 @@ pub struct ReplicaState {
     pub high_watermark: Option<i64>,
     pub log_end: i64,
     pub log_start: i64,
-    /// The epoch of the end of the log; `None` if it cannot be determined.
+    /// The leader epoch at the end of the log; `None` if it cannot be determined.
     pub last_epoch: Option<i32>,
     /// The id of the latest snapshot.
     pub snapshot: Option<OffsetAndEpoch>,

@@ -165,17 +165,17 @@ fn parse_properties(
         .collect()
 }
 
-/// Parses the object field `name`, whose keys are node ids. `read` parses each value.
+/// Parses the object field `name`, whose keys are node ids. `parse_value` parses each value.
 fn by_node<T>(
     fields: &Fields<'_>,
     name: &'static str,
     node_ids: &BTreeSet<NodeId>,
-    read: impl Fn(&Value) -> Result<T, Exception>,
+    parse_value: impl Fn(&Value) -> Result<T, Exception>,
 ) -> Result<BTreeMap<NodeId, T>, Exception> {
     let entries = fields.entries(name)?.into_iter().flatten();
     entries
         .map(|(node, value)| match node.parse() {
-            Ok(id) if node_ids.contains(&NodeId(id)) => Ok((NodeId(id), read(value)?)),
+            Ok(id) if node_ids.contains(&NodeId(id)) => Ok((NodeId(id), parse_value(value)?)),
             Ok(id) => Err(Exception::malformed(format!(
                 "`{name}` of the command: there is no node {id}"
             ))),

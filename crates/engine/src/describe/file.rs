@@ -30,7 +30,7 @@ fn describe(name: &str, content: &Bytes) -> String {
     }
 }
 
-/// Describes the control records other than the header and footer, and then the metadata records.
+/// Lists the control records other than the header and footer, and then up to `MAX_LISTED_RECORDS` metadata records.
 fn describe_snapshot(name: &str, content: &Bytes) -> String {
     let mut batches = Vec::new();
     let result =

@@ -3,7 +3,7 @@
 //! The text does not change from run to run, because it contains no times and no random ids. It also contains no
 //! secrets, and no control characters from external input.
 //!
-//! Reading order: [`record`] and [`control_record`], [`batch_lines`], [`record_fields`], [`file()`], [`escape_unprintable`] (escaping).
+//! Reading order: [`record`] and [`control_record`], [`batch_lines`], [`record_fields`], [`file()`], [`escape_unprintable`].
 
 mod batch;
 mod counted;

@@ -22,7 +22,7 @@ pub fn record(record: &VersionedRecord) -> String {
 }
 
 fn describe(record: &VersionedRecord) -> String {
-    // The content is left out, because any part of it can be a secret.
+    // Omit the content of an undecoded record, because any part of it can be a secret.
     if let Some(raw) = record.as_opaque() {
         return format!("{} ({} bytes, not decoded)", raw.type_name, raw.bytes.len());
     }

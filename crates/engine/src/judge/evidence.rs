@@ -25,7 +25,7 @@ pub(super) fn candidates<'a>(
     documented_exits: impl Iterator<Item = &'a Violation>,
     exits: &'a [ProcessExit],
 ) -> impl Iterator<Item = (&'a Violation, Origin)> {
-    // An exit after a disk fault counts as injected. A justified startup failure is reported by the `start` command instead.
+    // Skip exits that an injected disk fault justifies, and justified startup failures, which the `start` command reports.
     let other_exits = exits.iter().filter(|exit| {
         exit.justification.is_none_or(|justification| {
             justification != ExitJustification::DiskFault && !exit.is_refused_start
@@ -75,7 +75,7 @@ pub(crate) struct FailedLine {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct UnmetRequirement {
     pub(crate) expects_refusal: bool,
-    pub(crate) is_request: bool,
+    pub(crate) is_request: bool, // Whether the command sends an admin request.
     /// Whether the command is known to have succeeded or to have been refused. False after a timeout, for example.
     pub(crate) is_outcome_known: bool,
 }

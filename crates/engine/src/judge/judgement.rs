@@ -53,7 +53,7 @@ impl Judgement {
         Self::with_expected_failures(violations, summary, policy, ExpectedFailures::default())
     }
 
-    /// The known bugs and findings that a violation resembles on these releases. For real Kafka, where no rerun can confirm a cause.
+    /// The known bugs and findings that match a violation on these releases. Use it for real Kafka, where no rerun can confirm a cause.
     pub fn likely_causes(
         &self,
         violation: &Violation,
@@ -68,7 +68,7 @@ impl Judgement {
         policy: Policy,
         expected: ExpectedFailures,
     ) -> Self {
-        // A process that a supervisor restarts can exit many times for the same reason.
+        // Drop an `OtherExit` that repeats an earlier exit: a process that a supervisor restarts can exit many times for the same reason.
         let mut seen_exits = BTreeSet::new();
         let violations = candidates(violations, summary.exits.iter(), &summary.process_exits)
             .filter(|(violation, origin)| {

@@ -159,7 +159,7 @@ impl Policy {
                 .all(|cause| is_accepted(cause) && !is_injected(*cause))
     }
 
-    /// Whether this policy treats entries with this origin as violations rather than as warnings.
+    /// Whether an unexpected violation or exit of this origin is a failure rather than a warning.
     pub(super) fn reports(&self, origin: Origin) -> bool {
         match origin {
             Origin::Invariant => true,

@@ -12,7 +12,7 @@ use super::activation::{data_values, snapshot_file};
 use super::results::Results;
 
 impl Results {
-    /// `readers` has the rules of the releases that read the snapshots.
+    /// Reports the images and snapshots of all running nodes to the invariants. `readers` are the releases that must read the snapshots.
     pub(super) fn audit(&mut self, world: &World, readers: &[Rules]) {
         let (now, mut audited_images) = (world.now(), BTreeSet::new());
         for machine in world.machines() {

@@ -28,7 +28,7 @@ pub enum Difference {
     Lost(BootstrapItem),
     /// The formatted and the committed level of a feature. For a replaced SCRAM credential, both items are the same user.
     Replaced(BootstrapItem, BootstrapItem),
-    /// The item was committed, but no node was last formatted with it.
+    /// The item was committed, but is not among the formatted records of any node.
     Added(BootstrapItem),
 }
 
@@ -160,7 +160,7 @@ impl Bootstraps {
                     && replaced_credentials(&written.records, &stored).is_empty()
             })
         };
-        // The minimum is `Some(true)` only if some log has these offsets, and every such log matches.
+        // The minimum is `Some(true)` only if some log has records at the bootstrap's offsets, and every such log matches.
         if logs.filter_map(has_same_bootstrap).min() != Some(true) {
             (self.outcome.source, self.outcome.differences) = (None, Vec::new());
         }
@@ -207,7 +207,7 @@ impl Bootstraps {
             differences.extend(replaced_credentials(node_records, records));
         }
         if source == SourceKind::None {
-            // The controller assumes that the records are committed, so no log will ever contain them.
+            // The controller skipped the bootstrap although its log has no metadata, so the formatted records are lost.
             (self.outcome.source, self.outcome.differences) = (None, differences);
         } else {
             self.uncommitted.push(WrittenBootstrap {

@@ -24,8 +24,8 @@ pub(super) struct DiskChanges {
     damage: BTreeMap<NodeId, BTreeSet<Damage>>,
     /// The original content and damage of each disk that changed since its last process ran. A later command can undo the change.
     originals: BTreeMap<NodeId, (SimDisk, BTreeSet<Damage>)>,
-    /// The stopped nodes whose disks a command touched without changing any file.
-    pub(super) unchanged_nodes: BTreeSet<NodeId>,
+    /// The stopped nodes whose disks a command touched, and whose observed state has not been reset since.
+    pub(super) touched_nodes: BTreeSet<NodeId>,
     /// The stopped nodes whose disks have changed.
     pub(super) changed_nodes: BTreeSet<NodeId>,
     pub(super) cluster_ids: BTreeMap<NodeId, String>,
@@ -93,7 +93,7 @@ impl DiskChanges {
 
     pub(super) fn on_start(&mut self, node: NodeId) {
         self.originals.remove(&node);
-        self.unchanged_nodes.remove(&node);
+        self.touched_nodes.remove(&node);
         self.changed_nodes.remove(&node);
     }
 

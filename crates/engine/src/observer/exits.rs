@@ -103,7 +103,7 @@ impl Results {
 }
 
 impl MachineObserver<'_> {
-    /// Handles a process that has ended or failed to start.
+    /// Reports a process that has ended or failed to start to the invariants, with the context of its exit.
     pub(super) fn on_exit(&mut self, state: &mut MachineState) {
         let (machine, rules) = (self.machine, self.machine.started_rules());
         let has_io_error = self.has_io_error();
@@ -176,11 +176,11 @@ impl MachineObserver<'_> {
         let (replica, rules) = (machine.last_process(), machine.started_rules());
         let is_restart = machine.starts() > 1;
         let has_voter_set = replica.is_some_and(|node| node.log_kraft_version() > 0);
-        // A replica that is behind has not replicated the committed voter sets yet.
+        // Also check the committed log, because a lagging replica may not have replicated any voter set yet.
         let is_dynamic = has_voter_set
             || replica.is_some_and(|node| node.voters().voter_keys().next().is_none())
             || last_committed_voters(self.results.invariants.logs()).is_some();
-        let is_candidate_in_last_epoch = replica.is_some_and(|node| {
+        let is_candidate_in_last_batch_epoch = replica.is_some_and(|node| {
             let last = node
                 .model()
                 .and_then(|node| node.replica().log().batches().next_back());
@@ -192,7 +192,7 @@ impl MachineObserver<'_> {
         let has_non_voter_leader = history.last_led.iter().any(|(leader, (epoch, _))| {
             *leader != self.id && Some(*epoch) >= state.epoch && !is_voter(leader)
         });
-        // A leader uses a new voter set before writing that set to disk.
+        // Use the voter set in memory, because a leader applies a new set before writing it to disk.
         let is_removed = |id: &NodeId| {
             history.voters.contains(id)
                 && replica.is_some_and(|node| node.voters().voter(*id).is_none())
@@ -218,7 +218,7 @@ impl MachineObserver<'_> {
             ),
             (
                 Precondition::OldVote,
-                is_restart && is_candidate_in_last_epoch,
+                is_restart && is_candidate_in_last_batch_epoch,
             ),
             (
                 Precondition::Reformat,

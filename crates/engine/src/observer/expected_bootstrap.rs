@@ -88,8 +88,8 @@ fn allowed_bootstraps(machine: &Machine) -> Vec<ExpectedBootstrap> {
     let zero_checkpoint_records = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
     let legacy_file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     let has_legacy = machine.disk().peek(&legacy_file).is_some();
-    // Without a legacy file, the zero checkpoint is required if the unmodified release reads it, whatever the overridden `rules` say.
     let has_precedence = !has_legacy || rules.bootstrap.both_files != BothFiles::LegacyFile;
+    // Without a legacy file, expect the zero checkpoint if the unmodified release reads it, even if a rule override turns that off.
     let uses_zero_checkpoint = !zero_checkpoint_records.is_empty()
         && has_precedence
         && (reads_zero_checkpoint(rules)
@@ -141,7 +141,7 @@ fn default_bootstrap(machine: &Machine) -> (SourceKind, Vec<VersionedRecord>) {
     (source, vec![feature_record(METADATA_VERSION, version.0)])
 }
 
-/// The records that the release appends to the bootstrap records.
+/// The records that an activation writes after the bootstrap records.
 fn extra_records(machine: &Machine, records: &[VersionedRecord]) -> Vec<VersionedRecord> {
     let level = |name: &str| {
         let last_level = records

@@ -20,7 +20,7 @@ pub struct JournalEntry {
     pub exception: Option<&'static str>,
 }
 
-/// An event on a node.
+/// An event on a node or in the whole cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JournalEvent {
     /// A process started with this release.

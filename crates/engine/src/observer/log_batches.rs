@@ -74,7 +74,7 @@ impl LogPart {
     }
 }
 
-/// The valid batches of some segments. The cost of reading, cloning and comparing does not depend on the size of indexed input files.
+/// The valid batches of some segments. The cost of reading, cloning and comparing does not depend on the size of the shared ranges.
 #[derive(Clone, Debug, Default)]
 pub struct LogBatches {
     /// Each part with the index of its first batch.

@@ -259,7 +259,7 @@ pub fn batches(machine: &Machine) -> Vec<Batch> {
     log(machine).scan().collect()
 }
 
-/// Like [`batches`], but without iterating over the batches of input files.
+/// Like [`batches`], but the batches of files that a scenario loads remain shared ranges, which avoids iterating over them.
 pub fn log(machine: &Machine) -> LogBatches {
     let mut log = LogBatches::default();
     for change in LogReader::default().read(machine, &Listing::of(machine)) {

@@ -116,11 +116,11 @@ impl MachineObserver<'_> {
     }
 
     fn observe_node(&mut self, state: &mut MachineState, node: NodeView<'_>) {
-        // Most events change no file. After a process exits, the disk may have more or fewer files than it wrote.
+        // Skip the disk if no operation ran, as in most events. Always reread it after an exit, because a crash can lose unsynced data.
         let operation_count = Some(self.machine.disk().operations());
         let disk_changed = operation_count != state.operations || self.machine.process().is_none();
         let since = std::mem::replace(&mut state.operations, operation_count);
-        // Most changes are durable appends to the log.
+        // Try the fast path first: most changes are durable appends to the log.
         let appended_changes = since
             .filter(|_| {
                 disk_changed && state.checked.is_durable && self.machine.process().is_some()
@@ -168,14 +168,14 @@ impl MachineObserver<'_> {
         if self.results.is_strict {
             self.check_strict(state, node);
         }
-        // Most events run on the raft thread, which only enqueues work for its listeners.
+        // Skip the listeners if only the raft thread ran, as in most events: that thread only enqueues work for them.
         if self.only_thread != Some(Thread::Raft) || !state.up {
             self.observe_controller(state, node);
             self.check_metadata(state, node);
         }
         self.observe_broker(state, node);
         self.check_request_versions(state, node);
-        self.observe_bootstrap(state);
+        self.observe_bootstrap_commit(state);
     }
 
     fn observe_callbacks(&mut self, state: &mut MachineState, node: NodeView<'_>) {
@@ -404,8 +404,7 @@ impl MachineObserver<'_> {
         });
     }
 
-    /// Reports when the bootstrap records of the last activation are committed.
-    fn observe_bootstrap(&mut self, state: &mut MachineState) {
+    fn observe_bootstrap_commit(&mut self, state: &mut MachineState) {
         let (Some(end), Some(offset)) = (state.bootstrap_end, state.high_watermark) else {
             return;
         };

@@ -40,7 +40,7 @@ pub(super) struct MachineState {
     pub(super) broker_warnings: usize,
     pub(super) voters: StoredVoters,
     pub(super) last_callbacks: LastCallbacks,
-    /// Number of disk operations when the files were last examined.
+    /// The disk's operation count at the last observation, used to detect disk changes.
     pub(super) operations: Option<u64>,
     /// End offset of the last activation's bootstrap records, until they are committed.
     pub(super) bootstrap_end: Option<i64>,

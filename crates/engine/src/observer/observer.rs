@@ -116,7 +116,7 @@ impl Observer {
         invariants.all_violations().take(count)
     }
 
-    /// Hashes all state that determines future violations and the outcome into `into`. The journal is not part of that state.
+    /// Adds all state that determines future violations and the outcome to a fingerprint. The journal is not part of that state.
     pub fn fingerprint(&self, into: &mut Fingerprint) {
         let Results {
             invariants,
@@ -254,7 +254,7 @@ impl Observer {
         results
             .reformatted
             .extend((is_formatted && machine.starts() > 0).then_some(node));
-        // The run hash omits the exit, disk and snapshot violations of a node whose files a command has altered.
+        // The run hash, the digest that identifies a run, omits the exit, disk and snapshot violations of a node with altered files.
         if is_formatted
             && machine.has_role(ProcessRole::Controller)
             && !results.disks.has_foreign_cluster_id(node)
@@ -269,13 +269,13 @@ impl Observer {
         };
         results.record_with_data(now, Some(node), JournalEvent::DiskChanged, data);
         // Once any stopped node's disk has changed, all touched disks count as replaced: restoring backups starts a new history.
-        results.disks.unchanged_nodes.insert(node);
+        results.disks.touched_nodes.insert(node);
         results
             .disks
             .changed_nodes
             .extend((!is_unchanged).then_some(node));
         if !results.disks.changed_nodes.is_empty() {
-            for node in std::mem::take(&mut results.disks.unchanged_nodes) {
+            for node in std::mem::take(&mut results.disks.touched_nodes) {
                 self.reset_disk_state(now, node);
             }
         }
@@ -301,7 +301,7 @@ impl Observer {
         self.results.audit(world, readers);
     }
 
-    /// Adds an event to the journal that [`Self::observe`] cannot derive from the machine's state.
+    /// Adds an event to the journal. This is for events that [`Self::observe`] cannot derive from the machine's state.
     pub(crate) fn record(&mut self, at: Time, node: NodeId, event: JournalEvent) {
         self.results.record(at, Some(node), event);
     }
@@ -327,7 +327,7 @@ impl Observer {
             .record_with_data(at, Some(node), event, EventData::Response(kind, code));
     }
 
-    /// Reports an observation to the invariants that [`Self::observe`] cannot derive from the machine's state.
+    /// Reports an event to the invariants. This is for events that [`Self::observe`] cannot derive from the machine's state.
     pub(crate) fn check(&mut self, now: Time, node: NodeId, event: Observed<'_>) {
         self.results.check(now, node, event);
     }

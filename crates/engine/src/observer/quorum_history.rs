@@ -20,15 +20,14 @@ pub(super) struct QuorumHistory {
 }
 
 impl QuorumHistory {
-    /// Handles a voter set that was appended to a log in a batch with this base offset.
     pub(super) fn voters_appended(
         &mut self,
-        offset: i64,
+        base_offset: i64,
         voters: &[ReplicaKey],
         directories: &BTreeMap<NodeId, Uuid>,
     ) {
         // A first voter set after offset 0 comes from a kraft.version upgrade: a quorum formatted as dynamic has one in its first batch.
-        if self.voters.is_empty() && offset > 0 {
+        if self.voters.is_empty() && base_offset > 0 {
             let is_lost = |key: &&ReplicaKey| {
                 directories
                     .get(&key.id)

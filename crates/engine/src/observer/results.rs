@@ -97,12 +97,12 @@ impl Results {
         self.record_last_violations(now, new_count);
         // `new_count` omits the violations that are excluded from the run hash.
         if self.reports_all_exits && new_count == 0 {
-            let exit = self
+            let unhashed = self
                 .invariants
                 .all_violations()
                 .nth(previous_count)
                 .cloned();
-            exit.inspect(|exit| self.record_violation(now, exit));
+            unhashed.inspect(|violation| self.record_violation(now, violation));
         }
     }
 

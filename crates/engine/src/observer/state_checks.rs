@@ -68,12 +68,12 @@ impl MachineObserver<'_> {
         }
         let (now, epoch, voters_offset) = (self.now, node.epoch(), state.voters.offset());
         let is_same = |old: &LeaderState| (old.epoch, old.voters) == (epoch, voters_offset);
-        let unchanged = state.checked.leading.filter(is_same);
-        if unchanged.is_some_and(|leading| now < leading.next_check) {
+        let previous = state.checked.leading.filter(is_same);
+        if previous.is_some_and(|leading| now < leading.next_check) {
             return;
         }
         // Kafka's check-quorum can combine fetches from before and after a process pause, so measure from the end of the pause.
-        let since = unchanged.map_or(now, |leading| leading.since.max(machine.resumed_at()));
+        let since = previous.map_or(now, |leading| leading.since.max(machine.resumed_at()));
         state.checked.leading = Some(LeaderState {
             epoch,
             voters: voters_offset,
@@ -87,7 +87,7 @@ impl MachineObserver<'_> {
             .map(|key| machine.last_fetch_of(key.id).unwrap_or(Time::ZERO))
             .collect();
         fetch_times.sort_unstable_by(|a, b| b.cmp(a));
-        // With a single voter, Kafka's leader never resigns for this reason, even if that voter is another node.
+        // With a single voter, Kafka's leader never resigns for lack of fetches, even if that voter is another node.
         let others_needed = if keys.len() > 1 {
             keys.len() / 2 + 1 - usize::from(is_voter)
         } else {
@@ -157,7 +157,7 @@ impl MachineObserver<'_> {
         listener: Listener,
         callback: Callback,
     ) -> Option<ContractViolation> {
-        // Releases with `UnlessResigned` may notify a listener early if the leader has resigned. Only the listener itself checks them.
+        // Skip the check under `UnlessResigned`: such a release may notify a listener early if the leader has resigned.
         let promise = self.machine.started_rules().listener.leader_promise;
         let (position, snapshot_epoch) = &mut state.checked.listeners[listener as usize];
         match callback {
