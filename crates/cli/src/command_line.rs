@@ -47,9 +47,9 @@ where
     let args = match command::format::normalize_args(args) {
         Ok(args) => args,
         Err(usage) => {
-            let result = writeln!(guarded.err, "not formatted: usage: {usage}");
-            let outcome = result.map(|()| Exit::Failed).map_err(CommandError::from);
-            return finish(outcome, &mut guarded);
+            let written = writeln!(guarded.err, "not formatted: usage: {usage}");
+            let result = written.map(|()| Exit::Failed).map_err(CommandError::from);
+            return finish(result, &mut guarded);
         }
     };
     let root = help::customize_subcommands(cli::Cli::command());
@@ -76,13 +76,13 @@ where
     }
 }
 
-/// Converts the result of a command to an exit status, after all its output was written.
-fn finish(outcome: Result<Exit, CommandError>, console: &mut Console) -> Exit {
-    let outcome = outcome.and_then(|exit| {
+/// Flushes standard output, prints the command's error if there is one, and returns the exit status.
+fn finish(result: Result<Exit, CommandError>, console: &mut Console) -> Exit {
+    let result = result.and_then(|exit| {
         console.out.flush()?;
         Ok(exit)
     });
-    match outcome {
+    match result {
         Ok(exit) => exit,
         Err(CommandError::Output(error)) => print_error(
             console,
@@ -102,7 +102,7 @@ fn print_error(console: &mut Console, diagnosis: &Diagnosis) -> Exit {
     Exit::BadInput
 }
 
-/// Prints the messages of clap: `--help`, `--version` and mistakes in the arguments.
+/// Prints clap's output for `--help`, `--version` or a usage error.
 fn print_clap_message(error: &clap::Error, console: &mut Console) -> Exit {
     let rendered = error.render();
     let text = match console.style {
@@ -140,7 +140,6 @@ mod tests {
 
     use super::*;
 
-    /// A writer whose reader has closed the stream, or whose disk is full.
     struct FailingWriter(io::ErrorKind);
 
     impl Write for FailingWriter {

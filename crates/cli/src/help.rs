@@ -119,7 +119,7 @@ pub(crate) fn customize_subcommands(root: Command) -> Command {
     })
 }
 
-/// A copy without the hidden commands. `clap_complete` would complete them, and clap cannot remove a subcommand.
+/// A copy of `root` without its hidden subcommands. `clap_complete` would complete them, and clap cannot remove a subcommand.
 pub(crate) fn without_hidden(root: &Command) -> Command {
     Command::new("kraftsim")
         .version(env!("CARGO_PKG_VERSION"))
@@ -194,7 +194,6 @@ mod tests {
     use crate::cli::Cli;
     use crate::command_line::testing::output;
 
-    /// The commands that a help text lists, in its order.
     fn listed_commands(help: &str) -> Vec<&str> {
         let root = Cli::command();
         let rows = help

@@ -192,7 +192,7 @@ mod tests {
             ("raft", "raft=debug"),
         ] {
             let Err(error) = TestCli::try_parse_from(["kraftsim", "--log", input]) else {
-                panic!("{input} was taken");
+                panic!("{input} was accepted");
             };
             assert!(error.to_string().contains(advice), "{error}");
         }

@@ -56,6 +56,7 @@ impl OverrideArgs {
             let message = format!("--with {bug} and --without {bug} contradict each other");
             return Err(Diagnosis::new(message).advice("keep one of them"));
         }
+        // The release is arbitrary, because only duplicate rules are checked here.
         if let Err(error @ RuleError::Twice(..)) = Release::V4_4_0.with_rules(&self.rules) {
             return Err(Diagnosis::new(error.to_string()));
         }
@@ -101,7 +102,6 @@ impl OverrideArgs {
         Ok(rules)
     }
 
-    /// The release with the changes of `--rule`.
     pub(crate) fn apply_rules(&self, release: Release) -> Result<Release, Diagnosis> {
         self.reject_overrides_on_jars(release)?;
         release
@@ -109,7 +109,7 @@ impl OverrideArgs {
             .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))
     }
 
-    /// The options for running a scenario. If `kafka` is set, `--rule` changes only that release, not the one that formats storage.
+    /// The options for running a scenario. `--rule` changes only the release `kafka` if it is set, and otherwise every release.
     pub(crate) fn options(&self, kafka: Option<Release>) -> Result<Options, Diagnosis> {
         let release = kafka.map(|release| self.apply_rules(release)).transpose()?;
         let mut args = self.clone();
@@ -169,8 +169,7 @@ impl TypedValueParser for ReleaseParser {
     }
 }
 
-/// Reads the name of a known bug, with or without `KAFKA-`. Shells can complete it, and an error suggests the most
-/// similar name.
+/// Parses a known bug's id, with or without `KAFKA-`, or the path of a rule-set file. An error suggests the most similar id.
 #[derive(Clone, Copy, Debug)]
 struct KnownBugParser;
 

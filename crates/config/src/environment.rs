@@ -3,7 +3,7 @@
 use crate::properties::Properties;
 
 const PREFIX: &str = "KAFKA_";
-/// Some Docker images use the prefix `KAFKA_CFG_`, which leaves this at the start of the converted name.
+/// Some Docker images use the prefix `KAFKA_CFG_`, which [`property_name`] converts to a leading `cfg.`.
 const CFG_PREFIX: &str = "cfg.";
 
 /// Variables that are not properties, although their names begin with `KAFKA_`
@@ -22,9 +22,8 @@ const NON_PROPERTY_VARIABLES: [&str; 11] = [
     "KAFKA_VERSION",
 ];
 
-/// Returns the properties of a server. If the file contains environment variables, it converts their names like the
-/// Kafka Docker images: `KAFKA_NODE_ID` is `node.id`. `_` means a dot, `__` an underscore and `___` a dash. Quotation
-/// marks around a value are removed.
+/// Converts a file of environment variables to server properties as Kafka's Docker images do: `KAFKA_NODE_ID` becomes `node.id`. `_` means
+/// a dot, `__` an underscore and `___` a dash. Quotation marks around a value are removed. Any other file is returned unchanged.
 pub fn to_server_properties(file: Properties) -> Properties {
     if !is_environment(&file) {
         return file;

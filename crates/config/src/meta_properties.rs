@@ -33,7 +33,7 @@ impl MetaPropertiesVersion {
 pub struct MetaProperties {
     /// `V0` if the file has no `version` key.
     pub version: MetaPropertiesVersion,
-    /// Any text: it is not validated as a UUID.
+    /// The value of `cluster.id`, which is not validated as a UUID.
     pub cluster_id: Option<String>,
     /// Node id: `node.id` in version 1, `broker.id` in version 0.
     pub node_id: Option<NodeId>,

@@ -52,7 +52,7 @@ impl Properties {
         self.line_of(key).map(|line| line.position as u64)
     }
 
-    /// Number of the line with this key, counted from 1.
+    /// The 1-based number of the last line that sets `key`.
     pub fn line_number(&self, key: &str) -> Option<usize> {
         let lines = self
             .iter_with_line_numbers()
@@ -134,8 +134,7 @@ impl Properties {
 }
 
 /// Serializes properties to the same bytes as Kafka's `PropertiesUtils.writePropertiesFile`: an empty comment, a comment with the date, and
-/// then the properties in the order of Java 17's hash map. `date` is the text after `#`, such as
-/// `Sat Jan 04 12:00:00 UTC 2026`.
+/// then the properties in the order of Java 17's hash map. `date` is the text after `#`, such as `Sat Jan 04 12:00:00 UTC 2026`.
 pub fn store(properties: &[(&str, &str)], date: &str) -> Bytes {
     let mut text = format!("#\n#{date}\n");
     let mut table = ConcurrentTable::new();
@@ -303,7 +302,7 @@ pub(crate) fn escape_non_ascii(line: &str) -> String {
         if character.is_ascii() {
             escaped.push(character);
         } else {
-            // Java drops an unpaired backslash here. If it stayed, it would escape the backslash of `\u`.
+            // Remove an unpaired backslash before this character: Java ignores it, but it would escape the backslash of `\u`.
             let backslashes = escaped.len() - escaped.trim_end_matches('\\').len();
             escaped.truncate(escaped.len() - backslashes % 2);
             let units = character.encode_utf16(&mut [0; 2]).to_vec();
@@ -313,7 +312,7 @@ pub(crate) fn escape_non_ascii(line: &str) -> String {
     escaped
 }
 
-/// Escapes text like `Properties.store(Writer)`: all spaces of a key, but only the first space of a value.
+/// Escapes text like `Properties.store(Writer)`: all spaces of a key, but only a leading space of a value.
 fn escape(text: &str, part: Part) -> String {
     let mut escaped = String::with_capacity(text.len());
     for (index, character) in text.chars().enumerate() {

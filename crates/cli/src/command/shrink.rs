@@ -85,7 +85,7 @@ pub struct ShrinkArgs {
 struct ShrinkResult {
     /// The scenario text, preceded by a comment that describes the failure.
     text: String,
-    /// The violation or failed expectation with its known causes, printed last.
+    /// The last message printed: the violated invariant or failed expectation, with its known causes.
     verdict: String,
     invariant: Option<&'static str>,
     violation: Value,
@@ -298,7 +298,6 @@ struct Row {
     expectation: Option<String>,
 }
 
-/// Shrinks all scenarios of a folder that fail, and prints a line for each.
 fn shrink_folder(
     args: &ShrinkArgs,
     rerun: &RerunArgs,
@@ -387,7 +386,7 @@ fn shrink(
             shrink_expectation(&scenario, &loaded, find_first, max_events)
         });
         return match shrunk {
-            // Ctrl-C ends the first run with an error.
+            // An interrupted initial run returns an error, which is not a problem of the scenario.
             Err(_) if jobs.interrupted() => Ok(None),
             shrunk => Ok(shrunk.map_err(locate)?.as_ref().map(|shrunk| {
                 ShrinkResult::from_expectation(shrunk, Vec::from_iter(judgement.causes()), checks)
@@ -401,7 +400,7 @@ fn shrink(
     Ok(shrunk.map(|shrunk| ShrinkResult::from_violation(&shrunk, bugs, checks)))
 }
 
-/// Runs the shrunk scenario, headed by a comment on its violation. `causes` are the known bugs already found to cause that violation.
+/// Prepends a comment about the violation to the shrunk scenario, and runs it. `causes` are the known bugs behind that violation.
 pub(crate) fn run_shrunk_scenario(
     shrunk: &ShrunkScenario,
     original: &RunReport,

@@ -196,11 +196,11 @@ fn unused_rules(
             ];
             points.is_empty()
                 || points.iter().any(|point| {
-                    let [changed, base] = variants.each_ref().map(|options| {
+                    let [changed, reverted] = variants.each_ref().map(|options| {
                         let (_, outcome) = sweep.run_with_options(point, options);
                         outcome.map(|outcome| outcome.hash_with_files)
                     });
-                    changed != base || jobs.interrupted()
+                    changed != reverted || jobs.interrupted()
                 })
         },
     )
@@ -282,7 +282,7 @@ fn write_failing_scenarios(
 }
 
 fn file_text(heading: &str, scenario: &Scenario, sweep: &Sweep<'_>) -> String {
-    // Converting the scenario's version would rerun it on the model, and record the model's output instead of Kafka's.
+    // `reproducer` would rerun a scenario for real Kafka jars on the model, and record the model's output instead of Kafka's.
     if scenario.has_jars() {
         let commands = without_title_and_output(&scenario.with_only_requests_checked().to_string());
         return scenario::with_version_line(&format!("{heading}{commands}"));

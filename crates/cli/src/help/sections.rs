@@ -1,4 +1,4 @@
-//! Groups the options of `explore` and `rehearse` under help headings. Derive attributes would affect other commands too.
+//! Groups the options of `explore` and `rehearse` under help headings at run time, as other commands share their structs.
 
 use clap::{Arg, ArgAction, Command};
 
@@ -114,7 +114,7 @@ fn arrange(command: Command, sections: &[Section]) -> Command {
             let is_named = |arg: &&Arg| arg.get_long().unwrap_or(arg.get_id().as_str()) == name;
             let arg = command.get_arguments().find(is_named);
             let id = arg.expect("sections contain only options").get_id().clone();
-            // This moves the option to the end, so clap prints the headings in the order of the sections.
+            // `mut_arg` moves the option to the end, so clap prints the headings in the order of the sections.
             command = command.mut_arg(id, |arg| {
                 let arg = arg.help_heading(section.heading).display_order(position);
                 match summary.zip(arg.get_long_help().or(arg.get_help()).cloned()) {

@@ -79,8 +79,8 @@ pub(super) fn self_connection_cause(sender: &ServerConfig, voter: NodeId) -> Opt
     reaches_itself.then(|| collision(&sender.quorum_voters, sender_address))?
 }
 
-/// `controller.quorum.voters` with each wrong address replaced by the one in that voter's listeners; `None` if the resulting addresses are
-/// not all distinct.
+/// `controller.quorum.voters` with each wildcard or duplicate address replaced by the one in that voter's listeners; `None` if a
+/// replacement is unknown, the result still has duplicates, or there are no static voters.
 pub(super) fn corrected_voters(config: &ServerConfig, nodes: &[ServerConfig]) -> Option<String> {
     let mut voters = config.quorum_voters.clone();
     for (id, address) in &mut voters {

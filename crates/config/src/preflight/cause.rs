@@ -106,12 +106,12 @@ pub enum Cause {
         "the metadata has no {mechanism} credential for the user with which controllers authenticate"
     )]
     UnknownScramUser { mechanism: String },
-    /// The controller listener waits for the authorizer.
+    /// The controller listener opens only once the authorizer is ready, which in turn needs an election.
     #[error(
         "the listener {listener} is not in early.start.listeners, so it accepts no votes until the authorizer is ready, which needs an election"
     )]
     ListenerStartsLate { listener: String },
-    /// The sender is not a super user. `principal` is `None` if it is unknown; an empty `super.users` is then the proof.
+    /// The sender is not a super user. `principal` is `None` if it is unknown, which is reported only if `super.users` is empty.
     #[error("{}, and the authorizer is not ready before an election, so votes fail whatever \
          the ACLs and allow.everyone.if.no.acl.found say", not_super_user_message(principal.as_deref()))]
     AuthorizerBlocksVotes { principal: Option<String> },

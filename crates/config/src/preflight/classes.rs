@@ -41,8 +41,8 @@ fn loads_classes(config: &ServerConfig, key: &str) -> bool {
     let Some((_, definition)) = Definitions::of(config.release).get(unprefixed_key) else {
         return false;
     };
-    // Parsing a value of type `Class` loads the class, even if nothing uses it. A listener parses all values with its prefix
-    // (`4.4:clients/…/common/config/AbstractConfig.java`, `valuesWithPrefixOverride`).
+    // Parsing a value of type `Class` loads the class, even if nothing uses it. A key with a listener prefix is parsed only if that
+    // listener exists (`4.4:clients/…/common/config/AbstractConfig.java`, `valuesWithPrefixOverride`).
     if definition.kind == ValueKind::Class {
         return prefix.is_empty()
             || Channel::all(config).any(|channel| prefix.starts_with(&channel.prefixed_key("")));

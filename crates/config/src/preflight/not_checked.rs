@@ -24,7 +24,7 @@ pub enum NotChecked {
     SaslCredentials { listener: String },
     /// Whether the node is a super user, if its principal or `super.users` cannot be derived from the properties.
     ControllerPrincipal,
-    /// A controller is addressed at a port on which it does not listen.
+    /// Port forwarding, which is needed if a controller is addressed at a port on which it does not listen.
     PortMapping { node: NodeId, port: i32 },
     /// A class that the simulation does not run.
     PluginClass { class: String },
@@ -69,7 +69,7 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
             assumptions.insert(NotChecked::SaslCredentials { listener });
             let mechanisms = items(channel.enabled_mechanisms(), ',');
             let modules = mechanisms.filter_map(|mechanism| Some(channel.jaas(mechanism)?.module));
-            // The first word of a malformed entry could be a part of a secret.
+            // Report only names that end in `LoginModule`, because the first word of a malformed entry could be part of a secret.
             plugins.extend(modules.filter(|module| {
                 module.ends_with("LoginModule") && releases_with(module).is_none()
             }));

@@ -55,6 +55,7 @@ pub fn problems_with(
     let parsed_configs = nodes
         .iter()
         .filter_map(|(config, rules)| config.reparse_with(rules).ok());
+    // `brokers` starts with all nodes, and is narrowed once the controllers have been copied out.
     let mut brokers: Vec<_> = parsed_configs.collect();
     let controllers: Vec<_> = brokers
         .iter()

@@ -114,7 +114,7 @@ fn authentication_failure(
             mechanism,
         });
     }
-    // A plug-in has its own source of credentials.
+    // A custom callback handler has its own source of credentials, so assume that it accepts the client.
     if server
         .mechanism_property(&mechanism, SERVER_HANDLER)
         .is_some()
@@ -127,9 +127,9 @@ fn authentication_failure(
         "PLAIN" => {
             let jaas = server.password_entry(&mechanism)?;
             let user_key = format!("user_{}", client.credential("username")?);
-            let matches = jaas.options.contains_key(user_key.as_str())
+            let is_accepted = jaas.options.contains_key(user_key.as_str())
                 && jaas.option(&user_key)? == client.credential("password")?;
-            return (!matches).then_some(Cause::PlainCredentialsRejected { listener });
+            return (!is_accepted).then_some(Cause::PlainCredentialsRejected { listener });
         }
         _ => return None,
     };

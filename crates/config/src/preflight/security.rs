@@ -38,7 +38,8 @@ impl<'a> Channel<'a> {
         Self::all(config).find(|channel| channel.listener.name == name)
     }
 
-    /// For connections to controllers: the first controller listener (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
+    /// The first controller listener, whose settings apply to outgoing connections to controllers
+    /// (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
     pub(super) fn outbound(config: &'a ServerConfig) -> Option<Self> {
         Self::named(config, config.controller_listener_names.first()?)
     }

@@ -12,7 +12,7 @@ use crate::ServerConfig;
 pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
     let (mut causes, release) = (Vec::new(), config.release);
     for (key, class) in classes::loaded_classes(config) {
-        // A real plug-in class always has a package name.
+        // A name without a package counts as missing, because a real plug-in class always has one.
         if !class.contains('.')
             || releases_with(class).is_some_and(|releases| !releases.contains(&release.base()))
         {

@@ -21,14 +21,14 @@ pub(crate) struct RunReport {
     pub(crate) outcome: ScenarioOutcome,
     pub(crate) options: Options,
     pub(crate) secrets: Secrets,
-    /// The files that its `load` commands found, by path.
+    /// The files that the scenario's `load` commands read, by path.
     pub(crate) loaded: BTreeMap<String, Files>,
     /// The events that led to the first unexpected violation.
     pub(crate) causal_chain: Vec<JournalEntry>,
     pub(crate) seed_runs: Option<SeedRuns>,
     /// The line numbers of commands whose output on real nodes differs from the expected output only because of timing.
     pub(crate) timing_lines: Vec<usize>,
-    /// The value of `--insert`.
+    /// The commands that `--insert` added to the scenario, separated by semicolons.
     pub(crate) inserted: Option<String>,
     /// The comparison with the `--baseline` build; `None` without that option, or if the scenario passes on both builds.
     pub(crate) change: Option<Change>,
@@ -132,7 +132,7 @@ impl RunReport {
         )
     }
 
-    /// The distinct outcomes of `--seeds`.
+    /// One table row for each distinct outcome of `--seeds`.
     pub(crate) fn outcomes(&self) -> Vec<Row> {
         let rows = self.seed_runs.iter().flat_map(|seeds| {
             seeds
@@ -261,8 +261,8 @@ pub(crate) fn hash(reports: &[RunReport]) -> u64 {
     hash.value()
 }
 
-/// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. From language version 2 on, a rejected request fails
-/// `original`. It must then fail the new scenario too, because the rejection may be the failure to reproduce.
+/// Builds a scenario file that reproduces a run of `sweep` or `exhaust`. If `original` uses language version 2 or later, a
+/// rejected admin request fails the new scenario as it does the original, because that rejection may be the failure being reproduced.
 pub(crate) fn reproducer(
     original: &Scenario,
     text: &str,

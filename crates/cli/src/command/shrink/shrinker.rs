@@ -41,7 +41,7 @@ impl Shrinker<'_> {
         result
     }
 
-    /// Shrinks the violation `target`, which `bugs` cause. Returns the original scenario if the shrunk one has different causes.
+    /// Shrinks `scenario` while preserving the violation `target`. Returns the original if the shrunk one's causes differ from `bugs`.
     pub(crate) fn run(
         &self,
         scenario: &Scenario,

@@ -115,7 +115,7 @@ struct Document<'a> {
 pub(super) fn document(
     results: &Results<'_>,
     jars: Option<JarsCaveats>,
-    rules_not_consulted: Vec<String>,
+    unused_rules: Vec<String>,
     exit: Exit,
 ) -> impl Serialize {
     let rows = results.groups.iter().map(|group| GroupDocument {
@@ -142,7 +142,7 @@ pub(super) fn document(
         checks: checks::document(&results.outcomes.checks),
         jars,
         interrupted: results.run_count() < results.planned,
-        rules_not_consulted,
+        rules_not_consulted: unused_rules,
         passed: exit == Exit::SUCCESS,
     }
 }

@@ -13,7 +13,7 @@ use terminal::progress_bar;
 
 use crate::command::outcomes::{self, Tally};
 
-/// The number of runs per worker thread in each batch.
+/// The number of runs per worker thread in each chunk of fault injection points.
 const RUNS_PER_JOB: usize = 8;
 
 /// The runs with the same result and the same `causes`, which are ids of known Kafka bugs.
@@ -51,7 +51,7 @@ pub(super) struct Results<'a> {
     pub(super) outcomes: Tally<SweepTrial>,
     /// The first warning that each scenario command produced in any run, keyed by the command's byte offset.
     pub(super) warnings: BTreeMap<usize, Problem>,
-    /// The number of planned runs. Fewer complete after Ctrl-C.
+    /// The number of planned runs. If Ctrl-C interrupts the sweep, `run_count` is lower.
     pub(super) planned: usize,
 }
 
@@ -82,7 +82,7 @@ impl<'a> Results<'a> {
             let trials = jobs.map(chunk.to_vec(), |point| sweep.judge(point));
             for (point, trial) in chunk.iter().zip(trials) {
                 let Some(trial) = trial else { continue };
-                let group = results.add(point, trial);
+                let group = results.record_trial(point, trial);
                 let key = (
                     group.trial.run.outcome().clone(),
                     group.causes.clone(),
@@ -101,7 +101,7 @@ impl<'a> Results<'a> {
     }
 
     /// Records a run's outcome and warnings. Returns its group with a count of 0, for the caller to insert if it is new.
-    fn add(&mut self, point: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
+    fn record_trial(&mut self, point: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
         let (mut causes, mut has_exit_warning) = (Vec::new(), false);
         if let Some(outcome) = trial.outcome.take() {
             self.outcomes.add(&outcome, trial.clone());
@@ -134,13 +134,13 @@ impl<'a> Results<'a> {
 
     pub(super) fn repeat_command(&self, trial: &SweepTrial) -> String {
         let text = &self.source.text;
-        let line = |position| LineColumn::from_offset(text, position).line;
-        let end = trial
+        let line_at = |position| LineColumn::from_offset(text, position).line;
+        let recovery_line = trial
             .recovery_position
-            .map_or(text.lines().count() + 1, line);
+            .map_or(text.lines().count() + 1, line_at);
         let insertions = [
-            (Some(line(self.sweep.position())), &trial.fault[..]),
-            (Some(end), &trial.recovery),
+            (Some(line_at(self.sweep.position())), &trial.fault[..]),
+            (Some(recovery_line), &trial.recovery),
         ];
         outcomes::insert_command(
             (self.source, self.scenario),
