@@ -82,7 +82,7 @@ struct TraceEvent {
     release: Option<String>,
 }
 
-/// A command without effect, or an expectation that failed.
+/// A message about a scenario line: a command had no effect, or an expectation failed.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 struct LineMessage {
     line: usize,

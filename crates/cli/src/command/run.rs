@@ -300,7 +300,7 @@ fn save_html(
     let Some(file) = &args.report else {
         return Ok(());
     };
-    // A partial report would look complete, and a rerun could not overwrite the file.
+    // Write no partial report: it would look complete, and would block a rerun, because `--report` never overwrites a file.
     if exit == Exit::BadInput {
         writeln!(
             console.err,
@@ -308,13 +308,13 @@ fn save_html(
         )?;
         return Ok(());
     }
-    let is_changed = options.release.is_some()
+    let needs_command_line = options.release.is_some()
         || args.schedule.is_some()
         || args.insert.is_some()
         || options.wire.is_some()
         || !options.bug_overrides().is_empty();
     // `typed` is the command line as the user entered it.
-    let command_line = is_changed.then(|| console.typed.clone());
+    let command_line = needs_command_line.then(|| console.typed.clone());
     let failures = reports.iter().flat_map(|report| {
         let failed = report
             .seed_runs
@@ -434,7 +434,7 @@ fn causal_events(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec
         ..options.clone()
     };
     let mut load = |path: &str| loader.loaded.get(path).cloned().ok_or_else(String::new);
-    // A run with too many messages fails, and then no cause is shown.
+    // If the rerun fails because it traces too many messages, no events are returned.
     let outcome =
         playback::run_with_shared_files(scenario, &options, &mut load, loader.shared.clone());
     let journal = outcome.map_or_else(|_| Vec::new(), |outcome| outcome.journal);

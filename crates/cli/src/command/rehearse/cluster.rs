@@ -72,7 +72,7 @@ impl LoadedCluster {
     }
 }
 
-/// Sets the defaults of `--now` and `--live-copies`: the archives' collection time, and whether any node was running then.
+/// Defaults `--now` to the latest collection time of the archives, and turns on `--live-copies` if any node was running when collected.
 fn with_archive_defaults(copies: &CopiesArgs, sources: &[InputNode]) -> CopiesArgs {
     let collections = || sources.iter().filter_map(|source| source.collection);
     let last_collected_ms = collections().map(|collection| collection.time_ms).max();
@@ -105,7 +105,7 @@ fn node_input(source: &mut InputNode, unverified_services: &[String]) -> NodeInp
     node.unread_folders = unreadable
         .map(|(folder, reason)| (folder, to_unread_folder(reason)))
         .collect();
-    // A leftover lock file shows an unclean stop. That explains a missing clean-shutdown marker, so the copy is taken as complete.
+    // A copy with a leftover lock file counts as complete: an unclean stop, not a partial copy, explains its missing clean-shutdown marker.
     node.is_complete = source.collection.is_some() || source.has_lock_file;
     node.was_stopped = source
         .collection

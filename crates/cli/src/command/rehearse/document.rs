@@ -150,7 +150,7 @@ fn outcome(plan: &Plan, group: &RunGroup) -> Outcome {
 #[derive(Serialize)]
 struct Partitions {
     count: usize,
-    /// The names of the first few.
+    /// The names of the first few partitions.
     first: Vec<String>,
 }
 
@@ -198,7 +198,7 @@ fn brokers(audit: &Audit) -> Brokers {
         broker: id.0,
         text: text.clone(),
     });
-    let rolled: Vec<i32> = audit.old_brokers.iter().map(|broker| broker.id.0).collect();
+    let rolled_ids: Vec<i32> = audit.old_brokers.iter().map(|broker| broker.id.0).collect();
     Brokers {
         not_serving: ByNode(brokers.not_serving.clone().into_iter().collect()),
         warnings: warnings.collect(),
@@ -207,7 +207,7 @@ fn brokers(audit: &Audit) -> Brokers {
         under_replicated: brokers.under_replicated,
         implied_roll: brokers.implied_roll.map(|release| ImpliedRoll {
             release: release.name(),
-            brokers: rolled,
+            brokers: rolled_ids,
         }),
     }
 }

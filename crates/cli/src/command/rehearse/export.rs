@@ -1,4 +1,4 @@
-//! Exports one example run for each distinct outcome (`ending` in file names) of a rehearsal: as a scenario, a report or final directories.
+//! Exports one example run per distinct rehearsal outcome: as a scenario, a report or final directories. Outcome N is saved as `ending-N`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -194,8 +194,7 @@ fn directories(plan: &Plan) -> impl Iterator<Item = (&PlannedNode, String, Strin
     })
 }
 
-/// Runs one scenario for each outcome. Nothing is written: the directories are in memory.
-///
+/// Converts each outcome's example run to a scenario, and runs it on in-memory copies of the nodes' directories.
 /// A scenario that fails to reproduce its run is omitted, with a note in the returned verdict.
 fn replay_outcomes(
     plans: &[Plan],

@@ -48,14 +48,14 @@ pub(super) fn print(
     let Some(shown) = leader_log.or(logs.iter().max_by_key(|log| log.after.len())) else {
         return Ok(());
     };
-    print_log(console, shown)?;
+    print_log_changes(console, shown)?;
     for other in logs
         .iter()
         .filter(|log| log.source.node() != shown.source.node())
     {
         let common_len = other.after.common_len(0, &shown.after, 0);
         if common_len < other.after.len() {
-            print_log(console, other)?;
+            print_log_changes(console, other)?;
             continue;
         }
         let description = match other.after.last() {
@@ -69,8 +69,7 @@ pub(super) fn print(
     Ok(())
 }
 
-/// Prints the batches that the phase removed or added.
-fn print_log(console: &mut Console, log: &Log) -> io::Result<()> {
+fn print_log_changes(console: &mut Console, log: &Log) -> io::Result<()> {
     let (batches, before) = (&log.after, &log.before);
     let unchanged = batches.common_len(0, before, 0);
     let node = log.source.node();
@@ -84,8 +83,8 @@ fn print_log(console: &mut Console, log: &Log) -> io::Result<()> {
         Some(offset) => format!(": as before up to offset {offset}, then"),
     };
     writeln!(console.out, "  log of node {node}{suffix}")?;
-    if let (Some(lost), Some(last)) = (before.get(unchanged), before.last()) {
-        let (from, to) = (lost.base_offset(), last.last_offset());
+    if let (Some(first_removed), Some(last)) = (before.get(unchanged), before.last()) {
+        let (from, to) = (first_removed.base_offset(), last.last_offset());
         writeln!(
             console.out,
             "    offsets {from} to {to} of epoch {} are gone",

@@ -20,7 +20,7 @@ use super::steps::{SCENARIO_STEP, STEP_LOCATION, is_step};
 const FILE_OPTIONS: [&str; 3] = ["config", "then-config", "data"];
 
 /// Replaces each `--path FILE` of `rehearse` or `diagnose` by the options in that file, and a seed range by `--seed` and a
-/// count. Options that `diagnose` ignores are added to `ignored`.
+/// count. For `diagnose`, the file's options that only `rehearse` accepts are dropped, and their names are added to `ignored`.
 pub(crate) fn expand(
     args: Vec<OsString>,
     ignored: &mut Vec<String>,
@@ -195,9 +195,11 @@ fn arguments(
     if option_failure.is_none() && !is_scenario {
         return Ok(argv);
     }
-    let is_release = first.contains('.') && name == "roll";
-    let resembles_option =
-        rest.is_empty() || first.contains('=') || is_release || !SHARED_VERBS.contains(&name);
+    let begins_with_release = first.contains('.') && name == "roll";
+    let resembles_option = rest.is_empty()
+        || first.contains('=')
+        || begins_with_release
+        || !SHARED_VERBS.contains(&name);
     match (
         scenario_line(format!("{name} {value}"), folder),
         option_failure,
@@ -213,7 +215,7 @@ fn arguments(
     }
 }
 
-/// Checks a line in scenario syntax, and replaces its rule-set files with their rules.
+/// Validates a line in scenario syntax, and returns it with the path of each rule-set file replaced by the rules in that file.
 fn scenario_line(mut line: String, folder: &Path) -> Result<String, String> {
     for word in release_words(&line).into_iter().rev() {
         if is_rule_file(&word.value) {

@@ -171,7 +171,8 @@ impl StepBuilder<'_> {
         if let StepArg::RollBrokers(release) = step {
             self.roll_configured_brokers(*release);
         }
-        let keeps_configs_pending = matches!(
+        // These steps apply the pending configurations themselves, or leave them for a later start.
+        let manages_pending_configs = matches!(
             step,
             StepArg::Then(_)
                 | StepArg::Roll(_)
@@ -182,7 +183,7 @@ impl StepBuilder<'_> {
                 | StepArg::RollGroup(..)
                 | StepArg::RestartGroup(..)
         );
-        if !keeps_configs_pending && !matches!(step, StepArg::RollOrder(_) | StepArg::Unsafe) {
+        if !manages_pending_configs && !matches!(step, StepArg::RollOrder(_) | StepArg::Unsafe) {
             self.flush_pending_configs();
         }
         self.translate(step)
@@ -191,11 +192,11 @@ impl StepBuilder<'_> {
     fn translate(&mut self, step: &StepArg) -> Result<(), Diagnosis> {
         let next = match step {
             StepArg::Then(releases) => Step::Restart(
-                self.node_changes(&releases.0, self.nodes)?,
+                self.take_node_changes(&releases.0, self.nodes)?,
                 StartOrder::default(),
             ),
             StepArg::Roll(releases) => Step::Roll(
-                self.node_changes(&releases.0, self.controllers)?,
+                self.take_node_changes(&releases.0, self.controllers)?,
                 RollOrder::default(),
             ),
             StepArg::RollBrokers(release) => Step::RollBrokers(*release),
@@ -239,9 +240,9 @@ impl StepBuilder<'_> {
         Ok(())
     }
 
-    /// The release and configuration changes of a restart. A release without a node id applies to `default_nodes`. Brokers to which
-    /// no entry of `releases` applies are omitted, because their current release is known only at run time.
-    fn node_changes(
+    /// Builds a restart's changes from `releases` and the pending configurations. A release without a node id applies to `default_nodes`.
+    /// Brokers to which no entry of `releases` applies get no release, because their current one is known only at run time.
+    fn take_node_changes(
         &mut self,
         releases: &[super::assignment::Assignment],
         default_nodes: &[NodeId],

@@ -103,19 +103,19 @@ impl<'a> Runner<'a> {
         self.jobs.interrupted()
     }
 
-    /// Runs each plan with the seeds of `args`. With `leader`, uses the first seeds in which that node wins the first election,
-    /// if there are any. `None` if Ctrl-C interrupted the first run.
+    /// Runs each plan with `args.seeds` seeds. With `leader`, uses only seeds in which that node wins the first election, unless
+    /// none is found. Returns `None` if Ctrl-C interrupts the first run.
     pub(in crate::command) fn run_seeds(
         &self,
         plans: &[Plan],
         args: &CopiesArgs,
         leader: Option<NodeId>,
     ) -> Option<Runs> {
-        let groups = plans
+        let keys_by_plan = plans
             .iter()
             .map(|plan| (plan, self.select_seeds(plan, args.seeds, leader)));
         let max_records = args.defaulted.contains("seeds").then_some(MAX_RECORDS);
-        self.run(&groups.collect::<Vec<_>>(), max_records)
+        self.run(&keys_by_plan.collect::<Vec<_>>(), max_records)
     }
 
     /// Runs the plan once without an injected crash, and then once for each crash point.
@@ -132,15 +132,15 @@ impl<'a> Runner<'a> {
 
     /// Runs each plan with its keys. The first run uses the calling thread, where `--log` applies, and is the only one that tests
     /// rollbacks. Returns `None` if Ctrl-C interrupts the first run.
-    fn run(&self, groups: &[(&Plan, Vec<RunKey>)], max_records: Option<u64>) -> Option<Runs> {
+    fn run(&self, keys_by_plan: &[(&Plan, Vec<RunKey>)], max_records: Option<u64>) -> Option<Runs> {
         self.bar
-            .inc_length(groups.iter().map(|(_, keys)| keys.len() as u64).sum());
-        let (plan, keys) = groups.first()?;
+            .inc_length(keys_by_plan.iter().map(|(_, keys)| keys.len() as u64).sum());
+        let (plan, keys) = keys_by_plan.first()?;
         let first = until_interrupted(|| self.run_once(plan, keys[0], RollbackCheck::Tried))?;
         let reduced_seed_count = max_records
             .map(|max| (max / first.written_records.max(1)).max(1))
             .filter(|reduced| *reduced < keys.len() as u64);
-        let per_plan = groups.iter().enumerate().map(|(at, (plan, keys))| {
+        let per_plan = keys_by_plan.iter().enumerate().map(|(at, (plan, keys))| {
             let mut results = RunResults::of((at == 0).then(|| first.clone()));
             let end =
                 reduced_seed_count.map_or(keys.len(), |reduced| keys.len().min(reduced as usize));
@@ -155,7 +155,7 @@ impl<'a> Runner<'a> {
         })
     }
 
-    /// Runs the keys in batches of one per worker thread, to bound memory, and adds the results in order.
+    /// Runs the keys in chunks, one key per worker thread, to bound memory, and adds the results in order.
     fn run_all(&self, plan: &Plan, keys: &[RunKey], results: &mut RunResults) {
         for keys in keys.chunks(self.jobs.count()) {
             let runs = self.jobs.map(keys.to_vec(), |key| {

@@ -43,7 +43,7 @@ pub(super) struct PhaseSummary {
     /// A broker roll that the user omitted, and that the simulator inserts before this phase.
     pub(super) implied_roll: Option<String>,
     pub(super) title: String,
-    /// Which controller is active at its end, and in how many runs.
+    /// Which controller is active at the end of the phase, and in how many runs.
     pub(super) active_controller: String,
     pub(super) lines: Vec<SummaryLine>,
     /// The most severe problem that makes this phase fail, if any.
@@ -138,7 +138,7 @@ impl Summary {
 }
 
 pub(in crate::command) fn problem_lines(problem: &Problem) -> impl Iterator<Item = SummaryLine> {
-    let color = match problem.kind.status() {
+    let line_tone = match problem.kind.status() {
         Status::Passed => Tone::Faint,
         status => tone(status),
     };
@@ -146,10 +146,10 @@ pub(in crate::command) fn problem_lines(problem: &Problem) -> impl Iterator<Item
         .kind
         .details()
         .into_iter()
-        .map(move |text| line(color, escape_unprintable(&text)))
+        .map(move |text| line(line_tone, escape_unprintable(&text)))
 }
 
-/// Lists the diagnosed causes, and then the other problems. Invariant violations are omitted if a fault or a data loss explains them.
+/// Lists the diagnosed causes, and then the other problems. Omits invariant violations if there is a fault or data loss to explain them.
 fn details(verdict: &Verdict) -> Vec<SummaryLine> {
     let is_cause =
         |kind: &ProblemKind| matches!(kind, ProblemKind::Fault(_) | ProblemKind::Irregularity(_));
@@ -209,7 +209,7 @@ pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
         .collect()
 }
 
-/// A note about `bootstrap.checkpoint` files that no controller used on becoming active, because the log was not empty.
+/// A note that the nodes' `bootstrap.checkpoint` files are unused, if controllers became active and none wrote bootstrap records.
 fn unused_bootstrap_files(sources: &[InputNode], results: &RunResults) -> Option<SummaryLine> {
     let examples = results.groups().iter().map(|group| &group.example);
     let nodes = examples
@@ -249,8 +249,8 @@ impl PhaseSummary {
         if let Some(phases) = example_phases {
             let before = phases[..index].last();
             let facts = phases[index].facts.as_ref();
-            let facts = facts.and_then(|facts| descriptions::quorum_changes(before, facts));
-            lines.extend(facts.map(|text| line(Tone::Faint, text)));
+            let changes = facts.and_then(|facts| descriptions::quorum_changes(before, facts));
+            lines.extend(changes.map(|text| line(Tone::Faint, text)));
         }
         lines.extend(problem_lines_with_counts(results, index));
         // A problem without a step is attributed to the first phase.
@@ -436,7 +436,7 @@ fn advice(verdict: &Verdict) -> Vec<String> {
             || matches!(problem.kind, ProblemKind::Damage(_))
                 && problem.kind.status() == Status::Failed
     };
-    let is_unhealthy = |problem: &Problem| {
+    let is_unhealthy_start = |problem: &Problem| {
         problem.step.unwrap_or(0) == 0 && problem.kind.status() == Status::Unhealthy
     };
     let diagnose = "`kraftsim diagnose` looks for a recovery procedure";
@@ -447,7 +447,7 @@ fn advice(verdict: &Verdict) -> Vec<String> {
         Some(step) => advice.push(format!(
             "do not take step {step} unless you can do without what it loses; {backup} before it"
         )),
-        None if verdict.problems.iter().any(is_unhealthy) => advice.push(diagnose.to_owned()),
+        None if verdict.problems.iter().any(is_unhealthy_start) => advice.push(diagnose.to_owned()),
         None => {}
     }
     advice.extend(verdict.remedies());

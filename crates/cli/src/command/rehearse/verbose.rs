@@ -195,7 +195,6 @@ fn print_node(
     }
 }
 
-/// Describes which leader a running process follows, if it was never active itself.
 fn follower_state(phase: &PhaseOutcome, node: &NodeOutcome) -> String {
     match node.leader {
         None => "is running, and has no leader".to_owned(),

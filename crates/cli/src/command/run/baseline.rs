@@ -105,10 +105,10 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
     comparison
         .shared
         .retain(|failure| !matches!(failure, Failure::Exit(_)));
-    let occurs_on_patch = |set: &BTreeSet<Failure>| !set.is_disjoint(&patched_failures);
+    let overlaps_patched_run = |set: &BTreeSet<Failure>| !set.is_disjoint(&patched_failures);
     Ok(match comparison {
-        _ if occurs_on_patch(&comparison.introduced) => Some(Change::Introduced),
-        _ if occurs_on_patch(&comparison.shared) => Some(Change::Shared),
+        _ if overlaps_patched_run(&comparison.introduced) => Some(Change::Introduced),
+        _ if overlaps_patched_run(&comparison.shared) => Some(Change::Shared),
         _ => (!comparison.fixed.is_empty()).then_some(Change::Fixed),
     })
 }

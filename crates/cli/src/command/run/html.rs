@@ -60,7 +60,7 @@ impl HtmlOptions<'_> {
     }
 }
 
-/// Pairs of (option, takes a value) that [`repeat_command`] omits, because they create files or depend on earlier runs.
+/// Pairs of (option, takes a value) omitted from the command that repeats the runs, because they create files or depend on earlier runs.
 const OMITTED_OPTIONS: [(&str, bool); 5] = [
     ("--report", true),
     ("--write", true),
@@ -69,7 +69,6 @@ const OMITTED_OPTIONS: [(&str, bool); 5] = [
     ("--resume", false),
 ];
 
-/// The shell command that reproduces the runs: `command_line` without the options in [`OMITTED_OPTIONS`].
 fn repeat_command(command_line: &[String]) -> String {
     let mut argv = vec!["kraftsim"];
     let mut arguments = command_line.iter().skip(1).map(String::as_str);

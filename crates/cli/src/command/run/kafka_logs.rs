@@ -37,7 +37,7 @@ impl KafkaLogs {
         Ok(KafkaLogs { logs, run_diverged })
     }
 
-    /// Formats every fault that Kafka reported, uncaught exception and endless loop, with its stack trace. Empty if none.
+    /// Formats the stack traces of uncaught exceptions, endless loops, and faults that Kafka reported. Empty if there are none.
     pub(crate) fn stack_traces(&self) -> String {
         let faults = self.logs.entries.iter().filter(|(_, entry)| entry.is_fault);
         let traces: Vec<String> = faults

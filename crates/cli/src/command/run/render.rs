@@ -76,7 +76,7 @@ fn print_table(console: &mut Console, reports: &[RunReport]) -> Result<(), Comma
     Ok(())
 }
 
-/// The folder of all scenarios; `None` if they are in different folders, or there is only one.
+/// The folder of all scenarios; `None` if they are in different folders, or there is only one scenario.
 fn common_folder(reports: &[RunReport]) -> Option<&str> {
     let mut folders = reports
         .iter()
@@ -103,7 +103,6 @@ fn verdict(report: &RunReport) -> (Tone, &'static str) {
     }
 }
 
-/// The distinct sources from which the active controllers read their bootstrap records.
 fn bootstrap_sources(activations: &[ActivationRow]) -> String {
     let mut sources = Vec::new();
     for activation in activations {
@@ -226,13 +225,13 @@ pub(crate) fn print_warnings(
     })
 }
 
-/// Prints the warnings that arose only in some fault-injected runs; `by_position` is keyed by the command's byte offset. Only commands
+/// Prints the warnings that arose only in some fault-injected runs; `by_offset` is keyed by the command's byte offset. Only commands
 /// with a condition are reported, because an injected fault can legitimately leave any other command without effect.
 pub(crate) fn print_search_warnings(
     console: &mut Console,
     (source, scenario): (&ScenarioText, &scenario::Scenario),
     printed: &[Problem],
-    by_position: &BTreeMap<usize, Problem>,
+    by_offset: &BTreeMap<usize, Problem>,
 ) -> std::io::Result<()> {
     let commands = scenario
         .all_statements()
@@ -243,7 +242,7 @@ pub(crate) fn print_search_warnings(
             let inner = command.value.deferred().unwrap_or(&command.value);
             inner.condition().is_some()
         })
-        .filter_map(|command| by_position.get(&command.span.start))
+        .filter_map(|command| by_offset.get(&command.span.start))
         .filter(|warning| printed.iter().all(|known| known.span != warning.span))
         .map(|warning| {
             Problem::new(
@@ -407,7 +406,7 @@ fn print_seed_warnings(console: &mut Console, report: &RunReport) -> Result<(), 
     Ok(())
 }
 
-/// Prints the end of the causal chain of the first violation. Of its earlier events, only scenario commands (`Acted`) are printed.
+/// Prints the last events that led to the first violation, preceded by the latest scenario commands (`Acted`) from earlier in the chain.
 fn print_causal_chain(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let lines = report.cause_lines();
     let tail_start = lines.len().saturating_sub(MAX_CAUSAL_EVENTS);
@@ -437,7 +436,6 @@ fn print_causal_chain(console: &mut Console, report: &RunReport) -> Result<(), C
     Ok(())
 }
 
-/// Prints missing lines with `-`, and unexpected lines with `+`.
 fn print_diff(
     console: &mut Console,
     name: &str,

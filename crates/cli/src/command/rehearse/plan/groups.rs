@@ -11,7 +11,7 @@ use super::StepBuilder;
 use crate::command::rehearse::step_arg::{Group, RollOrderArg, StepArg};
 
 impl StepBuilder<'_> {
-    /// The members of a group among the nodes that have a configuration.
+    /// The members of `group` among the nodes whose configuration the user has supplied.
     fn members(&self, group: &Group) -> Result<Vec<NodeId>, Diagnosis> {
         match group {
             Group::All => Ok(self.nodes.to_vec()),
@@ -80,7 +80,7 @@ impl StepBuilder<'_> {
                 self.steps.push(Step::Roll(changes, RollOrder::LeaderLast));
             }
         }
-        let has_unconfigured_brokers = || {
+        let has_metadata_only_brokers = || {
             Inventory::of(self.initial_plan)
                 .brokers()
                 .iter()
@@ -89,7 +89,7 @@ impl StepBuilder<'_> {
         match release {
             Some(release)
                 if *group != Group::Controllers
-                    && (!brokers.is_empty() || has_unconfigured_brokers()) =>
+                    && (!brokers.is_empty() || has_metadata_only_brokers()) =>
             {
                 self.push(&StepArg::RollBrokers(release))
             }
@@ -152,7 +152,7 @@ impl StepBuilder<'_> {
             match self.last_step_of(id) {
                 Some(Step::Stop(_)) => {}
                 None if matches!(group, Group::Ids(_)) => {}
-                // A `kill` or `format` step restarts its node, so a `start` directly after it is redundant.
+                // A `kill` or `reformat` step restarts its node, so a `start` directly after it is redundant.
                 last @ Some(_)
                     if last == self.steps.last() && release == self.node_releases[&id] =>
                 {
