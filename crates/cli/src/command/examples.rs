@@ -86,7 +86,7 @@ pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandEr
                 };
                 writeln!(console.err, "note: {caveat}")?;
             }
-            for (name, _) in files.iter().filter(|(name, _)| is_path_file(name)) {
+            for (name, _) in files.iter().filter(|(name, _)| is_upgrade_path(name)) {
                 let file = shell::path(dir.join(name));
                 writeln!(console.out, "  kraftsim rehearse --path {file}")?;
             }
@@ -99,8 +99,7 @@ fn is_scenario(name: &str) -> bool {
     Path::new(name).extension() == Some("scenario".as_ref())
 }
 
-/// Whether the file describes an upgrade path for `rehearse --path`.
-fn is_path_file(name: &str) -> bool {
+fn is_upgrade_path(name: &str) -> bool {
     Path::new(name).extension() == Some("path".as_ref())
 }
 
@@ -143,7 +142,7 @@ fn select(names: &[String]) -> Result<Vec<EmbeddedFile>, Diagnosis> {
 fn with_data_files(files: &[EmbeddedFile]) -> Vec<EmbeddedFile> {
     let all = simulations::FILES.iter().copied();
     all.filter(|(name, _)| {
-        let is_data_file = !is_scenario(name) && !is_path_file(name);
+        let is_data_file = !is_scenario(name) && !is_upgrade_path(name);
         files.iter().any(|(selected_name, _)| {
             selected_name == name || (is_data_file && top_dir(selected_name) == top_dir(name))
         })
@@ -151,7 +150,7 @@ fn with_data_files(files: &[EmbeddedFile]) -> Vec<EmbeddedFile> {
     .collect()
 }
 
-/// The title of a scenario, or the first comment of a path file.
+/// The title of a scenario, or the first comment of an upgrade path (the input of `rehearse --path`).
 fn title(content: &[u8]) -> String {
     let text = String::from_utf8_lossy(content);
     let first = |prefix: &str| text.lines().find_map(|line| line.strip_prefix(prefix));
@@ -172,7 +171,7 @@ struct Document {
 
 fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let mut files = select(&args.names)?;
-    files.retain(|(name, _)| is_scenario(name) || is_path_file(name));
+    files.retain(|(name, _)| is_scenario(name) || is_upgrade_path(name));
     if args.output.format() == OutputFormat::Json {
         let rows = files.iter().map(|(name, content)| Example {
             name,
@@ -202,13 +201,13 @@ fn write_error(error: &io::Error) -> Diagnosis {
 }
 
 fn write(dir: &Path, files: &[EmbeddedFile]) -> Result<(), Diagnosis> {
-    const OPTION: &str = "examples write";
-    NewFolder::for_option(dir, OPTION, |out| {
+    const COMMAND: &str = "examples write";
+    NewFolder::for_option(dir, COMMAND, |out| {
         let root = std::path::absolute(dir).map_err(|error| write_error(&error))?;
         files.iter().try_for_each(|(name, content)| {
             let config = relocated_config(name, content, &root);
             out.file(name, config.as_deref().unwrap_or(content))
-                .map_err(|error| error.to_diagnosis(OPTION))
+                .map_err(|error| error.to_diagnosis(COMMAND))
         })
     })
 }
@@ -252,7 +251,7 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
     }
     let mut files = select(&names)?;
     files.retain(|(name, _)| is_scenario(name));
-    // A minimal container has no /tmp.
+    // Fall back to the working directory, because a minimal container has no `/tmp`.
     let temporary = tempfile::tempdir().or_else(|_| tempfile::tempdir_in("."));
     let temporary = temporary.map_err(|error| write_error(&error))?;
     let root = temporary.path().join("examples");

@@ -19,7 +19,7 @@ use scenario::LineColumn;
 use search::exhaust::{Bounds, Counterexample, ExhaustiveSearch, Reductions, StartError};
 use terminal::{CommandError, Console, Diagnosis, Exit, progress_bar, until_interrupted};
 
-use self::render::{Limit, Outcome};
+use self::render::{Limit, SearchSummary};
 use super::bench::process::peak_rss_bytes;
 use super::outcomes;
 use super::run::render::print_search_warnings;
@@ -97,7 +97,7 @@ fn count_parser() -> impl clap::builder::TypedValueParser<Value = u32> {
     clap::value_parser!(u32).range(0..=9)
 }
 
-/// Parses a delay of at most 30 s, which leaves the cluster time to recover within the liveness bound (LIVE-1).
+/// Parses a delay of at most 30 s, so that the cluster can still recover within the 60 s that the liveness invariant (LIVE-1) allows.
 fn parse_delay(text: &str) -> Result<Time, String> {
     let time = scenario::duration::parse(text).map_err(|problem| problem.to_string())?;
     let is_in_range = (Time::from_millis(1)..=Time::from_secs(30)).contains(&time);
@@ -143,35 +143,35 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     if args.no_reductions {
         search.reductions = Reductions::Off;
     }
-    let mut outcome = search_by_depth(args, &search, &jobs, started_at, args.bounds().depth());
-    let warnings = &outcome.results.warnings;
+    let mut summary = search_by_depth(args, &search, &jobs, started_at, args.bounds().depth());
+    let warnings = &summary.results.warnings;
     print_search_warnings(console, (&source, &scenario), &search.warnings, warnings)?;
     let expect_line = search
         .expectations
         .first()
         .map(|expectation| LineColumn::from_offset(&source.text, expectation.span.start).line);
-    outcome.rows = render::rows(&outcome.results, &source.masked_text(), |commands| {
+    summary.rows = render::rows(&summary.results, &source.masked_text(), |commands| {
         outcomes::insert_command((&source, &scenario), &options, &[(expect_line, commands)])
     });
-    outcome.unused_rules = unused_rules(
+    summary.unused_rules = unused_rules(
         args,
-        (&search, &outcome),
+        (&search, &summary),
         outcomes::scenario_rule_changes(&source.text, &options),
         &jobs,
         |id| search_with(&outcomes::revert_rule(&options, id))?.ok(),
     );
-    outcomes::warn_unused_rules(console, &outcome.unused_rules, "every path is")?;
-    let counterexample = outcome.results.counterexample.as_ref();
+    outcomes::warn_unused_rules(console, &summary.unused_rules, "every path is")?;
+    let counterexample = summary.results.counterexample.as_ref();
     let report = counterexample
         .map(|counterexample| replay_counterexample(&source, counterexample, &options, expect_line))
         .transpose()?;
     if let Some(report) = &report {
-        outcome.results.checks.merge(report.checks());
+        summary.results.checks.merge(report.checks());
     }
     let failing_text = report
         .as_ref()
         .map(|report| report.source.text.clone())
-        .or_else(|| failing_scenario(&source, &outcome, expect_line));
+        .or_else(|| failing_scenario(&source, &summary, expect_line));
     let write_result = args
         .write
         .as_ref()
@@ -186,14 +186,14 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         console,
         args.output.format(),
         (&source.name, args.bounds()),
-        &outcome,
+        &summary,
         report.as_ref(),
         repeat_command.as_deref(),
     )?;
     write_result.transpose()?;
     Ok(
-        Exit::failed_if(u64::from(counterexample.is_some()) + outcome.failed_path_count())
-            .max(Exit::interrupted_if(outcome.limit.is_some())),
+        Exit::failed_if(u64::from(counterexample.is_some()) + summary.failed_path_count())
+            .max(Exit::interrupted_if(summary.limit.is_some())),
     )
 }
 
@@ -212,13 +212,14 @@ fn command_to_run(file: &Path, options: &Options) -> String {
 /// The ids of the rule changes that do not affect the search. `search_without(id)` builds the same search with that change reverted.
 fn unused_rules(
     args: &ExhaustArgs,
-    (search, outcome): (&ExhaustiveSearch, &Outcome),
+    (search, summary): (&ExhaustiveSearch, &SearchSummary),
     changes: Vec<releases::RuleChange>,
     jobs: &Jobs,
     search_without: impl Fn(&str) -> Option<ExhaustiveSearch>,
 ) -> Vec<String> {
+    // The closure returns whether the change affects the search. If that cannot be determined, it assumes so.
     outcomes::unused_rules(changes, |id| {
-        let Some(mut reverted) = search_without(id).filter(|_| outcome.limit.is_none()) else {
+        let Some(mut reverted) = search_without(id).filter(|_| summary.limit.is_none()) else {
             return true;
         };
         reverted.reductions = search.reductions;
@@ -229,17 +230,17 @@ fn unused_rules(
                 .hash
         };
         hash(&reverted, 0) != hash(search, 0)
-            || hash(&reverted, args.bounds().depth()) != outcome.results.hash
+            || hash(&reverted, args.bounds().depth()) != summary.results.hash
     })
 }
 
-/// Builds a scenario from the first path that fails an expectation; `None` if no path does.
+/// Inserts the commands of a path that fails an expectation into the scenario, before `expect_line`; `None` if no path fails one.
 fn failing_scenario(
     source: &ScenarioText,
-    outcome: &Outcome,
+    summary: &SearchSummary,
     expect_line: Option<usize>,
 ) -> Option<String> {
-    let (_, (_, commands)) = outcome
+    let (_, (_, commands)) = summary
         .results
         .outcomes
         .iter()
@@ -281,7 +282,7 @@ fn search_by_depth(
     jobs: &Jobs,
     started_at: Instant,
     max_depth: u32,
-) -> Outcome {
+) -> SearchSummary {
     let (time_limit, reached_limit) = (args.length, OnceLock::new());
     let must_stop = || {
         let reached = if jobs.interrupted() {
@@ -294,7 +295,7 @@ fn search_by_depth(
             .or(reached_limit.get())
             .is_some()
     };
-    let mut outcome = Outcome::default();
+    let mut summary = SearchSummary::default();
     for depth in 0..=max_depth {
         let progress = progress_bar(
             search.tasks() as u64,
@@ -306,12 +307,12 @@ fn search_by_depth(
             |task| search.search(depth, task as usize, &must_stop),
             |task_result| {
                 progress.inc(1);
-                outcome.results.merge(task_result);
+                summary.results.merge(task_result);
                 if peak_rss_bytes().is_some_and(|bytes| bytes >> 20 >= args.max_memory) {
                     reached_limit.get_or_init(|| Limit::Memory);
                 }
                 // Tasks are ordered by the time of their first fault, so the first counterexample is the earliest.
-                if outcome.results.counterexample.is_some() {
+                if summary.results.counterexample.is_some() {
                     ControlFlow::Break(())
                 } else {
                     ControlFlow::Continue(())
@@ -319,16 +320,16 @@ fn search_by_depth(
             },
         );
         progress.finish_and_clear();
-        if outcome.results.counterexample.is_some() {
+        if summary.results.counterexample.is_some() {
             break;
         }
-        if completed < search.tasks() as u64 || outcome.results.is_incomplete {
-            outcome.limit = Some(reached_limit.get().copied().unwrap_or(Limit::Signal));
+        if completed < search.tasks() as u64 || summary.results.is_incomplete {
+            summary.limit = Some(reached_limit.get().copied().unwrap_or(Limit::Signal));
             break;
         }
-        outcome.complete_depth = Some(depth);
+        summary.complete_depth = Some(depth);
     }
-    outcome
+    summary
 }
 
 /// Runs the counterexample as a scenario, and checks that it reproduces.

@@ -166,7 +166,7 @@ fn unknown_name_error(name: &str) -> Diagnosis {
         .advice(hint.unwrap_or_default() + "`kraftsim explain` lists all names")
 }
 
-/// An arbitrary rule set, used to list the rule names, which are the same in all releases.
+/// The rules of an arbitrary release, for listing rule names and descriptions, which are the same in all releases.
 fn reference_rules() -> Rules {
     Release::V4_4_0.rules()
 }

@@ -41,8 +41,7 @@ use crate::output_args::OutputFormat;
 #[doc(hidden)]
 pub use crate::compat::{SeedKind, shipped};
 
-/// Rejects incompatible options and unwritable output paths.
-fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
+fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
     let quorum_only_error = |option: &str| {
         Diagnosis::new(format!("{option} is for --profile quorum"))
             .advice("the other profiles have no situations")
@@ -71,7 +70,7 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         return Err(Diagnosis::new(message).advice("leave out --resume"));
     }
     let is_upgrade = args.profile == ProfileKind::UpgradePath;
-    // For backward compatibility, the `upgrade` profile must work in a read-only directory.
+    // Skip this check for the `upgrade` profile, which must be able to start in a read-only working directory.
     if args.writes_failures() && !is_upgrade {
         check_folder(&args.failures, "--failures").map_err(|error| {
             error.advice("name another folder, or write no failures with --no-failures")
@@ -103,7 +102,7 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
 
 /// Runs the command.
 pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    check(args)?;
+    check_options_and_output_paths(args)?;
     jars::check(args)?;
     let args = &args.resolve_releases()?;
     let jvm_guard = crate::jars_args::JvmGuard::new(args.jars().into_iter().chain(args.baseline));

@@ -94,7 +94,7 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
     let has_findings = !diagnosis.findings.is_empty();
     let has_damage = has_cause(diagnosis, Cause::DamagedFile);
     let mut problems: Vec<_> = diagnosis.verdict.problems.iter().collect();
-    // The runs differ in which partitions are unavailable, and one list is enough.
+    // Each run can report a different list of unavailable partitions. Keep only the first of consecutive lists.
     let is_about_partitions = |kind: &ProblemKind| matches!(kind, ProblemKind::Partitions(_));
     problems.dedup_by(|a, b| is_about_partitions(&a.kind) && is_about_partitions(&b.kind));
     let lines = problems

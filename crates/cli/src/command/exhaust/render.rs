@@ -37,7 +37,8 @@ impl Limit {
 }
 
 #[derive(Default)]
-pub(super) struct Outcome {
+pub(super) struct SearchSummary {
+    /// One table row for each distinct final state.
     pub(super) rows: Vec<Row>,
     /// The ids of the behaviour overrides (such as `--rule`) that affected no path.
     pub(super) unused_rules: Vec<String>,
@@ -47,7 +48,7 @@ pub(super) struct Outcome {
     pub(super) limit: Option<Limit>,
 }
 
-impl Outcome {
+impl SearchSummary {
     pub(super) fn failed_path_count(&self) -> u64 {
         let failed = self
             .results
@@ -144,16 +145,16 @@ struct Document<'a> {
 
 fn document<'a>(
     (name, bounds): (&'a str, Bounds),
-    outcome: &'a Outcome,
+    summary: &'a SearchSummary,
     report: Option<&'a RunReport>,
 ) -> Document<'a> {
-    let results = &outcome.results;
+    let results = &summary.results;
     let counterexample = &results.counterexample;
     Document {
         file: name,
-        result: match (counterexample, outcome.limit) {
+        result: match (counterexample, summary.limit) {
             (Some(_), _) => "violation",
-            (None, _) if outcome.failed_path_count() > 0 => "expectation-failed",
+            (None, _) if summary.failed_path_count() > 0 => "expectation-failed",
             (None, Some(_)) => "incomplete",
             (None, None) => "no-violation",
         },
@@ -169,11 +170,11 @@ fn document<'a>(
         states: results.states,
         paths: results.paths,
         pruned: results.pruned,
-        outcomes: &outcome.rows,
-        rules_not_consulted: &outcome.unused_rules,
-        checks: checks::document(&outcome.results.checks),
-        limit: outcome.limit.map(Limit::name),
-        complete_up_to_faults: outcome.complete_depth,
+        outcomes: &summary.rows,
+        rules_not_consulted: &summary.unused_rules,
+        checks: checks::document(&summary.results.checks),
+        limit: summary.limit.map(Limit::name),
+        complete_up_to_faults: summary.complete_depth,
         counterexample: counterexample.as_ref().map(|example| Counterexample {
             violation: files::json::violation(&example.violation),
             known_bugs: known_bugs(report),
@@ -188,18 +189,18 @@ pub(super) fn print(
     console: &mut Console,
     format: OutputFormat,
     (name, bounds): (&str, Bounds),
-    outcome: &Outcome,
+    summary: &SearchSummary,
     report: Option<&RunReport>,
     repeat_command: Option<&str>,
 ) -> Result<(), CommandError> {
     if format == OutputFormat::Json {
-        return files::json::print(console, &document((name, bounds), outcome, report));
+        return files::json::print(console, &document((name, bounds), summary, report));
     }
-    let (states, paths) = (outcome.results.states, outcome.results.paths);
+    let (states, paths) = (summary.results.states, summary.results.paths);
     let size = format!("{}, {}", counted(states, "state"), counted(paths, "path"));
     print_line(console, Tone::Strong, &escape_unprintable(name))?;
     writeln!(console.out, "bounds: {}", bounds_text(bounds))?;
-    if let Some(example) = &outcome.results.counterexample {
+    if let Some(example) = &summary.results.counterexample {
         let heading = format!(
             "a counterexample with {}, and none with fewer; {size}",
             counted(example.deviations.len() as u64, "fault")
@@ -224,29 +225,29 @@ pub(super) fn print(
         repeat_command
             .iter()
             .try_for_each(|command| writeln!(console.out, "again: {command}"))?;
-    } else if let Some(limit) = outcome.limit {
+    } else if let Some(limit) = summary.limit {
         let verdict = console.paint(Tone::Bad, "incomplete");
         let (reason, depth_note) = (
             limit.reason(),
-            completed_depth_note(outcome).unwrap_or_default(),
+            completed_depth_note(summary).unwrap_or_default(),
         );
         writeln!(console.out, "{verdict}: {reason} after {size}{depth_note}")?;
-    } else if outcome.failed_path_count() == 0 {
+    } else if summary.failed_path_count() == 0 {
         let verdict = console.paint(Tone::Good, "no violation within these bounds");
         writeln!(console.out, "{verdict}, {size}")?;
     }
-    if outcome.failed_path_count() > 0 {
-        let (failures, paths) = (outcome.failed_path_count(), counted(paths, "path"));
+    if summary.failed_path_count() > 0 {
+        let (failures, paths) = (summary.failed_path_count(), counted(paths, "path"));
         let failed = format!("an expectation fails on {failures} of {paths}");
         let failed = console.paint(Tone::Bad, &failed);
         writeln!(console.out, "{failed}; {}", counted(states, "state"))?;
     }
-    checks::print_skip_notes(console, &outcome.results.checks)?;
-    Ok(outcomes::print(console, "outcomes", &outcome.rows)?)
+    checks::print_skip_notes(console, &summary.results.checks)?;
+    Ok(outcomes::print(console, "outcomes", &summary.rows)?)
 }
 
-fn completed_depth_note(outcome: &Outcome) -> Option<String> {
-    let faults = counted(outcome.complete_depth?.into(), "fault");
+fn completed_depth_note(summary: &SearchSummary) -> Option<String> {
+    let faults = counted(summary.complete_depth?.into(), "fault");
     Some(format!(
         "; only the paths with at most {faults} violate no invariant"
     ))

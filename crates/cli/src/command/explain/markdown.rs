@@ -147,7 +147,7 @@ fn behaviour_set_by(bug: &str, row: &RuleRow) -> &'static str {
         .name
 }
 
-/// The rules of a release line, such as 4.0.x, without any known bug.
+/// The rules of a release line, such as 4.0.x, without known bugs. Releases in `PATCHES` are skipped, as they deviate from their line.
 fn rules_without_bugs(release_line: RuleSet) -> Rules {
     let newest = Release::ALL
         .into_iter()

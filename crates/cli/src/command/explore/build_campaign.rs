@@ -30,15 +30,14 @@ impl ExploreArgs {
         Ok(accepted.into_iter().fold(campaign, Campaign::accepting))
     }
 
-    /// The `--with` bugs that are redundant, because every release has them. Empty with `--new-only`, where `--with` keeps a bug
-    /// from being removed.
+    /// The `--with` bugs that all `releases` already have. Empty with `--new-only`, which removes known bugs unless `--with` names them.
     pub(super) fn redundant_bugs(&self, releases: &[Release]) -> Vec<&'static str> {
         if self.new_only || releases.is_empty() {
             return Vec::new();
         }
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
         let injected = self.override_args().injected_bugs().iter().copied();
-        // Only upgrade paths and the `limits` profile enable `DELTA_BUGS` by default. In other profiles, `--with` is needed for them.
+        // `DELTA_BUGS` lists known bugs that are off by default, except in upgrade paths and the `limits` profile.
         let enables_delta_bugs =
             self.runs_upgrade_paths() || self.profile == ProfileKind::Faults(Profile::Limits);
         injected
@@ -83,12 +82,12 @@ impl ExploreArgs {
                 })
             }
             kind @ (ProfileKind::All | ProfileKind::Full) => {
-                // Profiles that the releases or options do not support are skipped, so the other profiles get more seeds.
                 let mix = if *kind == ProfileKind::All {
                     ProfileKind::mix()
                 } else {
                     ProfileKind::full_mix()
                 };
+                // Fail if even `bootstrap` cannot run with these releases and options. Other unsupported profiles are skipped.
                 exploration(&ProfileKind::Faults(Profile::Bootstrap))?;
                 let needs_model = |profile: &ProfileKind| {
                     self.has_jars() && *profile == ProfileKind::Faults(Profile::Combined)

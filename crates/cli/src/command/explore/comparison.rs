@@ -109,7 +109,7 @@ fn failure_lines(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
     )];
     if reruns.runs > 0 && (args.verbose || failure.result != Change::Shared) {
         let mut failed_counts = [reruns.failed, reruns.failed_on_other_build];
-        // The order is `[patched, baseline]`, so swap the counts of a failure that only the baseline has.
+        // Order the counts as `[patched, baseline]`. If only the baseline has the failure, `reruns.failed` is the baseline's count.
         failed_counts.rotate_left(usize::from(failure.seeds == 0));
         lines.push(format!(
             "  in {} of {} with other delays, baseline {}",

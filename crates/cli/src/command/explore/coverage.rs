@@ -13,8 +13,7 @@ use terminal::console::Tone;
 use crate::output::{join, print_line};
 
 const MIN_SEEDS_TO_REPORT_UNREACHED: u64 = 100;
-/// The maximum number of unreached points that are listed without a coverage file.
-const MAX_LISTED: usize = 4;
+const MAX_POINTS_IN_SUMMARY: usize = 4;
 
 /// Describes whether more seeds are likely to increase the coverage.
 pub(super) fn saturation(summary: &Summary) -> String {
@@ -93,9 +92,9 @@ fn print_unreached(
     if unreached.is_empty() || summary.seed_count() < MIN_SEEDS_TO_REPORT_UNREACHED {
         return Ok(());
     }
-    let labels = unreached.iter().take(MAX_LISTED);
+    let labels = unreached.iter().take(MAX_POINTS_IN_SUMMARY);
     let labels = labels.map(|point| format!("{} {}", point.kind, point.what));
-    let more = match unreached.len().saturating_sub(MAX_LISTED) {
+    let more = match unreached.len().saturating_sub(MAX_POINTS_IN_SUMMARY) {
         0 => String::new(),
         more => format!("; and {more} more (--coverage FILE lists them)"),
     };

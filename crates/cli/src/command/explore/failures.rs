@@ -27,11 +27,11 @@ pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
 
 pub(super) struct FailureFolder {
     failures: Vec<DistinctFailure>,
-    /// For each element of `failures`, the separate folder that an earlier run wrote for it, if any.
+    /// For each element of `failures`, the separate folder that an earlier invocation wrote for it, if any.
     existing_folders: Vec<Option<PathBuf>>,
     /// The path of the folder; `None` if the failure was not saved.
     folder: Option<PathBuf>,
-    /// The result of writing the folder; `None` if this run did not write it.
+    /// The result of writing the folder; `None` if this invocation of `explore` did not write it.
     written: Option<WrittenFailure>,
 }
 
@@ -91,7 +91,7 @@ pub(super) fn write_all(
     Ok(folders)
 }
 
-/// Configures the shrinking of one failure. The `remaining` failures share the rest of the time equally.
+/// Configures the shrinking of one failure. The time left is split equally among the `remaining` failures, including this one.
 fn shrinker_for<'a>(
     args: &ExploreArgs,
     runner: &'a Runner,
@@ -118,7 +118,7 @@ fn shrinker_for<'a>(
     }
 }
 
-/// The name of a failure's folder, and whether an earlier run wrote it. A folder is reused only for the same failure and cause.
+/// The name of a failure's folder, and whether an earlier invocation wrote it. A folder is reused only for the same failure and cause.
 fn folder_for(
     args: &ExploreArgs,
     failure: &DistinctFailure,
@@ -372,7 +372,7 @@ pub(super) struct Entry<'a> {
 }
 
 impl FailureFolder {
-    /// The entry of a distinct failure in JSON; `None` if it is not in this group.
+    /// The JSON entry for `failure`; `None` if it does not belong to this folder's group of failures.
     pub(super) fn document<'a>(&'a self, failure: &'a DistinctFailure) -> Option<Entry<'a>> {
         let position = self.failures.iter().position(|member| member == failure)?;
         let earlier = self.existing_folders[position].as_ref();

@@ -1,4 +1,4 @@
-//! Shrinks each distinct failure of an upgrade path (a sequence of upgrade steps), and writes it to a folder.
+//! Groups failed upgrade paths (sequences of upgrade steps) by failure, shrinks one path of each group, and writes it to a folder.
 
 use std::path::PathBuf;
 use std::time::Instant;
@@ -25,7 +25,7 @@ pub(super) struct FailedPath {
     symptom: Option<String>,
     first_seeds: [u64; 1],
     folder: Option<String>,
-    /// Whether an earlier run had already written `folder`.
+    /// Whether an earlier invocation had already written `folder`.
     existed: bool,
     commands: Option<usize>,
     known_bugs: Vec<String>,

@@ -34,7 +34,7 @@ pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, summary_so_fa
     }
 }
 
-/// Warns about a slow seed. Writes directly to standard error, because the waiting caller has borrowed the console.
+/// Warns about a slow seed. Writes directly to standard error, because the `Console` is mutably borrowed while seeds run.
 pub(super) fn warn_slow_seed(seed: u64, elapsed: std::time::Duration) {
     let seconds = elapsed.as_secs();
     eprintln!(
@@ -42,7 +42,7 @@ pub(super) fn warn_slow_seed(seed: u64, elapsed: std::time::Duration) {
     );
 }
 
-/// A line for each failure and each cause that no earlier seed had.
+/// Formats a line for each failure and each cause that no earlier seed had.
 fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summary) -> Vec<String> {
     if args.seeds.count() == 1 || result.is_pending() {
         return Vec::new();
