@@ -17,7 +17,7 @@ pub trait Sources {
     fn variable(&self, name: &str) -> Option<String>;
 }
 
-/// A source without files and variables.
+/// A [`Sources`] implementation that has no files and no variables.
 pub struct NoSources;
 
 impl Sources for NoSources {
@@ -31,7 +31,7 @@ impl Sources for NoSources {
 }
 
 /// Maximum number of bytes that all providers of a configuration can return together: 16 MiB. A file counts once for
-/// each value that refers to it.
+/// each reference to it.
 pub const MAX_PROVIDED_BYTES: usize = 16 << 20;
 
 /// Wraps [`Sources`] and enforces [`MAX_PROVIDED_BYTES`].
@@ -100,7 +100,7 @@ enum Lookup {
 
 const PROVIDERS: &str = "config.providers";
 
-/// Replaces provider references with their values. References without a value stay unchanged.
+/// Expands the provider references in `lines`, the (key, value) pairs of a configuration. A reference without a value stays unchanged.
 pub fn resolve<'a>(
     lines: impl IntoIterator<Item = (&'a str, &'a str)>,
     sources: &mut dyn Sources,

@@ -124,7 +124,7 @@ fn with_id_synonym(lines: &Entries) -> Option<Entries> {
     Some(entries)
 }
 
-/// Kafka 3.8 renamed the key, so each release defines only one of the two.
+/// Whether unstable feature versions are enabled. Kafka 3.8 renamed the key, so each release defines only one of the two `keys`.
 fn unstable_versions(values: &Values) -> UnstableFeatureVersions {
     let keys = [
         "unstable.feature.versions.enable",
@@ -166,7 +166,7 @@ fn node_id(
         return Err(ConfigError::TwoNodeIds { node, broker });
     }
     match values.rules.zookeeper_server {
-        // This release still supports `ZooKeeper` mode.
+        // `Known`: the release still supports `ZooKeeper` mode.
         ZooKeeperServer::Known => {
             validate::check_zookeeper_settings(values, rules.features, process_roles, node)?;
         }

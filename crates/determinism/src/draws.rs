@@ -5,8 +5,7 @@ use crate::java::JavaRandom;
 
 /// A source of random numbers (*draws*) with the interface of `java.util.Random`.
 ///
-/// A test harness can override the next numbers with [`Draws::override_next`], and can read all generated numbers with
-/// [`Draws::take_log`].
+/// A test harness can override the results of [`Draws::next_int`] with [`Draws::override_next`], and read them with [`Draws::take_log`].
 #[derive(Clone, Debug)]
 pub struct Draws {
     source: Source,
@@ -76,7 +75,7 @@ impl Draws {
         let value = self
             .overrides
             .pop_front()
-            .map_or(generated, |preset| preset.rem_euclid(bound));
+            .map_or(generated, |forced| forced.rem_euclid(bound));
         if let Some(log) = &mut self.log {
             log.push(Draw { bound, value });
         }
@@ -104,8 +103,8 @@ mod tests {
         assert_eq!(values, [30, 63, 48, 84, 70]);
         let mut draws = Draws::from_java_seed(7);
         let mut next_triple = || {
-            let ranges = (draws.next_int_between(1, 9), draws.next_int_between(1, 20));
-            (ranges.0, ranges.1, draws.next_int(1024))
+            let ranged = (draws.next_int_between(1, 9), draws.next_int_between(1, 20));
+            (ranged.0, ranged.1, draws.next_int(1024))
         };
         assert_eq!(
             [next_triple(), next_triple(), next_triple()],

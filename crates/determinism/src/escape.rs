@@ -26,7 +26,7 @@ pub fn escape_unprintable(text: &str) -> Cow<'_, str> {
     Cow::Owned(escaped)
 }
 
-/// Appends a character as a JSON escape, such as `\u001b`. A character outside the basic plane becomes two escapes.
+/// Appends a character as a JSON escape, such as `\u001b`. A character above U+FFFF becomes a UTF-16 surrogate pair.
 pub fn push_escape(escaped: &mut String, c: char) {
     let mut units = [0; 2];
     for unit in c.encode_utf16(&mut units) {

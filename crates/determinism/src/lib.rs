@@ -5,7 +5,7 @@
 //!
 //! Reading order: [`Time`] (simulated microseconds), [`Rng`] (xoshiro256++ with named streams), [`Draws`] (random numbers that a test can
 //! override and log), [`Digest`] (the hash with which runs are compared), [`java`] (the iteration orders of Java's collections).
-//! [`escape_unprintable`] writes text that scenario files store, so its output must not change. [`unless_stopped`] makes a run
+//! The output of [`escape_unprintable`] is stored in scenario files, so it must not change. [`unless_stopped`] makes a run
 //! cancellable.
 //!
 //! ```

@@ -56,7 +56,7 @@ impl Rng {
         result
     }
 
-    /// A value in `0..bound` with equal probabilities; 0 if `bound` is 0.
+    /// A uniformly distributed value in `0..bound`; 0 if `bound` is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
         if bound == 0 {
             return 0;
@@ -85,7 +85,7 @@ impl Rng {
         items.get(self.below(items.len() as u64) as usize)
     }
 
-    /// Shuffles the items with the algorithm of Fisher and Yates.
+    /// Shuffles the items with the Fisher-Yates algorithm.
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for i in (1..items.len()).rev() {
             items.swap(i, self.below(i as u64 + 1) as usize);

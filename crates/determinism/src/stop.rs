@@ -11,7 +11,7 @@ thread_local! {
 
 struct StopPayload;
 
-/// Calls `body` on this thread. Soon after `should_stop` returns true, the simulation in it unwinds and the result is `None`.
+/// Calls `body` on this thread. Returns `None` if `body` calls [`unwind_if_stopped`] while `should_stop` returns true.
 ///
 /// State that `body` has modified may then be incomplete. Stopping needs `panic = "unwind"`, the default.
 pub fn unless_stopped<R>(should_stop: fn() -> bool, body: impl FnOnce() -> R) -> Option<R> {

@@ -22,7 +22,7 @@ fn sorted<'a>(table: HashTable, items: &[&'a str]) -> Vec<&'a str> {
     items
 }
 
-/// The iteration order of `Set.of` in a JVM whose randomized iteration begins at slot `start`.
+/// The order of `Set.of` in a JVM whose randomized iteration begins one step from slot `start`, towards higher slots if `is_upward`.
 fn set_of_order<'a>(items: &[&'a str], start: usize, is_upward: bool) -> Vec<&'a str> {
     let slots = items.len() * 2;
     let mut table = vec![None; slots];

@@ -1,8 +1,8 @@
 //! The file system of a controller: the [`Disk`] trait, with implementations in memory and on the real disk.
 //!
 //! This crate is independent of Kafka's file formats. The simulator has its own implementation, which injects faults: see [`DiskState`]
-//! and [`NamePattern`]. Paths are strings separated by `/`, as in `server.properties`. A disk does not resolve `..` or links. Operations
-//! are synchronous, as in Kafka, where the raft thread waits for them.
+//! and [`NamePattern`]. Paths are strings separated by `/`, as in `server.properties`. Only the real disk resolves `..` and links.
+//! Operations are synchronous, as in Kafka, where the raft thread waits for them.
 //!
 //! Reading order: [`Disk`] (the operations), [`MemDisk`], [`StdDisk`], [`ReadOnlyDisk`] (a wrapper that refuses to
 //! write), [`regular`] (the only module that opens real files for reading), [`tree`] (reads everything below a
@@ -240,7 +240,7 @@ pub trait Disk {
     fn remove_dir(&mut self, dir: &str) -> Result<()>;
     /// The whole content of a file. On the real disk, it can have at most [`regular::MAX_FILE_BYTES`].
     fn read(&mut self, path: &str) -> Result<Bytes>;
-    /// Like [`Disk::read`], but the content may come in several parts, so that slices of shared files are not copied.
+    /// Like [`Disk::read`], but may return the content as several buffers, so that slices of [`SharedFiles`] are not copied.
     fn read_extents(&mut self, path: &str) -> Result<Vec<Bytes>> {
         Ok(vec![self.read(path)?])
     }
@@ -254,7 +254,7 @@ pub trait Disk {
     fn reads_may_fail(&self) -> bool {
         false
     }
-    /// Whether a valid write may fail. If not, a caller can pipeline its writes.
+    /// Whether a valid write may fail. If not, a caller need not wait for the result of one write before it issues the next.
     fn writes_may_fail(&self) -> bool {
         true
     }

@@ -4,7 +4,7 @@ use std::any::Any;
 use std::fmt;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-/// Caches values derived from one immutable input, such as a file. Each value is keyed by the other arguments of its computation.
+/// Caches values derived from one immutable input, such as a file. A value's key identifies everything else that it depends on.
 ///
 /// A caller cannot tell whether a result was computed or cached, so simulations stay deterministic even if they share a memo across
 /// threads. It is meant for a few expensive results: a lookup is linear, and nothing is evicted.

@@ -2,7 +2,7 @@ use std::fmt;
 
 /// The files that an injected disk fault affects: a file name, in which `*` matches any characters.
 ///
-/// A pattern also matches its name with `.tmp` appended. Kafka writes `quorum-state` as `quorum-state.tmp` and renames it, so a fault
+/// If a pattern matches `x`, it also matches `x.tmp`. Kafka writes `quorum-state` as `quorum-state.tmp` and renames it, so a fault
 /// at a sync of `quorum-state` must hit the temporary file.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct NamePattern(String);

@@ -44,8 +44,7 @@ impl StdDisk {
         if path.is_empty() { "." } else { path }
     }
 
-    /// The metadata of the file at `path`; an error if it is missing or not a regular file.
-    fn file_metadata(operation: Operation, path: &str) -> Result<fs::Metadata> {
+    fn regular_file_metadata(operation: Operation, path: &str) -> Result<fs::Metadata> {
         let metadata = fs::metadata(path).map_err(|error| disk_error(operation, path, &error))?;
         if metadata.is_dir() {
             return refuse(operation, path, IS_A_DIRECTORY);
@@ -58,7 +57,7 @@ impl StdDisk {
     }
 
     fn writable_metadata(operation: Operation, path: &str) -> Result<fs::Metadata> {
-        let metadata = Self::file_metadata(operation, path)?;
+        let metadata = Self::regular_file_metadata(operation, path)?;
         if metadata.permissions().readonly() {
             return refuse(operation, path, "the file is read-only");
         }
@@ -66,8 +65,7 @@ impl StdDisk {
     }
 }
 
-/// Reads the name and type of a directory entry. `None` if the entry has disappeared, which can happen in the directory of a
-/// running process.
+/// Returns `None` if the entry has been deleted since it was listed, for example by a running Kafka process.
 fn read_entry(entry: &fs::DirEntry) -> io::Result<Option<Entry>> {
     let metadata = match entry.metadata() {
         Ok(metadata) => metadata,
@@ -148,14 +146,14 @@ impl Disk for StdDisk {
     }
 
     fn sync(&mut self, path: &str) -> Result<()> {
-        Self::file_metadata(Operation::Sync, path)?;
+        Self::regular_file_metadata(Operation::Sync, path)?;
         File::open(path)
             .and_then(|file| file.sync_all())
             .map_err(|error| disk_error(Operation::Sync, path, &error))
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<()> {
-        Self::file_metadata(Operation::Rename, from)?;
+        Self::regular_file_metadata(Operation::Rename, from)?;
         if fs::metadata(to).is_ok_and(|metadata| metadata.is_dir()) {
             return refuse(Operation::Rename, to, IS_A_DIRECTORY);
         }
@@ -185,7 +183,7 @@ impl Disk for StdDisk {
     }
 
     fn remove(&mut self, path: &str) -> Result<()> {
-        Self::file_metadata(Operation::Remove, path)?;
+        Self::regular_file_metadata(Operation::Remove, path)?;
         fs::remove_file(path).map_err(|error| disk_error(Operation::Remove, path, &error))
     }
 
@@ -194,13 +192,13 @@ impl Disk for StdDisk {
     }
 
     fn read(&mut self, path: &str) -> Result<Bytes> {
-        Self::file_metadata(Operation::Read, path)?;
+        Self::regular_file_metadata(Operation::Read, path)?;
         regular::read(Path::new(path), MAX_FILE_BYTES)
             .map_err(|error| disk_error(Operation::Read, path, &error))
     }
 
     fn read_at(&mut self, path: &str, at: u64, length: u64) -> Result<Bytes> {
-        Self::file_metadata(Operation::Read, path)?;
+        Self::regular_file_metadata(Operation::Read, path)?;
         let read = || {
             let RegularFile { mut file, .. } = regular::open(Path::new(path))?;
             file.seek(SeekFrom::Start(at))?;
@@ -213,7 +211,7 @@ impl Disk for StdDisk {
     }
 
     fn size(&mut self, path: &str) -> Result<Option<u64>> {
-        match Self::file_metadata(Operation::Read, path) {
+        match Self::regular_file_metadata(Operation::Read, path) {
             Ok(metadata) => Ok(Some(metadata.len())),
             Err(DiskError::Failed { reason, .. }) if reason == IS_A_DIRECTORY => Ok(None),
             Err(DiskError::NotFound { .. }) => Ok(None),
@@ -222,7 +220,8 @@ impl Disk for StdDisk {
     }
 
     fn set_read_only(&mut self, path: &str) -> Result<()> {
-        let mut permissions = Self::file_metadata(Operation::SetReadOnly, path)?.permissions();
+        let mut permissions =
+            Self::regular_file_metadata(Operation::SetReadOnly, path)?.permissions();
         permissions.set_readonly(true);
         fs::set_permissions(path, permissions)
             .map_err(|error| disk_error(Operation::SetReadOnly, path, &error))

@@ -1,6 +1,6 @@
 //! [`ConfigError`]: why a `server.properties` is refused.
 
-/// Why a configuration is invalid. Each message also suggests a fix.
+/// Why a configuration is invalid. Most messages also suggest a fix.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
     #[error("{key} is missing: it is required")]
@@ -16,9 +16,9 @@ pub enum ConfigError {
     /// `node.id` and `broker.id` are both set, and differ.
     #[error("node.id={node} but broker.id={broker}: set node.id alone, or both to the same value")]
     TwoNodeIds {
-        /// `node.id`.
+        /// The value of `node.id`.
         node: i32,
-        /// `broker.id`.
+        /// The value of `broker.id`.
         broker: i32,
     },
     #[error("log.dirs is empty: name at least one directory in log.dirs or log.dir")]
@@ -118,7 +118,6 @@ pub(super) fn invalid_value(key: &str, value: &str, expected: &str) -> ConfigErr
     }
 }
 
-/// Fails with the message "`list` contains `entry`: `remedy`".
 pub(super) fn reject_entry(list: &str, entry: &str, remedy: &str) -> Result<(), ConfigError> {
     reject(format!("{list} contains {entry}"), remedy)
 }

@@ -66,8 +66,8 @@ pub(super) fn normalize_name(key: &'static str, name: &str) -> Result<String, Co
     Ok(name.to_uppercase())
 }
 
-/// Maps listener names to security protocols. Without an explicit map, controller listeners default to `PLAINTEXT`, unless a listener is
-/// named after a secure protocol, such as `SSL`. As in Kafka, their names keep their case (4.4:server/…/AbstractKafkaConfig.java).
+/// Maps listener names to security protocols. Without an explicit map, controller listeners are added as `PLAINTEXT`, with their names not
+/// upper-cased, unless any listener is named after a secure protocol, such as `SSL` (4.4:server/…/AbstractKafkaConfig.java).
 pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protocols, ConfigError> {
     let duplicates = values.rules.listener_map_duplicates;
     let mut protocols = Protocols::new();
@@ -88,9 +88,9 @@ pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protoc
     if values.is_set(PROTOCOL_MAP) || is_zookeeper_mode {
         return Ok(protocols);
     }
-    let is_secured = |name: &str| name != "PLAINTEXT" && SECURITY_PROTOCOLS.contains(&name);
+    let is_secure_protocol = |name: &str| name != "PLAINTEXT" && SECURITY_PROTOCOLS.contains(&name);
     let names = controller_names(values);
-    if names.iter().any(|name| is_secured(name)) {
+    if names.iter().any(|name| is_secure_protocol(name)) {
         return Ok(protocols);
     }
     for item in values.list("listeners").unwrap_or_default() {
@@ -101,7 +101,7 @@ pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protoc
                 "expected NAME://HOST:PORT",
             ));
         };
-        if is_secured(&name.to_uppercase()) {
+        if is_secure_protocol(&name.to_uppercase()) {
             return Ok(protocols);
         }
     }

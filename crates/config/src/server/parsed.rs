@@ -50,7 +50,7 @@ pub struct ServerConfig {
     pub lines: BTreeMap<String, String>,
 }
 
-/// Whether the controllers will take over a `ZooKeeper` cluster.
+/// Whether the migration of a `ZooKeeper` cluster to KRaft (KIP-866) is enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ZookeeperMigration {
     Disabled,
@@ -187,8 +187,8 @@ impl ServerConfig {
         listeners.find(|listener| is_broker_listener && listener.name == name)
     }
 
-    /// The listener settings for outgoing connections to controllers. A broker does not bind this listener, so its protocol comes from
-    /// the protocol map (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
+    /// The listener settings for outgoing connections to controllers. If the node does not bind that listener (a broker), the
+    /// protocol comes from the protocol map (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
     pub(crate) fn controller_channel(&self) -> Option<Listener> {
         let name = self.controller_listener_names.first()?;
         if let Some(listener) = self

@@ -32,7 +32,7 @@ proptest! {
     #[test]
     fn random_properties_never_panic(
         release in proptest::sample::select(Release::ALL.to_vec()),
-        picks in prop::collection::vec((any::<prop::sample::Index>(), value()), 0..8),
+        key_value_choices in prop::collection::vec((any::<prop::sample::Index>(), value()), 0..8),
     ) {
         let keys: Vec<&str> = Definitions::of(release).iter().map(|definition| definition.key).collect();
         let base_entries = [
@@ -43,7 +43,7 @@ proptest! {
             ("controller.quorum.voters", "1@h:9093"),
         ];
         let base_entries = base_entries.map(|(key, value)| (key, value.to_owned()));
-        let random_entries = picks.into_iter().map(|(pick, value)| (keys[pick.index(keys.len())], value));
+        let random_entries = key_value_choices.into_iter().map(|(key, value)| (keys[key.index(keys.len())], value));
         let rules = release.rules();
         if let Ok(config) = ServerConfig::parse(&rules, base_entries.into_iter().chain(random_entries)) {
             prop_assert_eq!(config.reparse_with(&rules), Ok(config.clone()));

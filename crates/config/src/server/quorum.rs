@@ -51,7 +51,7 @@ impl HostAndPort {
     }
 }
 
-/// Removes the brackets around a host; `None` if it has an invalid character.
+/// Removes a leading `[` and a trailing `]`; `None` if the remaining host has an invalid character.
 pub(super) fn unbracketed_host(text: &str) -> Option<&str> {
     let host = text.strip_prefix('[').unwrap_or(text);
     let host = host.strip_suffix(']').unwrap_or(host);

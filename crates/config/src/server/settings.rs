@@ -2,11 +2,11 @@
 
 use super::values::Values;
 
-/// Whether an observer controller adds itself to the voters.
+/// Whether a controller that is an observer adds itself to the voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AutoJoin {
     Disabled,
-    /// The controller adds itself, in releases that support this.
+    /// Only possible in Kafka 4.2 and later.
     Enabled,
 }
 

@@ -184,7 +184,7 @@ fn check_tiered_storage(config: &ServerConfig, values: &Values) -> Result<(), Co
     Ok(())
 }
 
-/// The checks of releases without dynamic quorums (KIP-853; 3.8:core/…/KafkaConfig.scala).
+/// Checks the voters and advertised listeners in a release without dynamic quorums (KIP-853; 3.8:core/…/KafkaConfig.scala).
 fn check_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
     let release = config.release;
     if config.quorum_voters.is_empty() {

@@ -29,14 +29,14 @@ pub(super) fn trim(text: &str) -> &str {
     text.trim_matches(|character| character <= ' ')
 }
 
-/// Whether Java's `\s` matches this character.
-fn is_space(character: char) -> bool {
+fn is_java_regex_whitespace(character: char) -> bool {
     matches!(character, ' ' | '\t' | '\n' | '\u{b}' | '\u{c}' | '\r')
 }
 
 /// Splits a trimmed value at its commas, and removes the whitespace around each item.
 pub(super) fn items(text: &str) -> impl Iterator<Item = &str> {
-    text.split(',').map(|item| item.trim_matches(is_space))
+    text.split(',')
+        .map(|item| item.trim_matches(is_java_regex_whitespace))
 }
 
 impl Values<'_> {
@@ -100,18 +100,19 @@ impl Values<'_> {
         Ok(())
     }
 
-    /// `Counts`: the list `left` has `right` items. `Names`: each of its items is in `right`, or is a class name. Others compare numbers.
     fn relation_holds(&self, relation: &Relation) -> bool {
         if relation.is == Comparison::Counts {
+            // The list property `left` must have exactly `right` items.
             let count = self.list(relation.left).map_or(0, |items| items.len());
             return relation.right.parse() == Ok(count);
         }
         if relation.is == Comparison::Names {
+            // Each item of the list property `left` must be a qualified class name, or one of the names in `right`.
             let items = self.list(relation.left).unwrap_or_default();
-            let known: Vec<&str> = relation.right.split(',').collect();
+            let builtin_names: Vec<&str> = relation.right.split(',').collect();
             return items
                 .iter()
-                .all(|item| item.contains('.') || known.contains(&item.as_str()));
+                .all(|item| item.contains('.') || builtin_names.contains(&item.as_str()));
         }
         let operand = |operand: &str| operand.parse().ok().or_else(|| self.number(operand));
         let (Some(left), Some(right)) = (operand(relation.left), operand(relation.right)) else {
@@ -250,7 +251,7 @@ fn describe_integer(bits: u8) -> String {
     format!("a whole number of {bits} bits")
 }
 
-/// Reads a decimal number like `Double.parseDouble`.
+/// Parses a floating-point number like `Double.parseDouble`.
 fn parse_double(text: &str) -> Option<f64> {
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
     let lower = unsigned.to_ascii_lowercase();
@@ -267,8 +268,8 @@ fn parse_double(text: &str) -> Option<f64> {
     text.parse().ok()
 }
 
-/// Reads a hexadecimal floating-point number: `DIGITS.DIGITSpEXPONENT`, with an exponent of base 2. Digits beyond the
-/// 52 bits of the fraction do not matter for a range check.
+/// Reads a hexadecimal floating-point number: `DIGITS.DIGITSpEXPONENT`, with an exponent of base 2. Rounding can differ
+/// from Java's beyond the precision of an `f64`, which does not matter for a range check.
 #[expect(
     clippy::float_arithmetic,
     reason = "Java reads such a literal as a double"

@@ -38,7 +38,7 @@ impl<T> ConcurrentTable<T> {
         self.len += 1;
         let bucket_count = self.buckets.len();
         if self.buckets[slot].len() > MAX_BUCKET_LEN && bucket_count < MIN_BUCKETS_WITH_TREES {
-            // `tryPresize(2n)` reserves space for 3n + 1 entries.
+            // With n buckets, Java calls `tryPresize(2n)`, which reserves space for at least 3n + 1 entries.
             let min_threshold = (bucket_count * 3 + 1).next_power_of_two();
             while self.buckets.len() * 3 / 4 < min_threshold {
                 self.double_buckets();
@@ -68,8 +68,8 @@ impl<T> ConcurrentTable<T> {
         entries.find(|item| predicate(item))
     }
 
-    /// Splits every bucket into two. The last entries of a bucket that go to the same new bucket keep their order.
-    /// The entries before them are inserted at the front one by one, which reverses their order.
+    /// Splits every bucket into two. The trailing run of entries that all go to the same new bucket keeps its order.
+    /// The entries before that run are inserted at the front one by one, which reverses their order.
     fn double_buckets(&mut self) {
         let new_count = self.buckets.len() * 2;
         let mut doubled = empty_buckets(new_count);

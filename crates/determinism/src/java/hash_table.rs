@@ -73,8 +73,7 @@ impl HashTable {
         }
     }
 
-    /// The table after the items were inserted. It grows when it is three quarters full, and when a bucket becomes
-    /// too long.
+    /// The table after the items were inserted. It grows when it is more than three quarters full, or when a bucket becomes too long.
     fn after_inserting<T>(self, items: &[T], hash: impl Fn(&T) -> i32) -> Self {
         if items.len() <= MAX_BUCKET_LEN {
             return self.grown_to_fit(items.len());

@@ -1,8 +1,8 @@
 /// Sorts items by the iteration order of `Set.of(…)`. The input must be in the order of insertion. The keys of
 /// `Map.of(…)` have the same order.
 ///
-/// Java randomizes the start position and the direction in each process. This function uses the order
-/// of a process that begins at the end of the table and goes backwards. One or two items keep their order.
+/// Java randomizes the start position and the direction in each JVM. This function uses the order
+/// of a JVM that iterates backwards from the end of the hash table. One or two items keep their order.
 ///
 /// Source: `java.util.ImmutableCollections` of Java 17, `SetN` and `MapN`.
 pub fn sort_as_immutable_set<T>(items: &mut Vec<T>, hash: impl Fn(&T) -> i32) {
