@@ -77,7 +77,7 @@ fn earliest_onset(violation: &Violation) -> Time {
     }
 }
 
-/// The first violation with each signature, in time order. Violations with the same exit reason count as one.
+/// The first violation with each signature, ordered by [`earliest_onset`]. Violations with the same exit reason count as one.
 pub(crate) fn distinct_violations(judgement: &Judgement) -> Vec<&Violation> {
     let mut violations: Vec<&Violation> = judgement
         .violations()

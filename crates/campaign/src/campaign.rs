@@ -198,7 +198,7 @@ impl Campaign {
         }
     }
 
-    /// Runs a seed and attributes its failures to known causes. For coverage, it is rerun with each of `rules` varied.
+    /// Runs a seed and attributes its failures to known causes. Each of `rules` counts as covered if varying it changes the run.
     pub fn run_seed(&self, seed: u64, rules: &[ActiveRule]) -> SeedResult {
         match &self.kind {
             Kind::Faults(slots) => self.fault_result(slot_of(slots, seed), seed, rules),
@@ -229,7 +229,7 @@ impl Campaign {
             .extend(covered_rules.into_iter().map(CoverageEvent::from));
         let (mut violations, mut excused, mut has_hidden) = (Vec::new(), BTreeSet::new(), false);
         let judgement = self.judge(exploration, &outcome);
-        // The summary counts each record as one failed seed, so the same failure on two nodes is recorded once.
+        // The summary counts each record as one failed seed, so record a failure only once, even if several nodes have it.
         let mut seen_failures = BTreeSet::new();
         for entry in judgement.violations() {
             let (violation, causes) = (&entry.violation, entry.causes.iter().flatten().copied());

@@ -49,7 +49,7 @@ pub(super) fn read_state_file(path: &Path, option: &str) -> Result<String, Diagn
     }
 }
 
-/// The accumulated coverage in one file. Each line has a coverage point and the number of seeds that reached it.
+/// The coverage accumulated over several campaigns. Each line has a coverage point and the number of seeds that reached it.
 #[derive(Debug)]
 pub struct CoverageFile(BTreeMap<CoveragePoint, u64>);
 

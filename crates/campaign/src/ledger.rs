@@ -34,7 +34,7 @@ pub struct Ledger {
     coverage: Option<(PathBuf, CoverageFile)>,
     coverage_targets: BTreeSet<CoveragePoint>,
     pending: Updates,
-    /// The failed seeds. They are deferred until their failures are saved, so that an interrupted campaign reruns them.
+    /// With `defers_failed_seeds`, the failed seeds wait here until their failures are saved, so that an interrupted campaign reruns them.
     deferred: Updates,
     defers_failed_seeds: bool,
     last_write: Instant,

@@ -189,7 +189,7 @@ mod tests {
         }
     }
 
-    /// Resume files identify a profile by `stored_identity`, which must never change. If `Debug` changes, compare with the old text here.
+    /// Resume files identify a profile by `stored_identity`, which must not change. If `Debug` output changes, hard-code the old text.
     #[test]
     fn the_stored_identity_matches_earlier_resume_files() {
         for name in ProfileKind::names() {

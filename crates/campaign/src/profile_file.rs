@@ -41,8 +41,7 @@ fn canonical_key(key: &str) -> &str {
     alias.map_or(key, |(_, new)| new)
 }
 
-/// The maximum number of characters of an invalid value that an error shows.
-const MAX_SHOWN_CHARS: usize = 40;
+const MAX_VALUE_EXCERPT_CHARS: usize = 40;
 
 struct ProfileFile<'a> {
     text: &'a str,
@@ -221,7 +220,7 @@ impl ProfileFile<'_> {
     fn value_error(&self, key: &str, value: &Spanned<Value>, expected: &str) -> String {
         let source = self.text.get(value.span()).unwrap_or_default();
         let mut excerpt = source.lines().next().unwrap_or_default().to_owned();
-        if let Some((end, _)) = excerpt.char_indices().nth(MAX_SHOWN_CHARS) {
+        if let Some((end, _)) = excerpt.char_indices().nth(MAX_VALUE_EXCERPT_CHARS) {
             excerpt.truncate(end);
             excerpt.push('…');
         }

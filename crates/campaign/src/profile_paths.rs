@@ -59,7 +59,7 @@ impl ProfilePaths {
         mut event_budget: u64,
         should_stop: &dyn Fn() -> bool,
     ) -> Replay {
-        let signature = |judged: &JudgedOutcome| {
+        let identity = |judged: &JudgedOutcome| {
             (
                 judged.judgement.passed(),
                 judged.causes.clone(),
@@ -74,7 +74,7 @@ impl ProfilePaths {
                 let judged = (event_budget > 0 && !should_stop())
                     .then(|| self.judge(path, seed.wrapping_add(attempt), &AcceptedBugs::All));
                 let same_failure = judged
-                    .filter(|judged| signature(judged) == signature(&smallest) && !should_stop());
+                    .filter(|judged| identity(judged) == identity(&smallest) && !should_stop());
                 same_failure.map(|judged| smallest = judged).is_some()
             })
         });

@@ -61,8 +61,7 @@ impl ResumeFile {
             .collect()
     }
 
-    /// Records that these seeds have run, and which of them failed. The file is reread first, because another
-    /// exploration may have updated it.
+    /// Records that these seeds have run, and which of them failed. Rereads the file first, as another process may have changed it.
     pub(super) fn add(&self, seeds: &[Seeds], failed: &[Seeds]) -> Result<(), Diagnosis> {
         let mut ranges = read_ranges(&self.path)?;
         merge_ranges(ranges.entry(self.key.clone()).or_default(), seeds);
@@ -112,7 +111,7 @@ fn read_ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {
     Ok(ranges)
 }
 
-/// Adds a seed that is greater than all seeds so far.
+/// Appends `seed`, which must be greater than every seed in `ranges`.
 pub(super) fn add_seed(ranges: &mut Vec<Seeds>, seed: u64) {
     match ranges.last_mut() {
         Some(range) if range.to == seed => range.to += 1,

@@ -67,7 +67,7 @@ impl Runner {
         })
     }
 
-    /// Whether the time limit of `--for` has been reached.
+    /// Whether the deadline has been reached. Once a seed has failed, the deadline is earlier by [`Self::shrink_reserve`].
     pub fn is_time_up(&self) -> bool {
         let reserved = if self.has_failed.load(Ordering::Relaxed) {
             self.shrink_reserve
@@ -75,7 +75,7 @@ impl Runner {
             Duration::ZERO
         };
         self.deadline
-            .is_some_and(|until| Instant::now() + reserved >= until)
+            .is_some_and(|deadline| Instant::now() + reserved >= deadline)
     }
 
     /// Runs the seeds. `observe` receives each result in seed order, with the summary of all earlier seeds.

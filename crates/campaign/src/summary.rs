@@ -79,7 +79,7 @@ pub struct Summary {
     pub fixed: Counts<String>,
 }
 
-/// A failure, with the seeds that have the same invariant, symptom and cause.
+/// One failure, identified by its invariant, symptom, exit reason, signature and known causes, and the seeds in which it occurs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DistinctFailure {
@@ -90,7 +90,7 @@ pub struct DistinctFailure {
     pub earliest: u64,
     /// The violation in the run of `earliest`.
     pub violation: ViolationRecord,
-    /// The key of the failure that [preceded](SeedResult::predecessor_of) `violation`; `None` if this failure came first in any run.
+    /// The key of the failure that [preceded](SeedResult::predecessor_of) `violation`; `None` if this one came first in some run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) follows: Option<String>,
 }
@@ -330,7 +330,7 @@ impl Summary {
             .flat_map(|(from, hashes)| (*from..=u64::MAX).zip(hashes.iter().copied()))
     }
 
-    /// A digest of the hashes of all runs, in seed order.
+    /// A digest of the hashes of all runs, in seed order; for a single run, its own hash.
     pub fn hash(&self) -> u64 {
         let mut combined = RunsHash::default();
         for hash in self.hashes.values().flatten() {

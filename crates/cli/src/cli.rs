@@ -150,7 +150,7 @@ impl CliCommand {
     }
 }
 
-/// The subcommands that this `kraftsim` binary can run, for man pages and completions.
+/// The command-line definition without its hidden subcommands, for man pages and completions.
 fn visible_commands() -> clap::Command {
     help::without_hidden(&help::customize_subcommands(Cli::command()))
 }

@@ -33,7 +33,7 @@ impl Cache {
         self.runs.get(&seed).cloned()
     }
 
-    /// Appends with one write, so that concurrent commands do not interleave. The leading newline terminates a torn line.
+    /// Appends with one write, so that concurrent processes do not interleave. The leading newline terminates a torn line.
     pub(super) fn add(&self, seed: u64, build_run: &BuildRun) {
         if let Some(mut file) = self.file.as_ref()
             && let Ok(line) = serde_json::to_string(&(seed, build_run))

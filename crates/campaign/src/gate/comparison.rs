@@ -87,7 +87,7 @@ impl Gate {
         summary: &mut Summary,
         (jobs, deadline): (&Jobs, Option<Instant>),
     ) {
-        let diverged = ratio(summary.diverged, summary.seed_count());
+        let diverged_share = ratio(summary.diverged, summary.seed_count());
         let mut failures = tally(summary.pending.iter());
         // Classify the patched build's failures first. A failure precedes its possible consequences, whose verdicts depend on its own.
         let stage =
@@ -111,7 +111,7 @@ impl Gate {
                         || failure.failing_build() == BASELINE
                 });
                 if !is_consequence {
-                    self.classify(campaign, &mut failure, diverged, deadline);
+                    self.classify(campaign, &mut failure, diverged_share, deadline);
                 }
                 // Following another failure does not prove causation, so an unexplained failure stays undecided.
                 if is_consequence
@@ -132,24 +132,24 @@ impl Gate {
         summary.compared = verdicts;
     }
 
-    /// Classifies `failure`, if necessary by reproducing it on both builds. `diverged` is the fraction of seeds whose runs differ.
+    /// Classifies `failure`, if necessary by reproducing it on both builds. `diverged_share` is the fraction of seeds whose runs differ.
     fn classify(
         &self,
         campaign: &Campaign,
         failure: &mut ComparedFailure,
-        diverged: f64,
+        diverged_share: f64,
         deadline: Option<Instant>,
     ) {
         let (build, common) = (failure.failing_build(), failure.common_seeds);
         let mut campaigns = [campaign, &self.baseline];
-        let mut seeds = [
+        let mut failure_counts = [
             failure.seeds - common,
             failure.baseline_seeds - common,
             common,
         ];
         // From here on, index 0 is the build on which the example seed failed, and index 1 is the other build.
         campaigns.swap(0, build);
-        seeds.swap(0, build);
+        failure_counts.swap(0, build);
         let is_known = build == BASELINE || !failure.violation.likely_causes.is_empty();
         // Shrinking may use 20% of the remaining time, and the whole search 70%. The rest is left for other failures.
         let start = Instant::now();
@@ -170,8 +170,8 @@ impl Gate {
         });
         let mut occurred_first = false;
         let (result, attempts) = Evidence {
-            failure_counts: seeds,
-            diverged_share: diverged,
+            failure_counts,
+            diverged_share,
             is_known,
         }
         .decide(|schedule, is_mandatory| {
@@ -189,11 +189,11 @@ impl Gate {
                 Some(signatures.position(|name| name == failure.signature))
             };
             // If the baseline cannot run the reproducer of a new failure, the round counts as a pass on the baseline.
-            let other =
+            let other_position =
                 position(1).or((!is_known && failure.baseline_seeds == 0).then_some(None))?;
-            let suspected = position(0)?;
-            occurred_first |= suspected == Some(0);
-            Some([suspected.is_some(), other.is_some()])
+            let suspected_position = position(0)?;
+            occurred_first |= suspected_position == Some(0);
+            Some([suspected_position.is_some(), other_position.is_some()])
         });
         failure.follows.take_if(|_| occurred_first);
         failure.search = attempts;
@@ -206,14 +206,14 @@ impl Gate {
         };
     }
 
-    fn release_mapping(&self, from: usize) -> ReleaseMapping {
+    fn release_mapping(&self, from_build: usize) -> ReleaseMapping {
         let replacements = self.replacements.iter();
         ReleaseMapping {
             releases: replacements
                 .clone()
-                .map(|pair| (pair.releases[from], pair.releases[1 - from]))
+                .map(|pair| (pair.releases[from_build], pair.releases[1 - from_build]))
                 .collect(),
-            bindings: replacements.map(|pair| pair.swapped[from]).collect(),
+            bindings: replacements.map(|pair| pair.swapped[from_build]).collect(),
         }
     }
 }

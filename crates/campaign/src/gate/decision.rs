@@ -54,7 +54,7 @@ impl Evidence {
             return (Change::Shared, attempts);
         }
         let is_new = !self.is_known && !is_on_both;
-        // Double the p-value to discount the first failing seed: that seed is why this failure is tested (selection bias).
+        // The p-value before any rerun. Doubling discounts the first failing seed, which is why this failure is tested (selection bias).
         let prior = (2.0 * p_seeds).min(1.0) * if is_new { p_divergence } else { 1.0 };
         let mut has_stopped_early = false;
         while attempts.runs < MAX_ROUNDS
@@ -108,9 +108,9 @@ fn ln_choose(n: u64, k: u64) -> f64 {
 
 /// The probability that a fair coin gives at most `fewer` tails in `more + fewer` throws.
 fn sign_test(more: u64, fewer: u64) -> f64 {
-    let ln_all = ratio(more + fewer, 1) * std::f64::consts::LN_2;
+    let ln_outcomes = ratio(more + fewer, 1) * std::f64::consts::LN_2;
     (0..=fewer)
-        .map(|k| (ln_choose(more + fewer, k) - ln_all).exp())
+        .map(|k| (ln_choose(more + fewer, k) - ln_outcomes).exp())
         .sum()
 }
 

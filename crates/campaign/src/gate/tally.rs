@@ -15,7 +15,7 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
                 let is_common = builds[1 - build]
                     .iter()
                     .any(|other| other.signature == violation.signature);
-                // Prefer an example that fails on only one build, is the first violation of its run, and occurs early.
+                // Prefer an example that is on the patched build, is on one build only, is first in its run, has no known cause, is early.
                 let rank = (
                     build,
                     is_common,

@@ -32,7 +32,7 @@ fn count_regressions(campaign_rates: [u64; 2], rerun_rates: [u64; 2], is_known: 
     (0..1000).filter(|_| campaign()).count()
 }
 
-/// Classifies a new failure of `[patched only, baseline only, both]` seeds. In each rerun, `round` is whether `[patched, baseline]` fail.
+/// `failure_counts` counts seeds as `[patched only, baseline only, both]`. `round` is whether `[patched, baseline]` fail in every rerun.
 fn decide_new(failure_counts: [u64; 3], diverged_share: f64, round: Option<[bool; 2]>) -> Change {
     let evidence = Evidence {
         failure_counts,
@@ -65,7 +65,7 @@ fn new_and_more_frequent_failures_are_introduced() {
 
 #[test]
 fn an_unreproduced_failure_is_undecided_unless_few_runs_diverge() {
-    let decide = |diverged, round| decide_new([1, 0, 0], diverged, round);
+    let decide = |diverged_share, round| decide_new([1, 0, 0], diverged_share, round);
     assert_eq!(decide(1.0, Some([false, false])), Change::Undecided);
     assert_eq!(decide(0.01, Some([false, false])), Change::Introduced);
     assert_eq!(decide(0.01, Some([false, true])), Change::Shared);

@@ -41,7 +41,7 @@ impl From<CheckResult> for Check {
     }
 }
 
-/// The value of the key `checks`: the result of each invariant, by its id.
+/// The value of the key `checks` in JSON output: the result of each invariant, by its id.
 pub(crate) type Document = BTreeMap<&'static str, Check>;
 
 pub(crate) fn document(checks: &Checks) -> Document {

@@ -1,4 +1,4 @@
-//! Reads this process's CPU time and memory use from `/proc`. On systems other than Linux, wall-clock time replaces CPU time.
+//! Reads this thread's CPU time and this process's memory use from `/proc`. Without `/proc`, wall-clock time replaces CPU time.
 
 use std::time::{Duration, Instant};
 use std::{fs, thread};
@@ -25,8 +25,7 @@ impl CpuClock {
     }
 }
 
-/// The first field of `schedstat`: the CPU time of this thread in nanoseconds. The system updates it when the thread
-/// leaves the processor, so the thread sleeps briefly first.
+/// Reads the first field of `schedstat`. Sleeps briefly first, because the kernel updates it when the thread is descheduled.
 fn thread_cpu_ns() -> Option<u64> {
     thread::sleep(Duration::from_nanos(1));
     let text = fs::read_to_string("/proc/thread-self/schedstat").ok()?;
