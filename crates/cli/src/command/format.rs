@@ -139,7 +139,7 @@ impl FormatArgs {
         }
     }
 
-    /// The source of directory ids and timestamps: the values from the command line, with the system as a fallback.
+    /// Supplies directory ids and timestamps: those from the command line, or else random ids and the system clock.
     fn value_source(&self) -> PresetValues<SystemEntropy> {
         let mut value_source = PresetValues::with_fallback(SystemEntropy);
         for DirectoryId { path, id } in &self.directory_ids {

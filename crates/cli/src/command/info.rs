@@ -1,4 +1,4 @@
-//! Shows the same information as `kafka-storage info`.
+//! `kraftsim info`: shows the same information as `kafka-storage info`.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! Shows the content of the files in a metadata directory.
+//! `kraftsim inspect`: shows the content of the files in a metadata directory.
 
 use clap::Args;
 use disk::tree::Budget;

@@ -20,7 +20,7 @@ use crate::output::check_output_file;
 
 pub use self::args::LiveArgs;
 
-const WARNING: &str = "kraftsim live is a laboratory tool: it has no TLS, authentication or authorization, and serves only a part \
+const LAB_WARNING: &str = "kraftsim live is a laboratory tool: it has no TLS, authentication or authorization, and serves only a part \
     of Kafka's requests. Do not let it join a cluster whose data matters.";
 
 /// Runs the command.
@@ -33,7 +33,7 @@ pub fn run(args: &LiveArgs, console: &mut Console) -> Result<Exit, CommandError>
     let log = tracing_subscriber::fmt()
         .with_writer(io::stderr)
         .log_internal_errors(false);
-    let _log = tracing::subscriber::set_default(
+    let _log_guard = tracing::subscriber::set_default(
         log.with_max_level(args.log_level.unwrap_or(default_level))
             .finish(),
     );
@@ -71,7 +71,7 @@ fn serve(
     (options.allow_remote, options.allow_foreign_log) = (args.allow_remote, args.allow_foreign_log);
     let ignored = IgnoredProperties::from_config(&config);
     let node = LiveNode::open(config, options).map_err(live_error)?;
-    let record = args
+    let record_file = args
         .record
         .as_ref()
         .map(|file| Access::OwnerOnly.new_file(file, "--record"))
@@ -80,7 +80,7 @@ fn serve(
     (start.kafka, start.with, start.without) =
         (release.name().to_owned(), overrides.with, overrides.without);
     start.seed = u128::from_be_bytes(*random_uuid().as_bytes()) as u64;
-    writeln!(console.err, "{WARNING}")?;
+    writeln!(console.err, "{LAB_WARNING}")?;
     if !ignored.names.is_empty() {
         writeln!(
             console.err,
@@ -99,7 +99,7 @@ fn serve(
         Access::OwnerOnly.warn(file, console);
     }
     console.err.flush()?;
-    let exit = node.run(rules, start, record).map_err(live_error)?;
+    let exit = node.run(rules, start, record_file).map_err(live_error)?;
     writeln!(console.err, "{exit}")?;
     Ok(Exit::failed_if((exit != Termination::Stopped).into()))
 }

@@ -1,4 +1,4 @@
-//! The manual page.
+//! `kraftsim man`: prints the manual page.
 
 use clap::Args;
 use terminal::{CommandError, Console, Exit};

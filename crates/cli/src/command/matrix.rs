@@ -96,7 +96,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
 impl MatrixArgs {
     /// Each release of `--kafka`, both without and with the changes of `--rule`. Empty if neither option is set.
     fn selected_releases(&self) -> Result<Vec<Release>, Diagnosis> {
-        // The KIP-1170 draft is based on the newest published release.
+        // `published()` returns the release on which the KIP-1170 draft is based, which is the newest one.
         let newest = [Release::Kip1170.published()];
         let requested = if self.kafka.is_empty() && !self.rules.is_empty() {
             &newest[..]

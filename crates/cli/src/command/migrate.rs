@@ -1,4 +1,4 @@
-//! `kraftsim migrate`: converts scenario files to a later version of the scenario language. A transcript is their expected output.
+//! `kraftsim migrate`: converts scenario files and their transcripts (expected output) to a later version of the scenario language.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -24,7 +24,7 @@ conditions also get their standard names and `all of`, and the result must pass 
 rewritten in place, so keep them under version control and read the diff.\n\n\
 Exit status: 0 all scenarios have the version; 1 some need your decision; 2 a scenario cannot be read.";
 
-const MAX_RESEED_SEED: u64 = 100;
+const MAX_SEED_TO_TRY: u64 = 100;
 
 /// Arguments of `kraftsim migrate`.
 #[derive(Clone, Debug, Args)]
@@ -145,7 +145,7 @@ fn convert(
     args: &MigrateArgs,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let (mut new, version) = (run_in_version(old, args.to)?, args.to);
+    let (mut new, version) = (convert_and_run(old, args.to)?, args.to);
     let violated: BTreeSet<&str> = new
         .outcome
         .unexpected_violations()
@@ -174,21 +174,20 @@ fn convert(
     write(old, &new.source.text, &lines.join("\n  "), console)
 }
 
-/// Whether only `expect` lines fail, and they pass after conversion to `version`. For example, `roll` waits for the ISRs from
-/// version 3 on.
+/// Whether only `expect` lines fail, and they pass after conversion to `version`, e.g. because `roll` waits for the ISRs in version 3.
 fn is_fixed_by_conversion(version: u32, run: &RunReport) -> bool {
     let judgement = &run.outcome.judgement;
     version >= 3
         && judgement.failures().next().is_none()
         && judgement.failed_commands().next().is_none()
-        && run_in_version(run, version).is_ok_and(|new| new.status() == RunStatus::Passed)
+        && convert_and_run(run, version).is_ok_and(|new| new.status() == RunStatus::Passed)
 }
 
-fn run_in_version(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis> {
+fn convert_and_run(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis> {
     let mut load = |path: &str| old.loaded.get(path).cloned().ok_or_else(String::new);
     let invalid = |problem: scenario::Problem| Diagnosis::new(problem.message).at(&old.source.name);
     let mut text = migrate_scenario(&old.source.text, version, &mut load).map_err(invalid)?;
-    // The transcript (the expected output) is optional from version 2 on, so do not add one.
+    // The transcript is optional from version 2 on, so do not add one.
     if old.scenario.version() >= Some(2) && !old.scenario.has_transcript() {
         let scenario = scenario::parse(&text).map_err(invalid)?;
         text = scenario.bless(&text, &vec![Vec::new(); scenario.statements().count()]);
@@ -234,7 +233,7 @@ fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
 }
 
 fn find_passing_seed(run: &RunReport) -> Option<(u64, RunReport)> {
-    (0..=MAX_RESEED_SEED).find_map(|seed| {
+    (0..=MAX_SEED_TO_TRY).find_map(|seed| {
         let text = run
             .scenario
             .with_declaration(&run.source.text, &Declaration::Seed(seed));

@@ -52,7 +52,7 @@ impl<Run> Tally<Run> {
     }
 }
 
-/// Runs with the same outcome.
+/// A group of runs that have the same outcome.
 #[derive(Serialize)]
 pub(crate) struct Row {
     #[serde(flatten, serialize_with = "serialize")]
@@ -155,7 +155,7 @@ pub(crate) fn flags(options: &Options) -> String {
         .collect()
 }
 
-/// The `kraftsim run --insert` command for these insertions. Each has the line before which it goes, or `None` for the end.
+/// The `kraftsim run --insert` command for these insertions. Each has the line number to insert before, or `None` to append.
 pub(crate) fn insert_command(
     (source, scenario): (&ScenarioText, &Scenario),
     options: &Options,
@@ -229,7 +229,7 @@ pub(crate) fn revert_rule(options: &Options, id: &str) -> Options {
     options
 }
 
-/// Warns about rule changes without effect. `subject` precedes "the same without it" in the message, such as "every run is".
+/// Warns about rule changes without effect. `subject`, such as "every run is", completes "… the same without it".
 pub(crate) fn warn_unused_rules(
     console: &mut Console,
     ids: &[String],

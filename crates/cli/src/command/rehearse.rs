@@ -52,7 +52,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let cluster = LoadedCluster::read(&args.copies, &args.path.steps, console)?;
     check_options(args, &cluster)?;
     jars::check_roles(&builds, &cluster.inputs.plans()[0])?;
-    let _log = args.log.begin();
+    let _log_guard = args.log.begin();
     let runner = Runner::new(cluster.inputs.inventory(), args.copies.jobs)?;
     let runs = if args.crash_each {
         runner.run_crashes(&cluster.inputs.plans()[0])
@@ -90,7 +90,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let mut verdicts: Vec<Verdict> = verdicts.collect();
     // If several roll orders were tried, the worst verdict decides.
     verdicts.sort_by_key(|verdict| std::cmp::Reverse(verdict.status()));
-    // A failed step skips the later ones, which may have used the jars. So unused jars are an error only if the rehearsal succeeded.
+    // A failed step skips the later ones, which might need the jars. So unused jars are an error only if the rehearsal succeeded.
     if exit_status(&verdicts[0]) == Exit::SUCCESS {
         builds.check_jars_ran()?;
     }

@@ -1,4 +1,4 @@
-//! Concludes a campaign (one randomized simulation per seed), run here or merged from shards: writes its failures, prints its result.
+//! Saves the failures and prints the result of a campaign (one randomized simulation per seed), run locally or merged from shards.
 
 use std::collections::BTreeMap;
 
@@ -48,10 +48,10 @@ pub(super) fn conclude(
         .try_for_each(|path| path.write(args, campaign))
         .and_then(|()| failures::write_all(args, campaign, summary, runner));
     args.check_jars()?;
-    let are_all_written = |folders: &Vec<FailureFolder>| {
+    let all_folders_written = |folders: &Vec<FailureFolder>| {
         !args.writes_failures() || folders.iter().all(FailureFolder::has_folder)
     };
-    let ledger_result = ledger.finish(folders.as_ref().is_ok_and(are_all_written));
+    let ledger_result = ledger.finish(folders.as_ref().is_ok_and(all_folders_written));
     let failures = folders.as_deref().unwrap_or_default();
     print(
         args,

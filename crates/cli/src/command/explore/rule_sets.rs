@@ -44,13 +44,13 @@ pub(super) fn warn_and_list_unused(
             .ok()
             .is_none_or(|reverted_campaign| runs_differ(summary, &reverted_campaign))
     });
-    let runs = format!("each of the first {} is", counted(seed_count, "seed"));
-    outcomes::warn_unused_rules(console, &ids, &runs)?;
+    let subject = format!("each of the first {} is", counted(seed_count, "seed"));
+    outcomes::warn_unused_rules(console, &ids, &subject)?;
     Ok(ids)
 }
 
-/// Whether the first seeds of `summary` run differently in `reverted_campaign`. Hashes are comparable because reverting a rule does
-/// not rename the release. Coverage is compared too, since hashes omit the files and the source of the bootstrap records.
+/// Whether the first seeds of `summary` run differently in `reverted_campaign`. Run hashes are comparable because reverting a rule does
+/// not rename the release. Coverage is compared too, since a hash covers neither disk contents nor the source of the bootstrap records.
 fn runs_differ(summary: &Summary, reverted_campaign: &Campaign) -> bool {
     let mut rerun_summary = Summary::default();
     for (seed, hash) in summary.hashes().take(MAX_COMPARED_SEEDS as usize) {
@@ -65,12 +65,12 @@ fn runs_differ(summary: &Summary, reverted_campaign: &Campaign) -> bool {
     // Rule coverage (`--rules`) is collected only by the original runs, so ignore it.
     let rules = reverted_campaign.rules().into_iter();
     let ignored: BTreeSet<_> = rules.map(|rule| CoverageEvent::from(rule).kind).collect();
-    let is_complete = rerun_summary.seed_count() == summary.seed_count();
+    let all_rerun = rerun_summary.seed_count() == summary.seed_count();
     let [original, rerun] = [summary, &rerun_summary].map(|runs| {
         let points = runs.coverage.iter().filter(|(point, count)| {
             Some(count.first_seed) <= rerun_summary.last_seed() && !ignored.contains(&*point.kind)
         });
-        points.map(|(point, count)| (point, count.first_seed, is_complete.then_some(count.times)))
+        points.map(|(point, count)| (point, count.first_seed, all_rerun.then_some(count.times)))
     });
     original.ne(rerun)
 }

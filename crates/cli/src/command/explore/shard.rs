@@ -12,7 +12,7 @@ use super::arguments::ExploreArgs;
 use super::render;
 use super::stored_options::encode_options;
 
-/// How often the file is saved. A killed shard loses at most this much work.
+/// The minimum time between periodic saves. A killed shard loses the results since the last save.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
 
 fn open_or_create(

@@ -1,4 +1,4 @@
-//! Saves campaign options in a shard file, and restores them. Jars are stored as digests, so a file cannot select code to run.
+//! Saves campaign options in a shard file, and restores them. Jars are stored as digests, so a shard file cannot name code to run.
 
 use std::path::Path;
 
@@ -57,7 +57,7 @@ struct StoredOptions<'a> {
     baseline: Option<Vec<String>>,
 }
 
-/// Serializes the options that determine a seed's run. They include the text of a profile file, which a merge may not have.
+/// Serializes the options that determine a seed's run. A profile file is embedded, since `kraftsim merge` may run without it.
 pub(super) fn encode_options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
     let name = args.profile.name();
     let is_profile_file = ProfileKind::names().all(|known| known != name);

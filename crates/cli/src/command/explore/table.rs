@@ -52,7 +52,7 @@ pub(super) fn run(
     if args.output.format() == OutputFormat::Text {
         print_heading(console)?;
     }
-    let planned = cells.len();
+    let planned_cells = cells.len();
     for cell in cells {
         if !rows.is_empty() && runner.is_time_up() {
             break;
@@ -76,7 +76,7 @@ pub(super) fn run(
         }
     }
     progress.finish_and_clear();
-    let total = Total::new(&rows, planned, started_at.elapsed());
+    let total = Total::new(&rows, planned_cells, started_at.elapsed());
     match args.output.format() {
         OutputFormat::Json => json::print(console, &document(args, &rows, &total))?,
         OutputFormat::Text => total.print(console)?,
@@ -131,8 +131,8 @@ fn pairs(voters: &[u64], quorums: &[QuorumKind]) -> Vec<(u64, QuorumKind)> {
 
 struct Total {
     cell_count: usize,
-    /// The number of cells, including those that Ctrl-C or `--for` skipped.
-    planned: usize,
+    /// Includes the cells that were skipped after Ctrl-C or the time limit (`--for`).
+    planned_cells: usize,
     seed_count: u64,
     failed: u64,
     events: u64,
@@ -142,11 +142,11 @@ struct Total {
 }
 
 impl Total {
-    fn new(rows: &[Row], planned: usize, elapsed: Duration) -> Self {
+    fn new(rows: &[Row], planned_cells: usize, elapsed: Duration) -> Self {
         let sum = |field: fn(&Summary) -> u64| rows.iter().map(|row| field(&row.summary)).sum();
         Total {
             cell_count: rows.len(),
-            planned,
+            planned_cells,
             seed_count: sum(Summary::seed_count),
             failed: sum(|summary| summary.failed),
             events: sum(|summary| summary.events),
@@ -164,12 +164,12 @@ impl Total {
             (0, true) => console.paint(Tone::Warning, "interrupted; the seeds that ran passed"),
             (failed, _) => console.paint(Tone::Bad, &format!("{failed} failed")),
         };
-        let cells = match self.planned - self.cell_count {
+        let cells = match self.planned_cells - self.cell_count {
             0 => counted(self.cell_count as u64, "cell"),
             _ => format!(
                 "{} of {}",
                 self.cell_count,
-                counted(self.planned as u64, "cell")
+                counted(self.planned_cells as u64, "cell")
             ),
         };
         writeln!(

@@ -164,7 +164,7 @@ pub(super) fn html_verdict(
         .not_checked(checks::skip_notes(&summary.checks(), "--json"))
 }
 
-/// Selects the runs for the HTML report: each failure, and one path per accepted cause. Falls back to the last path.
+/// Selects the runs for the HTML report: each failure, and one path per accepted cause of failure. If there are none, the last path.
 pub(super) fn replays(
     campaign: &Campaign,
     summary: &Summary,
@@ -242,7 +242,7 @@ struct Tables<'a> {
     reached: Vec<TransitionCount<'a>>,
 }
 
-/// The JSON result. `--from` and `--to` fill `upgrade`; `--profile upgrade` fills the other optional fields.
+/// The JSON result. With `--from` or `--to`, `upgrade` is set; with `--profile upgrade`, the other optional fields are.
 #[derive(Serialize)]
 pub(super) struct Document<'a> {
     profile: &'a str,

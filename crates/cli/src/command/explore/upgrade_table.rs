@@ -16,7 +16,7 @@ pub(super) struct UpgradeTable {
     pub(super) hazard_count: u64,
     hazards: Vec<HazardRow>,
     rollbacks: Vec<RollbackRow>,
-    /// The last stage after which rollbacks succeeded; `None` if the runs show no such stage.
+    /// The last standard stage up to which rollbacks were supported, never failed, and mostly passed; `None` if there is none.
     last_reversible_step: Option<&'static str>,
     /// The number of paths in which `upgrade --release-version` made a static quorum dynamic.
     made_dynamic: u64,

@@ -25,7 +25,7 @@ struct Entry<'a> {
     likely_causes: &'a [String],
     /// The description of a violation; `None` if its cause is known.
     example: Option<&'a str>,
-    /// The worst consequence; `None` if none is worse than the first failure.
+    /// The group's most severe violation; `None` if that is its first violation.
     worst: Option<&'a ViolationRecord>,
     rerun_command: String,
 }

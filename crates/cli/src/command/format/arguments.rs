@@ -1,5 +1,5 @@
 //! Reads the options of `kafka-storage format` like the tool's own parser (argparse4j 0.7.0 in every simulated
-//! release). They can be abbreviated, joined, repeated, or read from files. A value must not look like an option.
+//! release). Options can be abbreviated, combined (`-gs`), repeated, or read from files. A value must not look like an option.
 //!
 //! The options are passed to clap as `--name=value`, together with the options that only kraftsim has.
 
@@ -51,7 +51,7 @@ const fn quorum_option(long: &'static str, short: char, value: ValueMode) -> Too
     }
 }
 
-/// Options that only kraftsim has: those with a value, and those without one.
+/// The options that only kraftsim has and that take a value. `KRAFTSIM_FLAGS` lists those that take none.
 const KRAFTSIM_OPTIONS: [&str; 7] = [
     "--rule",
     "--kafka",
@@ -98,7 +98,7 @@ pub(super) fn normalize(arguments: Vec<String>) -> Result<Vec<String>, String> {
     Ok(kraftsim_args.into_iter().chain(parsed).collect())
 }
 
-/// Returns the options that only kraftsim has, and then the arguments of kafka-storage.
+/// Splits the arguments into `(kraftsim's own, kafka-storage's)`.
 fn split(arguments: Vec<String>) -> (Vec<String>, Vec<String>) {
     let (mut kraftsim_args, mut tool_args) = (Vec::new(), Vec::new());
     let mut arguments = arguments.into_iter();
@@ -173,7 +173,7 @@ impl Parser {
         )
     }
 
-    /// Reads several short options in one word. The value of the last one can follow directly.
+    /// Parses combined short options, such as `-gs`. The last one may have its value attached, as in `-gcFILE`.
     fn parse_short_options(&mut self, token: &str) -> Result<(), String> {
         let unknown = |parser: &Self| Err(parser.unrecognized(&[token.to_owned()]));
         let letters = token

@@ -140,7 +140,7 @@ fn node_start(
     Ok(start.node(config, rules))
 }
 
-/// Replays the recorded inputs until an output differs. Later inputs depend on the recorded outputs, so they are skipped.
+/// Replays the recorded inputs until an output differs. The remaining inputs are skipped, since they react to the recorded outputs.
 fn replay(
     run: &mut ExternalRun,
     mut server: Server,
@@ -196,7 +196,7 @@ fn write_report(
         scenario: &Scenario { lines: Vec::new() },
         outcome,
         options: &Options::default(),
-        // Pass the node's files as `loaded`: the report then redacts secrets and limits its size.
+        // Pass the node's files as `loaded`: the report then redacts secrets and limits its own size.
         loaded: &BTreeMap::from([(name.clone(), files)]),
     };
     let mut report = Report::default();

@@ -11,7 +11,7 @@ use scenario::action::QuorumKind;
 
 use super::fixture::Fixture;
 
-/// The result of starting the release `server` on one disk. `T` identifies the disk: the release that formatted it, or its state.
+/// The result of starting release `server` on a disk. `row` identifies the disk: the release that formatted it, or a `DirectoryState`.
 pub(super) struct Cell<T> {
     pub row: T,
     pub quorum: QuorumKind,
@@ -35,9 +35,9 @@ pub(super) struct CellOutcome {
     pub exit_reason: Option<String>,
 }
 
+/// How the controller wrote the bootstrap records to the metadata log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WriteMode {
-    /// In a metadata transaction, between its begin and end records.
     Transaction,
     AtomicBatch,
 }

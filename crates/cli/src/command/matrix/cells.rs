@@ -8,18 +8,17 @@ use scenario::action::QuorumKind;
 use super::cell::{Cell, CellOutcome};
 use super::fixture::{DirectoryState, Fixture};
 
-/// The outcome of starting each release on a disk formatted by each release and on a disk in each directory state,
-/// for static and dynamic quorums.
+/// For each quorum kind, the outcome of starting each release on a disk formatted by each release, and on one in each `DirectoryState`.
 pub(super) struct Matrix {
     pub(super) releases: Vec<Release>,
     pub(super) formatter_cells: Vec<Cell<Release>>,
-    pub(super) states: Vec<Cell<DirectoryState>>,
+    pub(super) state_cells: Vec<Cell<DirectoryState>>,
 }
 
 impl Matrix {
     /// Computes every cell, in parallel. Fails if a release's storage tool refuses to format.
     pub(super) fn compute(releases: &[Release]) -> Result<Self, String> {
-        let (mut formatter_cells, mut states) = (Vec::new(), Vec::new());
+        let (mut formatter_cells, mut state_cells) = (Vec::new(), Vec::new());
         for quorum in QuorumKind::ALL {
             let releases = releases_supporting(releases, quorum);
             for format_release in &releases {
@@ -31,24 +30,24 @@ impl Matrix {
             for state in DirectoryState::ALL {
                 for server in &releases {
                     let fixture = Fixture::in_state(state, *server, quorum);
-                    states.push((state, quorum, *server, fixture));
+                    state_cells.push((state, quorum, *server, fixture));
                 }
             }
         }
         Ok(Matrix {
             releases: releases.to_vec(),
             formatter_cells: start_all(formatter_cells),
-            states: start_all(states),
+            state_cells: start_all(state_cells),
         })
     }
 
-    /// The outcomes of this release as the server: on the disks that it formatted itself, and in each directory state.
+    /// The outcomes of starting `release`: on the disks that it formatted itself, and in each directory state.
     pub(super) fn outcomes_of(&self, release: Release) -> Vec<&CellOutcome> {
         let diagonal = self
             .formatter_cells
             .iter()
             .filter(|cell| cell.server == release && cell.row == release);
-        let states = self.states.iter().filter(|cell| cell.server == release);
+        let states = self.state_cells.iter().filter(|c| c.server == release);
         diagonal
             .map(|cell| &cell.outcome)
             .chain(states.map(|cell| &cell.outcome))

@@ -31,7 +31,7 @@ pub(super) fn document(
         let formatter = cell.row.name();
         cell_document(Row::Formatter { formatter }, cell)
     });
-    let states = matrix.states.iter().map(|cell| {
+    let states = matrix.state_cells.iter().map(|cell| {
         let (state, files) = (cell.row.number(), cell.row.describe_files(cell.server));
         cell_document(Row::State { state, files }, cell)
     });

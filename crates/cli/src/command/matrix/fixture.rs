@@ -54,11 +54,10 @@ pub(super) fn metadata_versions(server: Release) -> [&'static str; 2] {
     }
 }
 
-/// The directory states of KIP-1170: the combinations of `bootstrap.checkpoint` and the snapshot at offset 0 (zero checkpoint).
+/// KIP-1170's directory states: combinations of the legacy file (`bootstrap.checkpoint`) and the zero checkpoint (snapshot at offset 0).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DirectoryState {
     Neither,
-    /// Only the legacy file, `bootstrap.checkpoint`.
     LegacyOnly,
     /// The legacy file, and a zero checkpoint with control records only.
     LegacyAndControl,
@@ -77,7 +76,7 @@ impl DirectoryState {
         DirectoryState::Both,
     ];
 
-    /// The number in the KIP; 0 for the state that the KIP does not list.
+    /// The state's number in KIP-1170; 0 for `Neither`, which the KIP does not list.
     pub(super) fn number(self) -> u8 {
         self as u8
     }
@@ -97,7 +96,7 @@ impl DirectoryState {
         }
     }
 
-    /// The file that should supply the bootstrap records. The zero checkpoint takes precedence.
+    /// The file that should supply the bootstrap records. A zero checkpoint with metadata records takes precedence.
     fn expected_source(self) -> Option<SourceKind> {
         match self {
             DirectoryState::Neither => None,

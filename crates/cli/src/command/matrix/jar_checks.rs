@@ -1,4 +1,4 @@
-//! Collects the invariant checks of the bootstrap matrix cells in which a real Kafka build formats or runs.
+//! Collects the invariant checks of the bootstrap matrix cells in which real Kafka jars format the disk or run the controller.
 
 use engine::judge::Checks;
 
@@ -21,7 +21,7 @@ impl JarCellChecks {
                 result.add(&format!("formatted by {}", cell.row), cell);
             }
         }
-        let states = matrix.states.iter();
+        let states = matrix.state_cells.iter();
         for cell in states.filter(|cell| cell.server.runs_on_jars()) {
             result.add(&format!("state {}", cell.row.number()), cell);
         }

@@ -60,7 +60,7 @@ pub(super) fn save(
         });
         let title = format!("The states of KIP-1170: {} quorum", quorum.name());
         let commands = |row, server| state_commands(row, *quorum, server);
-        let rows = rows_of(rows, commands, (*quorum, servers), &matrix.states);
+        let rows = rows_of(rows, commands, (*quorum, servers), &matrix.state_cells);
         tables.push((title, rows));
     }
     let cells = tables.iter().flat_map(|(_, rows)| rows);
@@ -136,29 +136,29 @@ fn format_command(release: Release, quorum: QuorumKind, options: &str) -> String
     format!("format 1 with {release}{voters}{options}\n")
 }
 
-/// The scenario commands that create the same disk as `Fixture::in_state`. `format … again` empties the directory first.
+/// The scenario commands that recreate the files of `Fixture::in_state`. `format … again` empties the directory first.
 fn state_commands(state: DirectoryState, quorum: QuorumKind, server: Release) -> String {
     const PARTITION: &str = "1:__cluster_metadata-0";
     let [legacy_version, zero_version] = super::fixture::metadata_versions(server);
     let options = format!(" metadata-version {legacy_version}");
-    let legacy = format_command(Release::V3_9_2, quorum, &options)
+    let save_legacy = format_command(Release::V3_9_2, quorum, &options)
         + "copy 1:bootstrap.checkpoint as legacy\n";
     let format_on_4_4 = |suffix| {
         let options = format!(" metadata-version {zero_version}{suffix}");
         format_command(Release::V4_4_0, quorum, &options)
     };
-    let put = "put legacy at 1:bootstrap.checkpoint\n";
+    let put_back = "put legacy at 1:bootstrap.checkpoint\n";
     let remove = format!("remove {PARTITION}\n");
     match state {
         DirectoryState::Neither => format_on_4_4("") + &remove,
-        DirectoryState::LegacyOnly => legacy + &format_on_4_4(" again") + &remove + put,
+        DirectoryState::LegacyOnly => save_legacy + &format_on_4_4(" again") + &remove + put_back,
         DirectoryState::LegacyAndControl => {
             let checkpoint = "00000000000000000000-0000000000.checkpoint";
             let truncate = format!("truncate {PARTITION}/{checkpoint} to control batches\n");
-            legacy + &format_on_4_4(" again") + &truncate + put
+            save_legacy + &format_on_4_4(" again") + &truncate + put_back
         }
         DirectoryState::ZeroOnly => format_on_4_4(""),
-        DirectoryState::Both => legacy + &format_on_4_4(" again") + put,
+        DirectoryState::Both => save_legacy + &format_on_4_4(" again") + put_back,
     }
 }
 

@@ -29,10 +29,10 @@ pub(super) enum CellFormat {
     Descriptions,
 }
 
-/// The first and last label of the merged rows or columns (equal if none were merged), and each cell's text and verdict.
+/// A row or column, or several identical ones merged: the first and last label (equal if unmerged), and each cell's text and verdict.
 type RowOrColumn = ([String; 2], Vec<(String, PhaseVerdict)>);
 
-/// Prints two tables per quorum kind. The rows are the releases that formatted the disk in one, and the directory states in the other.
+/// Prints two tables per quorum kind: one with a row per release that formatted the disk, and one with a row per directory state.
 pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) -> io::Result<()> {
     let print_title = |console: &mut Console, heading: &str, quorum: QuorumKind| {
         let title = console.paint(
@@ -79,7 +79,7 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) 
             } else {
                 format!("state {}", row.number())
             };
-            row_of(name, &matrix.states, (row, *quorum), format)
+            row_of(name, &matrix.state_cells, (row, *quorum), format)
         });
         print_table(console, rows.collect(), releases, format)?;
     }
@@ -215,7 +215,7 @@ pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
         let key = ["formatter", cell.row.name()];
         write(key, cell.quorum, cell.server, &cell.outcome)?;
     }
-    for cell in &matrix.states {
+    for cell in &matrix.state_cells {
         let number = cell.row.number().to_string();
         write(["state", &number], cell.quorum, cell.server, &cell.outcome)?;
     }

@@ -212,8 +212,8 @@ mod tests {
                 .chain(extra_arg);
             let matches = CopiesArgs::augment_args(Command::new("rehearse"))
                 .try_get_matches_from(command_line);
-            let args = CopiesArgs::from_arg_matches(&matches.expect("the words are valid"))
-                .expect("they are complete");
+            let args = CopiesArgs::from_arg_matches(&matches.expect("the arguments are valid"))
+                .expect("no required argument is missing");
             assert_eq!(!args.defaulted.contains("seeds"), is_explicit);
         }
     }
