@@ -90,13 +90,13 @@ impl Directories {
                 // Without a meta.properties, a log in an arbitrary mount could belong to any node.
                 let belongs_to_node =
                     owner.map_or(dirs.contains(&target), |owner| owner == config.node_id);
-                let other = with_mount(&dir);
+                let (candidate_dir, candidate_mount) = with_mount(&dir);
                 if belongs_to_node
-                    && dir_mounts
-                        .iter()
-                        .all(|(known, mount)| path::clean(known) != dir && *mount != other.1)
+                    && dir_mounts.iter().all(|(known, mount)| {
+                        path::clean(known) != dir && *mount != candidate_mount
+                    })
                 {
-                    dir_mounts.push(other);
+                    dir_mounts.push((candidate_dir, candidate_mount));
                 }
             }
         }

@@ -121,7 +121,7 @@ fn check_variables(
         .split_once("SASL_")
         .is_some_and(|(_, rest)| rest.contains("://"));
     required.extend(has_sasl.then_some("KAFKA_OPTS"));
-    // A command before the script may export variables and create files.
+    // Skip these checks if a custom command runs first, because it may export variables and create files.
     if service.startup(*image) == Startup::Image {
         let is_missing =
             |name: &&str| get(name).is_none() && !service.environment.unset.contains(*name);
@@ -140,9 +140,9 @@ fn check_variables(
     needs_flag.then(|| Cause::NoStaticVoters(service.setting("KAFKA_CONTROLLER_QUORUM_VOTERS")))
 }
 
-/// The variables that must name SSL key stores and credential files. The scripts check the names of the listeners, not their protocols.
+/// The variables that must name SSL key stores and credential files. The scripts require them if a listener's name ends in `SSL`.
 fn required_file_variables(service: &Service) -> &'static [&'static str] {
-    const FILES: &[&str] = &[
+    const VARIABLES: &[&str] = &[
         "KAFKA_SSL_KEYSTORE_FILENAME",
         "KAFKA_SSL_KEY_CREDENTIALS",
         "KAFKA_SSL_KEYSTORE_CREDENTIALS",
@@ -154,9 +154,9 @@ fn required_file_variables(service: &Service) -> &'static [&'static str] {
     if !value(ADVERTISED).contains("SSL://") {
         &[]
     } else if client_auth.contains("required") || client_auth.contains("requested") {
-        FILES
+        VARIABLES
     } else {
-        &FILES[..3]
+        &VARIABLES[..3]
     }
 }
 

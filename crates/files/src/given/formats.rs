@@ -48,7 +48,7 @@ fn format_of(text: &str) -> Format {
     } else if lines().any(env_file::sets_kafka_variable)
         && lines().filter(|line| is_property(line)).count() < 3
     {
-        // No controller starts with so few properties, so this is an environment file with a few stray lines.
+        // A controller needs at least three properties, so this is an environment file, possibly with a few stray properties.
         Format::Environment
     } else {
         Format::Properties

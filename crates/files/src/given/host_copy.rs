@@ -119,7 +119,7 @@ impl HostCopy {
         Ok(HostCopy { path, kind, logs })
     }
 
-    /// Locates the configured directories in the copy, which may omit any part of their common parent path.
+    /// Locates the configured directories in the copy, whose root may correspond to any prefix that their paths have in common.
     pub(super) fn locate(&self, dirs: &[String]) -> Result<Vec<LocatedDir>, Diagnosis> {
         let names: Vec<Vec<String>> = dirs.iter().map(|dir| components(dir)).collect();
         let (mut links, mut best, mut best_score) = (Vec::new(), None, (0, 0));
@@ -133,14 +133,14 @@ impl HostCopy {
                 }
             };
             let located_dirs: Vec<LocatedDir> = dirs.iter().zip(&names).map(locate).collect();
-            // Prefer the layout with the most formatted directories, then with the most subdirectories that match by name.
-            let (mut formatted, mut matching) = (0, 0);
+            // Prefer the layout with the most formatted directories, then with the most that exist below the root of the copy.
+            let (mut formatted, mut existing) = (0, 0);
             for dir in &located_dirs {
                 formatted += usize::from(dir.dir_kind == DirKind::LogDirectory);
-                matching +=
+                existing +=
                     usize::from(!dir.subpath.is_empty() && dir.dir_kind != DirKind::Missing);
             }
-            let score = (formatted, matching);
+            let score = (formatted, existing);
             if score > best_score {
                 (best, best_score) = (Some(located_dirs), score);
             }

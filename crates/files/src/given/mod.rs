@@ -294,7 +294,7 @@ fn check_node_count(count: usize) -> Result<(), Diagnosis> {
     Ok(())
 }
 
-/// Drops the nodes whose archives lack an essential file, so that their logs are treated as unknown.
+/// Drops the nodes for which `collect` could not read an essential file, as if the user had not passed them.
 fn drop_incomplete_nodes(nodes: &mut Vec<(NodeSource, config::ServerConfig, Directories)>) {
     let first_unreadable =
         |directories: &Directories| directories.archive()?.unreadable().into_iter().next();
@@ -341,7 +341,7 @@ fn check_fully_read(skipped_by_node: &[(NodeId, &[SkippedEntry])]) -> Result<(),
     .advice("rehearse on a copy that can be read; docs/limits.md lists the limits"))
 }
 
-/// Rejects missing directories unless the node is listed in `--unformatted`, and rejects formatted nodes that are listed.
+/// Rejects missing directories, except with `--unformatted` or a `collect` archive. Also rejects `--unformatted` for a formatted node.
 fn check_directories_exist(unformatted: &[i32], inputs: &[InputNode]) -> Result<(), Diagnosis> {
     for input in inputs {
         let missing = &input.loaded.missing;
@@ -375,7 +375,7 @@ fn check_directories_exist(unformatted: &[i32], inputs: &[InputNode]) -> Result<
     Ok(())
 }
 
-/// Rejects an unformatted node whose container runs a custom command, because the result depends on whether that command formats it.
+/// Rejects an unformatted node, unless it exits before Kafka starts. Only for nodes that an unknown command or image may format.
 fn check_formatted(input: &InputNode) -> Result<(), Diagnosis> {
     if input.exit.is_some() || input.found.iter().any(NodeFile::is_meta_properties) {
         return Ok(());

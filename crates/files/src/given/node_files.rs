@@ -13,7 +13,7 @@ use world::SimDisk;
 pub use crate::compat::StandingFile;
 
 const MAX_PRINTED_TEXT_BYTES: usize = 4096;
-/// Maximum number of records of one log that are printed, apart from its last batch.
+/// The maximum number of records printed per log. The last batch is always printed, even if it exceeds the limit.
 const MAX_SHOWN_RECORDS: i64 = 2_000;
 const TEXT_FILES: [&str; 4] = [
     "meta.properties",

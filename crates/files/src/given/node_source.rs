@@ -199,7 +199,6 @@ impl NodeSource {
         self.service().filter(|service| service.name.is_some())
     }
 
-    /// The container, if the entry point of its image runs.
     pub(super) fn container_with_entry_point(&self) -> Option<&Container> {
         self.container
             .as_ref()
@@ -220,7 +219,7 @@ impl NodeSource {
         })
     }
 
-    /// Where a path of the node is mounted from.
+    /// The mount behind a path of the node's container; `None` without a container, or if no mount contains the path.
     pub(super) fn mount(&self, path: &str) -> Option<Mount> {
         self.service()?.locate(path)
     }
@@ -234,8 +233,8 @@ impl NodeSource {
             })
     }
 
-    /// Reports the log directories that may be lost when the container is replaced.
-    pub(super) fn ephemeral_directories(&self, dirs: &[String]) -> Vec<UncheckedInput> {
+    /// Warns about the log directories that may be lost when the container is replaced, or whose location is unknown.
+    pub(super) fn directory_warnings(&self, dirs: &[String]) -> Vec<UncheckedInput> {
         let volume_warning = |dir: &String| match (self.storage_of(dir), dir.clone()) {
             (Mount::Container | Mount::Tmpfs, dir) => Some(UncheckedInput::NoVolume { dir }),
             (Mount::Anonymous, dir) => Some(UncheckedInput::AnonymousVolume { dir }),
@@ -247,7 +246,7 @@ impl NodeSource {
         let in_memory = in_memory.map(|dir| UncheckedInput::ComposeParts {
             parts: vec![format!("the tmpfs of {dir}, which every restart empties")],
         });
-        // Of the images, only Apache's is known to start in the root directory.
+        // The default working directory is known only for Apache's image, where it is `/`.
         let has_unknown_working_dir = self.container.as_ref().is_some_and(|container| {
             let service = &container.service;
             container.image != Image::Apache

@@ -25,7 +25,7 @@ pub enum UncheckedInput {
     ImageChecks { image: &'static str },
     /// Keys and files of a Compose project that could change a service, but that kraftsim does not evaluate.
     ComposeParts { parts: Vec<String> },
-    /// The input sets no cluster id. The container exits unless `variable` equals `stored`, the id in `meta.properties`.
+    /// The input's cluster id is missing or unresolved. The container exits unless `variable` equals `stored`, the id in `meta.properties`.
     ClusterId {
         variable: &'static str,
         stored: String,

@@ -18,7 +18,7 @@ const CHECKSUM_ITERATIONS: u32 = 4096;
 
 pub(super) fn redact(mut properties: BTreeMap<String, String>) -> BTreeMap<String, String> {
     let has_secret = has_secret_key(properties.keys().map(String::as_str));
-    // An unknown key can be the second line of a password, unless it is a misspelt property.
+    // Drop the unknown keys that may be the second line of a password, but keep those that look like a misspelt property.
     properties.retain(|key, _| {
         masked_name(key) == *key && (may_print_key(key, has_secret) || nearest_key(key).is_some())
             || releases::is_known_key(key)

@@ -46,7 +46,6 @@ impl Summaries {
 #[derive(Default)]
 pub(super) struct SegmentCollector(BTreeMap<(String, String), PartitionFiles>);
 
-/// The files of one partition folder, from which the folder's offset summary is computed.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(super) struct PartitionFiles {
@@ -55,7 +54,7 @@ pub(super) struct PartitionFiles {
     pub(super) has_unreadable_file: bool,
     /// The scan result of each segment, by base offset. The results are filled in after the directory walk.
     segments: BTreeMap<i64, Result<SegmentEnd, UnreadableReason>>,
-    /// Whether there is an index or a producer snapshot, which shows that the folder was copied completely.
+    /// Whether there is an index or a producer snapshot, which suggests that segments were not left out of the copy on purpose.
     has_index_or_snapshot: bool,
     producer_snapshot_offset: i64,
     /// The base offset of the last offset index.
@@ -77,7 +76,6 @@ impl SegmentCollector {
     }
 
     pub(super) fn add_unreadable(&mut self, directory: &ScannedDirectory) {
-        // `reading` is the result of reading the directory tree.
         let Ok(tree) = &directory.reading else {
             return;
         };
@@ -89,7 +87,7 @@ impl SegmentCollector {
         }
     }
 
-    /// The entry for a partition folder; `None` for nested folders and metadata logs. Any other name is accepted.
+    /// The entry for `folder`, which counts as a partition whatever its name; `None` for the root, nested folders and metadata logs.
     fn folder_entry(&mut self, dir: &str, folder: &str) -> Option<&mut PartitionFiles> {
         let is_partition =
             !folder.is_empty() && !folder.contains('/') && !world::is_metadata_log(folder);
@@ -100,7 +98,6 @@ impl SegmentCollector {
         })
     }
 
-    /// Scans the segments and summarizes each folder.
     pub(super) fn summaries(mut self, directories: &Directories) -> Summaries {
         if let Directories::Archive(archive, _) = directories {
             let folders = archive.logs().map(|(folder, log)| (folder, log.into()));
@@ -238,7 +235,7 @@ impl PartitionFiles {
         let fingerprints = &mut offsets.samples;
         fingerprints.extend(ends.clone().find_map(|(_, end)| end.first_batch));
         fingerprints.extend(ends.rev().find_map(|(_, end)| end.last_batch));
-        // An index without a segment shows that the segment was lost, possibly with records.
+        // `torn_end` is evidence that the log once ended later. For example, an index without its segment shows a lost segment.
         let orphan_end = self
             .last_index
             .filter(|base| !self.segments.contains_key(base))
@@ -246,7 +243,7 @@ impl PartitionFiles {
         offsets.torn_end = last
             .torn_end
             .max(orphan_end)
-            // Even an empty partition has a segment.
+            // Even an empty partition has a segment, so a folder without one may have lost records.
             .max(self.segments.is_empty().then_some(1))
             .max(Some(self.producer_snapshot_offset))
             .filter(|end| *end > last.offset);

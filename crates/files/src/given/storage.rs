@@ -106,8 +106,8 @@ pub(super) fn format(
     let mut random = SeededValues::new(Rng::from_seed(config.node_id.0 as u64), clock_ms);
     let id =
         choose_cluster_id(source, &stored)?.unwrap_or_else(|| random.directory_id("").to_string());
-    let ignores_formatted = matches!(image, None | Some(Image::Bitnami));
-    if stored.len() == dirs.len() || !stored.is_empty() && !ignores_formatted {
+    let formats_remaining_dirs = matches!(image, None | Some(Image::Bitnami));
+    if stored.len() == dirs.len() || !stored.is_empty() && !formats_remaining_dirs {
         return Ok(());
     }
     let mut request = FormatRequest::new(id);
@@ -151,8 +151,8 @@ fn variable<'a>(source: &'a NodeSource, name: &str) -> Option<&'a str> {
 /// The `kafka-storage format` quorum flag for a controller without static voters, and a description of the flag for the user.
 fn choose_quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
     let has_entry_point = source.container_with_entry_point().is_some();
-    let from_image = variable(source, "KAFKA_INITIAL_CONTROLLERS").filter(|_| has_entry_point);
-    match from_image.or(source.initial_controllers.as_deref()) {
+    let from_variable = variable(source, "KAFKA_INITIAL_CONTROLLERS").filter(|_| has_entry_point);
+    match from_variable.or(source.initial_controllers.as_deref()) {
         Some(voters) => (
             QuorumFlag::InitialControllers(voters.to_owned()),
             ", with --initial-controllers",

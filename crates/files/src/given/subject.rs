@@ -55,7 +55,7 @@ pub struct InputNode {
 }
 
 impl InputNode {
-    /// Reads the directories of a node within the limits of `budget`, and runs its container's entry point on the simulated disk.
+    /// Reads the directories of a node within the limits of `budget`, and runs its entry point or start script on the simulated disk.
     pub(super) fn read(
         mut source: NodeSource,
         config: ServerConfig,
@@ -67,7 +67,7 @@ impl InputNode {
         let (mut segment_collector, mut has_links) = (SegmentCollector::default(), false);
         let is_broker = config.has_role(config::ProcessRole::Broker);
         let (mut unmodelled_paths, mut has_lock_file) = (Vec::new(), false);
-        let mut metadata_indexes = Vec::new();
+        let mut index_stems = Vec::new();
         let mut loaded = load(config, |_, select| {
             let contents = directories.read(budget, &mut |dir, entry| {
                 segment_collector.add(dir, entry);
@@ -76,7 +76,7 @@ impl InputNode {
                 }
                 if world::is_metadata_log(disk::path::parent(entry.path)) {
                     let stem = entry.path.strip_suffix(".index");
-                    metadata_indexes.extend(stem.map(|stem| disk::path::join(dir, stem)));
+                    index_stems.extend(stem.map(|stem| disk::path::join(dir, stem)));
                 }
                 has_lock_file |= entry.path == ".lock";
                 has_links |= entry.via == Via::Link;
@@ -91,9 +91,9 @@ impl InputNode {
         let initial_files = files(&mut loaded.disk.clone(), server, &source.file);
         let exit = entry_point::run(&mut source, server, &mut loaded.disk, clock_ms);
         // Index files are not loaded. Add placeholders for orphaned indexes, because they show that a segment is missing.
-        metadata_indexes.retain(|stem| !loaded.disk.has_entry(&format!("{stem}.log")));
+        index_stems.retain(|stem| !loaded.disk.has_entry(&format!("{stem}.log")));
         let mut add_empty_file = |path: String| loaded.disk.put(&path, bytes::Bytes::new());
-        for stem in metadata_indexes {
+        for stem in index_stems {
             add_empty_file(format!("{stem}.index"));
         }
         let summaries = segment_collector.summaries(directories);
@@ -103,7 +103,7 @@ impl InputNode {
                 add_empty_file(disk::path::join(folder, name));
             }
         }
-        let mut not_checked = source.ephemeral_directories(&dirs);
+        let mut not_checked = source.directory_warnings(&dirs);
         not_checked.extend_from_slice(&source.not_checked);
         let paths = Some(unmodelled_paths).filter(|paths| !paths.is_empty());
         not_checked.extend(paths.map(|paths| UncheckedInput::LogDirEntries { paths }));

@@ -139,7 +139,7 @@ pub(super) fn validate(
     if !unresolved.is_empty() && source.container.is_none() && source.archive.is_none() {
         source.local_provider_error = local_provider_error(source);
     }
-    // `config::preflight` lists the references that remain in the configuration.
+    // Omit the keys whose values still contain a reference, because `config::preflight` reports those.
     unresolved.retain(|key| values.get(key).is_none_or(|value| !value.contains("${")));
     if !unresolved.is_empty() {
         source

@@ -14,7 +14,7 @@ pub(super) enum Dialect {
     Compose,
 }
 
-/// Expands `$NAME`, `${NAME}`, the operators `-`, `+` and `?` with or without a colon, and `$$`.
+/// Expands `$NAME`, `${NAME}`, the operators `-`, `+`, `?` and (in a shell) `=` with or without a colon, and `$$`.
 ///
 /// A reference to an unset variable stays as `${NAME}` and is added to `unset`. It may well be set where the file is
 /// deployed, so an empty value would be a guess.

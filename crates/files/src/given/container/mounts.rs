@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use disk::path;
 
-/// What is mounted at a path of a container.
+/// The storage behind a path of a container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Mount {
     /// A path on the host.

@@ -80,10 +80,10 @@ pub(crate) fn for_service(service: &Service, image: Image) -> Result<NodePropert
 /// The host path of the bind-mounted properties file that a custom command passes to `kafka-server-start`.
 fn custom_config_host_path(service: &Service) -> Option<String> {
     let words = service.command_words();
-    let start = words
+    let script_and_config = words
         .windows(2)
         .find(|pair| pair[0].contains("kafka-server-start"))?;
-    service.host_path(start[1])
+    service.host_path(script_and_config[1])
 }
 
 fn generate_from_environment(service: &Service, image: Image) -> Result<NodeProperties, Diagnosis> {
@@ -156,6 +156,7 @@ fn add_single_node_defaults(image_defaults: &[(&str, &str)], properties: &mut No
 fn add_variables(service: &Service, image: Image, properties: &mut NodeProperties) {
     let environment = &service.environment;
     let mut variables: Vec<_> = environment.variables.iter().collect();
+    // Apply the `KAFKA_CFG_*` variables first, so that any other variable for the same property overrides them.
     variables.sort_by_key(|(name, _)| !name.starts_with(bitnami::PREFIX));
     let unsets_advertised = image == Image::Apache
         && environment.get("KAFKA_PROCESS_ROLES") == Some("controller")
