@@ -9,8 +9,7 @@ use super::{Breach, Checker, Context, Coverage, Observed};
 /// Compares the voter set in each new snapshot with the last voter set committed before its end offset.
 #[derive(Clone, Debug, Default)]
 pub struct CheckpointVoters {
-    /// The committed voter sets, with their offsets.
-    committed_sets: Vec<(i64, Members)>,
+    committed_sets: Vec<(i64, Members)>, // (offset, voter set)
 }
 
 /// Voters, sorted by node id and directory id.

@@ -6,7 +6,7 @@ use releases::raft::SnapshotAlignment;
 use super::observation::LogStartState;
 use super::{Breach, Checker, Context, Observed};
 
-/// A snapshot must cover only committed records, and must end at the end of a batch in the log.
+/// A snapshot must cover only committed records, and must end at a batch boundary if the release requires this.
 #[derive(Clone, Debug, Default)]
 pub struct CheckpointOfCommitted;
 

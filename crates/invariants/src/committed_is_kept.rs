@@ -66,7 +66,6 @@ impl Checker for CommittedIsKept {
     }
 }
 
-/// Checks that a node's log contains the committed batches from `from` up to `end`.
 fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), Breach> {
     let Some(log) = logs.replica(node) else {
         return Ok(());
@@ -84,6 +83,7 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
                 continue;
             }
         }
+        // `Logs` prunes committed no-op records and keeps only their epochs.
         if let Some(epoch) = logs.pruned_epoch_at(offset) {
             if let Some(entry) = log.batch_at(offset)
                 && (entry.batch.leader_epoch() != epoch || !is_no_op(&entry.batch))
@@ -110,7 +110,7 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
                 let (offset, epoch) = (committed.base_offset(), committed.leader_epoch());
                 return Err(replacement_breach(offset, epoch, &entry.batch));
             }
-            // Before the start of the log, a snapshot covers the batch.
+            // The batch precedes the log start offset, so a snapshot covers it.
             None if committed.base_offset() < log.end_offset() => {}
             None => {
                 return Err(Breach::CommittedMissing {

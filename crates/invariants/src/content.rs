@@ -50,12 +50,12 @@ impl Deref for CommittedBatch {
     }
 }
 
-/// The batches that end at `offset` or later.
+/// The batches whose last offset is at least `offset`.
 pub(super) fn batches_from(log: &[CommittedBatch], offset: i64) -> &[CommittedBatch] {
     &log[partition_point_near_end(log, |batch| batch.last_offset() < offset)..]
 }
 
-/// The records of a data batch. If a record cannot be read, it and all later ones are left out.
+/// Decodes the records of a data batch, up to the first unreadable one.
 pub fn records(batch: &Batch) -> Vec<VersionedRecord> {
     decode_records(batch).collect()
 }

@@ -13,8 +13,8 @@ impl Coverage {
     }
 
     #[inline]
-    pub(crate) fn mark_if(&mut self, has_input: bool) {
-        self.0 |= has_input;
+    pub(crate) fn mark_if(&mut self, has_compared: bool) {
+        self.0 |= has_compared;
     }
 
     pub(crate) fn is_marked(self) -> bool {

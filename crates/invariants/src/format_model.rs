@@ -16,7 +16,7 @@ pub struct FormatOptions<'a> {
     pub quorum: QuorumOption,
     pub release_version: Option<&'a str>,
     pub features: &'a [(String, i16)],
-    /// The users of `--add-scram`.
+    /// The user names passed to `--add-scram`.
     pub users: &'a [String],
 }
 

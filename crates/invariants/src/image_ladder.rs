@@ -132,12 +132,11 @@ impl<const K: u8> ImageChecker<K> {
     }
 }
 
-/// Whether the log up to this offset is known from its beginning, and committed.
+/// Whether `offset` is committed, and the log is known from offset 0.
 fn is_replayable(logs: &Logs, offset: i64) -> bool {
     logs.begins_at_zero() && (0..logs.committed_end()).contains(&offset)
 }
 
-/// Compares a snapshot with the committed log before its end offset.
 fn check_snapshot(
     logs: &Logs,
     end_offset: i64,
@@ -152,7 +151,7 @@ fn check_snapshot(
     }
     coverage.mark();
     if records.is_empty() && logs.replays().verified_snapshot == Some(end_offset) {
-        return Ok(());
+        return Ok(()); // the records are omitted, because they have already matched the log
     }
     let expected = history.state(logs.committed(), history.index_at(end_offset - 1));
     let difference = expected.difference(&PlainState::from_records(records));

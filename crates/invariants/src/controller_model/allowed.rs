@@ -297,7 +297,7 @@ impl State {
             _ if id == server.id && has_unregistration(table.latest_testing) => {
                 &[Errors::INVALID_REQUEST]
             }
-            // An older release lacks this request, but its simulated controller first refuses to unregister itself.
+            // Older releases lack this request, but a simulated controller rejects its own id before it checks the version.
             _ if id == server.id => &[Errors::INVALID_REQUEST, Errors::UNSUPPORTED_VERSION],
             (false, true) => &[Errors::UNSUPPORTED_VERSION],
             (false, false) => &[
@@ -315,9 +315,9 @@ impl State {
         let has_enough_brokers =
             brokers.len() >= factor && brokers.values().any(|broker| !broker.is_fenced);
         let is_restricted = |broker: &Broker| broker.in_controlled_shutdown || broker.is_cordoned();
-        // Below metadata.version 3.3-IV3, no record shows a controlled shutdown.
+        // Below metadata.version 3.3-IV3, a controlled shutdown is not recorded in the log.
         let version = MetadataVersion(self.level(METADATA_VERSION));
-        let hides_shutdowns = !server
+        let shutdowns_are_unlogged = !server
             .release
             .features()
             .supports(version, Capability::InControlledShutdown);
@@ -326,7 +326,7 @@ impl State {
             Err(Refused(Errors::INVALID_CONFIG)) if topic.partitions >= MAX_NEW_PARTITIONS => {
                 &[Errors::INVALID_CONFIG, Errors::POLICY_VIOLATION]
             }
-            // The `TopicRecord` also counts toward the limit on records.
+            // Exactly `MAX_NEW_PARTITIONS` is also too many, because the `TopicRecord` counts toward the record limit of an operation.
             _ if topic.partitions >= MAX_NEW_PARTITIONS => &[
                 Errors::POLICY_VIOLATION,
                 Errors::INVALID_REPLICATION_FACTOR,
@@ -346,7 +346,7 @@ impl State {
             _ if topic.partitions == 0 || topic.partitions < -1 => &[Errors::INVALID_PARTITIONS],
             _ if !has_enough_brokers => &[Errors::INVALID_REPLICATION_FACTOR],
             _ if server.has_live_brokers
-                || hides_shutdowns
+                || shutdowns_are_unlogged
                 || brokers.values().any(is_restricted) =>
             {
                 &[Errors::NONE, Errors::INVALID_REPLICATION_FACTOR]

@@ -62,10 +62,10 @@ impl<'a> RequestHandler<'a> {
             let mut new = old.clone();
             new.isr.retain(|id| Some(*id) != options.broker_to_remove);
             let options = ChangeOptions {
-                may_be_unclean: self.default_options(&key.0).may_be_unclean,
+                may_be_unclean: self.options_for_topic(&key.0).may_be_unclean,
                 ..options
             };
-            let new = self.resolve_change(&key.0, old, new, options)?;
+            let new = self.compute_change(&key.0, old, new, options)?;
             self.after.partitions.insert(key.clone(), new);
         }
         Ok(())
@@ -194,8 +194,7 @@ impl<'a> RequestHandler<'a> {
             || (min_offset >= shutdown_offsets.start && controller_allows_stop)
     }
 
-    /// The broker's states before and after a heartbeat.
-    fn heartbeat_transition(&self, request: &BrokerHeartbeat, broker: &Broker) -> (State, State) {
+    fn current_and_next_state(&self, request: &BrokerHeartbeat, broker: &Broker) -> (State, State) {
         let id = request.broker_id.0;
         let is_leader = self
             .before
@@ -237,7 +236,7 @@ impl<'a> RequestHandler<'a> {
         let id = request.broker_id.0;
         let registration = self.registration(id, request.broker_epoch)?;
         let mut broker = registration.clone();
-        let (current, next) = self.heartbeat_transition(request, &broker);
+        let (current, next) = self.current_and_next_state(request, &broker);
         let removal = ChangeOptions::removing(id);
         match next {
             _ if next == current => {}

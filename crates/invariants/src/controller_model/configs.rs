@@ -19,7 +19,7 @@ const MIN_ISR: &str = "min.insync.replicas";
 
 type Configs = BTreeMap<String, String>;
 
-/// The value after a change; `None` deletes the key.
+/// The value after a change; `None` if the change deletes the key.
 fn new_value(change: &ConfigChange, current: Option<&str>) -> Outcome<Option<String>> {
     let default = match (change.operation, change.name.as_str()) {
         (ConfigOperation::Set, _) => return Ok(change.value.clone()),

@@ -11,7 +11,7 @@ use protocol::controller::{ControllerRequest, ControllerResponse, RequestError, 
 
 use super::metadata::{Metadata, names_collide};
 
-/// An active controller at one moment.
+/// The state of the active controller at one point in time.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ControllerState {

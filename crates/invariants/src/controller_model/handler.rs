@@ -15,8 +15,8 @@ use super::response::{ModelError, Outcome, single_item};
 /// A broker's session. The model observes the controller only before and after a request, so times and write offsets are ranges.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Session {
-    /// The time of the broker's last contact with the controller.
     pub(super) last_contact: Option<Range<Time>>,
+    /// The offset that the broker reported in its last heartbeat; `None` after a change of its registration.
     pub(super) metadata_offset: Option<i64>,
     /// An offset range that contains the last record of the write that began the controlled shutdown.
     pub(super) shutdown: Option<Range<i64>>,

@@ -187,7 +187,7 @@ pub(super) fn directories_by_replica(
     replicas.iter().copied().zip(padded_directories).collect()
 }
 
-/// Whether two topics would have the same name in metrics.
+/// Whether two topic names are equal in metric names, where `.` becomes `_`.
 pub(super) fn names_collide(first: &str, second: &str) -> bool {
     let normalize = |byte| if byte == b'.' { b'_' } else { byte };
     first.len() == second.len()
@@ -340,7 +340,7 @@ impl Metadata {
         self.topics.remove(name).is_some()
     }
 
-    /// Clears the ELR and the last known leader in the partitions of one topic, or of all topics.
+    /// Clears the eligible leader replicas (ELR) and the last known leader in the partitions of `topic`, or of all topics if `None`.
     pub(super) fn clear_elr(&mut self, topic: Option<&str>) {
         for ((name, _), partition) in &mut self.partitions {
             if topic.is_none_or(|topic| topic == name)

@@ -52,7 +52,7 @@ pub enum Verdict {
 }
 
 impl Sessions {
-    /// Whether `request` can change a broker session. If such a request is not verified, the modelled sessions become unreliable.
+    /// Whether `request` can change a broker session. If such a request skips [`Self::check`], the modelled sessions become stale.
     pub fn are_affected_by(request: &ControllerRequest) -> bool {
         matches!(
             request,

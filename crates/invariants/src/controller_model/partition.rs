@@ -65,8 +65,7 @@ impl RequestHandler<'_> {
         })
     }
 
-    /// Returns options that allow an unclean election if the topic's config enables it.
-    pub(super) fn default_options(&self, topic: &str) -> ChangeOptions {
+    pub(super) fn options_for_topic(&self, topic: &str) -> ChangeOptions {
         let value = self.effective_config(topic, "unclean.leader.election.enable");
         ChangeOptions {
             may_be_unclean: value.is_some_and(|value| value.eq_ignore_ascii_case("true")),
@@ -75,7 +74,7 @@ impl RequestHandler<'_> {
     }
 
     /// Applies the reassignment, ELR, election and epoch rules to the proposed state `new`, and returns the resulting partition.
-    pub(super) fn resolve_change(
+    pub(super) fn compute_change(
         &self,
         topic: &str,
         old: &Partition,

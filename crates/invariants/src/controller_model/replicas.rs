@@ -79,7 +79,7 @@ impl<'a> RequestHandler<'a> {
             may_be_unclean: !is_preferred,
             ..ChangeOptions::default()
         };
-        let new = self.resolve_change(topic, old, old.clone(), options)?;
+        let new = self.compute_change(topic, old, old.clone(), options)?;
         require(new != *old, unavailable_error)?;
         Ok(self.set_partition(topic, indexes[0], new))
     }
@@ -113,9 +113,9 @@ impl<'a> RequestHandler<'a> {
             let removing = difference(&old.replicas, target);
             new.replicas = target.iter().chain(&removing).copied().collect();
             // Kafka keeps the adding and removing lists of an earlier reassignment if the new list is empty.
-            for (list, proposal) in [(&mut new.adding, adding), (&mut new.removing, removing)] {
-                if !proposal.is_empty() {
-                    *list = proposal;
+            for (list, new_list) in [(&mut new.adding, adding), (&mut new.removing, removing)] {
+                if !new_list.is_empty() {
+                    *list = new_list;
                 }
             }
         } else {
@@ -123,7 +123,7 @@ impl<'a> RequestHandler<'a> {
                 !old.adding.is_empty() || !old.removing.is_empty(),
                 ErrorCode::NoReassignmentInProgress,
             )?;
-            options = self.default_options(topic);
+            options = self.options_for_topic(topic);
             new.replicas.retain(|id| !old.adding.contains(id));
             new.isr.retain(|id| !old.adding.contains(id));
             if new.isr.is_empty() {
@@ -136,7 +136,7 @@ impl<'a> RequestHandler<'a> {
             new.adding.clear();
             new.removing.clear();
         }
-        let new = self.resolve_change(topic, old, new, options)?;
+        let new = self.compute_change(topic, old, new, options)?;
         Ok(self.set_partition(topic, *index, new))
     }
 
@@ -184,7 +184,7 @@ impl<'a> RequestHandler<'a> {
             is_recovering: proposal.recovery_state != 0,
             ..old.clone()
         };
-        let new = self.resolve_change(name, old, new, self.default_options(name))?;
+        let new = self.compute_change(name, old, new, self.options_for_topic(name))?;
         let state = PartitionState {
             leader: new.leader,
             leader_epoch: new.leader_epoch,
@@ -217,22 +217,24 @@ impl<'a> RequestHandler<'a> {
             ignores_elr,
             ..ChangeOptions::default()
         };
-        let mut new = self.resolve_change(name, old, proposal.clone(), options)?;
+        let mut new = self.compute_change(name, old, proposal.clone(), options)?;
         if !self.is_online(id, *directory) {
-            // A second record removes the replica from the ISR. It is also computed from the old state.
-            let record_count = new.epoch.wrapping_sub(old.epoch);
+            // Kafka writes a second record that removes the replica from the ISR, and computes both records from the old state.
+            let epoch_increment = new.epoch.wrapping_sub(old.epoch);
             new.epoch = old.epoch;
             require(new == proposal, NotModelled)?;
             let mut shrunk_partition = old.clone();
             shrunk_partition.isr.retain(|other| *other != id);
             let options = ChangeOptions {
                 broker_to_remove: Some(id),
-                ..self.default_options(name)
+                ..self.options_for_topic(name)
             };
-            new = self.resolve_change(name, old, shrunk_partition, options)?;
+            new = self.compute_change(name, old, shrunk_partition, options)?;
             require(new.replicas == old.replicas, NotModelled)?;
-            (new.directories, new.epoch) =
-                (proposal.directories, new.epoch.wrapping_add(record_count));
+            (new.directories, new.epoch) = (
+                proposal.directories,
+                new.epoch.wrapping_add(epoch_increment),
+            );
         }
         Ok(self.set_partition(name, index, new))
     }

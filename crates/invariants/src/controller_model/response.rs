@@ -14,7 +14,7 @@ use records::digest_text::Text as _;
 use super::metadata::Acl;
 use crate::one_line::joined;
 
-/// The content of a successful response.
+/// The fields of a successful response that the model compares.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Response {
     Done,

@@ -14,8 +14,7 @@ use records::{NodeId, ReplicaKey, Uuid};
 use super::metadata::{self, Acl, Broker, Credential, Metadata, Partition};
 use crate::observation::AdminChange;
 
-/// The value of `leader` in a `PartitionChangeRecord` that keeps the leader.
-const SAME_LEADER: i32 = -2;
+const NO_LEADER_CHANGE: i32 = -2;
 
 pub(super) type SupportedFeatures = BTreeMap<String, VersionRange>;
 
@@ -117,7 +116,7 @@ impl State {
         }
     }
 
-    /// Applies a record that [`Self::apply_change`] ignores. Callers that do not need these records skip this call for speed.
+    /// Applies a record that [`Self::apply_change`] ignores. Callers that track only features, topics and configs skip it for speed.
     pub(crate) fn apply_other_record(&mut self, record: &MetadataRecord) {
         let metadata = &mut self.metadata;
         match record {
@@ -242,7 +241,7 @@ impl State {
             }
         }
         partition.directories = metadata::directories_by_replica(&partition.replicas, &directories);
-        if change.leader != SAME_LEADER {
+        if change.leader != NO_LEADER_CHANGE {
             partition.leader = change.leader;
             partition.leader_epoch = partition.leader_epoch.wrapping_add(1);
         }

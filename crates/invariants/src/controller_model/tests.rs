@@ -14,7 +14,7 @@ use crate::test_images::{metadata_version, replay};
 
 const TEST_ID: Uuid = Uuid::from_bytes([7; 16]);
 
-/// Checks an exchange in which the controller writes `written`. Brokers 1 and 2 are unfenced, and 3 is fenced.
+/// Checks an exchange in which the controller appends the records `written`. Brokers 1 and 2 are unfenced, and 3 is fenced.
 fn find_breach(
     request: &ControllerRequest,
     response: ControllerResponse,

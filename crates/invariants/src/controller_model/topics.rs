@@ -39,12 +39,12 @@ fn check_placement(
             InvalidChoice("a fenced broker is placed before an unfenced one"),
         )?;
     }
-    let is_striped = |round: &[Vec<i32>]| {
+    let has_distinct_leaders = |round: &[Vec<i32>]| {
         let leaders: BTreeSet<_> = round.iter().map(|replicas| replicas[0]).collect();
         leaders.len() == round.len()
     };
     require(
-        assignments.chunks(unfenced.len()).all(is_striped),
+        assignments.chunks(unfenced.len()).all(has_distinct_leaders),
         InvalidChoice("the leaders do not take turns"),
     )
 }

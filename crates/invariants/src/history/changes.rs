@@ -15,12 +15,11 @@ type CommittedMetadata<'a> = (&'a State, Option<&'a MetadataImage>);
 #[derive(Clone, Debug, Default)]
 pub(super) struct Changes {
     pending: BTreeMap<u32, PendingRequest>,
-    /// Changes that may be committed: they were confirmed, or their response was inconclusive.
+    /// Changes that may appear in the log, because they were confirmed or their response was inconclusive.
     permitted: BTreeSet<AdminChange>,
     /// Changes that were refused or only validated, with the number of committed changes at the time of the request.
     refused: Vec<(AdminChange, usize)>,
-    /// The committed changes, in log order.
-    committed: Vec<AdminChange>,
+    committed: Vec<AdminChange>, // in log order
 }
 
 #[derive(Clone, Debug)]

@@ -10,10 +10,10 @@ use crate::inspection::{ActiveController, Inspection, ObservedResponse};
 pub(super) struct Effects {
     pending: Option<PendingRequest>,
     sessions: Sessions,
-    sessions_epoch: i32,
+    sessions_epoch: i32, // the leader epoch that `sessions` belongs to
     /// The last leader epoch in which the model's broker sessions are unreliable, because an unchecked request may have changed them.
     sessions_unknown_until: i32,
-    /// The ids of the in-flight requests that can change the broker sessions, but will not be compared with the model.
+    /// The numbers of the in-flight requests that can change the broker sessions, but will not be compared with the model.
     unchecked_requests: Vec<u32>,
     pub(super) sent_count: u64,
     pub(super) compared_count: u64,
@@ -80,7 +80,7 @@ impl Effects {
         &mut self,
         number: u32,
         response: Option<ObservedResponse<'_>>,
-        is_lost: bool,
+        may_still_arrive: bool,
         highest_epoch: i32,
     ) -> Result<(), Breach> {
         let pending = self.pending.take_if(|pending| pending.number == number);
@@ -96,7 +96,7 @@ impl Effects {
             .zip(response)
             .map(|(pending, response)| self.check(&pending, response));
         let verdict = verdict.unwrap_or(Verdict::NotModelled);
-        if is_lost || (changes_sessions && verdict != Verdict::Right) {
+        if may_still_arrive || (changes_sessions && verdict != Verdict::Right) {
             self.sessions_unknown_until = highest_epoch;
         }
         self.compared_count += u64::from(verdict != Verdict::NotModelled);

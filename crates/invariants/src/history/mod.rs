@@ -147,7 +147,7 @@ impl History {
                 let strict_result = responses.check_record(&self.model, record, change.as_ref());
                 strict.record_violation(logs, strict_result);
             }
-            // LIN-1 ignores the features of the bootstrap transaction, which have no request, and kraft.version and metadata.version.
+            // LIN-1 ignores kraft.version, metadata.version, and the levels in the bootstrap transaction, which no client requested.
             let is_exempt = |change: &AdminChange| {
                 matches!(change, AdminChange::SetFeature(name, _)
                     if self.model.is_in_transaction() || [KRAFT_VERSION, METADATA_VERSION].contains(&&**name))

@@ -31,7 +31,7 @@ pub(super) struct Responses {
     pub(super) coverage: Coverage,
     pending: BTreeMap<u32, PendingRequest>,
     requested_changes: BTreeSet<AdminChange>,
-    /// The number of requests to change the registration of each node.
+    /// For each node, the number of `RegisterBroker` and `UnregisterController` requests.
     registration_counts: BTreeMap<NodeId, u32>,
     /// The broker that each pending request registers or unregisters, by request number.
     pending_registrations: BTreeMap<u32, NodeId>,
@@ -41,7 +41,7 @@ pub(super) struct Responses {
     first_epoch: Option<i32>,
     /// The static `min.insync.replicas` of the servers that received a feature update.
     static_min_isr: BTreeSet<i32>,
-    /// The voter sets in any log, with their offsets.
+    /// Every voter set that a node has appended, committed or not, with its offset.
     voter_sets: BTreeSet<(i64, BTreeSet<NodeId>)>,
     /// The offset of the committed voter set.
     voters_offset: Option<i64>,
@@ -51,7 +51,7 @@ pub(super) struct Responses {
     final_states: BTreeMap<i32, State>,
     /// Whether the current batch needs no matching admin request: it has bootstrap records, or was written before the run.
     needs_no_request: bool,
-    /// The configs before the current batch, if it enables eligible leader replicas.
+    /// The broker configs before the current batch, if that batch enables eligible leader replicas (ELR).
     configs_before_elr: Option<BrokerConfigs>,
     /// The broker ids and config keys that each pending request changes.
     pending_configs: BTreeMap<u32, Vec<(String, String)>>,
@@ -73,7 +73,7 @@ struct PendingRequest {
 }
 
 impl PendingRequest {
-    /// Adds the responses that `state` allows, and records whether it fulfils the request.
+    /// Adds the error codes that `state` allows, and records whether `state` shows the request's effect.
     fn add_candidate_state(&mut self, state: &State) {
         match (
             &mut self.allowed_codes,
@@ -410,14 +410,14 @@ impl Responses {
         };
         let actual = state.configs_of(BROKER);
         let cluster_key = (String::new(), MIN_ISR.to_owned());
-        let written = actual.get(&cluster_key).filter(|value| {
+        let min_isr = actual.get(&cluster_key).filter(|value| {
             value
                 .parse()
                 .is_ok_and(|value| self.static_min_isr.contains(&value))
         });
-        let written = written.cloned().unwrap_or_default();
+        let min_isr = min_isr.cloned().unwrap_or_default();
         expected.retain(|(owner, key), _| owner.is_empty() || key != MIN_ISR);
-        expected.entry(cluster_key).or_insert(written);
+        expected.entry(cluster_key).or_insert(min_isr);
         let mut keys = expected.keys().chain(actual.keys());
         let differs = |key: &(String, String)| expected.get(key) != actual.get(key);
         let mismatch = keys.find(|key| differs(key) && !self.concurrent_configs.contains(*key));
