@@ -93,7 +93,7 @@ impl MetadataImage {
             && self.delegation_tokens.is_empty()
     }
 
-    /// Returns the base image onto which a snapshot is loaded. All entries are removed, except for the values that Kafka's
+    /// Returns the base image onto which a snapshot is loaded. It is empty, except for the values of this image that Kafka's
     /// `finishSnapshot` keeps: the metadata.version, the `ZooKeeper` migration state and the next producer id.
     #[must_use]
     pub fn before_snapshot(&self) -> Self {
@@ -106,7 +106,7 @@ impl MetadataImage {
         next
     }
 
-    /// Applies a topic, partition or ACL record, which every Kafka release applies alike. Ignores other records and returns `false`.
+    /// Applies a record that adds a topic, partition or ACL; all releases do so alike. Ignores any other record and returns `false`.
     pub(crate) fn apply_bulk(
         &mut self,
         record: &MetadataRecord,

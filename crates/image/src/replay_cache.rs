@@ -11,7 +11,7 @@ use raft_log::{Memo, SharedFiles};
 
 /// Maximum number of cached states that share the same first input. Each simulation run groups batches into commits differently,
 /// so without a limit the cache would grow with the number of runs.
-const MAX_STATES: usize = 64;
+const MAX_STATES_PER_FIRST_INPUT: usize = 64;
 
 /// One listener's handle to the cache. The cached states form a tree, in which each edge is one replayed input.
 ///
@@ -34,7 +34,7 @@ enum Position {
 #[derive(Debug, Default)]
 struct State {
     children: Memo,
-    /// A counter shared by all states that descend from the same first input. It enforces [`MAX_STATES`].
+    /// A counter shared by all states that descend from the same first input. It enforces [`MAX_STATES_PER_FIRST_INPUT`].
     tree_size: Arc<AtomicUsize>,
 }
 
@@ -109,7 +109,7 @@ impl ReplayCache {
 
 impl State {
     fn child(&self) -> Position {
-        if self.tree_size.fetch_add(1, Ordering::Relaxed) >= MAX_STATES {
+        if self.tree_size.fetch_add(1, Ordering::Relaxed) >= MAX_STATES_PER_FIRST_INPUT {
             return Position::Detached;
         }
         Position::At(Arc::new(State {

@@ -64,7 +64,7 @@ impl SnapshotGenerator {
         }
     }
 
-    /// Counts the bytes of a newly published image, and decides whether to write a snapshot of it.
+    /// Counts the log bytes that a publication adds, and decides whether to write a snapshot of its image.
     pub fn on_publication(&mut self, now: Time, publication: &Publication) -> SnapshotDecision {
         let Manifest::LogDelta { bytes, .. } = publication.manifest else {
             self.reset(now);

@@ -12,7 +12,7 @@ use crate::{Dialect, MetadataImage};
 pub struct UnknownMetadataVersion;
 
 impl MetadataImage {
-    /// The records of a snapshot in order. `version` is the metadata.version of the image, or Kafka 3.9's default if the image has none.
+    /// The records of a snapshot in order. As `version`, pass the image's metadata.version, or Kafka 3.9's default if it has none.
     ///
     /// Data that this version cannot represent is left out. Features, brokers, controllers, topics, partitions, ACLs and the
     /// configs of each resource are in the iteration order of Kafka's hash maps. All other entries are in ascending order.

@@ -6,7 +6,6 @@ use releases::loader::ElrInSnapshot;
 
 use crate::Dialect;
 
-/// The capabilities of a metadata.version that matter for writing an image.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct WriteOptions {
     features: &'static FeatureTable,
@@ -15,7 +14,7 @@ pub(crate) struct WriteOptions {
 }
 
 impl WriteOptions {
-    /// The options for `version`. `is_elr_enabled` says whether the image has the feature for eligible leader replicas (ELR).
+    /// `is_elr_enabled` says whether the image has finalized the feature for eligible leader replicas (ELR).
     pub(crate) fn new(version: MetadataVersion, dialect: &Dialect, is_elr_enabled: bool) -> Self {
         let keeps_elr = match dialect.elr_in_snapshot {
             ElrInSnapshot::WithMetadataVersion => true,

@@ -44,7 +44,7 @@ impl Checker for AcknowledgedIsDurable {
     }
 }
 
-/// Checks that a replica that grants a vote also records one. `epoch` and `stored` are its epoch and vote after the request.
+/// Checks that a replica that grants a vote also records one. `epoch` and `stored` are its in-memory epoch and vote afterwards.
 /// Other invariants compare the recorded vote with the `quorum-state` file (DUR-2) and with the candidate (LDR-1).
 fn check_vote_recorded(
     request: &HandledRequest,

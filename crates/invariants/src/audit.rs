@@ -56,13 +56,13 @@ fn state_at(logs: &Logs, offset: i64) -> Option<State> {
     Some(replay.stable().clone())
 }
 
-/// Loads a snapshot with each release that supports its feature levels. Returns the first error or difference from `state`.
+/// Loads a snapshot with each of `readers` that supports its feature levels. Returns the first error or difference from `state`.
 fn find_snapshot_difference(
     state: &State,
-    values: &[Vec<u8>],
+    encoded_records: &[Vec<u8>],
     readers: &[Rules],
 ) -> Option<String> {
-    let records: Result<Vec<_>, _> = values
+    let records: Result<Vec<_>, _> = encoded_records
         .iter()
         .map(|value| Schemas::Declared.decode(value))
         .collect();

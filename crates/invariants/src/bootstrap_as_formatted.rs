@@ -112,8 +112,8 @@ impl BootstrapAsFormatted {
         offset: i64,
         records: &[VersionedRecord],
     ) -> Result<(), Breach> {
-        let written = self.atomic_record_count(epoch);
-        match written.filter(|_| {
+        let written_count = self.atomic_record_count(epoch);
+        match written_count.filter(|_| {
             self.open_transaction.is_none() && records.iter().any(sets_metadata_version)
         }) {
             Some(count) if records.len() < count => Err(Breach::BootstrapSplit {
@@ -174,9 +174,9 @@ impl BootstrapAsFormatted {
         if self.open_transaction.is_some() {
             self.open_transaction_records.push(record.clone());
         }
-        // Without a transaction, the batch must belong to an activation that wrote its records in one atomic batch.
-        let is_atomic = self.open_transaction.is_none() && sets_metadata_version(record);
-        if is_atomic && self.atomic_record_count(epoch).is_some() {
+        // Outside a transaction, a metadata.version record is a bootstrap only if this epoch has an entry in `atomic_writes`.
+        let may_be_bootstrap = self.open_transaction.is_none() && sets_metadata_version(record);
+        if may_be_bootstrap && self.atomic_record_count(epoch).is_some() {
             self.atomic_writes
                 .retain(|(write_epoch, _)| *write_epoch != epoch);
             return self.mark_bootstrapped(offset);

@@ -1,5 +1,5 @@
-//! Typed descriptions of violations. `{}` prints a wording that is frozen, because transcripts and run hashes contain it. `{:#}` prints
-//! the `standard` wording, in Kafka's terms, for all other output.
+//! Typed descriptions of violations. `{}` prints a wording that is frozen, because transcripts and run hashes contain it. All other
+//! output uses `{:#}`, which prints the wording in Kafka's terms that a variant declares after `standard`, or else the frozen one.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -264,8 +264,8 @@ fn node_name(node: Option<NodeId>) -> String {
     node.map_or("nobody".to_owned(), |id| id.to_string())
 }
 
-fn owner_name(broker: &str) -> String {
-    match broker {
+fn owner_name(broker_id: &str) -> String {
+    match broker_id {
         "" => "the cluster".to_owned(),
         id => format!("broker {id}"),
     }

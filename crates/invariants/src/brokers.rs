@@ -11,7 +11,7 @@ use super::{Breach, Checker, Context, Observed};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct BrokerImage {
-    /// The highest high watermark of any leader. A broker's own high watermark is not trusted.
+    /// The maximum high watermark of all leaders so far. BRK-1 does not trust a broker's own high watermark.
     committed_end: i64,
 }
 

@@ -7,21 +7,21 @@ use records::NodeId;
 use super::observation::{AdminChange, AdminOutcome, Leadership};
 use super::{Breach, Checker, Context, Observed};
 
-/// Checks LDR-4. The leader resets its check-quorum timer once a majority has fetched, so up to two timer periods can pass before it
-/// resigns. A paused process also needs time to notice that the timer has expired.
+/// Checks LDR-4. The leader resets its check-quorum timer (1.5 fetch timeouts) once a majority has fetched, so up to two timer periods
+/// can pass before it resigns. A paused process also needs time to notice that the timer has expired.
 #[derive(Clone, Debug, Default)]
 pub struct CheckQuorum {
     /// For each leader, its epoch and the number of consecutive observations in which its resignation was overdue.
     overdue: BTreeMap<NodeId, (i32, u32)>,
     /// The voter that each pending request removes, by request number.
     removals: BTreeMap<u32, NodeId>,
-    /// Nodes whose removal was confirmed to the client. Others are exempt: Kafka's leader does not resign if the request timed out.
+    /// Nodes whose removal was confirmed to the client. Only these must resign: Kafka's leader does not if the request timed out.
     removed_voters: BTreeSet<NodeId>,
 }
 
 /// This many consecutive overdue observations are a violation. There is at most one observation per [`CHECK_INTERVAL_MS`].
 const MAX_OVERDUE_OBSERVATIONS: u32 = 4;
-/// The time between two observations of a leader.
+/// The minimum time between two observations of a leader.
 pub const CHECK_INTERVAL_MS: u64 = 500;
 
 impl Checker for CheckQuorum {

@@ -47,9 +47,9 @@ impl CheckSummary {
         let exits = self.process_exits.iter().rev().filter(|recorded| {
             recorded.violation.at <= at && recorded.violation.breach.exit_reason() == exit
         });
-        let last = exits.clone().next().map(|recorded| recorded.violation.at);
+        let last_exit_at = exits.clone().next().map(|recorded| recorded.violation.at);
         let mut preconditions = exits
-            .take_while(|recorded| Some(recorded.violation.at) == last)
+            .take_while(|recorded| Some(recorded.violation.at) == last_exit_at)
             .map(|recorded| recorded.preconditions.clone())
             .reduce(|common, next| &common & &next)
             .unwrap_or_default();

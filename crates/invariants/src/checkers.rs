@@ -59,7 +59,7 @@ struct CustomChecker {
 }
 
 impl CustomChecker {
-    /// Forwards an observation. A batch request is converted to the single-item variant for its first item, as custom invariants expect.
+    /// Forwards an observation. A request for several topics or configs is reduced to its first one, as custom invariants expect.
     fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
         self.coverage.mark();
         if let Observed::Requested {
@@ -292,8 +292,8 @@ impl Invariants {
     pub fn observe(&mut self, now: Time, observation: &Observation<'_>) -> usize {
         let initial_count = self.violations().len();
         self.track_disk_replacement(observation);
-        let first_new = self.logs.observe(observation);
-        let (old_batches, new_batches) = self.logs.committed().split_at(first_new);
+        let first_new_batch = self.logs.observe(observation);
+        let (old_batches, new_batches) = self.logs.committed().split_at(first_new_batch);
         let node = observation.node;
         let mut report =
             |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
@@ -328,7 +328,7 @@ impl Invariants {
         if new_batches.iter().any(disables_elr) {
             self.begin_precondition(now, Precondition::DisabledElr);
         }
-        if clears_elr_after_deletion(self.logs.committed(), first_new) {
+        if clears_elr_after_deletion(self.logs.committed(), first_new_batch) {
             self.begin_precondition(now, Precondition::ClearedElrAfterDeletion);
         }
         if has_ineffective_upgrade {
@@ -339,7 +339,7 @@ impl Invariants {
 
     /// Equivalent to one [`Observed::Appended`] per batch. Returns the number of new violations.
     pub fn observe_shared(&mut self, now: Time, node: NodeId, batches: &SharedBatches) -> usize {
-        // A custom invariant may need any batch, so each one is reported.
+        // A custom invariant may need any batch, so pass each one to `observe`.
         if !self.custom.is_empty() {
             let observe = |batch| {
                 let what = Observed::Appended(&batch);
@@ -368,12 +368,12 @@ impl Invariants {
         self.reports.violations.len() - initial_count
     }
 
-    /// Whether any invariant needs the records of an [`Observed::CheckpointContent`].
+    /// Whether any invariant checks [`Observed::CheckpointContent`] at all. [`Self::needs_records_of_checkpoint`] decides per snapshot.
     pub fn needs_checkpoint_records(&self) -> bool {
         !self.custom.is_empty() || self.logs.begins_at_zero()
     }
 
-    /// Whether the snapshot that ends at `end` must be decoded. First tries to verify it from its encoded records, `values`.
+    /// Whether the snapshot that ends at offset `end` must be decoded. First tries to verify it from its encoded records, `values`.
     pub fn needs_records_of_checkpoint(
         &mut self,
         end: i64,
@@ -441,7 +441,7 @@ impl Invariants {
         &self.logs
     }
 
-    /// Resolves an invariant id to itself, and a `KAFKA-` issue id to the invariants that cite it.
+    /// The invariant ids that `id` selects: itself if it is one, or for a `KAFKA-` issue id those of the invariants that cite it.
     pub fn resolve_id(id: &str) -> Vec<&'static str> {
         let is_bug = id.starts_with("KAFKA-");
         let cites_id = |source: &str| {

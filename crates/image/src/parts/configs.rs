@@ -13,7 +13,7 @@ pub const TOPIC: i8 = 2;
 /// `ConfigResource.Type.BROKER`; the empty name means all brokers.
 pub const BROKER: i8 = 4;
 
-/// A resource with a configuration: the id of its type, and its name.
+/// A config resource: its type, such as [`TOPIC`], and its name.
 pub type Resource = (i8, Arc<str>);
 
 /// All configuration values by resource and name.
@@ -117,7 +117,7 @@ impl ConfigsImage {
         }
     }
 
-    /// Removes the configuration of a topic together with the topic.
+    /// Removes all configs of a deleted topic.
     pub(crate) fn remove_topic(&mut self, name: &str, delta: &mut Delta, hash: &mut u64) {
         let resource = (TOPIC, name.into());
         if let Some(configs) = self.resources.remove(&resource) {

@@ -21,7 +21,7 @@ pub struct FeaturesImage {
 }
 
 impl FeaturesImage {
-    /// The finalized metadata.version, if a record contained one.
+    /// The finalized metadata.version; `None` until a record sets it.
     pub fn metadata_version(&self) -> Option<MetadataVersion> {
         self.metadata_version
     }
@@ -53,7 +53,7 @@ impl FeaturesImage {
         let version = self.metadata_version.map(|v| v.0);
         rehash(&mut hash, METADATA_VERSION, None, version);
         let zk_state = nonzero_state(self.zk_migration_state);
-        rehash(&mut hash, ZK_STATE, None, zk_state);
+        rehash(&mut hash, ZK_STATE_HASH_KEY, None, zk_state);
         for (name, level) in self.levels() {
             rehash(&mut hash, name, None, Some(level));
         }
@@ -112,7 +112,7 @@ impl FeaturesImage {
                     });
                 }
                 let old = nonzero_state(self.zk_migration_state);
-                rehash(hash, ZK_STATE, old, nonzero_state(state));
+                rehash(hash, ZK_STATE_HASH_KEY, old, nonzero_state(state));
                 self.zk_migration_state = state;
                 Ok(())
             }
@@ -156,7 +156,7 @@ pub fn known_version(features: &FeatureTable, level: i16) -> Result<MetadataVers
 }
 
 /// The name under which the state of the migration is hashed. No feature has this name.
-const ZK_STATE: &str = "zookeeper migration state";
+const ZK_STATE_HASH_KEY: &str = "zookeeper migration state";
 
 fn nonzero_state(state: i8) -> Option<i16> {
     (state != 0).then_some(i16::from(state))

@@ -2,7 +2,7 @@
 //! [`features`], [`cluster`], [`topics`], [`configs`], [`client_quotas`], [`producer_ids`], [`acls`], [`scram`],
 //! [`delegation_tokens`].
 //!
-//! Each part stores its entries as the records that a snapshot would contain.
+//! Brokers, controllers, partitions, ACLs, credentials and tokens are stored as the records that a snapshot would contain.
 
 pub mod acls;
 pub mod client_quotas;

@@ -106,7 +106,7 @@ impl TopicsImage {
         delta.topics.insert(record.topic_id);
     }
 
-    /// Removes a topic and returns its name.
+    /// Removes a topic with its partitions, and returns its name.
     pub(crate) fn remove_topic(
         &mut self,
         record: &RemoveTopicRecord,
@@ -303,8 +303,7 @@ fn check_directories(
     })
 }
 
-/// Normalizes a partition as Kafka does: each replica has a log directory, possibly an unknown
-/// one, and empty lists of eligible leaders are removed.
+/// Normalizes a partition as Kafka does: missing log directories become `MIGRATING`, and empty ELR lists become `None`.
 fn normalize(partition: &mut PartitionRecord) {
     if partition.directories.iter().all(|id| *id == MIGRATING) {
         partition.directories = vec![MIGRATING; partition.replicas.len()];

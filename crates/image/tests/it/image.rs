@@ -184,9 +184,9 @@ fn security_record() -> impl Strategy<Value = VersionedRecord> {
             mechanism,
             ..Default::default()
         })),
-        (IDS, 0..3i64).prop_map(|(n, at)| v0_record(DelegationTokenRecord {
+        (IDS, 0..3i64).prop_map(|(n, issued_at)| v0_record(DelegationTokenRecord {
             token_id: n.to_string(),
-            issue_timestamp: at,
+            issue_timestamp: issued_at,
             ..Default::default()
         })),
         IDS.prop_map(|n| v0_record(RemoveDelegationTokenRecord {

@@ -53,7 +53,7 @@ impl Fixture {
         self.deliver(commit(vec![batch(offset, records)]))
     }
 
-    /// Runs the event, and all events that are due soon after it.
+    /// Delivers `event`, runs the loader for 250 ms of simulated time, and returns what it published.
     fn deliver(&mut self, event: Event) -> Result<Vec<Publication>, LoadingFault> {
         self.loader.handle_event(self.now, event);
         let until = self.now + Time::from_millis(250);
@@ -239,8 +239,8 @@ fn metadata_without_a_version_is_an_error_from_4_0_on() {
     ] {
         let mut fixture = Fixture::controller(release);
         fixture.raft.high_watermark = Some(1);
-        let outcome = fixture.commit(0, &[feature(1)]);
-        match outcome {
+        let result = fixture.commit(0, &[feature(1)]);
+        match result {
             Ok(publications) => assert!(!is_fatal && publications.len() == 1, "{release}"),
             Err(fault) => {
                 assert_eq!(fault, LoadingFault::NoMetadataVersion { image_offset: 0 });
@@ -356,14 +356,14 @@ fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool 
         ..Fixture::controller(rules.release)
     });
     let mut offset = 0;
-    for group in case["groups"]
+    for batch_records in case["groups"]
         .as_array()
         .unwrap()
         .iter()
         .map(decode_hex_records)
     {
-        actual.commit(offset, &group).unwrap();
-        offset += group.len() as i64;
+        actual.commit(offset, &batch_records).unwrap();
+        offset += batch_records.len() as i64;
     }
     let load = |records| {
         Event::LoadSnapshot(snapshot(
