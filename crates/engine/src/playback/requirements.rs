@@ -136,7 +136,7 @@ impl Requirements {
             .iter()
             .filter(|clause| clause.polarity() == Polarity::POSITIVE)
         {
-            let expected = match clause.fact.unquantified() {
+            let refusals = match clause.fact.unquantified() {
                 Fact::Response(_) => Vec::from_iter(run.last_refusal()),
                 Fact::Exited(nodes, _) => run
                     .select_all(nodes)
@@ -145,8 +145,8 @@ impl Requirements {
                     .collect(),
                 _ => continue,
             };
-            for refusal in expected {
-                let is_current = match refusal {
+            for refusal in refusals {
+                let is_still_refused = match refusal {
                     Refusal::Start(id) => matches!(
                         run.machine(id).and_then(world::Machine::down_reason),
                         Some(world::DownReason::Refused(_))
@@ -154,7 +154,7 @@ impl Requirements {
                     _ => true,
                 };
                 let last = self.unmet.iter().rposition(|unmet| {
-                    is_current
+                    is_still_refused
                         && [Effect::Refused(refusal), Effect::Undecided(refusal)]
                             .contains(&unmet.effect)
                 });

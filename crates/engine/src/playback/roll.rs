@@ -11,11 +11,11 @@ use scenario::{Condition, Problem, Span, VersionDefault};
 use super::executor::Executor;
 use crate::run::RollingRestart;
 
-/// How long `roll` waits for each node.
 const ROLL_TIMEOUT: Time = Time::from_secs(60);
 
 impl Executor<'_, '_> {
     /// Restarts the followers, the leader, and then the broker-only nodes. Stops at the first node that does not recover.
+    /// If `until` is given, the roll waits for it after each node, instead of waiting for the ISRs.
     pub(super) fn roll(
         &mut self,
         nodes: &Nodes,

@@ -90,17 +90,17 @@ impl<S: Clone> StateSaver<S> {
             self.journal_len = journal_len;
         }
         let is_periodic = point == SavePoint::Iteration;
-        let last_saved = self.saved.last().map_or(0, |saved| saved.run.iterations());
+        let last_saved_iteration = self.saved.last().map_or(0, |saved| saved.run.iterations());
         // A state that the event loop can reach from the last saved one is saved only to speed up replay.
         let is_needed = match point {
-            SavePoint::Iteration => run.iterations() - last_saved >= self.save_interval,
+            SavePoint::Iteration => run.iterations() - last_saved_iteration >= self.save_interval,
             SavePoint::Wait | SavePoint::Inspection => has_new_entries || self.saved.is_empty(),
             SavePoint::Action | SavePoint::PartOfAction => true,
         };
         if !is_needed {
             return;
         }
-        // This state replaces the last one if both have the same next stop and the event loop did not run in between.
+        // This state replaces the last one if both have the same next stop and neither is periodic.
         let is_replaced = |saved: &mut SavedState<S>| {
             saved.next_stop == next_stop && !is_periodic && !saved.is_periodic
         };
@@ -121,10 +121,10 @@ impl<S: Clone> StateSaver<S> {
         if self.saved.iter().filter(|saved| saved.is_periodic).count() <= MAX_PERIODIC_STATES {
             return;
         }
-        let mut number = 0_usize;
+        let mut periodic_count = 0_usize;
         self.saved.retain(|saved| {
-            number += usize::from(saved.is_periodic);
-            !saved.is_periodic || number.is_multiple_of(2)
+            periodic_count += usize::from(saved.is_periodic);
+            !saved.is_periodic || periodic_count.is_multiple_of(2)
         });
         self.save_interval *= 2;
     }

@@ -31,7 +31,7 @@ pub(super) struct DeferredCommand {
 #[derive(Clone, Debug)]
 pub(super) enum Trigger {
     At(Time),
-    /// After this number of steps (events plus actions).
+    /// After this number of steps. Each event and each action is one step.
     After(u64),
     When(Condition),
 }
@@ -66,7 +66,7 @@ pub(super) struct ScenarioAgent {
     /// Number of journal entries that were already printed.
     printed_entries: usize,
     action_count: u64,
-    /// Set if the run stops early: the kind of violation that stops it, and its maximum number of events.
+    /// Set for a trial (a run that stops at a violation): its stop condition and its maximum number of events.
     pub(super) trial: Option<(TrialEnd, u64)>,
     /// Saves states of the run for replay, if enabled.
     pub(super) saver: Option<Box<StateSaver<ScenarioAgent>>>,
@@ -99,7 +99,7 @@ impl Agent for ScenarioAgent {
         Ok(())
     }
 
-    /// Executes the commands whose condition holds now, and checks the conditions of `never`.
+    /// Enforces the event limits, checks the `never` assertions, and executes the `after step` and `when` commands that are due.
     fn touched(&mut self, run: &mut Run, _node: Option<NodeId>) -> Result<(), Problem> {
         if let Some((end, max_events)) = self.trial
             && (self.meets_stop_condition(end, run) || run.world().events() > max_events)
@@ -249,7 +249,6 @@ impl ScenarioAgent {
         Ok(())
     }
 
-    /// Number of events and actions so far.
     pub(super) fn steps(&self, run: &Run) -> u64 {
         run.world().events() + self.action_count
     }

@@ -63,9 +63,9 @@ fn a_valid_scenario_passes_and_is_deterministic() {
 
 fn without_times(failures: &[Problem]) -> Vec<&str> {
     let time_suffix_start = |message: &str| {
-        let time = message.rfind(" (after ").expect("a failure has its time");
+        let start = message.rfind(" (after ").expect("a failure has its time");
         assert!(message.ends_with("s)"), "{message}");
-        time
+        start
     };
     let messages = messages(failures).into_iter();
     messages

@@ -93,7 +93,7 @@ impl Executor<'_, '_> {
         }
     }
 
-    /// Checks that the command ends within the maximum simulated time.
+    /// Fails if the command could end after `MAX_TIME` of simulated time.
     pub(super) fn check_time(&self, timing: &Timing, span: &Span) -> Result<(), Problem> {
         let end_time = match timing {
             Timing::RunFor(length)
@@ -146,12 +146,12 @@ impl Executor<'_, '_> {
     pub(super) fn stop(
         &mut self,
         nodes: &Nodes,
-        limit: Option<Time>,
+        kill_after: Option<Time>,
         span: &Span,
     ) -> Result<Vec<NodeId>, Problem> {
         let mut running = self.run.select_all(nodes);
         running.retain(|id| self.run.is_up(*id));
-        self.perform(ProcessAction::Stop(nodes.clone(), limit), span)?;
+        self.perform(ProcessAction::Stop(nodes.clone(), kill_after), span)?;
         let down = Fact::Down(Nodes::from_ids(running.iter().copied())).into();
         if !running.is_empty() {
             self.advance(STOP_TIMEOUT, Some(&down))?;

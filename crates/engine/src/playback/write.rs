@@ -54,10 +54,10 @@ impl Executor<'_, '_> {
         }
         self.agent.print_journal(&self.run);
         let last = self.log_end_offset(active) - 1;
-        let message = counts.iter().map(|(name, count)| format!("{count} {name}"));
-        let message = message.collect::<Vec<_>>().join(", ");
+        let summary = counts.iter().map(|(name, count)| format!("{count} {name}"));
+        let summary = summary.collect::<Vec<_>>().join(", ");
         let line =
-            format!("node {active} writes what is given, offsets {first} to {last}: {message}");
+            format!("node {active} writes what is given, offsets {first} to {last}: {summary}");
         self.agent.print(&self.run, &line);
         Ok(())
     }

@@ -37,13 +37,13 @@ pub(super) fn single_change(admin_request: &AdminRequest) -> Option<(AdminChange
             Some((change, request.execution))
         }
         AdminRequest::Controller(ControllerRequest::AlterConfigs(request)) => {
-            let [(topic, changes)] = request.resources.as_slice() else {
+            let [(resource, changes)] = request.resources.as_slice() else {
                 return None;
             };
             let [change] = changes.as_slice() else {
                 return None;
             };
-            config_change(topic, change)
+            config_change(resource, change)
                 .filter(|change| matches!(change, AdminChange::SetTopicConfig(..)))
                 .map(|change| (change, request.execution))
         }
@@ -70,7 +70,7 @@ fn config_change(resource: &ConfigResource, change: &ConfigChange) -> Option<Adm
     }
 }
 
-/// The changes that a request can cause. Unless it has a [`single_change`], the response does not determine which of them happened.
+/// The changes that a request may make if it creates topics, alters configs or updates several features; empty for other requests.
 pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange> {
     let mut changes = Vec::new();
     match admin_request {
@@ -102,11 +102,11 @@ pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange>
         AdminRequest::Controller(ControllerRequest::AlterConfigs(request))
             if request.execution == Execution::Apply =>
         {
-            for (topic, edits) in &request.resources {
+            for (resource, edits) in &request.resources {
                 changes.extend(
                     edits
                         .iter()
-                        .filter_map(|change| config_change(topic, change)),
+                        .filter_map(|change| config_change(resource, change)),
                 );
             }
         }

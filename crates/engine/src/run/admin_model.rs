@@ -39,7 +39,7 @@ impl Run {
             server.new_voter_is_too_old = new_voter
                 .is_some_and(|machine| machine.rules().features.feature(KRAFT_VERSION).is_none());
         }
-        // On Kafka's jars, broker sessions always expire, even if no broker process is simulated.
+        // Also true on Kafka's jars without any broker process, because a real controller expires broker sessions regardless.
         server.has_live_brokers = self.has_real_node()
             || !self.spec.brokers.is_empty()
             || !self.machineless_brokers.all.is_empty();

@@ -7,8 +7,8 @@ use super::stopping::{STOP_CHECK_INTERVAL, must_stop};
 
 /// Chooses the actions to perform while time advances, such as a scenario's `at` and `when` commands or the faults of a random run.
 ///
-/// An agent changes the world only with [`Run::perform`]. Each time it is woken, it performs one action. All effects
-/// of this action at the same moment happen before the next action.
+/// An agent changes the world only with [`Run::perform`]. Each time it is woken, it performs one action.
+/// The immediate effects of that action are processed before the next action.
 pub trait Agent {
     /// The time of the agent's next action; `None` if the agent waits for an event.
     fn next_at(&self) -> Option<Time>;
@@ -20,7 +20,6 @@ pub trait Agent {
     fn touched(&mut self, run: &mut Run, node: Option<NodeId>) -> Result<(), Problem>;
 }
 
-/// An agent that does nothing.
 impl Agent for () {
     fn next_at(&self) -> Option<Time> {
         None
@@ -114,7 +113,7 @@ impl Run {
         self.stops_at_endless_loop = true;
     }
 
-    /// Whether [`until_stopped`](super::until_stopped) has ended the last [`Self::advance`].
+    /// Whether the last [`Self::advance`] was interrupted, for example by [`until_stopped`](super::until_stopped).
     pub fn is_stopped(&self) -> bool {
         self.time_after_stop.is_some()
     }

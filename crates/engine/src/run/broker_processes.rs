@@ -1,4 +1,4 @@
-//! Starts, stops and polls each [`RegisteredBroker`]: a lightweight broker that has no simulated machine, disk or log.
+//! Starts, stops and polls each [`RegisteredBroker`]: a machineless broker, which has no simulated machine, disk or log.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -50,10 +50,10 @@ impl Run {
         };
         let now = self.now();
         let mut rng = self.world.fork_rng(&format!("broker {id} at {now}"));
-        let ids = [(); 2].map(|()| Uuid::from_bytes(rng.bytes16()));
+        let new_ids = [(); 2].map(|()| Uuid::from_bytes(rng.bytes16()));
         let rules = release.map(|release| Arc::new(self.spec.rules(release)));
         let settings = (Arc::new(active.config().clone()), active.rules().features);
-        let mut broker = Broker::from_registration(record, rules.clone(), settings, ids, now);
+        let mut broker = Broker::from_registration(record, rules.clone(), settings, new_ids, now);
         let offset = active.loader().map_or(-1, |loader| loader.offset);
         broker.image_published(now, active.image(), offset);
         if let Some(rules) = &rules {
@@ -85,7 +85,7 @@ impl Run {
         self.machineless_brokers.reschedule();
     }
 
-    /// Polls the lightweight broker with the earliest deadline.
+    /// Polls the machineless broker with the earliest deadline.
     pub(super) fn poll_registered_broker(&mut self) {
         let (now, leader) = (self.now(), self.leader());
         let RegisteredBrokers {

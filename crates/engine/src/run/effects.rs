@@ -12,7 +12,7 @@ use world::{Direction, DiskFault, DnsResult, FaultEffect, LinkState, Network};
 use super::declared_settings::DeclaredSettings;
 use crate::observer::ResponseCode;
 
-/// Kafka also returns these codes after it has appended the records of a request.
+/// The errors that Kafka can return even after it has appended a request's records, so the change may still be committed.
 const AMBIGUOUS_ERRORS: [&str; 4] = [
     "REQUEST_TIMED_OUT",
     "NOT_CONTROLLER",

@@ -22,7 +22,7 @@ impl Run {
     ///
     /// # Errors
     ///
-    /// Returns the error of the agent.
+    /// Fails if [`Self::advance`] fails.
     pub fn wait(
         &mut self,
         condition: &Condition,
@@ -61,7 +61,7 @@ impl Run {
     ///
     /// # Errors
     ///
-    /// Returns the error of the agent.
+    /// Fails if [`Self::advance`] fails.
     pub fn run_while(
         &mut self,
         condition: &Condition,
@@ -288,8 +288,8 @@ impl Run {
         let journal = self.observer.journal().iter().rev();
         let mut recent =
             journal.take_while(|entry| self.now().since(entry.at) <= CRASH_LOOP_WINDOW);
-        let down = self.machines().find_map(Machine::exit_reason);
-        down.or_else(|| {
+        let current_exit = self.machines().find_map(Machine::exit_reason);
+        current_exit.or_else(|| {
             recent.find_map(|entry| match entry.data {
                 EventData::Exit(reason) => reason,
                 _ => None,

@@ -3,10 +3,9 @@ use world::Machine;
 use crate::describe;
 use crate::playback::table::Table;
 
-/// The suffixes of index files, which are rebuilt from the log at every start.
 const INDEX_SUFFIXES: [&str; 3] = [".index", ".timeindex", ".txnindex"];
 
-/// The files in the metadata log directory, with a description of their content.
+/// The files in the metadata log directory, except the indexes, with a description of their content.
 pub(crate) fn files(machine: &Machine) -> Vec<String> {
     let mut table = Table::default();
     for file in machine.disk().files_in(machine.metadata_dir()) {

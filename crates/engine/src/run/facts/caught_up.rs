@@ -85,7 +85,7 @@ impl Run {
 }
 
 fn why_unregistered(node: NodeView<'_>) -> Option<&'static str> {
-    // The registration manager finds the address of the leader among the voters, and an observer of a static quorum may know none.
+    // A node that knows no voters (an observer of a static quorum) cannot find the leader's address, so it is not expected to register.
     node.voters().voter_keys().next()?;
     let version = node.image().features().metadata_version()?;
     if !node

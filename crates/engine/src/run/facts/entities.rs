@@ -88,7 +88,9 @@ fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Reason<'_>) -> 
                 .by_name(topic)
                 .and_then(|topic| topic.partition(*index))
             {
-                Some(partition) => has_state(partition, *leader, isr.as_deref(), reason),
+                Some(partition) => {
+                    matches_leader_and_isr(partition, *leader, isr.as_deref(), reason)
+                }
                 None if leader.is_none() && isr.is_none() => false,
                 // Otherwise a `never` with a misspelt topic would pass.
                 None => return Truth::Unknown("there is no such partition"),
@@ -137,7 +139,7 @@ fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Reason<'_>) -> 
     })
 }
 
-fn has_state(
+fn matches_leader_and_isr(
     partition: &PartitionRecord,
     leader: Option<NodeId>,
     isr: Option<&[NodeId]>,

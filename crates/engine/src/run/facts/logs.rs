@@ -39,7 +39,7 @@ fn begins_transaction(batch: &Batch) -> Option<bool> {
     markers.last()
 }
 
-/// The number of records of a type in the log on a disk, below an offset.
+/// The number of records of type `name` below offset `end` in the machine's on-disk log.
 fn count_records(machine: &Machine, name: &str, end: i64) -> i64 {
     let batches = log_reader::log(machine);
     let data = batches
@@ -173,10 +173,10 @@ impl Run {
                     .map_or(IS_DOWN, |node| has_fetched(node).into())
             });
         }
-        let any = self.processes().map(has_fetched).max();
-        let article = if any == Some(true) { "a" } else { "no" };
+        let any_fetched = self.processes().map(has_fetched).max();
+        let article = if any_fetched == Some(true) { "a" } else { "no" };
         reason.describe(|| format!("{article} process has fetched a snapshot"));
-        any.map_or(NONE_RUNNING, Truth::from)
+        any_fetched.map_or(NONE_RUNNING, Truth::from)
     }
 
     pub(super) fn has_file(&self, file: &Spanned<FileRef>, reason: &mut Reason<'_>) -> Truth {

@@ -97,8 +97,9 @@ impl Run {
         match fact {
             Fact::Active(node) => self.check_role(node.as_ref(), is_active, "active", reason),
             Fact::Claimed(node) => {
-                let claimed = |node: NodeView<'_>| node.is_active() && !is_active(node);
-                self.check_role(node.as_ref(), claimed, "claiming", reason)
+                // The method is true once the controller claims leadership, the free function only after its activation.
+                let is_activating = |node: NodeView<'_>| node.is_active() && !is_active(node);
+                self.check_role(node.as_ref(), is_activating, "claiming", reason)
             }
             Fact::Leader(node) => {
                 let leads = |node: NodeView<'_>| node.leader_and_epoch().leader == Some(node.id());
@@ -173,7 +174,6 @@ impl Run {
         }
     }
 
-    /// Whether a fact holds for at least one of the nodes that it selects.
     fn evaluate_on_any_node(&self, fact: &Fact, reason: &mut Reason<'_>) -> Truth {
         let Some(nodes) = quantifier::nodes_of(fact) else {
             return self.evaluate_fact(fact, reason);
@@ -259,7 +259,6 @@ impl Run {
         }
     }
 
-    /// `True` if every selector matches a node; otherwise `Unknown`.
     fn all_selectors_match(&self, nodes: &Nodes) -> Truth {
         let has_match =
             |selector: &Spanned<NodeSelector>| self.machines_of(selector.value).is_some();

@@ -28,9 +28,9 @@ impl Run {
     }
 
     pub(super) fn is_leader_unchanged(&self, reason: &mut Reason<'_>) -> Truth {
-        let first = self.observer.activations().first();
-        let first = first.map(|row| (row.node, row.epoch));
-        let Some((id, epoch)) = self.effects.marked_leader.or(first) else {
+        let first_activation = self.observer.activations().first();
+        let first_leader = first_activation.map(|row| (row.node, row.epoch));
+        let Some((id, epoch)) = self.effects.marked_leader.or(first_leader) else {
             reason.set("there is no leader to compare with");
             return Truth::Unknown("no controller has been active yet");
         };

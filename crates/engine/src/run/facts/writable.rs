@@ -1,4 +1,4 @@
-//! Evaluates `writable`: the active controller can commit a write. It inspects state, as Kafka's jars cannot be cloned for a test write.
+//! Evaluates `writable`: the active controller can commit a write. This is inferred from state, without attempting a write.
 
 use determinism::Time;
 use node::{Lifecycle, NodeView};
@@ -9,14 +9,14 @@ use world::{DiskState, Machine};
 use super::Reason;
 use crate::run::Run;
 
-/// By this time after a pause, the raft thread of a leader has run, and has resigned if the pause was too long.
+/// How long a resumed leader needs to run its raft thread, and so to resign if the pause was too long.
 const RESUME_GRACE_PERIOD: Time = Time::from_millis(10);
 
 /// Why a process cannot append to its log; `None` if it can.
 fn append_obstacle(machine: &Machine, now: Time) -> Option<&'static str> {
     let timeout_ms = machine.started_config().server().quorum.fetch_timeout_ms;
     let timeout = Time::from_millis(timeout_ms.unsigned_abs().into());
-    // A write takes an append and a sync.
+    // A write incurs the delay twice: once for the append and once for the sync.
     let is_slow = matches!(machine.disk().disk_state(), DiskState::Slow(delay)
         if delay >= timeout || delay + delay >= timeout);
     if machine.is_paused() {
@@ -73,13 +73,13 @@ impl Run {
         })
     }
 
-    /// Whether a majority of the voters can append. A follower must also be able to fetch from the leader, and pass `test`.
-    fn has_majority(&self, leader: NodeView<'_>, test: impl Fn(NodeView<'_>) -> bool) -> bool {
+    /// Whether a majority of the voters can append. A follower must also be able to fetch from the leader, and pass `filter`.
+    fn has_majority(&self, leader: NodeView<'_>, filter: impl Fn(NodeView<'_>) -> bool) -> bool {
         let follows = |voter: NodeView<'_>| {
             voter.role() == Role::Follower
                 && voter.leader_and_epoch() == leader.leader_and_epoch()
                 && self.world.can_fetch(voter, leader)
-                && test(voter)
+                && filter(voter)
         };
         let voters = leader.voters();
         let replicas = self
