@@ -10,10 +10,10 @@ use super::expected_bootstrap::latest_snapshot;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct StoredVoters {
-    /// The voter sets of the log with their offsets.
+    /// The voter sets in the log, each with the last offset of its batch.
     in_log: Vec<(i64, Vec<ReplicaKey>)>,
-    /// The voters that apply if the log has no voter set, computed on first use.
-    before_log: Option<Vec<ReplicaKey>>,
+    /// The voters if the log has no voter set: from the latest snapshot, or else from the configuration. Computed on first use.
+    fallback: Option<Vec<ReplicaKey>>,
 }
 
 impl StoredVoters {
@@ -24,7 +24,7 @@ impl StoredVoters {
 
     pub(super) fn truncate(&mut self, end_offset: i64) {
         self.in_log.retain(|(offset, _)| *offset < end_offset);
-        self.before_log = None;
+        self.fallback = None;
     }
 
     pub(super) fn reset(&mut self) {
@@ -40,7 +40,7 @@ impl StoredVoters {
         if let Some((_, voters)) = self.in_log.last() {
             return voters;
         }
-        self.before_log.get_or_insert_with(|| {
+        self.fallback.get_or_insert_with(|| {
             let stored = latest_snapshot(machine).and_then(|id| snapshot_voters(machine, id));
             let configured = machine.started_config().server().quorum_voters.iter();
             let configured = configured.map(|(id, _)| ReplicaKey {

@@ -123,8 +123,8 @@ impl MachineObserver<'_> {
             .map(|(name, level)| (name.as_str(), *level))
             .eq(expected)
         {
-            let epoch = Some(loader.provenance().last_contained_offset);
-            self.check(Observed::features_reported(epoch, levels));
+            let features_epoch = Some(loader.provenance().last_contained_offset);
+            self.check(Observed::features_reported(features_epoch, levels));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Warns about scenario conditions that may hold only because no broker is fenced: sessions expire only if `brokers` is declared.
+//! Warns about scenario conditions that may hold only because no broker is fenced: broker sessions expire only if `brokers` is declared.
 
 use scenario::condition::{Entity, Fact};
 use scenario::{Command, Problem, Scenario};

@@ -28,7 +28,7 @@ impl Continuation<'_, '_, '_> {
         !self.executor.agent.judge(self.run(), &[]).assertions_hold()
     }
 
-    /// Executes a command, and records it.
+    /// Executes a command, and adds it to the list that `run_continued` returns.
     pub fn execute(&mut self, command: Command) -> Result<(), Problem> {
         self.commands.push(command.clone());
         self.executor.execute(&Statement::new(command))
@@ -133,7 +133,7 @@ impl PendingChecks {
         }
     }
 
-    /// Whether a violation or an exit has failed the run.
+    /// Whether an invariant violation or a process exit has failed the run.
     pub fn is_violated(&self, run: &Run) -> bool {
         self.0.violations(run).any(|(_, fails)| fails)
     }

@@ -12,7 +12,7 @@ use super::executor::{LoadFiles, Options, format_release_warning, run};
 use super::outcome::ScenarioOutcome;
 use crate::run::ClusterSpec;
 
-/// The prefix that conversion adds to a command that was refused.
+/// Selects the prefix (`try` or `refused`) that conversion adds to a command that the run refuses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Refusals {
@@ -20,7 +20,7 @@ pub enum Refusals {
     Allowed,
     /// Adds `refused` if the command is refused every time, and `try` otherwise.
     Expected,
-    /// Adds `try`, except to admin requests, whose refusal then fails the scenario.
+    /// Refusals of admin requests fail the scenario: those commands get no prefix, and all others get `try`.
     OfRequestsFail,
 }
 

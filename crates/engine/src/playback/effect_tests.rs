@@ -24,8 +24,8 @@ fn line_numbers<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>)
 /// Runs `commands` after `PREAMBLE`, and checks the 1-based positions of those that fail. `;` separates commands.
 fn assert_failures(commands: &str, expected: &[usize]) {
     let text = format!("{PREAMBLE}{}\n", commands.replace("; ", "\n"));
-    let all = line_numbers(&text, &outcome(&text).failures);
-    let actual: Vec<_> = all.into_iter().map(|line| line - 5).collect();
+    let failed = line_numbers(&text, &outcome(&text).failures);
+    let actual: Vec<_> = failed.into_iter().map(|line| line - 5).collect();
     assert_eq!(actual, expected, "{commands}");
 }
 
@@ -292,7 +292,7 @@ fn a_transcript_is_absent_or_complete() {
 #[test]
 fn a_converted_scenario_has_the_same_run_and_passes() {
     let old = "controllers 1 2\nstart 1\nformat 1\nstart all\nheal\nrun 1s\n";
-    for (refusals, start) in [
+    for (refusals, first_start) in [
         (Refusals::Expected, ExpectedOutcome::Refusal),
         (Refusals::Allowed, ExpectedOutcome::Any),
     ] {
@@ -307,7 +307,7 @@ fn a_converted_scenario_has_the_same_run_and_passes() {
         assert_eq!(
             expected_outcomes,
             [
-                start,
+                first_start,
                 ExpectedOutcome::Effect,
                 ExpectedOutcome::Any,
                 ExpectedOutcome::Any,

@@ -21,7 +21,7 @@ use super::saver::{SavePoint, StateSaver};
 use super::scenario_agent::ScenarioAgent;
 use crate::run::{BugOverrides, ClusterSpec, Echo, Files, Run};
 
-/// Loads the files for `load`: a directory or a tar archive. The error is a description for the user.
+/// Reads the path of a `load` command: a directory or a tar archive. The error is a description for the user.
 pub type LoadFiles<'a> = dyn FnMut(&str) -> Result<Files, String> + 'a;
 
 /// Options that change a run. If the release, a bug or a rule is overridden, the output is not compared with the transcript.
@@ -250,7 +250,7 @@ impl<'l, 's> Executor<'l, 's> {
         }
         // The declarations before the first action were already applied when the run was created.
         if self.in_preamble {
-            // The default release may be used by a later `start` or `format`, or not at all.
+            // A `release` line only sets a default, which no `start` or `format` has to use, so its effect is not tracked.
             if !matches!(declaration, Declaration::Release(_)) {
                 self.run.track_declaration(declaration, span, true);
             }
@@ -363,7 +363,6 @@ pub(super) fn format_release_warning(scenario: &Scenario, options: &Options) -> 
     Some(Problem::new(first.span.clone(), message))
 }
 
-/// Warnings about what a run has not checked.
 pub(super) fn coverage_warnings(
     scenario: &Scenario,
     run: &Run,

@@ -48,7 +48,7 @@ impl ScenarioAgent {
             .violations(run.observer().invariants(), &self.expected)
     }
 
-    /// Executes `expect violation`. `id` names an invariant, or a known bug, which stands for any of the invariants that it violates.
+    /// Executes `expect violation`. `id` names an invariant, or a known bug, which matches any of the invariants that it violates.
     pub(super) fn expect_violation(&mut self, run: &Run, id: &str, span: &Span) {
         let ids = Invariants::resolve_id(id);
         if !self

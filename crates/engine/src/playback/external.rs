@@ -86,7 +86,7 @@ impl ExternalRun {
         self.run.observer_mut().record(now, self.id, event);
     }
 
-    /// The outcome, in which each peer is a node without events and properties. The caller supplies the run hash and the event count.
+    /// Builds the outcome, listing each peer as a node with no configuration or files. The caller supplies the run hash and event count.
     pub fn finish(
         mut self,
         termination: Option<&Termination>,

@@ -68,12 +68,12 @@ impl ScenarioAgent {
     pub(super) fn exit_warnings(&self, judgement: &Judgement) -> Vec<Problem> {
         let warnings = judgement.with_status(Status::Warning).filter_map(|entry| {
             let Violation { id, node, at, .. } = &entry.violation;
-            let mut lines = judgement.exits().iter().zip(&self.exit_spans);
-            let line = lines.find(|(exit, _)| (exit.violation.node, exit.violation.at) == (*node, *at));
+            let mut exits = judgement.exits().iter().zip(&self.exit_spans);
+            let exit_and_span = exits.find(|(exit, _)| (exit.violation.node, exit.violation.at) == (*node, *at));
             let (node, message) = ((*node)?, entry.violation.message());
-            let expectation = line.map_or(format!("violation {id}"), |_| format!("exited {node}"));
+            let expectation = exit_and_span.map_or(format!("violation {id}"), |_| format!("exited {node}"));
             let message = format!("node {node}, after {at}: {message}; in version 3 this fails without `expect {expectation}`");
-            Some(Problem::new(line.map_or(0..0, |(_, span)| span.clone()), message))
+            Some(Problem::new(exit_and_span.map_or(0..0, |(_, span)| span.clone()), message))
         });
         warnings.collect()
     }
@@ -88,18 +88,18 @@ impl Executor<'_, '_> {
         printed: Vec<Vec<String>>,
     ) -> ScenarioOutcome {
         let ineffective = self.agent.finish_pending_commands(&mut self.run);
-        let is_compared = options.has_no_overrides()
+        let checks_output = options.has_no_overrides()
             && (scenario.has_transcript() || !self.agent.is_version_2_or_later);
-        // An endless loop in Kafka's code fails the run, unless a compared transcript records it.
+        // An endless loop in Kafka's code fails the run, unless the output is checked against a transcript, which shows the loop.
         let looping_nodes = self.run.observer().unchecked_endless_loops();
-        if !(looping_nodes.is_empty() || is_compared && scenario.has_transcript()) {
+        if !(looping_nodes.is_empty() || checks_output && scenario.has_transcript()) {
             let why = format!(
                 "Kafka's code is in an endless loop on {}",
                 crate::describe::nodes(&looping_nodes)
             );
             self.agent.fail(&self.run, &(0..0), &why);
         }
-        let mismatches = if is_compared {
+        let mismatches = if checks_output {
             mismatches(scenario, &printed, &self.run)
         } else {
             Vec::new()
@@ -148,7 +148,7 @@ impl Executor<'_, '_> {
             left: final_states(&run),
             changes,
             steps,
-            // The journal can be long, so it is moved and comes last.
+            // This field comes last because it consumes `run`, to avoid copying a long journal.
             journal: run.into_journal(),
         }
     }

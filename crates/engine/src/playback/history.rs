@@ -89,7 +89,7 @@ impl History {
     ///
     /// If there is no such stop.
     pub fn state(&self, stop: usize) -> Run {
-        let mut state = self.nearest_saved_state(stop);
+        let mut state = self.preceding_saved_state(stop);
         state.replay_to(&self.stops[stop]);
         state.run
     }
@@ -112,10 +112,10 @@ impl History {
         let mut was_true = self.state(after).holds(condition);
         let first = self.saved.partition_point(|saved| saved.next_stop <= after);
         let mut later_states = self.saved[first..].iter().peekable();
-        let mut replay = self.nearest_saved_state(after);
+        let mut replay = self.preceding_saved_state(after);
         for (number, stop) in self.stops.iter().enumerate().skip(after + 1) {
             while let Some(state) = later_states.next_if(|state| state.next_stop <= number) {
-                // Replaying reproduces the states saved while time advances (`is_periodic`). The others must be restored.
+                // Replay only advances time, so it reproduces the periodic states. States saved by a command must be restored.
                 if !state.is_periodic {
                     replay.clone_from(state);
                 }
@@ -130,8 +130,7 @@ impl History {
         None
     }
 
-    /// The latest saved state at or before the stop.
-    fn nearest_saved_state(&self, stop: usize) -> SavedState<ScenarioAgent> {
+    fn preceding_saved_state(&self, stop: usize) -> SavedState<ScenarioAgent> {
         let saved = self.saved.partition_point(|saved| saved.next_stop <= stop);
         self.saved[saved - 1].clone()
     }

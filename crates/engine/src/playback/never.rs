@@ -20,7 +20,7 @@ pub(super) struct NeverAssertion {
     was_known: bool,
     /// The total time for which the condition could not be evaluated, and the latest reason.
     unknown_time_and_reason: (Time, &'static str),
-    /// A warning if the condition checks less than it appears to.
+    /// A warning if the assertion is weaker than it looks, such as `never exited all`, which passes unless every node exits.
     pub(super) pitfall: Option<Problem>,
 }
 

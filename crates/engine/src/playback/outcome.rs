@@ -12,7 +12,7 @@ use super::recorder::StateChange;
 use crate::judge::{Judgement, Transcript};
 use crate::observer::{ActivationRow, JournalEntry};
 
-/// The result of a scenario.
+/// The output, failures and final state of a scenario run.
 #[derive(Clone, Debug)]
 #[must_use = "failed expectations and violations are in the outcome, and are no error"]
 pub struct ScenarioOutcome {
@@ -43,7 +43,7 @@ pub struct ScenarioOutcome {
     pub hash_with_files: u64,
     /// How the committed bootstrap records compare with those that the storage tool wrote, and which nodes exited.
     pub bootstrap: crate::observer::BootstrapOutcome,
-    pub events: u64,
+    pub events: u64, // The number of simulator events.
     /// The simulated time at the end of the run.
     pub simulated: Time,
     /// The final state of every node, voters first.

@@ -53,10 +53,10 @@ pub(super) fn constant_condition_warnings(scenario: &Scenario, run: &Run) -> Vec
         if matches!(command, Command::Timing(Timing::Repeat(0, _))) {
             return Some("`repeat 0` runs and checks nothing".to_owned());
         }
-        let is_failure = scenario.has_default(VersionDefault::ConstantConditionsFail);
+        let fails_instead = scenario.has_default(VersionDefault::ConstantConditionsFail);
         let mut clauses = conditions(command).flat_map(|condition| &condition.clauses);
         constant_condition(command, run)
-            .filter(|_| !is_failure)
+            .filter(|_| !fails_instead)
             .or_else(|| clauses.find_map(|clause| unknown_name_warning(&clause.fact, run)))
     };
     let commands = scenario.all_statements().into_iter();
@@ -218,7 +218,7 @@ fn trimmed_log_warning(run: &Run, fact: &Fact) -> Option<String> {
     ))
 }
 
-/// Warns if a release with modified rules committed other bootstrap records than the storage tool wrote. No invariant forbids that.
+/// Warns if a release with modified rules committed bootstrap records that differ from the storage tool's. No invariant forbids that.
 pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Problem> {
     let mut activations = run.observer().activations().iter();
     let is_modified = activations.any(|activation| !activation.release.changes().is_empty())

@@ -73,8 +73,8 @@ fn is_producer_snapshot(line: &str) -> bool {
         .is_some_and(|(_, suffix)| suffix == "snapshot")
 }
 
-/// Whether a controller renounced an epoch before its activation completed. This is a race: if raft resigns slightly
-/// earlier, the controller never claims the epoch.
+/// Whether two adjacent lines show a controller renouncing an epoch before its activation completed. This is a race: if raft
+/// resigns slightly earlier, the controller never claims the epoch.
 fn is_aborted_claim(line: &str, next: &str) -> bool {
     let renounced = line
         .split(',')
@@ -130,7 +130,6 @@ fn without_error_message(line: &str) -> &str {
         .map_or(line, up_to_colon)
 }
 
-/// Whether a command has printed the lines of its transcript.
 pub(super) fn matches_line_by_line(expected: &[String], printed: &[String]) -> bool {
     let mut pairs = expected.iter().zip(printed);
     expected.len() == printed.len()

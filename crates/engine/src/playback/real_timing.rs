@@ -1,4 +1,5 @@
-//! Accepts a difference between real nodes (Kafka's jars) and the expected output if the simulator also shows it under another schedule.
+//! Accepts output of real nodes (Kafka's jars) that differs from the transcript if the model (the simulator) differs in the same way
+//! under another schedule.
 //!
 //! A schedule is an interleaving of events. Real nodes draw other random numbers, so theirs differs. Only schedules in which all
 //! assertions hold are used, so a scenario that expects a bug is compared with runs that hit it.
@@ -12,7 +13,6 @@ use super::real_output::{normalize, normalize_like};
 
 const MAX_SCHEDULES: u64 = 64;
 
-/// A command whose output differs from the transcript.
 struct Difference {
     /// The end of the command's span in the scenario text.
     position: usize,
@@ -98,12 +98,12 @@ impl Difference {
         self.other_outputs.iter().chain([&self.expected])
     }
 
-    /// Whether scheduling explains the difference: some model run printed the same [`shapes`], and every number that is constant across the
-    /// model runs matches.
+    /// Whether scheduling explains the difference: the model's output varies, some model run printed the same [`shapes`], no expected
+    /// line is rarer than in every model run, and every number that is constant across the model runs matches.
     fn is_schedule_dependent(&self) -> bool {
         let count =
             |lines: &[String], line: &String| lines.iter().filter(|other| *other == line).count();
-        let has_plausible_count = |line: &String| {
+        let is_printed_often_enough = |line: &String| {
             self.model_outputs()
                 .any(|lines| count(lines, line) <= count(&self.printed, line))
         };
@@ -112,15 +112,15 @@ impl Difference {
             .iter()
             .any(|lines| *lines != self.expected)
             && self.model_outputs().any(|lines| shapes(lines) == printed)
-            && self.expected.iter().all(has_plausible_count)
+            && self.expected.iter().all(is_printed_often_enough)
             && self
                 .printed
                 .iter()
-                .all(|line| self.has_constant_numbers(line))
+                .all(|line| self.matches_constant_numbers(line))
     }
 
     /// Whether `line` matches every number that is constant across the model's lines with the same [`shape`].
-    fn has_constant_numbers(&self, line: &str) -> bool {
+    fn matches_constant_numbers(&self, line: &str) -> bool {
         let line_shape = shape(line);
         let similar: Vec<&String> = self
             .model_outputs()

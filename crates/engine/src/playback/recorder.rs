@@ -33,7 +33,7 @@ pub struct StateChange {
 /// A change to the node state that an HTML report shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StateDelta {
-    /// The file now consists of its first `kept` bytes and of `rest`. The path is relative to the metadata directory.
+    /// The new content is the first `kept` bytes of the old content, then `rest`. The path is relative to the metadata directory.
     /// `kept` includes bytes that were never recorded: see [`MAX_RECORDED_BYTES`].
     File {
         path: String,
@@ -166,12 +166,12 @@ impl RecordedNode {
             let old_size = skipped + total_size(&parts);
             // A process only appends to a segment, or truncates it.
             let is_append_only = is_process_event && kind == FileKind::Segment && size >= old_size;
-            let recorded = if kind == FileKind::Segment {
+            let base_size = if kind == FileKind::Segment {
                 old_size
             } else {
                 0
             };
-            if size < skipped || size > recorded + MAX_RECORDED_BYTES {
+            if size < skipped || size > base_size + MAX_RECORDED_BYTES {
                 skipped = if size > MAX_RECORDED_BYTES { size } else { 0 };
                 parts.clear();
             }

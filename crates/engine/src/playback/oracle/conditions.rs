@@ -117,12 +117,12 @@ const COUNTS: &[&str] = &[
     "at-most 6",
 ];
 
-/// A fact with its placeholders filled in.
+/// A template with its placeholders filled in.
 struct Sample {
     template: &'static str,
     text: String,
-    /// Whether the fact selects nodes by role. Any fact is unknown if no node has the role, so that case is not counted as coverage.
-    has_role: bool,
+    /// Whether the fact selects nodes by role. An unknown value may then only mean that no node has the role, so it is not coverage.
+    selects_by_role: bool,
     condition: Condition,
 }
 
@@ -134,13 +134,13 @@ fn condition(text: &str) -> Condition {
 }
 
 fn sample(rng: &mut Rng, template: &'static str) -> Sample {
-    let (mut text, mut has_role) = (
+    let (mut text, mut selects_by_role) = (
         template.replace(" C", &format!(" {}", pick(rng, COUNTS))),
         false,
     );
     while text.contains(" G") {
         let selector = pick(rng, SELECTORS);
-        has_role |= selector != "N";
+        selects_by_role |= selector != "N";
         text = text.replacen(" G", &format!(" {selector}"), 1);
     }
     // Few scenarios remove a voter, so these conditions also refer to a node that never was one.
@@ -152,7 +152,7 @@ fn sample(rng: &mut Rng, template: &'static str) -> Sample {
     Sample {
         template,
         text,
-        has_role,
+        selects_by_role,
         condition,
     }
 }
@@ -217,7 +217,7 @@ impl Comparison {
             if self.rng.chance(1, one_in) {
                 let sample = self.rng.pick(candidates).unwrap();
                 let value = check(sample.template, &sample.text, &sample.condition);
-                if value.is_some() || !sample.has_role {
+                if value.is_some() || !sample.selects_by_role {
                     self.coverage.insert((sample.template, value));
                 }
             }
@@ -235,8 +235,8 @@ struct Watcher<'c> {
     seed: u64,
     agent: ScenarioAgent,
     requests: Vec<ClientAction>,
-    last_request: Option<(String, usize)>,
-    /// The conditions of the `never` assertions, and their highest value so far: unknown is below false, and false below true.
+    last_request: Option<(String, usize)>, // The command text, and the journal length when it was sent.
+    /// The condition of each `never` assertion, and its highest value so far in the order unknown < false < true.
     never: Vec<(Condition, Value)>,
     state_hash: u64,
 }
@@ -264,7 +264,7 @@ impl Watcher<'_> {
             .compare(&reference, self.seed, if is_idle { 100 } else { 1 });
     }
 
-    fn begin_never(&mut self, run: &mut Run) {
+    fn add_random_never(&mut self, run: &mut Run) {
         let Comparison { rng, compounds, .. } = self.comparison;
         let (text, condition) = rng.pick(compounds).unwrap().clone();
         // Reading whole logs after every event would dominate the run time.
@@ -277,7 +277,7 @@ impl Watcher<'_> {
     }
 
     fn watch(&mut self, run: &mut Run, condition: Condition) {
-        let span = self.never.len()..usize::MAX;
+        let span = self.never.len()..usize::MAX; // A fake span that identifies this assertion in failures.
         let command = Command::from(Assertion::Never(condition.clone()));
         self.agent.execute(run, &command, &span).unwrap();
         self.never.push((condition, None));
@@ -360,7 +360,7 @@ fn run_seed(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
     };
     for line in &lines {
         if watcher.comparison.rng.chance(1, 3) {
-            watcher.begin_never(&mut run);
+            watcher.add_random_never(&mut run);
         }
         watcher.observe(&run);
         // A command that cannot be executed, such as an edit of a missing file, is left out.

@@ -46,12 +46,12 @@ pub(super) fn log_end(machine: &Machine) -> i64 {
 }
 
 pub(super) fn is_in_transaction(machine: &Machine) -> bool {
-    let is_begin = |record: &MetadataRecord| match record {
+    let is_open = |record: &MetadataRecord| match record {
         MetadataRecord::BeginTransaction(_) => Some(true),
         MetadataRecord::EndTransaction(_) | MetadataRecord::AbortTransaction(_) => Some(false),
         _ => None,
     };
-    records(machine, i64::MAX).iter().rev().find_map(is_begin) == Some(true)
+    records(machine, i64::MAX).iter().rev().find_map(is_open) == Some(true)
 }
 
 pub(super) fn count_partitions(image: &MetadataImage, state: PartitionState) -> i64 {
@@ -93,7 +93,7 @@ pub(super) fn feature_level(node: &Node, name: &str) -> Option<i16> {
     )
 }
 
-/// The image of a node; `None` until its loader has caught up.
+/// `None` until the node's loader has caught up.
 pub(super) fn loaded_image(node: &Node) -> Option<&MetadataImage> {
     let loader = node.loader()?;
     (!loader.is_catching_up()).then(|| loader.image())

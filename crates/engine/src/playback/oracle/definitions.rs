@@ -75,7 +75,6 @@ fn has_exited(machine: &Machine, text: Option<&str>) -> bool {
     exit.to_string().contains(text.unwrap_or_default())
 }
 
-/// The reference evaluator for conditions on a run.
 pub(super) struct Reference<'a> {
     pub(super) run: &'a Run,
     /// The command text of the last request, and the length of the journal when it was sent; `None` if none was sent.
@@ -92,7 +91,7 @@ impl<'a> Reference<'a> {
     }
 
     fn fact(&self, fact: &Fact) -> Value {
-        let runs_and = |test: fn(&Node) -> bool| {
+        let is_running_and = |test: fn(&Node) -> bool| {
             move |machine: &Machine| Some(machine.node().is_some_and(test))
         };
         match fact {
@@ -111,7 +110,7 @@ impl<'a> Reference<'a> {
                 committed_image(node)
                     .is_some_and(|image| image.features().metadata_version().is_some())
             })),
-            // One of the nodes is active with a high watermark above `offset`.
+            // At least one of the nodes is the active controller, with a high watermark above `offset`.
             Fact::MovedOn(nodes, offset) => not(self.each(nodes, |machine| {
                 let active = machine.node().filter(|node| is_active(node));
                 Some(active.and_then(|node| node.replica().high_watermark()) <= Some(*offset))
@@ -129,7 +128,7 @@ impl<'a> Reference<'a> {
                 voter.is_some_and(|voter| voter.listeners.iter().any(|(_, at)| at.port == *port))
             }),
             Fact::NonVoter(id) => not(self.is_voter(id.value)),
-            Fact::Running(nodes) => self.each(nodes, runs_and(|_| true)),
+            Fact::Running(nodes) => self.each(nodes, is_running_and(|_| true)),
             Fact::Down(nodes) => self.each(nodes, |machine| Some(machine.node().is_none())),
             Fact::Exited(nodes, text) => {
                 self.each(nodes, |machine| Some(has_exited(machine, text.as_deref())))
@@ -297,6 +296,7 @@ impl<'a> Reference<'a> {
         }))
     }
 
+    /// Like [`Self::all`], for a parsed node list.
     fn each(&self, nodes: &Nodes, test: impl Fn(&'a Machine) -> Value) -> Value {
         let selectors: Vec<_> = nodes.0.iter().map(|selector| selector.value).collect();
         self.all(&selectors, test)
@@ -406,7 +406,7 @@ impl<'a> Reference<'a> {
         let (Some(end), Some(loader)) = (node.replica().high_watermark(), node.loader()) else {
             return false;
         };
-        let is_notified = loader.leader_and_epoch() == node.leader_and_epoch();
+        let loader_knows_leader = loader.leader_and_epoch() == node.leader_and_epoch();
         let has_loaded =
             !loader.is_catching_up() && loader.provenance().last_contained_offset + 1 >= end;
         let controller_is_done = node.controller().is_none_or(|_| {
@@ -414,7 +414,7 @@ impl<'a> Reference<'a> {
             self.is_idle(node, Thread::Controller)
                 && (!can_register || is_registered_controller(node))
         });
-        self.follows_leader(node) && is_notified && has_loaded && controller_is_done
+        self.follows_leader(node) && loader_knows_leader && has_loaded && controller_is_done
     }
 
     fn is_idle(&self, node: &Node, thread: Thread) -> bool {

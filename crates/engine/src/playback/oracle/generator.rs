@@ -2,8 +2,8 @@
 
 use determinism::Rng;
 
-/// `;` separates the lines of an entry. `N` and `M` are two different controllers, `G` is any selector, `D` is a disk operation,
-/// `K` is a kind of message, `L` is the first log segment, `T` is a duration, and `F` is an entry of this list.
+/// In these templates, `;` separates lines. `N` and `M` are two different controllers, `G` is any selector, `D` is a disk operation,
+/// `K` is a kind of message, `L` is the first log segment, `T` is a duration, and `F` (used in `COMMANDS`) is a fault.
 const FAULTS: &[&str] = &[
     "crash G",
     "crash leader",
@@ -93,7 +93,6 @@ const COMMANDS: &[&str] = &[
     "after step 900 F",
 ];
 
-/// The node selectors. `N` is replaced by a controller id.
 pub(super) const SELECTORS: &[&str] = &[
     "N",
     "N",
@@ -149,7 +148,7 @@ fn expand(rng: &mut Rng, entry: &str) -> String {
         .replace(" M", &format!(" {}", (node + 1 + rng.below(2)) % 3 + 1))
 }
 
-/// The lines of one entry of `COMMANDS` and one of `FAULTS`. The numbers below `ROUND_ROBIN_COUNT` cover every entry.
+/// The lines of one entry of `COMMANDS` and one of `FAULTS`. Every entry is used by some `number` below `ROUND_ROBIN_COUNT`.
 pub(super) fn round_robin_lines(rng: &mut Rng, number: usize) -> Vec<String> {
     let [command, fault] = [COMMANDS, FAULTS].map(|list| list[number % list.len()]);
     let lines = expand(rng, &format!("{command};run 200ms;{fault};run T"));

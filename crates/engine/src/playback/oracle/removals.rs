@@ -24,9 +24,8 @@ struct Observations {
     /// The journal, which includes messages and disk operations if the run was traced.
     journal: Vec<JournalEntry>,
     journal_starts: Vec<usize>, // One per line.
-    /// The state fingerprint after each line.
-    states: Vec<u128>,
-    /// After each line, the number of faults that have fired on each disk.
+    states: Vec<u128>,          // The `state_fingerprint` after each line.
+    /// After each line and for each disk, the number of fired faults plus the number of degraded operations.
     faults: Vec<u64>,
     /// The properties and the release rules that each process start and each `format` used. Empty unless the run was traced.
     settings_read: Vec<String>,

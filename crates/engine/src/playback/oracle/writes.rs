@@ -16,7 +16,7 @@ use crate::run::Run;
 /// How long the active controller takes to commit a write; `None` if it does not within a second.
 fn commit_time(run: &Run) -> Option<Time> {
     let mut clone = run.clone();
-    // `writable` ignores faults that have not fired yet.
+    // Disarm the disk faults that have not fired yet, because `writable` ignores them.
     for id in run.spec().nodes() {
         clone.world_mut().disk_mut(id)?.disarm();
     }
@@ -83,7 +83,7 @@ fn writable_predicts_a_commit_in_generated_runs() {
     // With seeds 73 and 212, a leader resigns just after it resumes.
     for seed in (0..40).chain([73, 212]) {
         let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 12);
-        // `writable` ignores timers, and a clock jump expires them all at once.
+        // Drop clock jumps: they expire many timers at once, and `writable` ignores timers.
         lines.retain(|line| !line.contains("forward"));
         let (scenario, mut load) = (parse(&(header + &lines.join("\n"))).unwrap(), no_files);
         let mut executor = Executor::new(&scenario, &Options::default(), &mut load).unwrap();
@@ -91,7 +91,7 @@ fn writable_predicts_a_commit_in_generated_runs() {
             // A command that cannot be executed is left out.
             executor.execute(statement).ok();
             let run = &executor.run;
-            // A pending request can change the voters before the write arrives.
+            // Skip this state, because a pending request can change the voters before the write arrives.
             if run.world().pending_admin_requests() > 0 {
                 continue;
             }
