@@ -94,14 +94,14 @@ fn directory_kind(listing: impl BufRead) -> io::Result<Kind> {
 fn file_kind<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kind> {
     const BAD_SPARSE: &str = "a sparse file whose header cannot be read";
     let unsupported = |reason: &str| Ok(Kind::Other(reason.to_owned()));
-    let (mut sparse, mut path_record_count, mut maybe_xattr) = (None::<SparseLayout>, 0, false);
+    let (mut sparse, mut path_record_count, mut may_be_xattr) = (None::<SparseLayout>, 0, false);
     for record in entry.pax_extensions()?.into_iter().flatten() {
         let Some((key, value)) = record
             .ok()
             .and_then(|record| Some((record.key().ok()?, record.value().ok())))
         else {
-            // The tar crate cannot read values with line breaks. ACLs and extended attributes, which follow the times, have them.
-            if maybe_xattr {
+            // The tar crate cannot read values with line breaks. Skip the record if it may be an ACL or an extended attribute.
+            if may_be_xattr {
                 continue;
             }
             return unsupported("an extended header that cannot be read");
@@ -113,7 +113,8 @@ fn file_kind<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kin
         {
             return unsupported(BAD_SPARSE);
         }
-        maybe_xattr |= key.ends_with("time") || key.starts_with("LIBARCHIVE.");
+        // tar writes ACLs and extended attributes after the timestamp records.
+        may_be_xattr |= key.ends_with("time") || key.starts_with("LIBARCHIVE.");
         path_record_count += u32::from(key == "path");
     }
     if let Some(real_name) = sparse.as_mut().and_then(|sparse| sparse.name.take()) {
@@ -126,7 +127,7 @@ fn file_kind<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kin
         _ if path_record_count > 1 => unsupported("an extended header with two paths"),
         Some(0) if name.ends_with('/') => Ok(Kind::Directory),
         Some(_) if name.ends_with('/') => unsupported("a file with the name of a directory"),
-        // The name is a placeholder if the records that replace it were not read.
+        // A name with `GNUSparseFile.` is still the placeholder of a sparse file: the record with the real name was not read.
         Some(size) if !name.contains("GNUSparseFile.") => Ok(Kind::File { size, sparse }),
         _ => unsupported(BAD_SPARSE),
     }

@@ -14,9 +14,8 @@ use super::unpacked::{ByteLimit, Input, LimitedReader};
 use crate::topic_data::{is_partition_name, is_topic_file};
 
 /// The size of the headers and padding of a member with a long name.
-const OVERHEAD_BYTES: u64 = 4 * 512;
+const MEMBER_OVERHEAD_BYTES: u64 = 4 * 512;
 
-/// The result of one pass over an archive.
 #[derive(Default)]
 pub(super) struct Pass {
     pub(super) tree: TreeContents,
@@ -38,7 +37,7 @@ pub(super) fn run_pass(
         budget,
         select,
         byte_limit,
-        eager_bytes,
+        remaining_eager_bytes: eager_bytes,
         seen_entries: BTreeMap::new(),
         contents: BTreeMap::new(),
         last_partition: String::new(),
@@ -68,7 +67,7 @@ struct MemberReader<'a> {
     budget: &'a mut Budget,
     select: &'a mut dyn FnMut(&Candidate) -> ReadPolicy,
     byte_limit: &'a ByteLimit,
-    eager_bytes: u64,
+    remaining_eager_bytes: u64,
     seen_entries: BTreeMap<String, EntryKind>,
     /// The files that were read, for hard links to them.
     contents: BTreeMap<String, bytes::Bytes>,
@@ -137,7 +136,7 @@ impl MemberReader<'_> {
         let folder = path::parent(&path);
         let stored_bytes = entry.size().min(entry.header().entry_size()?);
         if is_partition_name(path::file_name(folder)) && stored_bytes <= MAX_FILE_BYTES {
-            self.byte_limit.exempt(stored_bytes + OVERHEAD_BYTES);
+            self.byte_limit.exempt(stored_bytes + MEMBER_OVERHEAD_BYTES);
         }
         let entry_kind = match &kind {
             Kind::File { size, .. } => Ok(EntryKind::File { size: *size }),
@@ -227,8 +226,8 @@ impl MemberReader<'_> {
     ) -> io::Result<()> {
         let source = match kind {
             Kind::HardLink(target) => target,
-            Kind::File { size, sparse } if size <= self.eager_bytes => {
-                self.eager_bytes -= size;
+            Kind::File { size, sparse } if size <= self.remaining_eager_bytes => {
+                self.remaining_eager_bytes -= size;
                 let content = self.read_content(&file, sparse, reader)?;
                 self.contents.insert(file.path.clone(), content.into());
                 file.path.clone()

@@ -147,7 +147,7 @@ impl CollectArchive {
         self.manifest.configuration.has_continuations
     }
 
-    /// The files that a server needs, and that could not be read.
+    /// The files that a server needs, but that `kraftsim collect` could not read.
     pub(super) fn unreadable(&self) -> Vec<SkippedEntry> {
         self.manifest.unreadable()
     }
@@ -192,7 +192,7 @@ impl CollectArchive {
             .collect()
     }
 
-    /// The summary of each partition folder, with its path.
+    /// The path and the offset summary of each partition folder.
     pub(super) fn logs(&self) -> impl Iterator<Item = (String, Log)> {
         self.existing_dirs().flat_map(|(directory, content)| {
             content.folders.iter().filter_map(|folder| {

@@ -31,6 +31,7 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
         }
         nodes[index].0.not_checked.extend(unverified);
     }
+    // Unless the project is self-contained, a host name that it does not define may belong to another machine.
     if nodes.iter().all(|node| is_self_contained(node, nodes)) {
         for (source, ..) in nodes {
             mark_unknown_hosts(source);
@@ -39,7 +40,7 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
     Ok(())
 }
 
-/// Whether a node and its whole quorum are fully analyzed services of one Compose project. If not, a host name may be another machine.
+/// Whether a node is a fully analyzed service of the first node's Compose file, and all its static voters are among `nodes`.
 fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
     let (source, config, _) = node;
     let is_in_input = |id| nodes.iter().any(|other| other.1.node_id == id);
@@ -54,8 +55,7 @@ fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
         })
 }
 
-/// Flags unqualified host names that no service of the project has. IP addresses, qualified names and other services stay
-/// unverified, since a published port or a proxy may make them work.
+/// Marks unqualified host names that no service of the project has as unknown. Other hosts may work through a published port or a proxy.
 fn mark_unknown_hosts(source: &mut NodeSource) {
     let project_hosts = source
         .service()

@@ -9,7 +9,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use crate::inspect::in_use::{Lock, lock_state};
 
 /// How long to wait for a log write: three times the default `metadata.max.idle.interval.ms`.
-const MAX_IDLE: Duration = Duration::from_millis(1500);
+const MAX_WAIT: Duration = Duration::from_millis(1500);
 
 /// The evidence, at one moment, that a server is running.
 pub(super) struct Activity {
@@ -36,14 +36,14 @@ impl Activity {
     }
 
     /// Whether a server has run since this sample. Log writes count too, because locks held in another container are not visible.
-    /// If there is a `.lock` file but no other evidence, blocks for up to `MAX_IDLE` to give the server time to write.
+    /// If there is a `.lock` file but no other evidence, blocks for up to `MAX_WAIT` to give the server time to write.
     pub(super) fn has_run_since(&self, dirs: &[String]) -> bool {
         let has_run = || {
             let now = Activity::sample(dirs);
             self.is_locked || now.is_locked || now.last_write != self.last_write
         };
         if let Some(last_write) = self.last_write.filter(|_| self.has_lock_file && !has_run()) {
-            std::thread::sleep(MAX_IDLE.saturating_sub(last_write.elapsed().unwrap_or_default()));
+            std::thread::sleep(MAX_WAIT.saturating_sub(last_write.elapsed().unwrap_or_default()));
         }
         has_run()
     }

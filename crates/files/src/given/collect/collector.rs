@@ -120,7 +120,7 @@ impl Collector {
         let mut writer = Writer::new(out, &self.dirs)?;
         let mut seen_folders = vec![BTreeSet::new(); self.dirs.len()];
         let mut scanned_count = 0;
-        // The second round reads the folders that were created or moved during the first.
+        // If a server may be running, a second round reads the folders that were created or moved during the first.
         for round in 0..=usize::from(activity.has_lock_file) {
             let mut pending = Vec::new();
             for (index, dir) in self.dirs.iter().enumerate() {
@@ -182,7 +182,7 @@ struct Writer<'a> {
     unreadable_folders: Vec<SkippedEntry>,
 }
 
-/// A hash that identifies a directory. It includes the boot id, as hosts can be cloned, and the creation time, as inodes are reused.
+/// A hash that identifies a directory. The boot id distinguishes cloned hosts, and the creation time distinguishes reused inodes.
 fn directory_identity(dir: &str) -> Option<u64> {
     let (metadata, mut digest) = (fs::metadata(dir).ok()?, determinism::Digest::new());
     let boot = fs::read("/proc/sys/kernel/random/boot_id").ok()?;
@@ -266,7 +266,7 @@ impl<'a> Writer<'a> {
 
     /// Copies each file up to the size that it had when it was opened.
     fn copy(&mut self, index: usize, mut files: OpenFiles) -> io::Result<()> {
-        for (path, open) in files.copied {
+        for (path, open) in files.opened {
             let size = open.metadata.len();
             let mut content = ZeroPaddingReader {
                 input: open.file,

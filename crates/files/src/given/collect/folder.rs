@@ -21,12 +21,12 @@ pub(super) struct Scan {
     pub(super) has_segments: bool,
 }
 
-/// The file names and small files of a folder. Appends change them only by rolling a segment or starting a leader epoch.
+/// A folder's file names and the content of its `SMALL_FILES`. An append changes them only if it rolls a segment or starts a leader epoch.
 #[derive(Default, PartialEq, Eq)]
 struct Listing {
     /// The names, each with whether it is a regular file.
     names: Vec<(String, bool)>,
-    files: BTreeMap<String, String>,
+    small_files: BTreeMap<String, String>,
     has_links: bool,
     has_unreadable_file: bool,
 }
@@ -61,7 +61,7 @@ fn scan_with(
         let scan = Scan {
             folder: Folder {
                 name: name.to_owned(),
-                files: listing.files,
+                files: listing.small_files,
                 log: summary.map(Log::from),
             },
             has_links: listing.has_links,
@@ -92,7 +92,7 @@ impl Listing {
                 match regular::read(&entry.path(), MAX_CONFIG_BYTES) {
                     Ok(content) => {
                         let text = text_up_to_zeros(&content);
-                        listing.files.insert(name.clone(), text);
+                        listing.small_files.insert(name.clone(), text);
                     }
                     Err(_) => listing.has_unreadable_file = true,
                 }

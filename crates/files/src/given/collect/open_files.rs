@@ -17,7 +17,7 @@ const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 /// The files of one folder, by their paths in the log directory.
 #[derive(Default)]
 pub(super) struct OpenFiles {
-    pub(super) copied: Vec<(String, RegularFile)>,
+    pub(super) opened: Vec<(String, RegularFile)>,
     /// The sizes of the files whose content is not copied.
     pub(super) listed: BTreeMap<String, u64>,
     /// The error message for each file that could not be opened.
@@ -74,7 +74,7 @@ impl OpenFiles {
                 }
             };
             let mut files = OpenFiles::default();
-            // `quorum-state` sorts, and is thus opened, after the segments, so its epoch is never older than theirs.
+            // The entries are sorted by name, so `quorum-state` is opened after the segments, and its epoch is never older than theirs.
             for entry in entries.iter().filter(|entry| {
                 entry.kind != EntryKind::Directory
                     || FileKind::from_name(&entry.name) != FileKind::Unknown
@@ -109,7 +109,7 @@ impl OpenFiles {
             return;
         }
         match open(&Path::new(dir).join(&path)) {
-            Ok(file) => self.copied.push((path, file)),
+            Ok(file) => self.opened.push((path, file)),
             Err(error) => drop(self.unreadable.insert(path, error.to_string())),
         }
     }
@@ -170,7 +170,7 @@ mod tests {
                 }
                 entries
             });
-            let paths: Vec<&str> = files.copied.iter().map(|(path, _)| path.as_str()).collect();
+            let paths: Vec<&str> = files.opened.iter().map(|(path, _)| path.as_str()).collect();
             assert_eq!((paths, files.unreadable.len()), (copied, unreadable));
         }
     }

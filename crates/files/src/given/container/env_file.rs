@@ -297,11 +297,11 @@ mod tests {
     #[test]
     fn docker_style_unquoted_values_are_accepted() {
         let text = "A=M required user=\"a\";\r\n\r\nOUTER\r\nKAFKA_B='1'\r\nNOT_SET";
-        let read = parse(text).unwrap();
-        assert_eq!(read.get("A"), Some("M required user=\"a\";"));
-        assert_eq!(read.get("OUTER"), Some("o"));
-        assert!(read.unset.contains("NOT_SET"));
-        assert!(read.notes[0].starts_with("f:4 is read as a shell"));
+        let env = parse(text).unwrap();
+        assert_eq!(env.get("A"), Some("M required user=\"a\";"));
+        assert_eq!(env.get("OUTER"), Some("o"));
+        assert!(env.unset.contains("NOT_SET"));
+        assert!(env.notes[0].starts_with("f:4 is read as a shell"));
     }
 
     #[test]

@@ -100,7 +100,7 @@ fn parse_statement(text: &str) -> Result<Statement<'_>, &'static str> {
         return Err("this is not an assignment");
     }
     let Some(value) = rest.strip_prefix(['=', ':']) else {
-        // Compose drops a name that no line break follows.
+        // Compose ignores a name without a value at the very end of the file, where no line break follows it.
         return Ok((if rest.is_empty() { "" } else { name }, None, rest));
     };
     let value = value.trim_start_matches(is_blank);

@@ -66,7 +66,7 @@ impl<'a> Expansion<'a> {
         node.with_value(Value::Map(Rc::new(entries.collect())))
     }
 
-    /// Expands the references in a node. `variable` is the environment variable being set, whose name may mark it as a secret.
+    /// Expands the variable references in a node. `variable` is the environment variable being set, whose name may mark it as a secret.
     pub(super) fn expand(&mut self, node: &Node, variable: Option<&str>) -> Node {
         self.charged_bytes += (NODE_BYTES + variable.map_or(0, str::len)) as u64;
         if self.charged_bytes > MAX_CONFIG_BYTES {

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use super::yaml::{Node, Tag, Value};
 
-/// Maximum number of overridden values tracked per variable, to keep merging linear.
+/// Maximum number of overridden values tracked per variable or mount target, so that merging takes linear time.
 pub(super) const MAX_HISTORY: usize = 64;
 
 /// Applies `overlay` to `base`. The `!reset` and `!override` tags of `overlay` are kept, because they also apply to earlier files.
@@ -66,8 +66,8 @@ pub(super) fn with_override_history(inherited: Option<&Node>, mut node: Node) ->
 /// drops it as a duplicate. Also true if the history is full, since a repeat then cannot be ruled out.
 pub(super) fn repeats_overridden_value(node: &Node) -> bool {
     let is_same = |value: &Option<Rc<str>>| value.as_deref() == deduplication_key(node);
-    let mut since_first = node.history.iter().skip_while(|value| !is_same(value));
-    node.history.len() == MAX_HISTORY || since_first.any(|value| !is_same(value))
+    let mut from_first_match = node.history.iter().skip_while(|value| !is_same(value));
+    node.history.len() == MAX_HISTORY || from_first_match.any(|value| !is_same(value))
 }
 
 /// Strips the tags of a definition and removes its `!reset` parts. Returns `None` if the whole node is reset.

@@ -16,7 +16,7 @@ use crate::given::container::variables::{Environment, Lookup};
 use crate::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH, MAX_SERVICES};
 use crate::text_file;
 
-/// Compose takes the first file of each list that exists (`compose-spec/compose-go`: `cli/options.go`).
+/// Compose uses the first existing file of this list, and likewise of `OVERRIDE_FILES` (`compose-spec/compose-go`: `cli/options.go`).
 const MAIN_FILES: [&str; 4] = [
     "compose.yaml",
     "compose.yml",
@@ -209,7 +209,7 @@ impl<'a> Project<'a> {
                     }
                 }
             } else if key.starts_with("x-") {
-                // Compose rejects an invalid reference even where no service uses it.
+                // Compose rejects an invalid variable reference even in an extension field (`x-*`) that no service uses.
                 expansion.expand(node, None);
             } else if !matches!(key, "name" | "version") {
                 unsupported.push(node.describe_key(key));

@@ -105,7 +105,7 @@ impl Reader<'_> {
     fn read_definition(&mut self, definition: &Node) {
         for (key, node) in definition.entries() {
             match key {
-                _ if matches!(node.value, Value::Null) && is_known(key) => {}
+                _ if matches!(node.value, Value::Null) && is_ignored_or_read_separately(key) => {}
                 "image" => self.service.image = Some(self.text(node)),
                 "entrypoint" => self.service.entrypoint = Some(self.command_words(node)),
                 "command" => self.service.command = self.command_words(node),
@@ -134,7 +134,7 @@ impl Reader<'_> {
                     self.service.has_custom_network = true;
                     self.report_unsupported(key, node);
                 }
-                _ if is_known(key) => {}
+                _ if is_ignored_or_read_separately(key) => {}
                 _ => self.report_unsupported(key, node),
             }
         }
@@ -373,8 +373,7 @@ impl Reader<'_> {
     }
 }
 
-/// Whether a key is harmless or read elsewhere, and so need not be reported.
-fn is_known(key: &str) -> bool {
+fn is_ignored_or_read_separately(key: &str) -> bool {
     const READ_SEPARATELY: [&str; 6] = [
         "extends",
         "environment",

@@ -7,7 +7,6 @@ use super::reader::Reader;
 use super::yaml::Node;
 use crate::given::container::mounts::Mount;
 
-/// A mount as the Compose file specifies it.
 struct MountSpec {
     kind: String,
     source: Option<String>,
@@ -53,8 +52,8 @@ fn parse_short_syntax(text: &str) -> Option<MountSpec> {
 impl Reader<'_> {
     fn add_mount(&mut self, key: &str, raw_target: &str, mount: Mount, is_read_only: bool) {
         let target = path::normalize(raw_target);
-        // Compose reliably overrides a mount only if both declarations use the same key and a normalized target, and the new mount does
-        // not repeat an overridden one. Report all other cases as unsupported.
+        // Compose reliably overrides a mount only if both declarations use the same Compose key (such as `volumes`) and a
+        // normalized target, and the new mount does not repeat an overridden one. Report all other cases as unsupported.
         let normalized_key = format!("{key} {target}");
         let entry = (format!("{key} {raw_target}"), mount.clone(), is_read_only);
         let history = self.mount_history.entry(target.clone()).or_default();

@@ -19,7 +19,7 @@ const CORE_TAG: &str = "tag:yaml.org,2002:";
 #[derive(Debug, Default)]
 pub(super) struct Origin {
     pub(super) file: String,
-    /// The folder to which its paths are relative.
+    /// The directory against which relative paths in `file` are resolved.
     pub(super) dir: String,
     pub(super) is_loaded_by_extends: bool,
 }
@@ -85,7 +85,7 @@ impl Node {
         }
     }
 
-    /// The value of a key, even if it is null.
+    /// The value of a key. Unlike [`Self::get`], it also returns a null value.
     pub(super) fn entry(&self, key: &str) -> Option<&Node> {
         match &self.value {
             Value::Map(map) => map.get(key),
@@ -315,7 +315,7 @@ impl Loader<'_> {
             }
             for (key, node) in entries.iter() {
                 let entry = map.entry(key.clone()).or_insert_with(|| node.clone());
-                // Compose removes a key with `!reset` before it merges.
+                // Compose removes a key tagged `!reset` before it applies `<<`, so the merged value takes its place.
                 if entry.tag == Tag::Reset && node.tag != Tag::Reset && map_tag == Tag::None {
                     entry.clone_from(node);
                     entry.tag = Tag::Override;
