@@ -1,4 +1,4 @@
-//! The maximum size of input. If a limit is exceeded, the error names it. `docs/limits.md` lists all limits.
+//! Limits on the size of input and of reports. `docs/limits.md` lists all limits.
 //!
 //! The limits for both directories and archives (entries, bytes, depth, length of names) are in [`disk::tree`],
 //! [`disk::regular`] and [`disk::path`]. Those for scenarios are in [`scenario::limits`].
@@ -30,9 +30,9 @@ pub const MAX_COVERAGE_BYTES: u64 = 16 << 20;
 /// Maximum size of a shard file, the result of one part of a split `explore` run: 256 MiB. A seed takes 21 bytes.
 pub const MAX_SHARD_BYTES: u64 = 256 << 20;
 pub use terminal::diagnosis::MAX_LISTED;
-/// Maximum number of differences that `inspect --diff` keeps for one file. The rest is counted.
+/// Maximum number of differences that `inspect --diff` keeps for one file. Further ones are only counted.
 pub const MAX_DIFFERENCES: usize = 10_000;
-/// Maximum number of failing seeds for which `explore` keeps the details. The rest is counted.
+/// Maximum number of failing seeds for which `explore` keeps the details. Further ones are only counted.
 pub const MAX_FAILURES_KEPT: usize = 1000;
 
 #[doc(hidden)]

@@ -15,7 +15,7 @@ use super::replace::folder_of;
 use crate::limits::MAX_RECORDING_BYTES;
 use crate::{archive, recorded};
 
-/// Reads paths relative to the scenario file. Each path is read only once, and all of them share one set of limits.
+/// Reads paths relative to the scenario file. Each path is read only once, and all reads count against one size budget.
 pub struct Loader {
     directory: PathBuf,
     budget: Budget,
@@ -114,7 +114,7 @@ impl Loader {
                 subtree.add(ReadFile { path, ..file });
             }
         }
-        // Members that certainly belong to another directory do not matter.
+        // Keep the skipped archive entries, except those known to be outside `subdir`.
         for skipped in not_read {
             let is_outside = path::sanitize_relative(&skipped.path)
                 .is_ok_and(|path| archive::strip_subdir(&path, subdir).is_none());

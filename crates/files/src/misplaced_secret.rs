@@ -26,12 +26,12 @@ fn ends_in_misspelt_key(text: &str) -> bool {
     let text = as_key(text.trim_end());
     SECRET_KEYS.iter().any(|key| {
         let end = &text[text.floor_char_boundary(text.len().saturating_sub(key.len()))..];
-        // A missing or an extra character shifts the start of `end`, which counts as one more error.
+        // The limit is 3, not 2: a missing or an extra character shifts the start of `end`, which costs one more edit.
         strsim::osa_distance(end, key) <= 3
     })
 }
 
-/// Whether the value of a variable may be a secret. A variable that is not a property can be interpolated into one that is.
+/// Whether an environment variable may hold a secret. True for any non-`KAFKA_` variable, which could be interpolated into a password.
 pub(crate) fn may_hold_secret(variable: &str) -> bool {
     let name = variable
         .strip_prefix("KAFKA_CFG_")
@@ -95,7 +95,6 @@ pub(crate) fn check_joined_lines<'a>(
     }
 }
 
-/// Whether any of these property or variable names contains a secret key.
 pub(crate) fn has_secret_key<'a>(mut names: impl Iterator<Item = &'a str>) -> bool {
     names.any(|name| end_of_secret_key(name).is_some())
 }

@@ -55,7 +55,7 @@ impl Access {
             .map_err(|error| creation_error(path, option, &error))
     }
 
-    /// Prints a warning if the output at `path` may contain secrets.
+    /// For [`Access::OwnerOnly`], prints a warning that the output at `path` may contain secrets.
     pub fn warn(self, path: &Path, console: &mut Console) {
         if self == Access::OwnerOnly {
             // A closed standard error must not prevent the result from being printed.
@@ -281,7 +281,7 @@ impl NewFolder {
         Ok(NewFolder { path, access })
     }
 
-    /// Creates the folder `name` in `parent` with everything that `fill` writes. On failure, the folder is removed.
+    /// Creates the folder `name` in `parent` atomically: `fill` writes to a temporary folder, which is renamed only on success.
     pub fn create_filled(
         parent: &Path,
         name: &str,
@@ -391,7 +391,7 @@ mod tests {
         assert!(NewFolder::create(root, "..").is_err());
         assert!(NewFolder::create_filled(root, "all", |folder| folder.file("..", b"y")).is_err());
         let names = |dir| fs::read_dir(dir).unwrap().count();
-        assert_eq!(names(root), 3, "a folder that was not filled is gone");
+        assert_eq!(names(root), 3, "a failed fill leaves no folder");
         NewFolder::create_filled(root, "all", |folder| folder.file("f", b"y")).unwrap();
         assert!(NewFolder::create_filled(root, "all", |folder| folder.file("f", b"z")).is_err());
         assert_eq!(fs::read(root.join("all/f")).unwrap(), b"y");

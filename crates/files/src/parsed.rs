@@ -11,7 +11,7 @@ use super::loader::Loader;
 use super::problems::LocatedProblem;
 use super::scenarios::ScenarioText;
 
-/// Parses a scenario, and reads the files of its `load` commands once. Returns both.
+/// Parses a scenario, and returns it with the files that its `load` commands refer to.
 pub fn with_files(source: &ScenarioText) -> Result<(Scenario, InputFiles), LocatedProblem> {
     let locate = |problem| LocatedProblem::new(source, problem);
     let scenario = parse(&source.text).map_err(locate)?;

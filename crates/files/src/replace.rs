@@ -31,13 +31,13 @@ pub fn save_file(path: &Path, text: &str) -> io::Result<()> {
     rename(new, &path)
 }
 
-/// Like [`save_file`], for a hand-edited file: other hard links show the new text too, but updating them is not atomic.
+/// Like [`save_file`], but a file with several hard links is overwritten in place, not atomically, so that all links see the new text.
 pub fn replace_file(path: &Path, text: &str) -> io::Result<()> {
     let (path, old) = open_target(path)?;
     let new = write_temporary(&path, old.as_ref(), text)?;
     match old {
         Some(mut old) if old.metadata()?.nlink() > 1 => {
-            // Overwrite in place to keep the hard links. Writing the temporary file has already checked for a full disk.
+            // The temporary file is discarded here. Writing it first showed that the disk has room for the text.
             old.set_len(text.len() as u64)?;
             write_synced(&mut old, text)
         }
@@ -78,7 +78,7 @@ fn rename(new: NamedTempFile, path: &Path) -> io::Result<()> {
     new.persist(path)?;
     // Remove the temporary file `NAME.PID.tmp` that a killed process of an older kraftsim version may have left.
     let _ = fs::remove_file(path.with_added_extension(format!("{}.tmp", std::process::id())));
-    // The new name must survive a power loss, but not every file system can sync a folder.
+    // Sync the folder to make the rename durable. Ignore errors, because not every file system supports this.
     let _ = File::open(folder_of(path)).and_then(|folder| folder.sync_all());
     Ok(())
 }

@@ -72,7 +72,7 @@ pub(crate) fn inline_rule_files(mut text: String, path: &Path) -> Result<String,
     Ok(text)
 }
 
-/// Reverses `inline_rule_files`: replaces the inline rule sets in the scenario text `new` with the file names that the file at `path` uses.
+/// Reverses `inline_rule_files`: replaces the inline rule sets in the text `new` with the file names from the scenario at `path`.
 pub fn with_file_names(new: &str, path: &Path) -> String {
     let old = text_file::read(path, MAX_SCENARIO_BYTES).unwrap_or_default();
     let (files, mut new) = (

@@ -15,7 +15,7 @@ use crate::limits::MAX_SCENARIO_BYTES;
 use crate::new_folder::{Access, discard_partial_file};
 use crate::replace::folder_of;
 
-const SUFFIX: &str = "scenario";
+const EXTENSION: &str = "scenario";
 
 /// The text of a scenario with its path.
 pub struct ScenarioText {
@@ -90,7 +90,7 @@ pub fn write_new(path: &Path, text: &str, option: &str) -> Result<(), Diagnosis>
     result.map_err(|error| discard_partial_file(path, &error))
 }
 
-/// Rewrites a scenario that moves from the file `from` to the file `to`, so that its `load` commands find the same data.
+/// Rewrites a scenario that moves from `from` to `to`, so that its `load` paths stay valid. Panics if `text` is invalid.
 pub fn rebase_paths(text: &str, from: &Path, to: &Path) -> Result<String, Diagnosis> {
     let scenario = parse(text).expect("this text has just been run");
     let prefix = relative_prefix(folder_of(from), folder_of(to))?;
@@ -136,7 +136,9 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
     if files.is_empty() {
         return Err(Diagnosis::new("there is no scenario in this directory")
             .at(dir.display().to_string())
-            .advice(format!("scenarios are files whose names end in .{SUFFIX}")));
+            .advice(format!(
+                "scenarios are files whose names end in .{EXTENSION}"
+            )));
     }
     Ok(files.into_iter().map(|file| dir.join(file.path)).collect())
 }
@@ -144,7 +146,7 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
 fn read_policy(entry: &Candidate) -> ReadPolicy {
     let is_scenario = Path::new(entry.path)
         .extension()
-        .is_some_and(|extension| extension == SUFFIX);
+        .is_some_and(|extension| extension == EXTENSION);
     match (entry.kind, entry.via) {
         (EntryKind::Directory, Via::DIRECT) => ReadPolicy::Whole,
         (EntryKind::Directory, Via::Link) => {

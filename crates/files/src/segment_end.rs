@@ -52,7 +52,7 @@ pub(crate) struct SegmentEnd {
     pub(crate) trailing_bytes: u64,
     /// Whether the last offset index entry does not point to its batch. Kafka trusts this entry after a clean shutdown.
     pub(crate) has_wrong_index: bool,
-    /// Whether offsets are missing between two batches that were read.
+    /// Whether there is an offset gap between two batches that were read.
     pub(crate) skips_offsets: bool,
     pub(crate) first_batch: Option<Fingerprint>,
     pub(crate) last_batch: Option<Fingerprint>,
@@ -68,8 +68,8 @@ fn fingerprint(header: &[u8]) -> Fingerprint {
     )
 }
 
-/// Finds the end offset in the next `remaining` bytes, whose first batch has an offset of at least `end`. As in Kafka's recovery, the
-/// log ends before the first invalid header.
+/// Scans the batches in the next `remaining` bytes. `end` is the end offset so far, initially the segment's base offset. As in Kafka's
+/// recovery, the log ends before the first invalid header.
 pub(crate) fn scan_stream(
     input: &mut dyn Read,
     mut remaining: u64,
@@ -91,12 +91,13 @@ pub(crate) fn scan_stream(
             || delta < 0
             || !(BATCH_OVERHEAD as u64..=remaining).contains(&size)
         {
-            // A preallocated segment ends with zeros.
+            // Trust the offset delta of a torn batch only if its magic and base offset are right; otherwise assume one record.
             let torn_delta = if (header[MAGIC_AT], base) == (2, end) {
                 delta.max(0)
             } else {
                 0
             };
+            // An all-zero header is the padding of a preallocated segment, not a torn batch.
             torn_end = (header != [0; HEADER_BYTES])
                 .then(|| end.saturating_add(i64::from(torn_delta) + 1));
             break;
@@ -134,7 +135,7 @@ pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, Unreadable
         input.seek(SeekFrom::Start(position))?;
         scan_stream(&mut input, metadata.len().saturating_sub(position), base)
     };
-    // After a crash, the index can point past the end of the segment.
+    // Try the index entry first. If it is wrong, or points past the end after a crash, fall back to scanning the whole segment.
     if let Some((delta, position)) = entry {
         match scan_from(position.into()) {
             Ok(end) if end.offset - base > delta.into() => {

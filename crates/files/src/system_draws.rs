@@ -43,7 +43,6 @@ impl ValueSource for SystemEntropy {
         salt_text(random())
     }
 
-    /// The random suffix of a temporary snapshot file.
     fn file_number(&mut self) -> u64 {
         u64::from_be_bytes(random())
     }

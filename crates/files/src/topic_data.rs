@@ -17,8 +17,8 @@ pub(crate) fn is_partition_name(name: &str) -> bool {
         .is_some_and(|(_, partition)| partition.parse::<u32>().is_ok())
 }
 
-/// Whether a broker handles this entry of a log directory in a way that is not modelled: it completes or abandons a move
-/// between directories, or cannot create a folder whose name is taken.
+/// Whether kraftsim does not model how a broker handles this top-level entry of a log directory: either a `-future` folder (an
+/// unfinished move between log directories), or a non-directory that has the name of a partition folder.
 pub(crate) fn is_unmodelled_entry(entry: &Candidate) -> bool {
     path::parent(entry.path).is_empty()
         && is_partition_name(entry.path)

@@ -10,8 +10,8 @@ use records::{OffsetAndEpoch, Uuid};
 
 use crate::{Delta, Dialect, MetadataImage, metadata_records};
 
-/// The content of a well-formed checkpoint, which adds each topic, partition and ACL once and never changes or removes one.
-/// Such entries depend neither on other records nor on the Kafka release, so they can be loaded in bulk.
+/// The content of a well-formed checkpoint: one that adds each topic, partition and ACL once and never changes or removes one.
+/// All Kafka releases apply these records alike, so they are applied once, to `bulk`. Only `other_records` are replayed per release.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct DecodedCheckpoint {

@@ -63,7 +63,6 @@ impl Dialect {
         }
     }
 
-    /// Whether the image contains the state of a migration from `ZooKeeper`.
     pub(crate) fn keeps_zk_state(&self) -> bool {
         self.zk_migration == ZkMigration::Supported
     }

@@ -55,7 +55,7 @@ pub enum ApplyError {
         field: &'static str,
         value: i64,
     },
-    /// A `ClearElrRecord` refers to a topic that was created and deleted since the last published image (KAFKA-19497).
+    /// A `ClearElrRecord` for all topics encounters one that was created and deleted since the last published image (KAFKA-19497).
     #[error(
         "a ClearElrRecord visits the topic `{name}`, which the same delta has created and deleted"
     )]

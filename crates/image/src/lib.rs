@@ -4,7 +4,7 @@
 //! controller reverts uncommitted records by going back to an earlier clone. A snapshot is a serialized image. [`Loader`] is the
 //! metadata loader of a process: it receives committed batches and snapshots from Raft, and publishes images.
 //!
-//! This crate does not know which replica leads, which records a controller writes, or how disks work.
+//! Leader election, the controller's logic and disk I/O are outside this crate.
 //!
 //! Reading order: [`MetadataImage`] (applying records, and the hash), [`parts`] (topics, configs, ACLs, etc.), [`Dialect`]
 //! (how a release interprets records), [`Delta`] (the changes), `write` (the records of a snapshot), [`loader`]

@@ -46,7 +46,7 @@ struct BatchJson {
     records: Vec<Value>,
 }
 
-/// The content of a small file, or one entry of it.
+/// The content of a small metadata file such as `quorum-state`. `Epoch` is one entry of `leader-epoch-checkpoint`.
 #[derive(Serialize)]
 #[serde(untagged)]
 enum ContentJson<'a> {

@@ -1,4 +1,4 @@
-//! Compares snapshots that two nodes wrote for the same state.
+//! Checks whether two snapshot files contain the same records.
 
 use bytes::Bytes;
 use disk::path::file_name;
@@ -11,8 +11,8 @@ use super::file_report::Content;
 
 /// Whether both files are complete snapshots with the same id and the same records.
 ///
-/// Record order, batch boundaries and timestamps are ignored, because they vary between processes. Metadata images use hash maps, and
-/// keys such as `ConfigResource` hash by enum identity (`4.4:metadata/…/image/ConfigurationsImage.java`,
+/// Batch boundaries, timestamps and the order of metadata records are ignored, because they vary between processes: Kafka iterates over
+/// hash maps, and keys such as `ConfigResource` hash by enum identity (`4.4:metadata/…/image/ConfigurationsImage.java`,
 /// `4.4:clients/…/common/config/ConfigResource.java`).
 pub(super) fn have_same_records(left: &FileReport, right: &FileReport) -> bool {
     let id = |file: &FileReport| parse_name(file_name(&file.path)).ok().flatten();

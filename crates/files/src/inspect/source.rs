@@ -71,7 +71,7 @@ pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
     }
     source.topic_folders = topics.count();
     source.files.retain(|file| {
-        let Some(batch) = file
+        let Some(unsupported) = file
             .content
             .as_ref()
             .and_then(|content| first_unsupported(file.kind, content))
@@ -80,14 +80,14 @@ pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
         };
         source.not_read.push(SkippedEntry {
             path: file.path.clone(),
-            why: batch.to_string(),
+            why: unsupported.to_string(),
         });
         false
     });
     Ok(source)
 }
 
-/// Walks a directory without reading a file. This finds the topic folders, and fails early if the tree has too many entries.
+/// Walks a directory without reading any files. This finds the topic folders, and fails early if the tree has too many entries.
 fn prescan(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
     let (mut disk, mut entries) = (ReadOnlyDisk::new(StdDisk::new()), 0);
     // Ignore errors here: `read` walks the tree again and reports them.
@@ -188,10 +188,10 @@ fn source_file(mut file: ReadFile) -> SourceFile {
     let name = path::file_name(&file.path);
     let mut kind = FileKind::from_name(name);
     // In the metadata log's directory, Kafka would treat any `.log` file as a segment.
-    let is_outside_log =
+    let may_be_server_log =
         !is_segment_name(name) && !path::parent(&file.path).ends_with(METADATA_LOG_DIR_NAME);
     if kind == FileKind::Segment
-        && is_outside_log
+        && may_be_server_log
         && file.content.as_deref().is_some_and(is_server_log)
     {
         (kind, file.content) = (FileKind::Unknown, None);
@@ -210,7 +210,7 @@ fn source_file(mut file: ReadFile) -> SourceFile {
     }
 }
 
-/// Selects a controller's files and their directories for reading. Adds lock warnings to `in_use`.
+/// Selects a controller's files and their directories. Adds lock warnings to `in_use`, except for an archive, whose `root` is empty.
 fn read_policy(
     root: &str,
     entry: &Candidate,

@@ -17,8 +17,7 @@ use crate::json::{self, Secrets};
 #[doc(hidden)]
 pub use crate::compat::Depth;
 
-/// The minimum number of consecutive no-op batches that are collapsed into one line.
-const MIN_COLLAPSED_BATCHES: usize = 3;
+const MIN_NO_OPS_TO_COLLAPSE: usize = 3;
 
 /// The level of detail for each file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -144,7 +143,7 @@ fn print_batches(
 ) -> Result<(), CommandError> {
     while let Some(first) = batches.first() {
         let run_len = leading_no_op_count(batches);
-        if run_len < MIN_COLLAPSED_BATCHES {
+        if run_len < MIN_NO_OPS_TO_COLLAPSE {
             print_batch(first, secrets, console)?;
             batches = &batches[1..];
             continue;
@@ -206,7 +205,7 @@ fn print_batch(
         java_date(batch.base_timestamp()),
     );
     writeln!(console.out, "  {}", console.paint(tone, &heading))?;
-    // The description of a record never contains secrets. With `--show-secrets`, the fields are printed too.
+    // The summaries from `batch_lines` omit secrets, so `--show-secrets` prints the raw fields instead.
     if secrets == Secrets::Shown {
         let records = json::records(batch, secrets);
         for (offset, record) in (batch.base_offset()..).zip(records) {

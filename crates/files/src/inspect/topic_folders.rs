@@ -9,8 +9,8 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use crate::topic_data::is_topic_file;
 
-/// Tracks the topic folders, whose files `inspect` skips. A folder is first classified by name alone, because an archive may list it
-/// before the files that identify its parent as a log directory.
+/// Tracks the partition folders, whose files `inspect` skips. A folder is first classified by name alone, because an archive may list
+/// it before the files that identify its parent as a log directory.
 #[derive(Default)]
 pub(super) struct TopicFolders {
     skipped: BTreeSet<String>,
@@ -22,6 +22,7 @@ pub(super) struct TopicFolders {
 }
 
 impl TopicFolders {
+    /// Records what `entry` reveals about its folder, and returns whether it is a file of a partition folder.
     pub(super) fn should_skip(&mut self, entry: &Candidate) -> bool {
         let folder = path::parent(entry.path);
         if [meta_properties::FILE_NAME, METADATA_LOG_DIR_NAME].contains(&entry.name()) {

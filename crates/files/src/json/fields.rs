@@ -56,7 +56,7 @@ enum Frame {
 }
 
 impl Fields {
-    /// A visitor without any fields yet.
+    /// Creates a visitor that prints byte strings as base64.
     pub fn new(secrets: Secrets) -> Self {
         Fields {
             secrets,

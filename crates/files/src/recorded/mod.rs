@@ -1,7 +1,7 @@
 //! Extracts metadata records from the `result.json` recording of a real Kafka cluster, for scenarios to write through a controller.
 //! A path inside the recording is the number of a recorded action, and optionally a range of offsets (inclusive): `12` or `12/43-49`.
-//! `12/truncated/15-16` means batches that were later truncated. Control batches and the registrations of controllers
-//! are left out, because every controller writes them itself.
+//! `12/truncated/15-16` selects batches that were later truncated. Control batches and controller registrations are left out,
+//! because every controller writes them itself.
 
 mod encode;
 
@@ -18,7 +18,7 @@ pub use crate::compat::{Expected, filled_in, given};
 const CONTROLLER_REGISTRATION_TYPE: &str = "REGISTER_CONTROLLER_RECORD";
 
 /// The batches for a path in a `result.json`. Each batch is returned as a file that is named after its offset and contains the
-/// encoded records, each prefixed with its length in four bytes.
+/// encoded records, each prefixed with its length as a big-endian `u32`.
 pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
     let selection = Selection::parse(path).ok_or_else(|| format!("`{path}` names no batches"))?;
     let mut actions = document["actions"].as_array().into_iter().flatten();

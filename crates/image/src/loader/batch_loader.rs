@@ -39,7 +39,7 @@ impl TransactionState {
 pub struct BatchLoader {
     record_seen_rule: RecordSeen,
     aborted_records: AbortedRecords,
-    /// Artificial bugs, injected to test the invariant checkers.
+    /// Deliberate bugs, injected to test the invariant checkers.
     mutants: Mutants,
     image: MetadataImage,
     /// `image` with the unpublished changes applied.
@@ -56,7 +56,7 @@ pub struct BatchLoader {
 }
 
 impl BatchLoader {
-    /// A loader with the empty image.
+    /// Creates a loader that starts from the empty image.
     pub fn new(rules: &Rules) -> Self {
         BatchLoader {
             record_seen_rule: rules.loader.record_seen,
@@ -96,7 +96,6 @@ impl BatchLoader {
         self.start_next_delta(provenance);
     }
 
-    /// Makes the accumulated image the base of the next delta.
     fn start_next_delta(&mut self, provenance: &Provenance) {
         self.image = self.pending_image.clone();
         self.has_seen_record = match self.record_seen_rule {
@@ -245,7 +244,7 @@ impl BatchLoader {
                     && let Some(current) = self.pending_image.features().metadata_version()
                     && next != current
                 {
-                    self.drop_credentials(dialect)?;
+                    self.drop_all_scram_credentials(dialect)?;
                 }
                 Ok(self.delta_bugs.apply(
                     &self.image,
@@ -258,8 +257,7 @@ impl BatchLoader {
         }
     }
 
-    /// Removes all SCRAM credentials. Only the injected bug `VersionChangeDropsUsers` calls this method.
-    fn drop_credentials(&mut self, dialect: &Dialect) -> Result<(), RecordFault> {
+    fn drop_all_scram_credentials(&mut self, dialect: &Dialect) -> Result<(), RecordFault> {
         for credential in self.pending_image.scram().clone().iter() {
             let removal = RemoveUserScramCredentialRecord {
                 name: credential.name.clone(),

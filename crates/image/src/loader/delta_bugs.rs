@@ -23,7 +23,7 @@ pub(super) struct DeltaBugs {
     changed_users: Vec<(i8, String)>,
     /// The topics that were both created and deleted in this delta, and not created again. Empty if the release has the fix.
     deleted_topics: BTreeSet<String>,
-    /// Whether a failed record has corrupted the delta, so that none of its changes apply.
+    /// Whether a failed `ClearElrRecord` has corrupted the delta, so that `finish` discards all of its changes.
     is_corrupt: bool,
 }
 

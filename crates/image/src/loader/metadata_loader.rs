@@ -19,8 +19,8 @@ use crate::parts::topics::TopicImage;
 use crate::read::decode_records_cached;
 use crate::{Alignment, Dialect, MetadataImage, Provenance, ReplayCache};
 
-/// How long the loader waits before it checks again whether it has caught up, if there are new publishers.
-const NEW_PUBLISHER_RETRY: Time = Time::from_millis(100);
+/// While publishers wait for their first image, the interval at which the loader checks whether it has caught up.
+const CATCH_UP_CHECK_INTERVAL: Time = Time::from_millis(100);
 
 /// The settings of a metadata loader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,7 +66,7 @@ pub struct Loader {
 }
 
 impl Loader {
-    /// A loader that has not read anything.
+    /// Creates a loader with the empty image and no publishers.
     pub fn new(config: LoaderConfig, rules: &Rules) -> Self {
         Loader {
             config,
@@ -120,7 +120,7 @@ impl Loader {
         &self.provenance
     }
 
-    /// The leader according to the last event.
+    /// The leader and epoch from the last `LeaderChange` event processed.
     pub fn leader_and_epoch(&self) -> LeaderAndEpoch {
         self.leader_and_epoch
     }
@@ -160,8 +160,8 @@ impl Loader {
         now: Time,
         raft: &mut impl RaftClient,
     ) -> Result<(), LoadingFault> {
-        let outcome = match self.publishers {
-            // As in Kafka, a timer that is due runs before the queued events (server-common/…/queue/KafkaEventQueue.java).
+        let result = match self.publishers {
+            // As in Kafka, a timer that is due runs before the queued events (`server-common/…/queue/KafkaEventQueue.java`).
             PublisherState::Waiting(at) if at <= now && !self.closed => {
                 self.initialize_publishers(now, raft)
             }
@@ -170,7 +170,7 @@ impl Loader {
                 None => Ok(()),
             },
         };
-        outcome.or_else(|fault| self.handle_fault(fault))
+        result.or_else(|fault| self.handle_fault(fault))
     }
 
     fn handle_fault(&mut self, fault: LoadingFault) -> Result<(), LoadingFault> {
@@ -196,12 +196,12 @@ impl Loader {
     ) -> Result<(), LoadingFault> {
         match event {
             Event::Commit(commit) => {
-                let outcome = self.load_commit(now, &commit, raft);
+                let result = self.load_commit(now, &commit, raft);
                 raft.close_reader(self.config.listener, commit.next_offset());
-                outcome
+                result
             }
             Event::LoadSnapshot(reader) => self.load_snapshot(now, &reader, raft),
-            // 4.3:metadata/…/image/loader/MetadataLoader.java closes the checkpoint without reading it.
+            // Kafka closes the bootstrap checkpoint without reading it (`4.3:metadata/…/image/loader/MetadataLoader.java`).
             Event::LoadBootstrap(_) => Ok(()),
             Event::LeaderChange(leader_and_epoch) => {
                 self.leader_and_epoch = leader_and_epoch;
@@ -224,7 +224,7 @@ impl Loader {
         )
     }
 
-    /// Loads the first batches of a commit through the cache, and returns the remaining batches.
+    /// Loads the leading batches that come from shared files through the cache, and returns the remaining batches.
     fn load_cached_prefix<'a>(
         &mut self,
         now: Time,
@@ -273,13 +273,13 @@ impl Loader {
         };
         let mut batch_loader = self.batch_loader.clone();
         let dialect = self.dialect;
-        let mut outcome = Ok(());
+        let mut result = Ok(());
         for batch in uncached_batches {
             let records =
                 match decode_records_cached(batch, Schemas::for_features(dialect.features)) {
                     Ok(records) => records,
                     Err(error) => {
-                        outcome = Err(LoadingFault::UnreadableBatch {
+                        result = Err(LoadingFault::UnreadableBatch {
                             image_offset: self.provenance.last_contained_offset,
                             reason: error.to_string(),
                         });
@@ -289,20 +289,20 @@ impl Loader {
             let mut publish = |loader: &BatchLoader, publication| {
                 self.maybe_publish(now, loader.has_seen_record(), publication, raft)
             };
-            outcome =
+            result =
                 batch_loader.load_batch(batch, &records, &dialect, &mut on_fault, &mut publish);
-            if outcome.is_err() {
+            if result.is_err() {
                 break;
             }
         }
-        if outcome.is_ok() {
-            outcome = batch_loader.maybe_flush(&mut |loader, publication| {
+        if result.is_ok() {
+            result = batch_loader.maybe_flush(&mut |loader, publication| {
                 self.maybe_publish(now, loader.has_seen_record(), publication, raft)
             });
         }
         self.batch_loader = batch_loader;
         self.faults.extend(logged_faults);
-        outcome
+        result
     }
 
     fn load_snapshot(
@@ -325,7 +325,7 @@ impl Loader {
         self.faults.extend(logged_faults);
         let log_time_ms = log_time_ms?;
         DeltaBugs::new(&self.safeguards).finish_snapshot(&self.image, &mut image);
-        // Entries that are not in the snapshot are deleted. They also count as changed.
+        // Mark all entries of the old image as changed, because the snapshot deletes those that it lacks.
         delta.brokers.extend(self.image.cluster().brokers.keys());
         delta
             .controllers
@@ -438,7 +438,7 @@ impl Loader {
     ) -> Result<(), LoadingFault> {
         let offset = self.provenance.last_contained_offset;
         if self.still_catching_up(self.batch_loader.has_seen_record(), offset, raft) {
-            self.publishers = PublisherState::Waiting(now + NEW_PUBLISHER_RETRY);
+            self.publishers = PublisherState::Waiting(now + CATCH_UP_CHECK_INTERVAL);
             return Ok(());
         }
         // If the image has no metadata.version, the publishers stay uninstalled.
