@@ -179,9 +179,9 @@ pub(crate) fn first_member_starts_with(path: &Path, prefix: &str) -> Option<bool
     let file = regular::open(path).ok()?.file;
     let head = read_head(&file).ok()?;
     let input = decompress(detect_compression(&head)?, head.as_slice().chain(file));
-    let (byte_limit, mut first) = (unpacked::ByteLimit::new(u64::MAX), vec![0; prefix.len()]);
-    let read = unpacked::LimitedReader::new(input, &byte_limit).read_exact(&mut first);
-    Some(read.is_ok() && first == prefix.as_bytes())
+    let (byte_limit, mut start) = (unpacked::ByteLimit::new(u64::MAX), vec![0; prefix.len()]);
+    let read = unpacked::LimitedReader::new(input, &byte_limit).read_exact(&mut start);
+    Some(read.is_ok() && start == prefix.as_bytes())
 }
 
 /// Calls `read(name, size, content)` for each wanted member of a previously read archive. Stops and returns `None` at the first error.
@@ -193,7 +193,7 @@ pub(crate) fn stream_members(
     let RegularFile { file, metadata } = regular::open(path).ok()?;
     let head = read_head(&file).ok()?;
     let input = input_from_start(detect_compression(&head)?, &file, metadata.len()).ok()?;
-    // The first pass has already applied the limits.
+    // The limits were already enforced when the archive was first read.
     let byte_limit = unpacked::ByteLimit::new(u64::MAX);
     let mut archive = tar::Archive::new(unpacked::LimitedReader::new(input, &byte_limit));
     for entry in archive.entries_with_seek().ok()? {

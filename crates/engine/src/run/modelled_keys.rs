@@ -81,12 +81,12 @@ pub(super) fn is_modelled(
         spec.parse_config(release, lines)
     };
     let value = lines.get(key).map(String::as_str);
-    let (Ok(config), Ok(before)) = (parse_with(value), parse_with(previous_value)) else {
+    let (Ok(config), Ok(previous)) = (parse_with(value), parse_with(previous_value)) else {
         // The configuration is invalid with the old or the new value, so assume that the key affects startup.
         return true;
     };
     let preflight_results = |config: &ServerConfig| (exit_causes(config), may_reject(config));
-    if preflight_results(&config) != preflight_results(&before) {
+    if preflight_results(&config) != preflight_results(&previous) {
         return true;
     }
     let is_controller = config.has_role(ProcessRole::Controller);
@@ -97,13 +97,13 @@ pub(super) fn is_modelled(
     {
         return false;
     }
-    let is_real = release.runs_on_jars() && is_controller;
+    let runs_on_jars = release.runs_on_jars() && is_controller;
     if UNTYPED_KEYS.contains(&key)
         || may_reject(&config) && SECURITY_KEYS.contains(&split_listener_prefix(key).1)
-        || is_real
+        || runs_on_jars
             && REAL_NODE_PREFIXES
                 .iter()
-                .any(|start| key.starts_with(start))
+                .any(|prefix| key.starts_with(prefix))
     {
         return true;
     }
@@ -111,7 +111,7 @@ pub(super) fn is_modelled(
     let others =
         probe_values(value.unwrap_or("1")).filter_map(|other| parse_with(Some(&other)).ok());
     let is_required = || parse_with(None).is_err();
-    std::iter::once(before)
+    std::iter::once(previous)
         .chain(others)
         .any(|other| typed_fields(other) != config)
         || is_required()

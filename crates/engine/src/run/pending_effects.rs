@@ -10,7 +10,7 @@ use super::effects::{Effect, Expectation, is_bit_flip};
 use crate::observer::ResponseCode;
 
 impl Run {
-    /// Whether the command selects this node individually. For a group such as `all`, an effect on any member is enough.
+    /// Whether the command selects this node individually. For a selector such as `all`, an effect on any of its nodes is enough.
     pub(super) fn selects_individually(&self, nodes: &Nodes, id: NodeId) -> bool {
         use NodeSelector::{All, Brokers, Controllers, Followers};
         let mut single = nodes
@@ -20,7 +20,7 @@ impl Run {
         single.any(|selector| self.selector_matches(selector.value, id))
     }
 
-    /// Registers a pending effect on node `id`. An individually selected node needs an effect of its own.
+    /// Registers a pending effect on node `id`. An individually selected node starts a new group, as one effect satisfies a whole group.
     pub(super) fn expect_effect_on(&mut self, nodes: &Nodes, id: NodeId, expected: Expectation) {
         if self.selects_individually(nodes, id) {
             self.effects.group += 1;
@@ -65,16 +65,16 @@ impl Run {
         if armed.len() == 0 {
             return;
         }
-        let mut unused_flips = self
+        let mut ineffective_flips = self
             .world
             .disk_mut(id)
             .map_or(0, SimDisk::take_ineffective_flips);
         self.effects.settle(|expected| match expected {
             Expectation::Fault(node, fault) if *node == id => {
                 let has_fired = !armed.next()?;
-                let is_unused = has_fired && is_bit_flip(fault) && unused_flips > 0;
-                unused_flips -= u64::from(is_unused);
-                Some(has_fired && !is_unused)
+                let is_ineffective = has_fired && is_bit_flip(fault) && ineffective_flips > 0;
+                ineffective_flips -= u64::from(is_ineffective);
+                Some(has_fired && !is_ineffective)
             }
             _ => None,
         });
@@ -148,8 +148,7 @@ impl Run {
         }
     }
 
-    /// Checks pauses and clock drifts, which have an effect only if time passes, and the settings that were just read. It is
-    /// called before and after each action.
+    /// Checks newly read settings, and pauses and clock drifts, which have an effect only if time passes. Runs around each action.
     pub(super) fn check_pending_effects(&mut self) {
         let mut settings = std::mem::take(&mut self.effects.settings);
         settings.mark_effective(self.spec(), &self.world);
@@ -212,7 +211,7 @@ impl Run {
             .collect()
     }
 
-    /// The refusal that `expect response` permits: that of the last request, whatever its response was. `None` if none was sent.
+    /// Identifies the last request, so that `expect response` can permit its refusal, if it was refused. `None` if there is no request.
     pub(crate) fn last_refusal(&self) -> Option<super::Refusal> {
         self.last_request
             .map(|last| super::Refusal::Request(last.number))

@@ -46,6 +46,7 @@ impl Run {
                 .select_all(nodes)
                 .into_iter()
                 .filter_map(|id| self.machine(id));
+            // A single word may be the name of an exception class, which real nodes report too.
             text.contains(' ')
                 && machines.any(|machine| {
                     is_real(machine)
@@ -116,7 +117,7 @@ impl Run {
 
     fn model_only_start_feature(&self, id: NodeId, release: Release) -> Option<&'static str> {
         let (spec, machine) = (self.spec(), self.machine(id)?);
-        let is_read = |fault: &world::DiskFault| {
+        let is_read_fault = |fault: &world::DiskFault| {
             fault
                 .operation
                 .is_some_and(|operation| !operation.changes_disk())
@@ -134,7 +135,7 @@ impl Run {
                 .disk()
                 .armed_faults()
                 .iter()
-                .any(is_read)
+                .any(is_read_fault)
                 .then_some("a fault at a read")
         }
     }

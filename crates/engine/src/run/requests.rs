@@ -65,6 +65,7 @@ impl Run {
             number: Some(number),
             code: None,
         });
+        // The response decides only the outcome of the `single` change, so all other changes are inconclusive from the start.
         let possible = possible
             .iter()
             .map(|change| (change, Some(AdminOutcome::INCONCLUSIVE)));

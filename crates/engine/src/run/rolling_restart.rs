@@ -34,7 +34,7 @@ impl RollingRestart {
         self
     }
 
-    /// What must hold before a restarted broker has recovered; empty if `id` is not a broker. Other brokers are ignored, because
+    /// What must hold for a restarted broker to count as recovered; empty if `id` is not a broker. Other brokers are ignored, because
     /// one that stays down would block the restart.
     pub fn broker_recovery_facts(run: &Run, id: NodeId) -> Vec<Fact> {
         if run.has_role(id, ProcessRole::Broker) {

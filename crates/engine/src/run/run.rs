@@ -47,15 +47,14 @@ pub struct Run {
     pub(super) placeholders: IdPlaceholders,
     /// The file contents saved by `copy`, by name.
     pub(super) copies: BTreeMap<String, Bytes>,
-    /// The disks saved by `back-up`, by name.
     pub(super) backups: BTreeMap<String, SimDisk>,
-    /// The input files of `load` actions, by path.
     pub(super) input_files: BTreeMap<String, Files>,
     /// One pool of shared files for all disks, because files can move between nodes.
     pub(crate) shared_files: disk::SharedFiles,
     /// How often the storage tool has been invoked. Each invocation generates ids from its own random stream.
     pub(super) format_count: u32,
     pub(crate) effects: Effects,
+    /// The receiver, command text and kind of each unanswered request, by request number.
     pub(super) open_requests: BTreeMap<u32, (NodeId, String, CommandKind)>,
     /// `None` if the last request command did not send a request.
     pub(super) last_request: Option<LastRequest>,
@@ -67,7 +66,7 @@ pub struct Run {
     /// The time that an interrupted run reports, although its world no longer advances.
     pub(super) time_after_stop: Option<Time>,
     pub(super) machineless_brokers: RegisteredBrokers,
-    /// See [`Self::stop_at`].
+    /// The time at which the run is interrupted; see [`Self::stop_at`].
     pub(super) horizon: Time,
     pub(super) stops_at_endless_loop: bool,
     /// The span of the first command that changes metadata, and the request counts before it: `(checked by invariant LIN-3, sent)`.
@@ -247,7 +246,7 @@ impl Run {
         Ok(())
     }
 
-    // ── Advancing time ──────────────────────────────────────────────────────────────────────────────────────────────
+    // ── Observation ─────────────────────────────────────────────────────────────────────────────────────────────────
 
     /// Updates the observer after an action has changed a machine.
     pub fn observe(&mut self, id: NodeId) {
@@ -276,6 +275,7 @@ impl Run {
         }
     }
 
+    /// Updates the observer after an event. Returns the node on which the event occurred, if any.
     pub(super) fn observe_touched(&mut self) -> Option<NodeId> {
         let event_node = self.world.touched_machine().map(Machine::id);
         if self

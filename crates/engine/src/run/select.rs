@@ -34,7 +34,6 @@ impl Run {
         self.world.machines().filter_map(Machine::process)
     }
 
-    /// The process of a node; `None` if the node is down.
     pub(crate) fn process(&self, id: NodeId) -> Option<NodeView<'_>> {
         self.world.machine(id)?.process()
     }
@@ -98,7 +97,7 @@ impl Run {
         self.processes().filter(follows).map(NodeView::id).min()
     }
 
-    /// The simulated node of the current leader; `None` if there is none, or if it runs Kafka's jars instead of the model.
+    /// The modelled node of the current leader; `None` if there is none, or if it runs Kafka's jars instead of the model.
     pub fn leading_node(&self) -> Option<&node::Node> {
         self.leading_process()?.model()
     }
@@ -126,7 +125,7 @@ impl Run {
             .is_some_and(|machine| machine.has_role(role))
     }
 
-    /// The simulated node of the [active](Self::active) controller; `None` if there is none, or if it runs Kafka's jars.
+    /// The modelled node of the [active](Self::active) controller; `None` if there is none, or if it runs Kafka's jars.
     pub fn active_node(&self) -> Option<&node::Node> {
         self.active_process()?.model()
     }

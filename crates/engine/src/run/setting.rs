@@ -35,7 +35,7 @@ pub struct ClusterSpec {
     pub controllers: Vec<NodeId>,
     /// Controllers that are not voters.
     pub observers: Vec<NodeId>,
-    /// The nodes with the broker role, including combined nodes. If it is empty, no broker runs.
+    /// The nodes with the broker role, including combined nodes. Brokers from `start-broker` are not listed here.
     pub brokers: Vec<NodeId>,
     pub quorum: QuorumKind,
     /// The initial time of every node's clock, in ms since 1970.
@@ -153,6 +153,7 @@ impl ClusterSpec {
         self.release = release;
     }
 
+    /// Whether this default behaviour applies in the scenario's language version.
     pub(crate) fn has_default(&self, default: VersionDefault) -> bool {
         self.version >= default.since()
     }
@@ -285,7 +286,7 @@ impl ClusterSpec {
             || !self.variation.varied.is_empty()
     }
 
-    /// The rules of a release, with the known bugs that the scenario adds or removes.
+    /// The rules of a release, after applying the declared and overridden known bugs, the variation, and the rule changes.
     pub fn rules(&self, release: Release) -> Rules {
         thread_local!(static CACHE: RecentResults<Rules> = const { RecentResults::new() });
         let build = || {
@@ -301,7 +302,7 @@ impl ClusterSpec {
                 });
             Ok::<_, Infallible>(self.forced_bugs.apply_to(rules.clone()).unwrap_or(rules))
         };
-        // Real jars bypass the cache, because they can share a name with a modelled release. Changing a rule must not unbind the jars.
+        // Real jars bypass the cache, because they can share a name with a modelled release. Their rules must still refer to the jars.
         let Ok(mut rules) = if release.runs_on_jars() {
             build().map(|mut rules| {
                 rules.release = release;

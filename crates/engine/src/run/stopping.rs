@@ -13,14 +13,13 @@ pub(super) const STOP_CHECK_INTERVAL: u64 = 256;
 ///
 /// An interrupted scenario returns an error. The outcome of an interrupted random run is meaningless and must be discarded.
 pub fn until_stopped<R>(should_stop: fn() -> bool, work: impl FnOnce() -> R) -> R {
-    let _restore = Restore(SHOULD_STOP.replace(should_stop));
+    let _restore = RestoreOnDrop(SHOULD_STOP.replace(should_stop));
     work()
 }
 
-/// Restores the previous function, even if the stack unwinds.
-struct Restore(fn() -> bool);
+struct RestoreOnDrop(fn() -> bool);
 
-impl Drop for Restore {
+impl Drop for RestoreOnDrop {
     fn drop(&mut self) {
         SHOULD_STOP.set(self.0);
     }

@@ -60,18 +60,18 @@ impl Run {
         let last_open_number = self.open_requests.keys().next_back().copied();
         self.last_request = None;
         self.send_requests(action, span)?;
-        let sent = self
+        let sent_numbers = self
             .open_requests
             .keys()
             .rev()
             .take_while(|number| Some(**number) > last_open_number);
-        let expected = if *action == ClientAction::INJECT_EXCEPTION {
+        let expectation_for = if *action == ClientAction::INJECT_EXCEPTION {
             Expectation::InjectedError
         } else {
             Expectation::Response
         };
-        for number in sent {
-            self.effects.add_pending(expected(*number));
+        for number in sent_numbers {
+            self.effects.add_pending(expectation_for(*number));
         }
         if self.last_request.is_none() {
             self.effects.no_effect("no request was sent");
@@ -350,7 +350,6 @@ impl Run {
     }
 }
 
-/// The request for an action that needs no cluster state; `None` for other actions.
 fn stateless_request(action: &ClientAction) -> Option<ControllerRequest> {
     Some(match action {
         ClientAction::CreateTopic { name, partitions } => {

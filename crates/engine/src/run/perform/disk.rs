@@ -154,7 +154,6 @@ impl Run {
         Ok(())
     }
 
-    /// Fails if the node is running, because a disk in use must not be modified.
     pub(super) fn ensure_down(&self, id: NodeId, span: &Span) -> Result<(), Problem> {
         if self.is_up(id) {
             return Err(
@@ -165,7 +164,6 @@ impl Run {
         Ok(())
     }
 
-    /// Reports a command's change to a disk to the observer. `before` is the disk before the command.
     pub(super) fn report_disk_change(&mut self, id: NodeId, before: SimDisk, change: DiskChange) {
         let now = self.now();
         self.register_ids(id);

@@ -48,7 +48,7 @@ impl Run {
             let directory_id =
                 (format.voters == Some(FormatVoters::Standalone)).then(|| self.directory_id(id));
             let rules = self.spec.rules(release);
-            let was_blank = self.machine(id).and_then(meta_properties_of).is_none();
+            let was_unformatted = self.machine(id).and_then(meta_properties_of).is_none();
             let Some(disk) = self.world.disk_mut(id) else {
                 continue;
             };
@@ -62,14 +62,14 @@ impl Run {
             let before = disk.clone();
             let result = tool.run(disk);
             let (message, effect) = (result.to_string(), result.effect());
-            let (formatted_version, outcome) = match result {
+            let (formatted_version, result_to_check) = match result {
                 ToolResult::Formatted(version) => (Some(version.version), Some(Ok(()))),
-                ToolResult::Refused(why) => (None, Some(Err(why)).filter(|_| was_blank)),
+                ToolResult::Refused(why) => (None, Some(Err(why)).filter(|_| was_unformatted)),
                 ToolResult::AlreadyFormatted | ToolResult::Failed(_) => (None, None),
             };
             disk.recover();
             disk.sync_all();
-            let change = match outcome {
+            let change = match result_to_check {
                 Some(Ok(())) => DiskChange::Formatted,
                 Some(Err(_)) => DiskChange::LeftUnformatted,
                 None => DiskChange::Edited,
@@ -79,7 +79,7 @@ impl Run {
                 self.report_format(id, format, version, &rules);
             }
             if is_controller {
-                self.check_format(id, format, &rules, outcome);
+                self.check_format(id, format, &rules, result_to_check);
             }
             had_effect |= effect != Effect::None;
             if effect != Effect::None || self.selects_individually(&format.nodes, id) {

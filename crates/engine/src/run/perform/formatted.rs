@@ -14,15 +14,15 @@ use crate::observer::{checkpoint_content, legacy_records};
 use crate::run::Run;
 
 impl Run {
-    /// In strict mode, compares the tool's `outcome` with the reference model of `kafka-storage format`. `None` skips the comparison.
+    /// In strict mode, compares the tool's `result` with the reference model of `kafka-storage format`. `None` skips the comparison.
     pub(super) fn check_format(
         &mut self,
         id: NodeId,
         format: &Format,
         rules: &Rules,
-        outcome: Option<Result<(), String>>,
+        result: Option<Result<(), String>>,
     ) {
-        let Some(outcome) = outcome.filter(|_| self.spec.is_strict) else {
+        let Some(result) = result.filter(|_| self.spec.is_strict) else {
             return;
         };
         let has_quorum_options =
@@ -52,7 +52,7 @@ impl Run {
         let inspection = Inspection::Formatted {
             options: &options,
             table: rules.features,
-            outcome: match &outcome {
+            outcome: match &result {
                 Ok(()) => Ok(records.as_deref().unwrap_or_default()),
                 Err(refusal) => Err(refusal),
             },

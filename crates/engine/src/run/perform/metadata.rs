@@ -53,9 +53,9 @@ impl Run {
         let image = node.newest_image();
         let directory = |broker, number: u32| {
             let record = image.cluster().broker(broker).zip(number.checked_sub(1));
-            let record =
+            let id =
                 record.and_then(|(record, index)| record.log_dirs.get(index as usize).copied());
-            record.unwrap_or_else(|| {
+            id.unwrap_or_else(|| {
                 self.seeded_id(&format!("lost directory {number} of broker {broker}"))
             })
         };
@@ -163,28 +163,28 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
         .map(|record| NodeId(record.leader))
         .filter(|leader| leader.0 >= 0);
     let sender = sender.or(leader).or(isr.first().copied())?;
-    let skew = |epoch| i32::from(*wrong_epoch == Some(epoch));
+    let off_by = |epoch| i32::from(*wrong_epoch == Some(epoch));
     let mut isr: Vec<(i32, i64)> = isr
         .iter()
         .map(|id| (id.0, broker_epoch(image, *id)))
         .collect();
     if let Some((_, epoch)) = isr.last_mut() {
-        *epoch -= i64::from(skew(WrongEpoch::OldReplica));
+        *epoch -= i64::from(off_by(WrongEpoch::OldReplica));
     }
     let change = IsrChange {
         partition: *partition,
         leader_epoch: record
             .map_or(0, |partition| partition.leader_epoch)
-            .wrapping_add(skew(WrongEpoch::NewLeader) - skew(WrongEpoch::OldLeader)),
+            .wrapping_add(off_by(WrongEpoch::NewLeader) - off_by(WrongEpoch::OldLeader)),
         partition_epoch: record
             .map_or(0, |partition| partition.partition_epoch)
-            .wrapping_add(skew(WrongEpoch::NewPartition) - skew(WrongEpoch::OldPartition)),
+            .wrapping_add(off_by(WrongEpoch::NewPartition) - off_by(WrongEpoch::OldPartition)),
         isr,
         recovery_state: i8::from(*is_recovering),
     };
     Some(ControllerRequest::AlterPartition(AlterPartition {
         broker: sender.0,
-        broker_epoch: broker_epoch(image, sender) - i64::from(skew(WrongEpoch::OldBroker)),
+        broker_epoch: broker_epoch(image, sender) - i64::from(off_by(WrongEpoch::OldBroker)),
         form: TopicAddressing::ById,
         topics: vec![AlteredTopic {
             name: String::new(),

@@ -65,8 +65,8 @@ impl Run {
         }
     }
 
-    fn change_network(&mut self, network: &NetworkAction, span: &Span) {
-        match network {
+    fn change_network(&mut self, action: &NetworkAction, span: &Span) {
+        match action {
             NetworkAction::Cut(a, b) => {
                 let (a, b) = (self.select_side(a, span), self.select_side(b, span));
                 self.cut_between(&a, &b, span);
@@ -147,8 +147,9 @@ impl Run {
         let (a, b) = (self.select_side(a, span), self.select_side(b, span));
         let links = links_between(&a, &b);
         self.warn_if_no_link(&a, &b, span);
-        let is_busy = |link: &Direction| self.world.has_requests_between(link.from, link.to);
-        if !links.iter().any(is_busy) {
+        let has_open_requests =
+            |link: &Direction| self.world.has_requests_between(link.from, link.to);
+        if !links.iter().any(has_open_requests) {
             self.effects
                 .no_effect("no request is in flight between these nodes");
         }
@@ -191,6 +192,7 @@ impl Run {
             _ if directions.iter().all(is_unchanged) => {
                 self.effects.no_effect("the name already resolves this way");
             }
+            // Breaking a connection with a request in flight already counts as an effect.
             _ if directions
                 .iter()
                 .any(|direction| self.world.has_requests_between(direction.from, name)) => {}

@@ -32,7 +32,7 @@ pub(super) enum ToolResult {
     Formatted(&'static MetadataVersionInfo),
     AlreadyFormatted,
     Refused(String),
-    /// The disk has returned an error.
+    /// A disk operation has failed, or the real tool could not be run.
     Failed(String),
 }
 
@@ -97,14 +97,13 @@ impl Tool<'_> {
             }
             None => {}
         }
-        let zero_checkpoint_path = path::join(
+        let bootstrap_path = path::join(
             METADATA_LOG_DIR_NAME,
             &snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID),
         );
         let directories = self.config.all_directories();
         let paths = directories.iter().flat_map(|dir| {
-            [zero_checkpoint_path.as_str(), raft_log::legacy::FILE_NAME]
-                .map(|name| path::join(dir, name))
+            [bootstrap_path.as_str(), raft_log::legacy::FILE_NAME].map(|name| path::join(dir, name))
         });
         let mut records = paths
             .filter_map(|path| disk.peek(&path))
