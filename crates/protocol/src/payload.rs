@@ -39,7 +39,7 @@ pub struct Sender<'a> {
     pub connection: Connection,
 }
 
-/// How the API version of a request is chosen: negotiated, or fixed by the sender.
+/// How the API version of a request is chosen: by negotiation, or fixed by the sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Versions<'a> {
     /// The newest versions that both sides support. The [`RaftRules`] list the versions of the sender's Kafka release.
@@ -176,7 +176,7 @@ impl Payload {
         }
     }
 
-    /// Hashes the message into `digest`, the fingerprint by which simulation runs are compared.
+    /// Hashes the message's type and main fields into `digest`, the fingerprint by which simulation runs are compared.
     pub fn digest(&self, digest: &mut Digest) {
         digest.write_bytes(self.kind().as_bytes());
         match self {
@@ -272,7 +272,7 @@ fn response_kind(response: &Response) -> &'static str {
     }
 }
 
-/// The finalized features in the response to an `ApiVersions` request, without kraft.version.
+/// The finalized features in the response to an `ApiVersions` request, without `kraft.version`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FinalizedFeatures {
     /// The metadata offset at which the features last changed; `None` if they are not known yet.

@@ -32,13 +32,12 @@ pub enum WireFault {
     Unmodelled(#[from] Unmodelled),
 }
 
-/// The size assumed for a message that is not encoded.
-const DEFAULT_SIZE_BYTES: u64 = 100;
+const FALLBACK_FRAME_BYTES: u64 = 100;
 
 /// Encodes and decodes a message in the API version that two Kafka releases, described by `sender` and `receiver`, negotiate.
 ///
-/// Three kinds of message are returned unchanged: requests that the negotiated version cannot represent (the simulated receiver
-/// rejects them), admin responses (encoding would lose details of their errors), and simulator-only requests, which have no RPC.
+/// Returned unchanged are: messages with no common version, requests that the version cannot represent (the simulated receiver
+/// rejects them), admin and broker responses (encoding would lose error details), feature queries, and simulator-only requests.
 pub fn round_trip(
     payload: Payload,
     sender: &Rules,
@@ -103,7 +102,7 @@ pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
         let version = version_between(api, sender, receiver)?;
         encode_frame(version, correlation_id, message).ok()
     });
-    encoded.map_or(DEFAULT_SIZE_BYTES, |frame| frame.len() as u64)
+    encoded.map_or(FALLBACK_FRAME_BYTES, |frame| frame.len() as u64)
 }
 
 /// The correlation id and wire message of a Raft or controller registration payload; `None` for other payloads.

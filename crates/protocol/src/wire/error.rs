@@ -61,7 +61,7 @@ pub enum DecodeError {
         expected: &'static str,
         found: String,
     },
-    /// The batches in a fetch response are corrupt. Positions are relative to the first batch.
+    /// The record batches in a fetch response are corrupt. Positions are relative to the first batch.
     #[error("FetchResponse.responses[0].partitions[0].records: {0}")]
     Records(#[from] CorruptBatch),
 }

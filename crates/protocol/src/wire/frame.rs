@@ -151,7 +151,7 @@ impl Frame<ResponseHeader> {
     pub fn decode(api: Api, version: i16, frame: &Bytes) -> Result<Self, DecodeError> {
         let mut input = Reader::shared(frame, 0);
         let correlation_id = read_header_field("correlationId", &mut input)?;
-        let unknown = read_unknown_tags(response_header_encoding(api, version), &mut input)?;
+        let unknown = read_header_tags(response_header_encoding(api, version), &mut input)?;
         let (message, unknown_tagged_fields) =
             decode_from(api.response(), version, frame, input.position())?;
         Ok(Frame {
@@ -193,7 +193,7 @@ impl RequestPrefix {
         let mut input = Reader::shared(frame, 0);
         Self::read(&mut input)?;
         read_header_field::<Option<String>>("clientId", &mut input)?;
-        read_unknown_tags(layout.encoding, &mut input)?;
+        read_header_tags(layout.encoding, &mut input)?;
         let root = Path::Root("request");
         let data = F::read_fields(&root, layout, &mut input)?;
         input.finish(&root)?;
@@ -282,11 +282,11 @@ fn read_request_header(input: &mut Reader<'_>) -> Result<RequestHeader, DecodeEr
         version,
         correlation_id: read_header_field("correlationId", input)?,
         client_id: read_header_field("clientId", input)?,
-        unknown_tagged_fields: read_unknown_tags(api.layout(version).encoding, input)?,
+        unknown_tagged_fields: read_header_tags(api.layout(version).encoding, input)?,
     })
 }
 
-fn read_unknown_tags(
+fn read_header_tags(
     encoding: Encoding,
     input: &mut Reader<'_>,
 ) -> Result<TaggedFields, records::DecodeError> {

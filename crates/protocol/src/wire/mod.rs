@@ -2,7 +2,7 @@
 //!
 //! [`crate::message`] describes each message once, field by field. The description defines the bytes in every
 //! version, the names in Kafka's JSON, and the values that a version cannot represent. Before memory is allocated,
-//! every length is compared with the number of remaining bytes. Every error reports the position and the field. Unknown
+//! every length is compared with the number of remaining bytes. Syntax errors report the position and the field. Unknown
 //! tagged fields are returned separately from the message. Two kinds of input are errors here but accepted by Kafka:
 //! text that is not UTF-8, and a tagged field whose stated size differs from its content.
 //!

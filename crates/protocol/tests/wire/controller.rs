@@ -95,7 +95,7 @@ pub(crate) fn requests() -> Vec<ControllerRequest> {
     ]
 }
 
-/// One request for each variant that [`requests`] lacks. The numbers in ACLs and SCRAM credentials are Kafka's enum codes.
+/// The remaining request variants with a [`ControllerApi`]. The numbers in ACLs and SCRAM credentials are Kafka's enum codes.
 pub(crate) fn additional_requests() -> Vec<ControllerRequest> {
     let text = |text: &str| text.to_owned();
     let dry_run = Execution::ValidateOnly;

@@ -25,8 +25,8 @@ use crate::wire::{Api, DecodeError, Message};
 /// `request` was sent as `api` in `version`. The result has the correlation id of `request`, not that of the frame.
 ///
 /// Errors keep their code. If the wire lacks the fields of the matching
-/// [`RequestError`](crate::controller::RequestError) variant, the catch-all `RequestError::Refused` is used. Old versions report
-/// a created topic with a zero id and no configs. `UPDATE_FEATURES` before version 2 always has a result for each feature.
+/// [`RequestError`](crate::controller::RequestError) variant, the catch-all `RequestError::Refused` is used. A created topic has
+/// a zero id before version 7 of `CREATE_TOPICS`, and no configs before version 5. `UPDATE_FEATURES` has per-feature results up to v1.
 ///
 /// Fails on unknown tagged fields, on results that do not match the requested items, and on values that [`Payload`] cannot hold.
 pub fn decode_reply(

@@ -19,8 +19,7 @@ use crate::wire::controller_rpc::{
 };
 use crate::wire::{DecodeError, Message};
 
-/// The last version of `UPDATE_FEATURES` with a result for each feature.
-const LAST_VERSION_WITH_RESULTS: i16 = 1;
+const LAST_VERSION_WITH_PER_FEATURE_RESULTS: i16 = 1;
 
 /// The outer error means that the response cannot be converted; the inner error is the controller's rejection of the request.
 pub(super) fn to_outcome(
@@ -159,7 +158,7 @@ fn updated_features(
     version: i16,
 ) -> ResponseResult {
     status!(data).check_top_level()?;
-    if version > LAST_VERSION_WITH_RESULTS {
+    if version > LAST_VERSION_WITH_PER_FEATURE_RESULTS {
         return Ok(ControllerResponse::FeaturesUpdated);
     }
     let names = request.updates.iter().map(|update| &update.feature);
@@ -182,7 +181,7 @@ fn heartbeat_reply(request: &BrokerHeartbeat, data: &BrokerHeartbeatResponse) ->
     Ok(ControllerResponse::Heartbeat(HeartbeatReply {
         is_caught_up: data.is_caught_up,
         is_fenced: data.is_fenced,
-        // This flag is not on the wire. It is true for an unfenced broker that requested a shutdown and may not stop yet.
+        // This flag is not on the wire. It is true for an unfenced broker that requested a shutdown and must still wait.
         in_controlled_shutdown: wants_shutdown && !data.is_fenced && !data.should_shut_down,
         should_shut_down: data.should_shut_down,
     }))

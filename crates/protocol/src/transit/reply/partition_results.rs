@@ -59,7 +59,7 @@ pub(super) fn elected_leaders(
         .find_map(|result| result.error_message.clone());
     Status::new(data.error_code, message).check_top_level()?;
     if version == 0 {
-        // `POLICY_VIOLATION` for every partition means that the whole request would write too many records.
+        // `POLICY_VIOLATION` for every partition means that the whole request was rejected for generating too many records.
         let statuses: Vec<Status> = items.map(|result| status!(result)).collect();
         check_request_wide_error(&statuses, Some(Errors::POLICY_VIOLATION))?;
     }
@@ -121,7 +121,7 @@ pub(super) fn altered_partitions(
                 requested_topic.ok_or_else(unknown_topic)?.id
             }
         };
-        response_items.push((id, topic.partitions.iter().map(to_state_outcome)));
+        response_items.push((id, topic.partitions.iter().map(to_isr_outcome)));
     }
     let requested = request.topics.iter().flat_map(|topic| {
         let items = topic.partitions.iter();
@@ -131,7 +131,7 @@ pub(super) fn altered_partitions(
     Ok(ControllerResponse::PartitionsAltered(decoded))
 }
 
-fn to_state_outcome(result: &IsrPartitionResult) -> DecodeResult<PartitionOutcome<PartitionState>> {
+fn to_isr_outcome(result: &IsrPartitionResult) -> DecodeResult<PartitionOutcome<PartitionState>> {
     let partition_state = PartitionState {
         leader: result.leader_id,
         leader_epoch: result.leader_epoch,

@@ -25,8 +25,8 @@ use crate::wire::controller_rpc::{
 };
 
 /// The request-level error for a request that would write too many records.
-const BATCH_LIMIT_ERROR: Option<Errors> = Some(Errors::POLICY_VIOLATION);
-/// The first version of `CREATE_TOPICS` whose response has the numbers of partitions and replicas.
+const TOO_MANY_RECORDS: Option<Errors> = Some(Errors::POLICY_VIOLATION);
+/// The first version of `CREATE_TOPICS` whose response has the partition count and the replication factor.
 const FIRST_VERSION_WITH_COUNTS: i16 = 5;
 
 /// Converts the items' statuses to results, in response order. Fails if their keys differ from `requested_keys`, or if all items repeat
@@ -70,7 +70,7 @@ pub(super) fn created_topics(
         .topics
         .iter()
         .map(|topic| (topic.name.clone(), status!(topic)));
-    let results = to_outcomes(names(), items.collect(), BATCH_LIMIT_ERROR)?;
+    let results = to_outcomes(names(), items.collect(), TOO_MANY_RECORDS)?;
     let mut by_name: BTreeMap<&String, Vec<&ConfiguredTopic>> = BTreeMap::new();
     for topic in &request.topics {
         by_name.entry(&topic.topic.name).or_default().push(topic);
@@ -163,8 +163,7 @@ pub(super) fn created_partitions(
         .results
         .iter()
         .map(|result| (result.name.clone(), status!(result)));
-    to_outcomes(names, items.collect(), BATCH_LIMIT_ERROR)
-        .map(ControllerResponse::PartitionsCreated)
+    to_outcomes(names, items.collect(), TOO_MANY_RECORDS).map(ControllerResponse::PartitionsCreated)
 }
 
 fn resource_outcomes(
@@ -208,7 +207,7 @@ pub(super) fn altered_configs(
         .iter()
         .map(|(resource, _)| resource)
         .collect();
-    resource_outcomes(&resources, data, BATCH_LIMIT_ERROR).map(ControllerResponse::ConfigsAltered)
+    resource_outcomes(&resources, data, TOO_MANY_RECORDS).map(ControllerResponse::ConfigsAltered)
 }
 
 /// Like [`to_outcomes`], for ACL results, which are matched to the request by index.
@@ -223,7 +222,7 @@ fn to_indexed_outcomes(
 
 pub(super) fn created_acls(request: &[AclBinding], data: &CreateAclsResponse) -> ResponseResult {
     let items = data.results.iter().map(|result| status!(result));
-    let results = to_indexed_outcomes(request.len(), items, BATCH_LIMIT_ERROR)?;
+    let results = to_indexed_outcomes(request.len(), items, TOO_MANY_RECORDS)?;
     let results = results.into_iter().map(|(_, outcome)| outcome);
     Ok(ControllerResponse::AclsCreated(results.collect()))
 }
@@ -285,7 +284,7 @@ pub(super) fn altered_quotas(
         (entity.collect::<QuotaEntity>(), status!(entry))
     });
     let entities = request.entries.iter().map(|(entity, _)| entity);
-    to_outcomes(entities, items.collect(), BATCH_LIMIT_ERROR)
+    to_outcomes(entities, items.collect(), TOO_MANY_RECORDS)
         .map(ControllerResponse::ClientQuotasAltered)
 }
 

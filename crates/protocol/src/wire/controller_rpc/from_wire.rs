@@ -20,7 +20,7 @@ use crate::controller::{
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
-/// A valid message that cannot be converted: a response, or a request for something unimplemented. The string says which.
+/// A valid message that cannot be converted: a response, or a request for something unimplemented. The string describes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the model does not serve {0}")]
 #[non_exhaustive]

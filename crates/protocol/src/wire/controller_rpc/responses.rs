@@ -37,7 +37,7 @@ macro_rules! status_response {
 }
 
 impl ControllerMessage {
-    /// The wire response that carries `result` for this request; `None` if `self` is not a request.
+    /// The wire response that carries `result`. `self` must be the request; if it is a response, this may return `None`.
     pub fn response(&self, result: &ControllerResponse) -> Option<Self> {
         use ControllerResponse as Resp;
         Some(match result {
@@ -119,7 +119,7 @@ impl ControllerMessage {
         })
     }
 
-    /// A response with this error for the whole request and for each of its items, such as topics; `None` if `self` is not a request.
+    /// A response with this error, at the top level or in each item (such as a topic), depending on the API. `None` for a response.
     pub fn error_response(&self, error_code: Errors, message: Option<&str>) -> Option<Self> {
         let error = || (error_code, message.map(str::to_owned));
         Some(match self {

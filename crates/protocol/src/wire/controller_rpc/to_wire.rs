@@ -142,7 +142,7 @@ fn heartbeat(heartbeat: &BrokerHeartbeat) -> ControllerMessage {
 
 fn update_features(update: &UpdateFeatures, version: i16) -> ControllerMessage {
     let feature_updates = map_all(&update.updates, |change| {
-        // Version 0 has `allowDowngrade` instead of `upgradeType`, which then keeps its default of 1.
+        // Version 0 requests a safe downgrade with `allowDowngrade`. It lacks `upgradeType`, which must keep its default of 1.
         let allow_downgrade = version == 0 && change.upgrade_type == UpgradeType::SafeDowngrade;
         let upgrade_type =
             (1..=3).find(|code| UpgradeType::from_code(*code) == change.upgrade_type);
