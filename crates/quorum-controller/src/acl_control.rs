@@ -19,7 +19,8 @@ use crate::result::{ControllerResult, WriteFailure, api_failure, check_record_li
 use crate::rng::IdSource;
 use crate::view::View;
 
-// Wire codes of the enums in `4.4:clients/…/common/acl` and `common/resource`.
+// Wire codes of the enums in `4.4:clients/…/common/acl` and `common/resource`. `UNKNOWN` and `ANY` are common to all four enums.
+// `MATCH`, `LITERAL` and `PREFIXED` are pattern types.
 const UNKNOWN: i8 = 0;
 const ANY: i8 = 1;
 const MATCH: i8 = 2;

@@ -111,7 +111,6 @@ pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, Activa
 }
 
 impl Activation {
-    /// The records to append to the log, with their atomicity.
     pub(crate) fn result(&self) -> ControllerResult {
         ControllerResult {
             records: self.records.clone(),

@@ -21,9 +21,9 @@ pub enum BootstrapSource {
     ZeroCheckpoint,
     /// No file exists. The records contain the newest production metadata.version of the release.
     Default,
-    /// No file exists. The records contain `inter.broker.protocol.version` (Kafka 3.9).
+    /// No file exists. The records contain this metadata.version, taken from `inter.broker.protocol.version` (Kafka 3.9).
     Configured(String),
-    /// No file exists, and the configured version is too old. The records contain the oldest allowed version (Kafka 3.9).
+    /// No file exists, and the configured version is too old. The records contain this version, the oldest allowed (Kafka 3.9).
     Minimum(String),
 }
 

@@ -62,7 +62,7 @@ pub(crate) fn register_broker(
         record.in_controlled_shutdown = registered.in_controlled_shutdown;
         record.broker_epoch = registered.broker_epoch;
     }
-    // The rule is named after the features that a release checks. It also decides whether a registration counts as a restart.
+    // Kafka releases differ in which registrations get a new broker epoch, and which of those are handled as a broker restart.
     let registration_rule = view.rules.replication.broker_registration;
     if is_new_incarnation || registration_rule != RegistrationRule::FinalizedFeatures {
         let registered_epoch = existing.as_ref().map(|registered| registered.broker_epoch);
@@ -138,7 +138,8 @@ fn check_directories(
     }
 }
 
-/// Checks that the broker supports the cluster's feature levels. Older releases check only the features that the broker lists (`Named…`).
+/// Checks that the broker supports the cluster's feature levels. Older releases skip features that the broker does not list,
+/// except for metadata.version.
 fn check_features(
     view: View<'_>,
     registration: &BrokerRegistration,

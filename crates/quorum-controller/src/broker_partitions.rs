@@ -12,7 +12,6 @@ use crate::timeline_tables::TimelineTables;
 /// The broker id that means "no leader" (`LeaderConstants.NO_LEADER`).
 pub(crate) const NO_LEADER: i32 = -1;
 
-/// A partition, identified by the id of its topic and its number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct TopicPartition {
     pub(crate) topic: Uuid,
@@ -51,7 +50,7 @@ pub(crate) struct IndexedReplicas<'a> {
 /// The leader of a partition. The ISR index tracks leaders; the ELR index does not.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Leader {
-    /// The id of the leader. For [`NO_LEADER`], the index also lists the partition under this value.
+    /// The id of the leader. A leaderless partition has [`NO_LEADER`], and is also indexed under that id as if it were a broker.
     Id(i32),
     Untracked,
 }
@@ -154,7 +153,7 @@ impl BrokerPartitions {
         }
     }
 
-    /// The index after a revert to `earlier`, when all later changes are undone.
+    /// Returns the index with all changes since `earlier` undone.
     pub(crate) fn reverted_to(&self, earlier: &Self) -> Self {
         BrokerPartitions {
             by_broker: self.by_broker.reverted_to(&earlier.by_broker),

@@ -47,7 +47,7 @@ pub(crate) fn set_configs(
     )
 }
 
-/// Keys with their new values, in the order of their records; `None` deletes a key.
+/// Config keys with their new values, in the order in which their records are written; `None` deletes a key.
 type NewValues<'a> = Vec<(&'a str, Option<String>)>;
 
 pub(crate) fn alter_configs(

@@ -45,7 +45,7 @@ pub struct ControlState {
     pub(crate) acl_ids: TimelineTable<Uuid, ()>,
     /// The first producer id after the last allocated block; `None` if there is no block yet.
     pub(crate) next_producer_id: Option<i64>,
-    /// Partitions whose leader is not the preferred leader.
+    /// Partitions whose leader is not the preferred (first) replica.
     pub(crate) imbalanced_partitions: PartitionSet,
     by_directory: TimelineTables<Uuid, TopicPartition, ()>, // The partitions in each log directory.
     partition_hash: Hash<TopicPartition>,
@@ -386,7 +386,7 @@ impl Revert for ControlState {
     }
 }
 
-/// The content of an access control entry without its id.
+/// An ACL without its id: resource type, resource name, pattern type, principal, host, operation, permission type.
 pub(crate) type AclContent = (i8, String, i8, String, String, i8, i8);
 
 pub(crate) fn acl_content(entry: &AccessControlEntryRecord) -> AclContent {

@@ -90,7 +90,6 @@ impl Visitor for JsonBuilder {
     }
 }
 
-/// The fields of a message with Kafka's names.
 pub(crate) fn from_wire(kind: Kind, version: i16, bytes: &Bytes) -> Value {
     let mut json = JsonBuilder::default();
     wire::visit(kind, version, bytes, &mut json)

@@ -1,5 +1,5 @@
-//! Decodes invalid bytes. The result must be an error with its position. There must be no panic, and memory use must
-//! stay in proportion to the input.
+//! Decodes invalid bytes. Decoding must not panic, memory use must stay in proportion to the input, and an error's
+//! position must be within the input.
 
 use bytes::Bytes;
 use proptest::collection::vec;
@@ -13,7 +13,7 @@ use crate::{recorded, strategies, versions};
 /// Maximum number of bytes that may be allocated for each input byte. Structs are larger than their encoding; the
 /// smallest element, a listener of 5 bytes, has the highest ratio.
 const MAX_ALLOCATION_PER_BYTE: u64 = 40;
-/// Additional bytes for the text of an error and for shared data.
+/// Bytes that may be allocated regardless of the input size, for example for the text of an error.
 const FIXED_OVERHEAD: u64 = 4096;
 
 /// Decodes a message. Panics if the peak allocation exceeds the limit for an input of this size.

@@ -37,7 +37,6 @@ pub(crate) fn all() -> Vec<Sample> {
     lines.map(parse_sample).collect()
 }
 
-/// The samples that Kafka could encode, each with its message bytes.
 pub(crate) fn encoded_samples() -> impl Iterator<Item = (Sample, Bytes)> {
     all().into_iter().filter_map(|sample| {
         let bytes = sample.encoded.as_ref().ok()?.1.clone();
@@ -222,7 +221,7 @@ fn an_older_version_is_written_as_kafka_writes_it() {
     let mut count = 0;
     for (sample, bytes) in encoded_samples() {
         let (_, message) = &newest_by_sample[&(sample.kind, sample.name.clone())];
-        // These two samples set a field that older releases do not define and so omit. Our encoder rejects them instead.
+        // These two samples set a field that older releases do not define and so omit. Our encoder rejects that field instead.
         let is_omitted = ["prospective", "acknowledged when appended"].contains(&&sample.name[..])
             && !sample.releases.contains(&"4.4.0".to_owned());
         if is_omitted || sample.name.contains("unknown") {

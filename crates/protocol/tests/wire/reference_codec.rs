@@ -12,7 +12,6 @@ use protocol::wire::{self, Api, EncodeError, Kind};
 use crate::round_trips::{downgraded, is_unrepresentable};
 use crate::{strategies, versions};
 
-/// Decodes bytes and encodes them again, both with kafka-protocol.
 fn reencode<T: Decodable + Encodable>(mut bytes: Bytes, version: i16) -> Result<Bytes, String> {
     let decoded = T::decode(&mut bytes, version).map_err(|error| error.to_string())?;
     if !bytes.is_empty() {

@@ -297,7 +297,8 @@ fn topics_are_in_the_order_of_the_request() {
     };
     check(delete(&[0, 1, 2]), deleted([2, 0, 1]), deleted([0, 1, 2]));
     check(create(&[0, 1, 2]), created([2, 0, 1]), created([0, 1, 2]));
-    // A repeated name gets one result from Kafka, but one per occurrence from a simulated deletion. A creation lists it last.
+    // If a request repeats a topic name, Kafka returns one result for it; the simulated `DeleteTopics` returns one per occurrence.
+    // Both forms decode. For `CreateTopics`, the repeated topic comes last in the decoded response.
     check(
         delete(&[0, 1, 0, 2]),
         deleted([2, 0, 1]),

@@ -95,13 +95,13 @@ fn downgrade_response(response: &mut Response, version: i16) {
                 }
             }
         }
-        Response::ApiVersions(body) => body.kraft_version = reported_range(body, version),
+        Response::ApiVersions(body) => body.kraft_version = downgraded_range(body, version),
         _ => {}
     }
 }
 
 /// The `kraft.version` range that survives encoding. Version 3 omits a range that starts at 0 (KAFKA-17011); older ones omit any.
-fn reported_range(body: &ApiVersionsResponse, version: i16) -> Option<SupportedVersionRange> {
+fn downgraded_range(body: &ApiVersionsResponse, version: i16) -> Option<SupportedVersionRange> {
     body.kraft_version
         .filter(|range| version >= 4 || (version == 3 && range.min != 0))
 }

@@ -23,7 +23,7 @@ fn fields_from_jars() -> FieldRows {
             values[column.expect("a column")]
         };
         let api = Api::all().find(|api| api.name() == value("api"));
-        // 3.9 has other names for three fields of Vote, but the bytes are the same.
+        // Skip fields that 4.4 lacks: the old names of three `Vote` fields, and the topic names of `AlterPartition`.
         let absent_in_4_4 = value("differs") == "field not in 4.4";
         let (Some(api), "field", false) = (api, value("row"), absent_in_4_4) else {
             continue;
@@ -146,7 +146,7 @@ fn schemas_match_the_released_jars() {
             }
             let mut rows = Vec::new();
             push_rows(schema(kind), "", ALL_VERSIONS, &mut rows);
-            // Skip the fields that only 3.9 has, as `fields_from_jars()` does.
+            // Skip the topic names of `AlterPartition` versions 0 and 1, as `fields_from_jars()` does.
             rows.retain(|row| !row.ends_with(".topicname: String 0-1 - - yes"));
             if rows != expected {
                 let _ = writeln!(differences, "{kind}:\n{rows:#?}\n{expected:#?}");

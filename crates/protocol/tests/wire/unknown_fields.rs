@@ -13,7 +13,7 @@ fn follower_fetch(version: i16) -> Bytes {
     fetch.unwrap().encoded.unwrap().1
 }
 
-fn vote_and_version() -> (Message, i16) {
+fn recorded_vote_request() -> (Message, i16) {
     let mut all = recorded::all().into_iter();
     let vote = all
         .find(|sample| sample.kind.to_string() == "VoteRequest" && sample.version == 2)
@@ -46,7 +46,7 @@ fn unknown_fields_keep_their_paths() {
 
 #[test]
 fn an_unknown_field_in_a_nested_struct_round_trips() {
-    let (message, version) = vote_and_version();
+    let (message, version) = recorded_vote_request();
     let mut unknown = UnknownTaggedFields::none();
     unknown.push("topics[0].partitions[0]", 7, Bytes::from_static(b"seven"));
     let bytes = wire::encode_with_unknown_tags(&message, version, &unknown).unwrap();
@@ -77,7 +77,7 @@ fn a_tag_of_a_later_version_is_rejected() {
 
 #[test]
 fn misplaced_tags_are_rejected() {
-    let (message, version) = vote_and_version();
+    let (message, version) = recorded_vote_request();
     let rejection = |message: &Message, version, fields: &[(&str, u32)]| {
         let mut unknown = UnknownTaggedFields::none();
         for (struct_path, tag) in fields {
