@@ -94,11 +94,11 @@ getters! {
     fetched_snapshot -> Option<OffsetAndEpoch> { node => node.replica().fetched_snapshot(), node.reported.fetched_snapshot }
     /// The metadata loader's image; the empty image if the process has no loader.
     image -> &'a MetadataImage { node => node.image(), &node.reported.image }
-    /// The epoch in which the controller has claimed the leadership, or `None` on a standby.
+    /// The epoch in which the controller became active (Kafka's `curClaimEpoch`); `None` on a standby.
     claim_epoch -> Option<i32> { node => node.controller()?.claim_epoch(), node.reported.state.claim_epoch }
     /// The offset of the next record of an active controller.
     next_write_offset -> Option<i64> { node => node.controller()?.offsets().next_write_offset(), node.reported.state.next_write_offset }
-    /// The last offset at which a periodic task of an external controller has changed the metadata.
+    /// The offset of the last metadata change by a periodic task, such as broker fencing. Always `None` for a modelled process.
     last_periodic_change -> Option<i64> { _node => None, _node.reported.state.last_periodic_change }
     /// The activations of this process's controller, oldest first.
     activations -> &'a [Activation] { node => node.activations(), &node.reported.activations }
@@ -127,7 +127,7 @@ impl<'a> From<&'a Node> for NodeView<'a> {
 }
 
 impl<'a> NodeView<'a> {
-    /// The last stable offset that an external controller has reported, with the metadata at that offset.
+    /// An external controller's last stable offset (committed, and outside any open transaction), with the metadata at that offset.
     #[doc(hidden)]
     pub fn reported_stable_state(self) -> Option<(i64, &'a MetadataImage)> {
         match self {
@@ -176,7 +176,7 @@ impl<'a> NodeView<'a> {
         self.model()?.broker()
     }
 
-    /// The time at which a thread has work; `Time::MAX` means never.
+    /// The next time at which `thread` has work; `Time::MAX` means never.
     #[inline]
     pub fn next_at(self, thread: Thread) -> Time {
         match self {
@@ -242,7 +242,7 @@ impl<'a> NodeView<'a> {
         }
     }
 
-    /// The end of the log with its last epoch; `None` if the last epoch is unknown.
+    /// The log end offset and the last epoch. If that epoch is unknown, a modelled node returns `None`, and an external one epoch 0.
     pub fn log_end(self) -> Option<OffsetAndEpoch> {
         match self {
             NodeView::Model(node) => node.replica().log().end().ok(),
@@ -263,10 +263,10 @@ impl<'a> NodeView<'a> {
                     self.image().features().metadata_version(),
                     self.rules().features,
                 );
-                let is_too_old = version.is_some_and(|version| {
+                let is_unsupported = version.is_some_and(|version| {
                     !features.supports(version, Capability::ControllerRegistration)
                 });
-                if node.reported.state.is_registered || is_too_old || self.voters().is_empty() {
+                if node.reported.state.is_registered || is_unsupported || self.voters().is_empty() {
                     RegistrationState::Settled
                 } else {
                     RegistrationState::Pending

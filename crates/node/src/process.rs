@@ -29,7 +29,7 @@ pub trait Process {
     fn begin_stop(&mut self, now: Time);
     /// Reports that the wall clock was set or adjusted.
     fn set_clock(&mut self, now: Time, clock: WallClock);
-    /// When a thread has work; `Time::MAX` means never, and is also returned for a thread that this process does not have.
+    /// The next time at which `thread` has work; `Time::MAX` if it has none, or if this process has no such thread.
     fn next_at(&self, thread: Thread) -> Time;
     /// Runs one event of a thread. After an error, that thread must not run again, and the process exits.
     fn run(

@@ -57,7 +57,7 @@ impl Registrar {
     }
 
     /// Runs any due work. Returns the next registration request with its destination and correlation id. `leader` is the
-    /// leader that raft knows.
+    /// current raft leader, if known.
     pub(crate) fn poll(
         &mut self,
         now: Time,
@@ -80,12 +80,12 @@ impl Registrar {
         &mut self,
         now: Time,
         correlation_id: u32,
-        outcome: Option<&Result<ControllerResponse, RequestError>>,
+        response: Option<&Result<ControllerResponse, RequestError>>,
     ) {
-        if self.channel.on_response(now, correlation_id, outcome)
-            && let Some(outcome) = outcome
+        if self.channel.on_response(now, correlation_id, response)
+            && let Some(response) = response
         {
-            self.manager.on_reply(now, outcome);
+            self.manager.on_reply(now, response);
         }
     }
 

@@ -23,7 +23,7 @@ impl Requester {
     }
 }
 
-/// The sender of a pending controller request, and the request's kind and correlation id (`number` in the payloads).
+/// The sender of a pending controller request. `request` holds its kind and its correlation id, which [`Payload`] calls `number`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ControllerRequester {
     node: NodeId,

@@ -17,9 +17,9 @@ pub(crate) struct Snapshots {
     generator: SnapshotGenerator,
     dialect: Dialect, // How this Kafka release converts between an image and its records.
     /// Whether the release has the KAFKA-14618 fix: a snapshot id holds the exclusive end offset.
-    id_is_exclusive: Safeguard,
+    end_offset_is_exclusive: Safeguard,
     /// Whether the count of bytes since the last snapshot is kept when the controller gives up leadership (KAFKA-14300).
-    bytes_survive_renounce: Safeguard,
+    keeps_byte_count_on_resign: Safeguard,
     mutants: Mutants, // The injected bugs.
     /// Set only by an injected bug, which writes every snapshot at the first published metadata.version.
     cached_version: Option<MetadataVersion>,
@@ -52,8 +52,8 @@ impl Snapshots {
         Snapshots {
             generator: SnapshotGenerator::new(now, triggers, &rules.loader),
             dialect: Dialect::from_rules(rules),
-            id_is_exclusive: rules.safeguards.snapshot_id_is_exclusive,
-            bytes_survive_renounce: rules.safeguards.snapshot_bytes_survive_renounce,
+            end_offset_is_exclusive: rules.safeguards.snapshot_id_is_exclusive,
+            keeps_byte_count_on_resign: rules.safeguards.snapshot_bytes_survive_renounce,
             mutants: rules.mutants,
             cached_version: None,
             pending: None,
@@ -73,7 +73,7 @@ impl Snapshots {
 
     /// Called when the controller of this process stops being active.
     pub(crate) fn controller_renounced(&mut self) {
-        if self.bytes_survive_renounce == Safeguard::Missing {
+        if self.keeps_byte_count_on_resign == Safeguard::Missing {
             self.generator.reset_byte_count();
         }
     }
@@ -118,7 +118,7 @@ impl Snapshots {
     ) -> Result<(), SnapshotFault> {
         let provenance = &publication.provenance;
         let mut id = provenance.snapshot_id();
-        if self.id_is_exclusive == Safeguard::Missing {
+        if self.end_offset_is_exclusive == Safeguard::Missing {
             id.offset -= 1;
         }
         let log_time_ms = provenance.last_contained_log_time_ms;

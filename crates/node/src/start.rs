@@ -139,7 +139,7 @@ impl Node {
                 let listener = replica.register(ReadMode::Later); // Reads commits asynchronously.
                 let mut metadata = start_loader(&config, &rules, &rng, listener, now, disk);
                 if is_broker {
-                    // The log may come from an earlier run with this seed. Mixing in its end offset avoids reusing an incarnation id.
+                    // An earlier run with the same seed may have written this log. Mix in its end offset to get a fresh incarnation id.
                     let rng = rng.fork(&format!("broker at {}", replica.log_end_offset()));
                     let ids = (new_incarnation_id(rng), dirs.log_dirs);
                     let broker = Broker::start(config.clone(), rules.clone(), ids, now, disk)?;
@@ -205,7 +205,7 @@ fn start_loader(
     let is_controller = config.server().has_role(ProcessRole::Controller);
     let loader_config = LoaderConfig {
         listener,
-        // A loader fault is fatal only on a controller with the KAFKA-14275 fix; others log it (`4.4:core/…/server/SharedServer.scala`).
+        // Loader faults are only logged, except on a controller with the KAFKA-14275 fix (`4.4:core/…/server/SharedServer.scala`).
         fault_policy: if is_controller && rules.safeguards.standby_ends_at_bad_record.is_present() {
             FaultPolicy::FATAL
         } else {
@@ -240,7 +240,7 @@ fn reparse_for_release(
     Ok(Arc::new(config))
 }
 
-/// Reads the bootstrap records at startup, as the release with these `rules` does.
+/// Reads the bootstrap records from the legacy file, `bootstrap.checkpoint`, as the release with these `rules` does at startup.
 pub fn bootstrap_metadata(
     config: &NodeConfig,
     rules: &Rules,
@@ -382,10 +382,10 @@ fn registration_config(
     rules: &Rules,
     incarnation_id: Uuid,
 ) -> RegistrationConfig {
-    let unadvertised = rules.config.unadvertised_controller;
+    let fallback_rule = rules.config.unadvertised_controller;
     let listeners = config
         .server()
-        .effective_advertised_controller_listeners(unadvertised);
+        .effective_advertised_controller_listeners(fallback_rule);
     RegistrationConfig {
         node_id: config.node_id(),
         incarnation_id,

@@ -60,7 +60,7 @@ impl Node {
         self.loader().map_or(&EMPTY_IMAGE, Loader::image)
     }
 
-    /// The epoch of the finalized features, which Kafka sends to clients: the last offset that changed them.
+    /// The finalized features epoch that Kafka sends to clients: the last offset of the image in which the features last changed.
     pub fn features_epoch(&self) -> Option<i64> {
         self.listeners.metadata.as_ref()?.features.epoch
     }
@@ -136,7 +136,7 @@ impl Node {
 
     pub fn registration_state(&self) -> RegistrationState {
         if self.replica.voters().is_empty() {
-            // There is no known node with which this node could register.
+            // Without known voters, there is no controller to register with.
             return RegistrationState::Settled;
         }
         self.registrar_state()

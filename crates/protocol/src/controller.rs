@@ -197,7 +197,7 @@ pub struct UpdateFeatures {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reply {
     pub id: RequestId,
-    /// The result, after it was committed, or the error.
+    /// The response, which is sent after the request's records are committed, or the error.
     pub outcome: Result<ControllerResponse, RequestError>,
 }
 
@@ -206,7 +206,7 @@ pub struct Reply {
 pub enum ControllerResponse {
     /// The request was carried out. There is no further data.
     Done,
-    /// All features of the update changed.
+    /// The feature update succeeded as a whole.
     FeaturesUpdated,
     /// The result for each feature of an update. In Kafka 3.9, a failed feature does not prevent the other changes.
     Features(BTreeMap<String, Result<(), RequestError>>),
@@ -215,9 +215,9 @@ pub enum ControllerResponse {
         epoch: i64,
     },
     Heartbeat(HeartbeatReply),
-    /// The results for new topics, in the order of the request.
+    /// The result for each topic to create, in the order of the request.
     TopicsCreated(Vec<CreatedTopic>),
-    /// The results for deleted topics, in the order of the request.
+    /// The result for each topic to delete, in the order of the request.
     TopicsDeleted(Vec<(String, Result<(), ApiError>)>),
     /// The result of [`ControllerRequest::SetConfigs`].
     Configs {

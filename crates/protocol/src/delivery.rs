@@ -5,11 +5,10 @@ use determinism::Time;
 /// Whether messages are encoded and decoded in transit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Wire {
-    /// Messages arrive as the original values. This is faster.
+    /// Messages are passed as in-memory values, without serialization. This is faster.
     #[default]
     Off,
-    /// Messages are encoded and decoded in the negotiated API version. Fields that this version does not
-    /// have are lost.
+    /// Messages are encoded and decoded in the negotiated API version. Fields that this version does not have are lost.
     On,
 }
 

@@ -57,8 +57,7 @@ impl fmt::Display for Address {
     }
 }
 
-/// The addresses of a replica, one for each listener, in Kafka's iteration order. A clone is cheap, because it
-/// shares the data.
+/// The addresses of a replica, one for each listener, in Kafka's iteration order. Cloning is cheap.
 ///
 /// Source: `4.4:raft/…/Endpoints.java`.
 #[derive(Clone, Debug, Default)]

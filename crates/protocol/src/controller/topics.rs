@@ -5,7 +5,7 @@ use records::Uuid;
 use super::Execution;
 use crate::api_error::ApiError;
 
-/// The description of a new topic.
+/// A topic to create.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewTopic {
     pub name: String,
@@ -72,7 +72,7 @@ pub struct NewPartitions {
 }
 
 impl NewPartitions {
-    /// Increases the number of partitions to `count`.
+    /// A request to grow `topic` to `count` partitions.
     pub fn new(topic: impl Into<String>, count: i32, assignments: Option<Vec<Vec<i32>>>) -> Self {
         Self {
             topic: topic.into(),
@@ -231,7 +231,6 @@ pub(super) type PartitionsById = (Uuid, Vec<i32>);
 /// A request to move partitions to other brokers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reassign {
-    /// Whether the number of replicas can change.
     pub replication_factor: ReplicationFactorChange,
     /// For each topic, its partitions with their new replicas; `None` cancels a reassignment.
     pub topics: Vec<(String, Vec<ReassignmentTarget>)>,

@@ -154,7 +154,7 @@ impl Rpc for DescribeQuorumResponse {
                 partitions: vec![partition.to_data(version)],
                 ..DescribeQuorumResponseTopic::default()
             });
-        // Older versions have no `nodes` field, and encoding them fails unless it is empty.
+        // Before v2, the schema has no `nodes` field, so a non-empty list would fail to encode.
         let nodes = self
             .nodes
             .iter()

@@ -23,7 +23,7 @@ use crate::Address;
 const FIRST_VERSION_WITH_EPOCHS: i16 = 12;
 /// From this version on, a request identifies the topic by its id.
 const FIRST_VERSION_WITH_TOPIC_ID: i16 = 13;
-/// From this version on, the replica id is in its own struct.
+/// From this version on, the replica id is in `replicaState` instead of at the top level.
 const FIRST_VERSION_WITH_REPLICA_STATE: i16 = 15;
 /// First version with the leader's endpoint. Kafka's Raft client sets it only from version 17 on.
 const FIRST_VERSION_WITH_ENDPOINTS: i16 = 16;
@@ -38,8 +38,7 @@ pub struct FetchRequest {
     pub replica_directory_id: Uuid,
     /// How long the leader may wait for new records before it responds, in ms.
     pub max_wait_ms: i32,
-    /// Maximum number of bytes of batches in the response. The response contains at least one batch, even if it is
-    /// larger.
+    /// Maximum total size of the batches in the response. The first batch is returned even if it exceeds this limit.
     pub max_bytes: i32,
     /// The sender's epoch.
     pub current_leader_epoch: i32,
@@ -282,7 +281,7 @@ impl FetchPartitionResponse {
     }
 }
 
-/// Requires the fixed id of the metadata topic, which the error shows in base64.
+/// Checks that `id` is the metadata topic's id. The string literal below is that id in base64.
 fn check_topic_id(id: Uuid, field: &'static str) -> Result<(), ContentError> {
     match id {
         Uuid::METADATA_TOPIC_ID => Ok(()),

@@ -50,7 +50,7 @@ impl Request {
     /// The request as a receiver reads it after it was sent in `version`. Fails if that version cannot represent a required value.
     pub fn at_version(self, version: i16) -> Result<Request, UnsupportedVersion> {
         let api = self.api();
-        // The newest version in any release has every field, so there is nothing to drop.
+        // The newest version across all releases has every field, so there is nothing to drop.
         let known_versions = RaftApiVersions::versions_of_any(api.code());
         if known_versions.is_some_and(|versions| version >= *versions.end()) {
             return Ok(self);
