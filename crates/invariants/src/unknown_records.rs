@@ -1,4 +1,4 @@
-//! [`UnknownRecords`]: decides whether the replays of the log stay valid after a record type that only a custom Kafka build defines.
+//! [`UnknownRecords`]: decides whether images replayed from the log stay valid after a record type that only a custom build defines.
 
 use std::collections::BTreeSet;
 
@@ -31,7 +31,7 @@ pub(crate) fn checks_to_skip(event: Observed<'_>) -> impl Iterator<Item = Skip> 
 /// image differs from the replay, that assumption may be wrong, so image comparisons are disabled.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct UnknownRecords {
-    /// The offsets of the unknown records that no controller's image has covered yet, ascending.
+    /// The offsets of the unknown records that no controller's image has confirmed to have no effect, ascending.
     unconfirmed_offsets: Vec<i64>,
     /// The nodes that have been the active controller. Only their images can confirm that a record changed no known metadata:
     /// simulated brokers ignore unknown records, just as the replays do.

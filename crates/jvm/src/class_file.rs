@@ -33,8 +33,8 @@ impl ClassFile {
             String::from_utf8_lossy(parser.constants.get(usize::from(name_index))?.1).into_owned();
         parser.constant_ref()?; // super_class
         parser.list(Parser::constant_ref)?; // interfaces
-        parser.list(Parser::member)?; // fields
-        parser.list(Parser::member)?; // methods
+        parser.list(Parser::field_or_method)?; // fields
+        parser.list(Parser::field_or_method)?; // methods
         parser.attributes()?;
         Some(ClassFile {
             name,
@@ -122,8 +122,7 @@ impl<'a> Parser<'a> {
         self.constant(index, MAX_DEPTH)
     }
 
-    /// Hashes a field or a method.
-    fn member(&mut self) -> Option<()> {
+    fn field_or_method(&mut self) -> Option<()> {
         self.hash_bytes(2)?;
         self.constant_ref()?;
         self.constant_ref()?;
@@ -150,14 +149,14 @@ impl<'a> Parser<'a> {
 
     fn annotation(&mut self, depth: u8) -> Option<()> {
         self.constant_ref()?;
-        self.list(|pair| pair.constant_ref().and(pair.element(depth)))
+        self.list(|pair| pair.constant_ref().and(pair.element_value(depth)))
     }
 
-    fn element(&mut self, depth: u8) -> Option<()> {
+    fn element_value(&mut self, depth: u8) -> Option<()> {
         let depth = depth.checked_sub(1)?;
         match self.hash_bytes(1)?[0] {
             b'@' => self.annotation(depth),
-            b'[' => self.list(|array| array.element(depth)),
+            b'[' => self.list(|array| array.element_value(depth)),
             b'e' => self.constant_ref().and(self.constant_ref()),
             _ => self.constant_ref(),
         }

@@ -9,7 +9,7 @@ use std::time::SystemTime;
 use node::external::DriverError;
 use rawzip::{CompressionMethod, ZipArchive, ZipArchiveEntryWayfinder};
 
-/// The maximum number of files in a directory, about ten times as many as in a Kafka build.
+/// The maximum number of files in a directory tree, about ten times as many as in a Kafka build.
 const MAX_FILES: usize = 200_000;
 const MAX_FILE_BYTES: u64 = 64 << 20;
 
@@ -68,7 +68,7 @@ fn read_limited(reader: impl io::Read) -> io::Result<Vec<u8>> {
 
 /// A file in a jar or class directory.
 pub(crate) struct Member {
-    /// The size in the upper 32 bits and the CRC-32 in the lower. A jar's directory lists both, so nothing needs to be unpacked.
+    /// The size in the upper 32 bits and the CRC-32 in the lower. A jar's central directory lists both, so nothing is unpacked.
     pub(crate) checksum: u64,
     location: Option<(ZipArchiveEntryWayfinder, CompressionMethod)>,
 }

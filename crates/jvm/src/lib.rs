@@ -6,7 +6,7 @@
 //! * `class_path`, `entry`, `class_file` and `version` inspect the contents of a build. `maven` fetches a release into the `cache`.
 //! * `launch` compiles the Java sources in `java/`, and starts a `jvm` with its `options` and its `class_log`.
 //! * `levels` queries a build for its feature levels and record versions.
-//! * `process` is one node in a JVM. `command` and `reply` are the frames on its pipes, `mirror` repeats its file operations on the
+//! * `process` is one node in a JVM. `command` and `reply` are the frames on its pipes, `mirror` replays its file operations on the
 //!   simulated disk, and `logs` collects its log messages.
 
 mod cache;

@@ -15,7 +15,7 @@ pub struct LogEntry {
     pub at: Time,
     /// Whether the message reports a fault, an uncaught exception or an endless loop.
     pub is_fault: bool,
-    /// The level, the message and the logger. A stack trace follows on further lines.
+    /// The log level, the message and the logger's name. A stack trace follows on further lines.
     pub text: String,
 }
 

@@ -19,7 +19,6 @@ fn folder_name(version: &str) -> String {
     format!("kafka-{version}")
 }
 
-/// Whether [`fetch_release`] would run Maven.
 pub(crate) fn needs_download(version: &str) -> bool {
     version::base_release(version).is_ok() && cache::find(&folder_name(version)).is_none()
 }

@@ -8,13 +8,13 @@ const DEFAULT_OPTIONS: &[&str] = &[
     "-XX:Tier3InvocationThreshold=60",
     "-XX:Tier3MinInvocationThreshold=10",
     "-XX:Tier3BackEdgeThreshold=5000",
-    // Reflection generates a class for a method after this many calls, which pays off only for methods that every step calls.
+    // Reflection generates a class for a method after this many calls, which pays off only for methods used in every simulation step.
     "-Dsun.reflect.inflationThreshold=500",
     // Nearly all objects die within a simulation step, and a small young generation touches less memory.
     "-Xmn32m",
     "-XX:+UseTransparentHugePages",
     "-Xmx2g",
-    // The default size causes full garbage collections while the classes are loaded.
+    // The default metaspace size causes full garbage collections while the classes are loaded.
     "-XX:MetaspaceSize=128m",
     // Kafka would catch an `OutOfMemoryError`, and turn it into a fault or a response.
     "-XX:+ExitOnOutOfMemoryError",

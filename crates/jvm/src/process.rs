@@ -76,7 +76,7 @@ impl Process {
         }
     }
 
-    /// Enables logging under the `node.id` in `properties`, if this thread records log messages.
+    /// If this thread records log messages, enables them for this process, labelled with the `node.id` in `properties`.
     pub(crate) fn enable_logging(&mut self, properties: &BTreeMap<String, String>) {
         let id = || properties.get("node.id")?.trim().parse().ok();
         self.logged_node = logs::is_recording().then(|| id().unwrap_or(-1));

@@ -89,12 +89,12 @@ impl Cluster {
         let version = scenario.version().filter(|version| *version >= 3);
         let version = simulator::run::action::Declaration::Version(version.unwrap_or(1));
         let header = scenario.with_declaration(&format!("{}\n", declarations.trim_end()), &version);
-        // A closure that captures nothing is zero-sized, so nothing is leaked.
-        let no_files = |path: &str| -> Result<Files, String> {
+        // The session needs a `'static` file loader. This closure is zero-sized, so `Box::leak` wastes no memory.
+        let reject_load = |path: &str| -> Result<Files, String> {
             Err(format!("{path}: only a scenario file can load"))
         };
-        let no_files = Box::leak(Box::new(no_files));
-        let session = Session::begin(&header, no_files)?;
+        let reject_load = Box::leak(Box::new(reject_load));
+        let session = Session::begin(&header, reject_load)?;
         let quorum = session.run().spec().quorum;
         Ok(Cluster { session, quorum })
     }
@@ -180,7 +180,7 @@ impl Cluster {
         let mut node_ids = self.nodes();
         node_ids.sort_unstable();
         let restart = |cluster: &mut Self, id| {
-            // A timeout is ignored, because a lagging broker may catch up only after this upgrade.
+            // Wait for the ISRs to recover, but ignore a timeout: a lagging broker may catch up only after this upgrade.
             if let Some(in_sync) = RollingRestart::pending_isr_condition(cluster.session.run(), id)
             {
                 cluster.try_run_until(&in_sync.to_string(), STEP_TIMEOUT)?;

@@ -29,7 +29,7 @@ struct Receiver {
     key: ReplicaKey,
     epoch: i32,
     is_leader: bool,
-    /// The end of the replica's log. Set only if the replica granted a new vote and its log is not empty.
+    /// The end of the replica's log, for checking a vote. `None` unless this request wins a new vote and the log is not empty.
     log_end: Option<OffsetAndEpoch>,
 }
 
@@ -107,7 +107,7 @@ fn check(request: &HandledRequest, receiver: Receiver) -> Result<(), Breach> {
 
 /// The error that the request must get, and the reason; `None` if it passes validation.
 fn expected_error(request: &HandledRequest, receiver: Receiver) -> Option<(Errors, &'static str)> {
-    let is_between_voters = matches!(
+    let is_election_api = matches!(
         request.api,
         ApiKey::Vote | ApiKey::BeginQuorumEpoch | ApiKey::EndQuorumEpoch
     );
@@ -115,8 +115,8 @@ fn expected_error(request: &HandledRequest, receiver: Receiver) -> Option<(Error
         target.id != receiver.key.id
             || (target.directory_id.is_some() && target.directory_id != receiver.key.directory_id)
     });
-    let order = request.epoch.map(|epoch| epoch.cmp(&receiver.epoch));
-    Some(match order {
+    let epoch_order = request.epoch.map(|epoch| epoch.cmp(&receiver.epoch));
+    Some(match epoch_order {
         _ if request.is_of_other_cluster => {
             (Errors::INCONSISTENT_CLUSTER_ID, "it names another cluster")
         }
@@ -125,7 +125,7 @@ fn expected_error(request: &HandledRequest, receiver: Receiver) -> Option<(Error
             "its epoch is older than the receiver's",
         ),
         _ if is_misaddressed => (Errors::INVALID_VOTER_KEY, "it names another replica"),
-        _ if is_between_voters => return None,
+        _ if is_election_api => return None,
         Some(Ordering::Greater) => (
             Errors::UNKNOWN_LEADER_EPOCH,
             "its epoch is newer than the receiver's",

@@ -20,8 +20,7 @@ pub(crate) struct SnapshotsAreUsed(BTreeMap<NodeId, ReaderState>);
 struct ReaderState {
     /// The time since which the disk has had a snapshot other than the bootstrap snapshot at offset 0.
     snapshot_since: Option<Time>,
-    /// The time of the process's first event.
-    started_at: Option<Time>,
+    first_event_at: Option<Time>,
     has_empty_log: bool,
 }
 
@@ -34,7 +33,7 @@ impl Checker for SnapshotsAreUsed {
             Observed::DiskReplaced => _ = self.0.remove(&cx.node),
             Observed::Started => {
                 let reader = self.0.entry(cx.node).or_default();
-                (reader.started_at, reader.has_empty_log) = (None, false);
+                (reader.first_event_at, reader.has_empty_log) = (None, false);
             }
             _ => {}
         }
@@ -53,7 +52,7 @@ impl Checker for SnapshotsAreUsed {
             return Ok(());
         };
         let reader = self.0.entry(cx.node).or_default();
-        let started_at = *reader.started_at.get_or_insert(now);
+        let first_event_at = *reader.first_event_at.get_or_insert(now);
         let was_empty = std::mem::replace(&mut reader.has_empty_log, node.log_end_offset() == 0);
         if let Some(snapshot) = snapshot.filter(|snapshot| snapshot.offset > 0) {
             reader.snapshot_since.get_or_insert(now);
@@ -69,7 +68,7 @@ impl Checker for SnapshotsAreUsed {
             && node.log_start_offset() == 0
             && let Some(leader) = node.leader().filter(|leader| *leader != cx.node)
             && let Some(since) = self.0.get(&leader).and_then(|reader| reader.snapshot_since)
-            && since < started_at
+            && since < first_event_at
         {
             return Err(Breach::ReplicaSkipsSnapshot { leader });
         }
@@ -126,11 +125,11 @@ impl WriterState {
             return Ok(());
         };
         coverage.mark();
-        let (position, latest) = (loader.offset, files.latest_snapshot);
-        let previous = std::mem::replace(&mut self.previous_offset, position);
+        let (loader_offset, latest) = (loader.offset, files.latest_snapshot);
+        let previous_offset = std::mem::replace(&mut self.previous_offset, loader_offset);
         let progress = self.since_snapshot.filter(|(id, ..)| *id == latest);
-        let (_, from, periods) = progress.unwrap_or((latest, position, 0));
-        self.since_snapshot = Some((latest, from, periods + 1));
+        let (_, start_offset, periods) = progress.unwrap_or((latest, loader_offset, 0));
+        self.since_snapshot = Some((latest, start_offset, periods + 1));
         let settings = &node.config().server().metadata_log;
         let max_bytes = settings.max_record_bytes_between_snapshots.unsigned_abs();
         let max_ms = settings.max_snapshot_interval_ms.unsigned_abs();
@@ -141,16 +140,16 @@ impl WriterState {
             return Ok(());
         }
         let batch_at = |offset| log.batch_at(offset).map(|stored| &stored.batch);
-        let mut new_batches = std::iter::successors(batch_at(position), |batch| {
+        let mut new_batches = std::iter::successors(batch_at(loader_offset), |batch| {
             batch_at(batch.base_offset() - 1)
         })
-        .take_while(|batch| batch.base_offset() > from)
-        .filter(|batch| batch.last_offset() <= position && !batch.is_control())
+        .take_while(|batch| batch.base_offset() > start_offset)
+        .filter(|batch| batch.last_offset() <= loader_offset && !batch.is_control())
         .peekable();
         // Only a new record triggers a snapshot.
         let has_new_records = new_batches
             .peek()
-            .is_some_and(|batch| batch.last_offset() > previous);
+            .is_some_and(|batch| batch.last_offset() > previous_offset);
         let bytes: u64 = new_batches.map(|batch| batch.size() as u64).sum();
         if bytes > 2 * max_bytes || (is_past_interval && has_new_records) {
             return Err(Breach::SnapshotOverdue { bytes, millis });
