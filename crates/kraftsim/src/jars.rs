@@ -35,7 +35,7 @@ pub struct Jars {
 pub struct JarsError(DriverError);
 
 impl Jars {
-    /// Opens the directory `libs` of a build.
+    /// Opens `path`, which is the `libs` directory of a Kafka build.
     ///
     /// # Errors
     /// If the directory does not contain the jars of a supported release, or there is no JDK.

@@ -45,22 +45,20 @@ impl Strategy for Paths {
 /// The state of shrinking a failing path.
 #[derive(Clone, Debug)]
 pub struct Shrinking<P = Path> {
-    /// The shortest path that has failed so far.
-    shortest: P,
+    shortest_failing: P,
     current: P,
     /// Simplifications of the shortest path. The last one is tried next.
     candidates: Vec<P>,
-    /// Lists the simplifications of a path.
-    simpler: fn(&P) -> Vec<P>,
+    simplifications: fn(&P) -> Vec<P>,
 }
 
 impl<P: Clone> Shrinking<P> {
-    pub(crate) fn new(path: P, simpler: fn(&P) -> Vec<P>) -> Self {
+    pub(crate) fn new(path: P, simplifications: fn(&P) -> Vec<P>) -> Self {
         Shrinking {
-            shortest: path.clone(),
+            shortest_failing: path.clone(),
             current: path,
             candidates: Vec::new(),
-            simpler,
+            simplifications,
         }
     }
 
@@ -68,7 +66,7 @@ impl<P: Clone> Shrinking<P> {
     fn advance(&mut self) -> bool {
         let next = self.candidates.pop();
         let has_next = next.is_some();
-        self.current = next.unwrap_or_else(|| self.shortest.clone());
+        self.current = next.unwrap_or_else(|| self.shortest_failing.clone());
         has_next
     }
 }
@@ -82,8 +80,8 @@ impl<P: Clone + std::fmt::Debug> ValueTree for Shrinking<P> {
 
     /// Called when the current path fails the test. Records it as the shortest, and tries its first simplification.
     fn simplify(&mut self) -> bool {
-        self.shortest = self.current.clone();
-        self.candidates = (self.simpler)(&self.shortest);
+        self.shortest_failing = self.current.clone();
+        self.candidates = (self.simplifications)(&self.shortest_failing);
         self.candidates.reverse();
         self.advance()
     }

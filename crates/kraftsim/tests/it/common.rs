@@ -1,4 +1,4 @@
-//! Helpers that the system tests in `tests/tests/system` include too.
+//! Test utilities, shared with the system tests in `tests/tests/system`.
 
 use std::fs;
 use std::path::{Path, PathBuf};

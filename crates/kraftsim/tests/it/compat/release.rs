@@ -7,8 +7,7 @@ pub(crate) type Program = (&'static str, fn());
 
 pub(crate) struct Release {
     pub name: &'static str,
-    /// The checksums of the [frozen files](Self::frozen_files).
-    sha256: [&'static str; 3],
+    frozen_file_sha256s: [&'static str; 3],
     /// Scenarios whose result was wrong, each with a substring of the corrected output.
     pub corrected_scenarios: &'static [(&'static str, &'static str)],
     /// Commands whose result was wrong, each with substrings of the corrected output.
@@ -46,7 +45,7 @@ macro_rules! frozen_code {
 pub(crate) static RELEASES: [Release; 3] = [
     Release {
         name: "0.1.0",
-        sha256: [
+        frozen_file_sha256s: [
             "21f291c57a2977ff8236a551b49c19d1373d125d832d7d662c82cca2ae974162",
             "97e698237aa2267064c21eb6bb094e9f050c05f9bdab3fdee518469bf7f8d087",
             "d9b19784a31b4133748b2d2b8ca364a2b45773ccec37563715528a9a0ce6840f",
@@ -68,7 +67,7 @@ pub(crate) static RELEASES: [Release; 3] = [
     },
     Release {
         name: "0.1.1",
-        sha256: [
+        frozen_file_sha256s: [
             "762b955c22d6af458b3f461cbfabf40477fafa5a798e21ee1fe0a10226cf229a",
             "15d6a51a7210873c7fb5ae22a907624b6def3d0581563d5db473649be4e7dbd4",
             "feca206d092dec7bb9acb7eca2c8fbaa36ee4d9c39f7dbfcea44dade67df2481",
@@ -81,7 +80,7 @@ pub(crate) static RELEASES: [Release; 3] = [
     },
     Release {
         name: "0.1.2",
-        sha256: [
+        frozen_file_sha256s: [
             "cacbca317d46f4f557e201d0e8d676164c855b1176315ee3dd3087045fd1b406",
             "557e8061941c14bdccccf9125d1c424af47cae8ba9977bacc217d60d01f79bfd",
             "c74f8a573d4bc50434c5879212dfecbb2584046a6c2cf18374cfdd39b039d06f",
@@ -202,7 +201,7 @@ impl Release {
             format!("{name}/files.tar.xz"),
             format!("programs/{name}.rs.frozen"),
         ];
-        paths.into_iter().zip(self.sha256)
+        paths.into_iter().zip(self.frozen_file_sha256s)
     }
 
     pub(crate) fn earlier(&self) -> impl Iterator<Item = &'static Release> {

@@ -107,15 +107,15 @@ mod signals {
     /// Interrupts a command, and returns its JSON output, or `Value::Null` if there is none.
     fn run_and_interrupt(dir: &Workdir, arguments: &str) -> Value {
         // A shard writes its result to a file instead of printing JSON.
-        let json = if arguments.contains("--shard") {
+        let json_flag = if arguments.contains("--shard") {
             ""
         } else {
             " --json"
         };
-        let status = run_and_terminate(dir, &format!("{arguments} --jobs 1{json}"), true);
+        let status = run_and_terminate(dir, &format!("{arguments} --jobs 1{json_flag}"), true);
         let stdout = dir.read("stdout");
         assert_eq!(status.code(), Some(130), "{arguments}: {stdout}");
-        if stdout.is_empty() || json.is_empty() {
+        if stdout.is_empty() || json_flag.is_empty() {
             return Value::Null;
         }
         serde_json::from_str(&stdout).expect(arguments)

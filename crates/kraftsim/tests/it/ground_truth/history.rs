@@ -42,8 +42,9 @@ pub(super) const KINDS: [Kind; 11] = [
     Kind::ProducerIds,
 ];
 
-pub(super) const SNAPSHOTS: &str = "set metadata.log.max.record.bytes.between.snapshots 1000";
-pub(super) const RETENTION: &str =
+pub(super) const FREQUENT_SNAPSHOTS: &str =
+    "set metadata.log.max.record.bytes.between.snapshots 1000";
+pub(super) const SHORT_RETENTION: &str =
     "set metadata.max.retention.bytes 1000\nset metadata.log.segment.ms 10000";
 
 fn last_change(changes: &[Change], kind: Kind) -> Option<&Change> {
@@ -110,7 +111,7 @@ impl History {
         last_change(&self.disks[&1], kind)?.value
     }
 
-    /// Creates the entity of this kind, or deletes it if it exists. Partition counts and producer ids are incremented instead.
+    /// Toggles the entity of this kind: creates or modifies it, or undoes that. Partition counts and producer ids only increase.
     pub(super) fn change(&mut self, kind: Kind) {
         let (line, old) = (self.lines.len(), self.value(kind));
         let count = old.unwrap_or(1) + 1;
@@ -185,7 +186,7 @@ impl History {
     /// The changes on the disk of `node` that are lost if the cluster continues with the disk of `leader`.
     pub(super) fn lost_changes(&self, node: u64, leader: u64) -> Vec<&Change> {
         let leader_changes = &self.disks[&leader];
-        let current = KINDS
+        let last_changes = KINDS
             .iter()
             .filter_map(|kind| last_change(&self.disks[&node], *kind));
         let is_lost = |change: &&Change| {
@@ -195,6 +196,6 @@ impl History {
                 _ => !leader_changes.contains(change) && value != change.value,
             }
         };
-        current.filter(is_lost).collect()
+        last_changes.filter(is_lost).collect()
     }
 }

@@ -9,10 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use determinism::Rng;
 use serde_json::{Value, json};
 
-use self::history::{History, KINDS, Kind, RETENTION, SNAPSHOTS};
+use self::history::{FREQUENT_SNAPSHOTS, History, KINDS, Kind, SHORT_RETENTION};
 use crate::workdir::{Workdir, assert_contains};
 
-/// The archives that `kraftsim collect` creates at the end of a history.
+/// The archives that `kraftsim collect` creates at the end of a history, one per node.
 struct Archives<'a> {
     history: &'a History,
     folder: Workdir,
@@ -104,7 +104,7 @@ fn has_dynamic_quorum(seed: u8) -> bool {
 
 /// Starts a cluster, creates entities of about half of the `KINDS`, and adds random steps.
 fn random_history(seed: u8, sampler: &mut Sampler) -> History {
-    let settings = ["brokers 11 12", SNAPSHOTS, RETENTION];
+    let settings = ["brokers 11 12", FREQUENT_SNAPSHOTS, SHORT_RETENTION];
     let settings = settings[..=sampler.below(8).min(2)].join("\n");
     let format = if has_dynamic_quorum(seed) {
         "format 1 2 3 initial-controllers\nformat 11 12"
@@ -213,7 +213,8 @@ fn diverged_logs(kind: Kind, changes: usize, overlap: LogOverlap, restarts: usiz
         LogOverlap::EndsBeforeTheOthers => (1, 125),
         LogOverlap::BeginsAfterTheOthers => (125, 1),
     };
-    let mut history = History::new(0, &format!("{SNAPSHOTS}\n{RETENTION}"), "format all");
+    let settings = format!("{FREQUENT_SNAPSHOTS}\n{SHORT_RETENTION}");
+    let mut history = History::new(0, &settings, "format all");
     (1..changes).for_each(|_| history.change(kind));
     let old_backup = history.back_up();
     history.start();

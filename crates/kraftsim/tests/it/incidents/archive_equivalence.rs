@@ -68,7 +68,7 @@ fn diagnose_both(name: &str, script: &str) -> [Value; 2] {
     incident.shell(script);
     [from_dirs, from_archives].map(|line| {
         let output = incident.0.run(&line);
-        // There is no JSON output only if the configuration is invalid.
+        // Only an invalid configuration may prevent the JSON output. The exit status is then compared instead.
         serde_json::from_slice(&output.stdout).unwrap_or_else(|_| {
             assert!(
                 collect_failed || String::from_utf8_lossy(&output.stderr).contains(".properties:"),

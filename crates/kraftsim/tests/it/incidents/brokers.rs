@@ -99,12 +99,12 @@ fn a_partition_only_on_a_restored_disk_is_unchecked() {
 
 #[test]
 fn brokers_that_cannot_replicate_are_unhealthy() {
-    let other_name = "sed -i s/PLAINTEXT:/B:/ 1.properties; printf 'inter.broker.listener.name=B\\nlistener.security.protocol.map=B:PLAINTEXT,CONTROLLER:PLAINTEXT\\n' >> 1.properties";
-    let other_protocol =
+    let rename_listener = "sed -i s/PLAINTEXT:/B:/ 1.properties; printf 'inter.broker.listener.name=B\\nlistener.security.protocol.map=B:PLAINTEXT,CONTROLLER:PLAINTEXT\\n' >> 1.properties";
+    let switch_to_ssl =
         "echo listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:PLAINTEXT >> 1.properties";
     for script in [
-        other_name,
-        other_protocol,
+        rename_listener,
+        switch_to_ssl,
         "sed -i s/29621/29622/ 1.properties",
     ] {
         let incident = cluster_after(script);
@@ -184,17 +184,17 @@ fn a_procedure_does_not_overwrite_an_existing_config_backup() {
 
 #[test]
 fn an_unusable_address_principal_or_setting_is_reported() {
-    let principal = "sed -i s/PLAINTEXT:/B:/ ?.properties; for id in 1 2 3; do
+    let enable_sasl = "sed -i s/PLAINTEXT:/B:/ ?.properties; for id in 1 2 3; do
         printf '%s\\n' inter.broker.listener.name=B listener.security.protocol.map=B:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT \
             sasl.mechanism.inter.broker.protocol=PLAIN sasl.enabled.mechanisms=PLAIN \
             'listener.name.b.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=\"b\" password=\"p\" user_b=\"p\";' >> $id.properties; done";
-    let as_super_user = format!("{principal}; sed -i 's/^super.users.*/&;User:b/' ?.properties");
+    let as_super_user = format!("{enable_sasl}; sed -i 's/^super.users.*/&;User:b/' ?.properties");
     assert_eq!(
         diagnose_after(&as_super_user)["verdict"]["status"],
         "passed"
     );
     for (script, cause) in [
-        (principal, "configuration"),
+        (enable_sasl, "configuration"),
         (
             "echo log.index.size.max.bytes=8 >> 1.properties",
             "configuration",

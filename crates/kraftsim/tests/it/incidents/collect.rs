@@ -15,9 +15,8 @@ const REHEARSE: &str = "rehearse --on 4.3.1 --seeds 1 --json";
 const ARCHIVES: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz host-11.tar.gz";
 const NOBODY_UID: u32 = 65534;
 
-/// Rehearses the nodes that the arguments `nodes` name, and returns the verdict.
-fn verdict(folder: &Workdir, nodes: &str) -> Value {
-    let output = folder.run(&format!("{REHEARSE} {nodes}"));
+fn rehearsal_verdict(folder: &Workdir, node_args: &str) -> Value {
+    let output = folder.run(&format!("{REHEARSE} {node_args}"));
     let mut document: Value =
         serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
     document["verdict"].take()
@@ -62,7 +61,7 @@ fn version_1_archives_are_read_with_their_collection_time() {
     for name in ARCHIVES.split(' ') {
         fs::copy(fixtures.join(name), temp.join(name)).unwrap();
     }
-    let verdict = verdict(&temp, &format!("{ARCHIVES} --write runs"));
+    let verdict = rehearsal_verdict(&temp, &format!("{ARCHIVES} --write runs"));
     assert_eq!(
         [&verdict["status"], &verdict["messages"]["state"]],
         ["passed", "kept"]
@@ -118,9 +117,9 @@ END
 done"#
         ));
         assert!(archive_contains(&incident, 1, "ssl.key.password") && !archive_contains(&incident, 1, "hunter"));
-        let expected = verdict(&incident.0, "-c 1.properties -c 2.properties -c 3.properties");
+        let expected = rehearsal_verdict(&incident.0, "-c 1.properties -c 2.properties -c 3.properties");
         for nodes in ["host-1.tar.gz host-2.tar.gz host-3.tar.gz", "host-1.tar.gz -c 2.properties -c 3.properties --data 3=host-3.tar.gz"] {
-            assert_eq!(verdict(&incident.0, nodes), expected);
+            assert_eq!(rehearsal_verdict(&incident.0, nodes), expected);
         }
         expected
     });
@@ -178,7 +177,7 @@ fn unreadable_files_leave_messages_unchecked() {
         incident.shell("chmod -R a+rX .");
         assert!(output.status.success(), "{files}: {output:?}");
         fs::write(folder.join("host-11.tar.gz"), output.stdout).unwrap();
-        let verdict = verdict(folder, ARCHIVES);
+        let verdict = rehearsal_verdict(folder, ARCHIVES);
         assert_eq!(
             [&verdict["messages"]["state"], &verdict["exit_status"]],
             [&json!("unchecked"), &json!(0)],

@@ -98,12 +98,12 @@ fn wiped_combined_nodes_run_as_controllers_only_until_the_intact_broker_leads() 
     let before_start = list(&procedure["commands"])
         .iter()
         .take_while(|command| command["action"] != "start");
-    let roles = before_start.filter(|command| {
+    let edits = before_start.filter(|command| {
         command["shell"]
             .as_str()
             .is_some_and(|shell| shell.contains("'process.roles=controller'"))
     });
-    let nodes: Vec<_> = roles.map(|command| command["node"].clone()).collect();
+    let nodes: Vec<_> = edits.map(|command| command["node"].clone()).collect();
     assert_eq!(nodes, [1, 2]);
 }
 
@@ -277,7 +277,7 @@ fn a_procedure_stops_only_the_node_that_it_repairs() {
     assert_eq!(nodes, [2]);
 }
 
-/// Reduces each log directory to the files that the archive command in earlier manuals included, which excludes topic segments.
+/// Reduces each log directory to what the `tar` command in earlier kraftsim manuals archived. Topic segments are dropped.
 fn reduce_to_legacy_archive(incident: &Incident) {
     let command = r"find -L data-* -maxdepth 2 -type f \( -path '*/__cluster_metadata-0*/*' -o -name meta.properties -o -name bootstrap.checkpoint -o -name partition.metadata -o -name leader-epoch-checkpoint -o -name '*-offset-checkpoint' -o -name .lock \) -print -o -type d -name lost+found -prune -o -type d -print | tar --no-recursion -czhf host-1.tar.gz -T -";
     incident.shell(&format!("{command}; rm -r data-*; tar -xzf host-1.tar.gz"));
