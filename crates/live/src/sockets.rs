@@ -180,7 +180,7 @@ mod tests {
 
     const LIMIT: usize = 40;
 
-    /// The complete frames of a stream, and whether an oversized frame ends it.
+    /// The complete frames of a stream, and whether a frame larger than `LIMIT` follows them.
     fn expected_frames(mut bytes: &[u8]) -> (Vec<Bytes>, bool) {
         let mut frames = Vec::new();
         while let Some((size, rest)) = bytes.split_first_chunk() {

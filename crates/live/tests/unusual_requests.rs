@@ -87,7 +87,7 @@ const KNOWN_DIFFERENCES: &[(&str, &[&str])] = &[
     ),
 ];
 
-/// The values of a message, with their paths.
+/// Flattens a message into `path=value` strings.
 #[derive(Default)]
 struct Fields {
     path: Vec<&'static str>,
@@ -273,7 +273,7 @@ impl Harness {
         harness
     }
 
-    /// Runs until the request under test (id 0) gets a response (`None` if rejected), or for `timeout`. Outgoing requests are looped back.
+    /// Runs until request 0 gets a response (`None` if rejected) or `timeout` elapses. The node receives its own outgoing requests.
     fn run(&mut self, mut inputs: Vec<Input>, timeout: Time) -> Vec<Option<Bytes>> {
         let (end, mut responses) = (self.now + timeout, Vec::new());
         while responses.is_empty() {

@@ -26,7 +26,7 @@ pub enum AdvertisedRouting {
 /// How closely an address matches a node's controller listeners.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AddressMatch {
-    /// The node does not listen at this address.
+    /// No controller listener uses this port.
     No,
     /// The node listens on this port, but with another host name. Both names may mean the same host.
     OtherHostAtPort,
@@ -39,7 +39,7 @@ pub enum AddressMatch {
 impl NodeConfig {
     /// Derives the node's endpoints from its server configuration.
     pub fn new(server: ServerConfig) -> Self {
-        // For routing, an unadvertised listener uses the node's voter address. The controller may register other endpoints.
+        // An unadvertised listener is reached at the node's address in `controller.quorum.voters`, whatever the controller registers.
         let listeners = server
             .effective_advertised_controller_listeners(UnadvertisedController::AtItsVoterAddress);
         let endpoints = Endpoints::in_order(listeners.iter().map(|listener| {
@@ -65,7 +65,7 @@ impl NodeConfig {
         NodeConfig { advertised, ..self }
     }
 
-    /// Makes the controller split a transaction into batches of this many records. Kafka splits only above 10,000 records.
+    /// Makes the controller split a transaction into batches of `small_appends` records. Kafka splits only above 10,000 records.
     #[must_use]
     pub fn with_small_appends(self, small_appends: Option<u32>) -> Self {
         NodeConfig {

@@ -2,7 +2,7 @@ use determinism::Time;
 use quorum_controller::{ControllerResponse, RequestError};
 use records::NodeId;
 
-/// Delay before the next connection to a controller that refused a request or was not reachable.
+/// Delay before a request is retried after `NOT_CONTROLLER`, a lost connection or a response timeout.
 const RECONNECT_BACKOFF: Time = Time::from_millis(50);
 /// Delay before the next search for the leader, if no controller is known.
 const NO_CONTROLLER_BACKOFF: Time = Time::from_millis(100);
@@ -12,7 +12,7 @@ pub(crate) const RETRY_TIMEOUT: Time = Time::from_millis(5_000);
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum ChannelAction<T> {
     Nothing,
-    /// Send a request: the destination, the correlation id and the request.
+    /// Send the request to this node, with this correlation id.
     Send(NodeId, u32, T),
     /// Report a timeout. The channel has dropped the request.
     TimedOut,
@@ -65,7 +65,6 @@ impl<T: Clone> RequestChannel<T> {
         self.pending.is_some()
     }
 
-    /// The time at which [`Self::poll`] has work; `None` if no request is pending.
     pub(crate) fn next_at(&self) -> Option<Time> {
         self.pending.as_ref().map(|pending| pending.due_at)
     }

@@ -22,7 +22,7 @@ pub(crate) struct Directories {
 pub enum DirectoryRefusal {
     #[error("no readable {FILE_NAME} in any log directory{}: format them first", format_reasons(.unreadable))]
     NoneReadable {
-        /// The reason for each directory.
+        /// The error of each file that could not be read or parsed.
         unreadable: Vec<String>,
     },
     #[error("the metadata log directory {dir} has an unreadable {FILE_NAME}: {reason}")]
@@ -85,7 +85,7 @@ struct Ensemble {
     unreadable: BTreeMap<String, String>,
 }
 
-/// Reads and checks the `meta.properties` of every directory. Files without a directory id are rewritten with a new id and `date`.
+/// Reads and checks the `meta.properties` of every directory. A file without a directory id gets one, with `date` in its header.
 ///
 /// Source: `initializeLogDirs` in `4.4:core/…/server/KafkaRaftServer.scala`, `4.4:server-common/…/MetaPropertiesEnsemble.java`.
 pub(crate) fn open(

@@ -73,7 +73,7 @@ pub(crate) fn for_raft(fault: &RaftFault) -> Exception {
     }
 }
 
-/// Java throws various subclasses of `IOException` for errors on a path, and the plain class for errors on an open file.
+/// An error on an open file is a plain `IOException`. For an error on a path the subclass varies, except for a missing checkpoint.
 pub(crate) fn for_disk(error: &DiskError) -> Exception {
     match error {
         DiskError::NotFound { path, .. } => {

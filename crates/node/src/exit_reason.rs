@@ -37,11 +37,11 @@ pub enum ExitReason {
     EndlessLoop,
     /// A broker could not register in time.
     BrokerRegistration,
-    /// A log directory has a folder that is not a partition, or a partition exists twice.
+    /// A log directory has a folder that is not a partition, a duplicate partition, or a truncated `partition.metadata`.
     PartitionFolders,
     /// A broker's release rejects a config of a topic.
     TopicConfig,
-    /// Real Kafka classes have thrown an exception in this Java method. Without a stack trace, this is the exception class.
+    /// Real Kafka classes threw an exception. Holds the throwing Java method, or the exception class if there is no stack trace.
     Thrown(&'static str),
 }
 

@@ -43,11 +43,11 @@ impl HandledRequest {
     /// Returns `None` for `ApiVersions` and `DescribeQuorum`, which carry neither a cluster id nor an epoch.
     pub(crate) fn from_request(request: &Request, local_cluster_id: &str) -> Option<Self> {
         let mut handled = HandledRequest::new(request.api());
-        let key =
+        let replica_key =
             |id: i32, directory: Uuid| (id >= 0).then(|| ReplicaKey::new(NodeId(id), directory));
         let (cluster_id, epoch) = match request {
             Request::Vote(body) => {
-                handled.receiver = key(body.voter_id, body.voter_directory_id);
+                handled.receiver = replica_key(body.voter_id, body.voter_directory_id);
                 handled.candidate_log = Some(OffsetAndEpoch::new(
                     body.last_offset,
                     body.last_offset_epoch,
@@ -56,7 +56,7 @@ impl HandledRequest {
                 (&body.cluster_id, Some(body.replica_epoch))
             }
             Request::BeginQuorumEpoch(body) => {
-                handled.receiver = key(body.voter_id, body.voter_directory_id);
+                handled.receiver = replica_key(body.voter_id, body.voter_directory_id);
                 (&body.cluster_id, Some(body.leader_epoch))
             }
             Request::EndQuorumEpoch(body) => (&body.cluster_id, Some(body.leader_epoch)),

@@ -69,7 +69,7 @@ impl PublishedFeatures {
         }
     }
 
-    /// Only for an injected bug: reports features that the controller has written but may not have committed.
+    /// Used only by a mutant (a bug injected by a test): reports features that the controller has written but may not have committed.
     pub(crate) fn uncommitted_features(&self, features: &FeaturesImage) -> FinalizedFeatures {
         to_finalized(self.epoch, features)
     }
@@ -90,7 +90,6 @@ impl Metadata {
         registrar.into_iter().chain(broker).min()
     }
 
-    /// Runs one event of the loader, and passes its publications to the subscribers.
     pub(crate) fn poll(&mut self, now: Time, replica: &mut Replica) -> Result<(), LoadingFault> {
         self.loader.poll_event(now, replica)?;
         if let (Some(broker), Some(fault)) = (&mut self.broker, self.loader.faults().first()) {

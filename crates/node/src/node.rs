@@ -116,7 +116,7 @@ impl Node {
         self.replica.set_clock(now, clock);
     }
 
-    /// Call this after the process was paused. It restarts the timeout within which a raft leader's controller must become active.
+    /// Call this after the process was paused. It resets the contract checker's deadline for a raft leader's controller to become active.
     pub fn resume(&mut self, now: Time) {
         for (_, id) in self.listeners.registered() {
             if let Some(contract) = self.replica.contract_mut(id) {
@@ -201,7 +201,7 @@ impl Node {
             }
             (Thread::Loader | Thread::Snapshots, None) => Ok(()),
         };
-        // Messages from before the fault are still sent.
+        // Even if the event failed, send the messages that it produced before the failure.
         self.collect_messages();
         self.check_contract(now);
         outcome
@@ -217,7 +217,6 @@ impl Node {
         Some((next.token, request))
     }
 
-    /// Records the exit reason, unless another thread has already failed, and returns `termination`.
     fn record_exit(&mut self, exit: Exit, termination: Termination) -> Termination {
         self.exit.get_or_insert(exit);
         termination

@@ -106,8 +106,9 @@ impl Broker {
 
     /// Creates a broker from its registration record. The broker uses the timeouts of `host`, the node that provides its images.
     ///
-    /// Without `rules`, the broker keeps its registered features and, unless it is fenced or shutting down, its incarnation. A new
-    /// incarnation starts as after a clean shutdown. `new_ids` are the new incarnation id and a fallback log directory id.
+    /// With `rules`, or if it is fenced or shutting down, the broker starts a new incarnation, as after a clean shutdown. `new_ids` are
+    /// the id of that incarnation and a fallback log directory id. Without `rules`, it registers the feature ranges in `record` and
+    /// looks up metadata versions in `features`.
     pub fn from_registration(
         record: &RegisterBrokerRecord,
         rules: Option<Arc<Rules>>,
@@ -115,7 +116,7 @@ impl Broker {
         new_ids: [Uuid; 2],
         now: Time,
     ) -> Self {
-        let is_same_process = rules.is_none() && !record.fenced && !record.in_controlled_shutdown;
+        let keeps_incarnation = rules.is_none() && !record.fenced && !record.in_controlled_shutdown;
         let registered_features = record.features.iter().map(|feature| {
             let (min, max) = (feature.min_supported_version, feature.max_supported_version);
             (feature.name.clone(), VersionRange { min, max })
@@ -128,7 +129,7 @@ impl Broker {
         });
         let registration = BrokerRegistration {
             broker_id: NodeId(record.broker_id),
-            incarnation_id: if is_same_process {
+            incarnation_id: if keeps_incarnation {
                 record.incarnation_id
             } else {
                 new_ids[0]
@@ -148,7 +149,7 @@ impl Broker {
         let features = rules.as_ref().map_or(features, |rules| rules.features);
         let mut broker = Broker::new(host, rules, features, registration, now);
         broker.cordoned_dirs = record.cordoned_log_dirs.clone().unwrap_or_default();
-        if is_same_process {
+        if keeps_incarnation {
             broker.lifecycle.resume(record.broker_epoch);
         }
         broker
@@ -235,7 +236,7 @@ impl Broker {
         }
     }
 
-    /// Begins a shutdown, which is controlled if the broker has been unfenced.
+    /// Begins a shutdown. It is a controlled shutdown if the broker is `Running` and `controlled.shutdown.enable` is true (the default).
     pub fn begin_stop(&mut self, now: Time) {
         let setting = self.config.server().lines.get("controlled.shutdown.enable");
         let is_controlled = setting.is_none_or(|value| value.trim().eq_ignore_ascii_case("true"));
@@ -338,7 +339,7 @@ impl Broker {
         }
         let supports_jbod = self.supports(Capability::DirectoryAssignment);
         if let (Some(dirs), Some(disk)) = (&mut self.log_dirs, disk) {
-            // `4.4:metadata/…/MetadataVersionConfigValidator.java` has a fault handler that is not fatal.
+            // Kafka only logs this error and continues (`4.4:metadata/…/MetadataVersionConfigValidator.java`).
             if server.log_dirs.len() > 1 && !supports_jbod {
                 let warning = "several log.dirs (JBOD) need metadata.version 3.7-IV2: \
                             until then, the controller does not learn of a failed directory";
@@ -364,7 +365,7 @@ impl Broker {
             (Some(dirs), Some(disk)) => dirs.reconcile(disk, &self.image)?,
             _ => Vec::new(),
         };
-        // Directories are assigned with the epoch in the image, even if it belongs to an earlier incarnation.
+        // `AssignReplicasToDirs` carries the broker epoch from the image, even if that epoch belongs to an earlier incarnation.
         let Some(record) = self.image.cluster().broker(self.id()) else {
             return Ok(());
         };

@@ -26,7 +26,7 @@ pub enum BrokerFault {
     /// The `partition.metadata` file, which holds the topic id, is truncated.
     #[error("{path} is damaged, so the broker cannot load this log directory")]
     TopicId { path: String },
-    /// All log directories are offline, or the process was killed at a disk operation.
+    /// All log directories are offline, or a simulated crash interrupted a disk operation.
     #[error("all log directories have failed: {0}")]
     Disk(DiskError),
 }

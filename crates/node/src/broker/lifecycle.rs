@@ -15,7 +15,7 @@ use crate::controller_channel::RequestChannel;
 
 const CATCH_UP_HEARTBEAT_INTERVAL: Time = Time::from_millis(10);
 const SHUTDOWN_FIRST_RETRY_DELAY: Time = Time::from_millis(50);
-const REGISTRATION_TIMEOUT_MS: u64 = 60_000;
+const DEFAULT_REGISTRATION_TIMEOUT_MS: u64 = 60_000;
 
 /// Kafka's `BrokerState`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -97,7 +97,7 @@ impl Lifecycle {
             channel: RequestChannel::new(heartbeat_interval),
             heartbeat_interval,
             registration_deadline: now
-                + Time::from_millis(timeout.map_or(REGISTRATION_TIMEOUT_MS, u64::from)),
+                + Time::from_millis(timeout.map_or(DEFAULT_REGISTRATION_TIMEOUT_MS, u64::from)),
             is_registered: false,
             may_unfence: false,
             has_shutdown_response: false,
@@ -124,7 +124,7 @@ impl Lifecycle {
             .min()
     }
 
-    /// Marks the broker as ready to be unfenced if it has caught up. Called once the logs are loaded.
+    /// Marks the broker as ready to be unfenced if it has caught up. Called on every poll after the logs have been loaded.
     pub(super) fn on_logs_loaded(&mut self, now: Time) {
         if self.state == BrokerState::Recovery && !std::mem::replace(&mut self.may_unfence, true) {
             self.schedule(now, Time::ZERO);
@@ -232,7 +232,7 @@ impl Lifecycle {
         }
     }
 
-    /// Returns the delay of the next heartbeat.
+    /// Advances the broker state, and returns the delay until the next heartbeat.
     fn on_heartbeat_response(&mut self, response: HeartbeatReply) -> Time {
         match self.state {
             BrokerState::Starting => {

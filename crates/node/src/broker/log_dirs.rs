@@ -97,7 +97,7 @@ impl LogDirs {
         })
     }
 
-    /// Loads the partitions. Those not assigned to this broker are renamed to `<name>.<stray_id>-stray`.
+    /// Loads the partition folders. A folder without a topic id, or not assigned to this broker, is renamed to `<name>.<stray_id>-stray`.
     pub(super) fn load(
         &mut self,
         disk: &mut dyn Disk,
@@ -136,7 +136,7 @@ impl LogDirs {
         let file = path::join(&folder, partition_metadata::FILE_NAME);
         let bytes = read_if_exists(disk, &file).map_err(BrokerFault::Disk)?;
         let metadata = match bytes.map(|bytes| PartitionMetadata::parse(&file, &bytes)) {
-            // Unlike Kafka, the simulator does not write the file atomically. So damage is a fault only if the folder has other files.
+            // If the folder has no other file, ignore the damage: the simulator, unlike Kafka, can leave this file half written.
             Some(Err(damage)) if disk.list(&folder).map_err(BrokerFault::Disk)?.len() > 1 => {
                 return Err(unreadable_topic_id(file, &damage));
             }
@@ -170,7 +170,7 @@ impl LogDirs {
         partition.is_some_and(|partition| partition.replicas.contains(&self.broker.0))
     }
 
-    /// Creates and deletes folders to match the image. Returns the assignments that the controller must update.
+    /// Creates and deletes folders to match the image. Returns the directory assignments to report to the controller.
     pub(super) fn reconcile(
         &mut self,
         disk: &mut dyn Disk,
@@ -291,14 +291,14 @@ impl LogDirs {
 
 /// Converts a damaged `partition.metadata` to a fault. In Kafka, a malformed line is an I/O error, and a missing line an unchecked
 /// exception (`3.9:storage/…/checkpoint/PartitionMetadataReadBuffer.java`; `loadLogs` in `3.9:core/…/log/LogManager.scala`).
-fn unreadable_topic_id(path: String, damage: &Corrupt) -> BrokerFault {
-    if damage.damage == Damage::Torn {
+fn unreadable_topic_id(path: String, corrupt: &Corrupt) -> BrokerFault {
+    if corrupt.damage == Damage::Torn {
         return BrokerFault::TopicId { path };
     }
     BrokerFault::Disk(DiskError::Failed {
         operation: Operation::Read,
         path,
-        reason: format!("expected {}", damage.expected),
+        reason: format!("expected {}", corrupt.expected),
     })
 }
 

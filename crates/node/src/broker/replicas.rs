@@ -56,7 +56,7 @@ impl IsrExpansions {
     }
 }
 
-/// The ISR change to request, or `None` if there is none. After an unclean election, a leader first reports that it has recovered.
+/// The ISR change to request, if any. After an unclean election, the leader reports its recovery before it expands the ISR.
 fn isr_change(
     partition: &PartitionRecord,
     active_brokers: &BTreeMap<i32, &RegisterBrokerRecord>,

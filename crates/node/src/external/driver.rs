@@ -23,7 +23,7 @@ pub trait Driver: std::any::Any + Send + Sync + RefUnwindSafe {
         format: &FormatCommand<'_>,
         disk: &mut dyn Disk,
     ) -> Result<Vec<Output>, DriverError>;
-    /// Starts a process. If startup fails, the outputs have a fault and no state.
+    /// Starts a process. If startup fails, the outputs contain an [`Output::Fault`] and no [`Output::State`].
     fn start(
         &'static self,
         start: &StartCommand<'_>,
@@ -143,7 +143,7 @@ pub enum Output {
     Epochs(Vec<(i32, i64)>),
     /// The metadata loader's current image.
     Image(Metadata),
-    /// The controller's last stable offset, and the metadata at that offset; `None` if the metadata is unchanged.
+    /// The controller's last stable offset, and the metadata at that offset (`None` if unchanged since the previous report).
     Stable(i64, Option<Metadata>),
     Activated(ActivationReport),
     Fault(Fault),
@@ -213,7 +213,7 @@ pub struct State {
     /// The kraft.version, including an upgrade that the leader has accepted but not yet written.
     pub kraft_version: i16,
     pub log_kraft_version: i16,
-    /// The number of consecutive polls of raft that neither waited nor took a message.
+    /// The number of consecutive polls of raft that neither blocked nor dequeued a message.
     pub idle_polls: i64,
     pub waiting_fetches: i64,
     /// The last offset in the metadata loader's image.

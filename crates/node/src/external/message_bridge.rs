@@ -30,7 +30,7 @@ type ThreadInput = Option<(Thread, Input)>;
 
 #[derive(Clone, Debug)]
 struct PendingRequest {
-    from: Destination,
+    reply_to: Destination,
     request: Payload,
     api: Api,
     version: i16,
@@ -172,10 +172,10 @@ impl MessageBridge {
         let frame = transit::request_frame(api, version, correlation_id, message);
         let frame = strip_size(frame)?;
         let (node, connection) = (sender.node, sender.connection);
-        let (token, from) = (self.next_token, Destination::Answer { node, connection });
+        let (token, reply_to) = (self.next_token, Destination::Answer { node, connection });
         self.next_token += 1;
         let pending = PendingRequest {
-            from,
+            reply_to,
             request,
             api,
             version,
@@ -351,7 +351,7 @@ impl MessageBridge {
             handled.on_response(response);
             self.completed_requests.push((token, handled));
         }
-        self.outbox.push_back((pending.from, decoded));
+        self.outbox.push_back((pending.reply_to, decoded));
         Ok(())
     }
 

@@ -16,7 +16,7 @@ use releases::bootstrap::DefaultSource;
 use super::driver::{ActivationReport, DriverError, Fault, Metadata, Severity, State};
 use crate::{Callback, ExitReason, Listener, Termination, Thread};
 
-/// The methods of Kafka that refuse a feature level.
+/// Kafka's methods that throw if a feature level is unsupported.
 const FEATURE_LEVEL_CHECKS: [&str; 3] = [
     "FeatureControlManager.replay",
     "FeaturesDelta.replay",
@@ -75,10 +75,10 @@ impl ReportedState {
         rules: &Rules,
     ) -> Result<(), DriverError> {
         let records = decode_records(&report.records)?;
-        let contains = |predicate: fn(&MetadataRecord) -> bool| {
+        let has_record = |predicate: fn(&MetadataRecord) -> bool| {
             records.iter().any(|entry| predicate(&entry.record))
         };
-        let is_bootstrap = contains(|record| matches!(record, MetadataRecord::FeatureLevel(_)));
+        let is_bootstrap = has_record(|record| matches!(record, MetadataRecord::FeatureLevel(_)));
         let version = records
             .iter()
             .rev()
@@ -93,8 +93,8 @@ impl ReportedState {
             (None, DefaultSource::Configured) => BootstrapSource::Configured(version_name.clone()),
         };
         let has_transaction =
-            contains(|record| matches!(record, MetadataRecord::BeginTransaction(_)));
-        let has_abort = contains(|record| matches!(record, MetadataRecord::AbortTransaction(_)));
+            has_record(|record| matches!(record, MetadataRecord::BeginTransaction(_)));
+        let has_abort = has_record(|record| matches!(record, MetadataRecord::AbortTransaction(_)));
         self.activations.push(Activation {
             at,
             epoch: report.epoch,
@@ -122,7 +122,6 @@ impl ReportedState {
         Ok(())
     }
 
-    /// Returns an error if the fault terminates the process.
     pub(super) fn record_fault(
         &mut self,
         thread: Thread,
