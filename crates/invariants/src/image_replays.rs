@@ -1,5 +1,5 @@
 //! Replays the committed records, for comparison with the metadata of the nodes. One replay builds a `MetadataImage`. An independent
-//! second replay builds a simple map, the plain state.
+//! second replay builds a flat map, the plain state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,10 +15,8 @@ use super::plain_state::PlainHistory;
 use super::record_difference::record_difference;
 use super::shared_batches::SharedBatches;
 
-/// The result of the replay at an offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ReplayResult {
-    /// The hash of the image.
     Hash(u64),
     /// A transaction is open at this offset, so no image exists there.
     InsideTransaction,
@@ -89,7 +87,7 @@ impl ImageReplays {
             .any(|replay| replay.has_token_records)
     }
 
-    /// The plain states; `None` if a comparison is impossible.
+    /// The plain state at every offset; `None` if a comparison is impossible.
     pub(super) fn plain_history(&self) -> Option<&PlainHistory> {
         (!self.is_disabled).then_some(&self.plain_history)
     }

@@ -57,7 +57,7 @@ pub enum Inspection<'a> {
         /// The bootstrap records, or the refusal.
         outcome: Result<&'a [VersionedRecord], &'a str>,
     },
-    /// The rate of recent events, most of which belonged to this node.
+    /// A sample of recent events, most of which belonged to this node.
     EventRate(EventRate),
     /// An administrator has sent a request.
     Sent {
@@ -73,6 +73,7 @@ pub enum Inspection<'a> {
         response: Option<ObservedResponse<'a>>,
         /// Whether the client gave up on a request that may still reach the controller.
         is_lost: bool,
+        /// The highest raft epoch among the nodes.
         highest_epoch: i32,
     },
     /// An audit of all metadata of a process.
@@ -104,7 +105,7 @@ pub struct Exit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Damage {
-    /// An operation of the current process has failed, or has returned a wrong result.
+    /// A disk operation of the current process has failed, or has returned a wrong result.
     IoError,
     /// `meta.properties` was changed or removed, or the storage tool has refused to write it.
     Identity,
@@ -132,7 +133,7 @@ pub struct LogFiles {
     pub latest_snapshot: Option<OffsetAndEpoch>,
 }
 
-/// The active controller of an epoch at one moment.
+/// The state of the active controller at one moment.
 #[derive(Clone, Debug)]
 pub struct ActiveController<'a> {
     pub epoch: i32,
@@ -145,13 +146,13 @@ pub struct ActiveController<'a> {
 /// The response of a controller that is still active.
 #[derive(Clone, Copy, Debug)]
 pub struct ObservedResponse<'a> {
-    /// The request as a command of a scenario.
+    /// The request, written as a scenario command.
     pub command: &'a str,
     pub outcome: &'a Result<ControllerResponse, RequestError>,
     pub controller: &'a ActiveController<'a>,
 }
 
-/// The rate of the most recent events.
+/// A sample of the simulation's event rate: `events` were handled in `elapsed` simulated time.
 #[derive(Clone, Copy, Debug)]
 pub struct EventRate {
     pub events: u64,
@@ -161,8 +162,8 @@ pub struct EventRate {
 }
 
 impl EventRate {
-    /// Whether the rate indicates a busy loop. A thread that never waits causes 50,000 events per second, and a busy cluster a few
-    /// thousand.
+    /// Whether the rate indicates a busy loop. A sample always has 16,384 `events`, which take about 330 ms if a thread never waits, and
+    /// several seconds in a busy cluster.
     pub fn is_busy_loop(self) -> bool {
         self.elapsed < Time::from_millis(500) && !self.is_request_response
     }

@@ -41,7 +41,7 @@ impl<'a> Context<'a> {
     }
 }
 
-/// A built-in invariant. It reports a typed [`Breach`], which [`Invariant::observe`] renders.
+/// A built-in invariant. It describes a violation as a typed [`Breach`], which [`Invariant::observe`] converts to text.
 pub trait Checker {
     const ID: &str;
     const STATEMENT: &str;

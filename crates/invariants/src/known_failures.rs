@@ -41,11 +41,11 @@ pub enum Precondition {
     OldFirstLevel,
     /// The log has a feature level that is too new for the release, and every such level was lowered again.
     Downgrade,
-    /// An upgrade of kraft.version has recorded the directory id of a lost disk, which is still a voter.
+    /// An upgrade of kraft.version has recorded the directory id of a lost disk, and the voter set still lists that id.
     KRaftVersionUpgrade,
     /// kraft.version was raised on a release before 4.1.
     KRaftVersionTooEarly,
-    /// A server is older than the storage tool, 4.4 or later, that formatted its directory.
+    /// The storage tool of 4.4 or later formatted a directory for a server of an older release.
     OlderThanTool,
     /// A power loss destroyed unsynced records that a process had found in its log at startup.
     LostUnsyncedTail,

@@ -31,7 +31,6 @@ struct ObservedRange {
 struct BatchDigest {
     /// Last offset and epoch.
     position: (i64, i32),
-    /// The first node that had the batch.
     node: NodeId,
     hash: u64,
     /// The digest of this batch and all earlier ones; 0 if the log does not begin at offset 0.
@@ -153,17 +152,17 @@ impl LogMatching {
 
 /// Returns the offsets, from `offset` on, at which two ranges can start to diverge: the start of each run of equal batches, the offset
 /// after each run, and the first position with different batches.
-fn offsets_to_compare(first: &SharedBatches, other: &SharedBatches, mut offset: i64) -> Vec<i64> {
+fn offsets_to_compare(left: &SharedBatches, right: &SharedBatches, mut offset: i64) -> Vec<i64> {
     let mut offsets = Vec::new();
-    while let (Some(first), Some(other)) = (first.suffix(offset), other.suffix(offset)) {
-        let (a, b) = (first.first(), other.first());
+    while let (Some(left), Some(right)) = (left.suffix(offset), right.suffix(offset)) {
+        let (a, b) = (left.first(), right.first());
         if a.leader_epoch() != b.leader_epoch() {
             let epoch_end =
                 |range: &SharedBatches| range.batch(range.epoch_end(0) - 1).next_offset();
-            offset = epoch_end(&first).min(epoch_end(&other));
+            offset = epoch_end(&left).min(epoch_end(&right));
         } else if a.last_offset() == b.last_offset() {
             offsets.push(a.last_offset());
-            let Some(end) = first.common_end(&other, a.last_offset()) else {
+            let Some(end) = left.common_end(&right, a.last_offset()) else {
                 break;
             };
             offsets.push(end);

@@ -21,7 +21,7 @@ use super::unknown_records::UnknownRecords;
 #[doc(hidden)]
 pub use crate::compat::{Held, identity};
 
-/// Pruning spares at least this many records before the end of every node's latest snapshot.
+/// At least this many records before the end of every node's latest snapshot are not pruned.
 const KEPT_RECORDS: i64 = 1_000;
 
 /// The logs of all replicas, and the committed batches.
@@ -85,7 +85,6 @@ impl Logs {
             && self.replays.plain_history().is_some()
     }
 
-    /// Whether the committed log is known from its beginning.
     pub(super) fn begins_at_zero(&self) -> bool {
         self.committed
             .first()
@@ -208,7 +207,6 @@ impl Logs {
     }
 }
 
-/// The batches that lie completely within these offsets.
 fn batches_within(batches: &SharedBatches, offsets: Range<i64>) -> Option<SharedBatches> {
     let later = batches.suffix(offsets.start)?;
     let first = usize::from(later.first().base_offset() < offsets.start);

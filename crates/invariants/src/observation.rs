@@ -33,6 +33,7 @@ pub enum Observed<'a> {
     Started,
     /// The disk's content was replaced externally, so the node's earlier guarantees no longer apply.
     DiskReplaced,
+    /// The epoch in the replica's memory.
     Epoch(i32),
     /// The content of `quorum-state` changed.
     Election {
@@ -45,7 +46,7 @@ pub enum Observed<'a> {
     Appended(&'a Batch),
     /// The log was truncated to this end offset.
     Truncated(i64),
-    /// The log now begins at this offset.
+    /// The log start offset moved to this offset. [`Self::LogBegins`] reports it together with the latest snapshot.
     LogStart(i64),
     HighWatermark(i64),
     /// A high watermark covers this batch for the first time. Batches are reported in offset order.

@@ -8,8 +8,8 @@ use super::checkpoint_voters::{Members, voter_sets};
 use super::logs::Logs;
 use super::{Breach, Checker, Context, Observed};
 
-/// Checks that each change adds or removes one voter, and starts only after the previous voter set is committed, so that any two
-/// majorities overlap. Rewriting the same members with new endpoints is always allowed.
+/// Checks that each change adds or removes one voter, and starts only after the previous voter set is committed, so that the majorities
+/// of the old and the new set overlap. Rewriting the same members with new endpoints is always allowed.
 #[derive(Clone, Debug, Default)]
 pub struct OneVoterChange {
     leader_epochs: BTreeMap<NodeId, i32>,

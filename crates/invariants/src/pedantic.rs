@@ -14,7 +14,7 @@ use crate::liveness_property::PROMPTNESS;
 use crate::violation::Definition;
 use crate::{Breach, StrictProperty};
 
-/// The maximum by which a raft thread's busy-polling time may exceed its waiting time, over any interval.
+/// In any interval, a raft thread may spend at most this much more time busy-polling than waiting.
 const MAX_SPIN: Time = Time::from_millis(500);
 
 #[derive(Clone, Debug, Default)]
@@ -28,7 +28,7 @@ struct Process {
     excess_spin: Time,
     /// The last epoch whose leader sent this process an `EndQuorumEpoch` request.
     resigned_epoch: Option<i32>,
-    /// The metadata image after the last event.
+    /// The metadata image at the previous check.
     image: MetadataImage,
 }
 
@@ -114,7 +114,8 @@ impl Process {
         (is_up_to_date_pre_vote && self.resigned_epoch == Some(epoch)).then_some(result)
     }
 
-    /// Finds a newly added partition whose replication factor differs from that of partition 0, unless either has changed since.
+    /// Compares the replication factor of a topic's first new partition with that of partition 0, if the latter is unchanged since the
+    /// previous image and the former is still in partition epoch 0.
     fn find_replication_factor_mismatch(&mut self, image: &MetadataImage) -> Option<Breach> {
         if self.image.hash() == image.hash() {
             return None;

@@ -28,7 +28,7 @@ pub(crate) struct PlainState {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Entry {
     hash: u64,
-    /// The name, if this is a topic.
+    /// The topic name, if the key is a [`Key::Topic`].
     topic: Option<Arc<str>>,
 }
 

@@ -172,7 +172,7 @@ impl ReplicaLog {
         self.high_watermark
     }
 
-    /// Returns the digest of the log before `batch`, which is the sum of all batch hashes. Sets the start offset if the log is empty.
+    /// Returns the sum of the hashes of all batches before `batch`. Sets the start offset if the log is empty.
     fn begin_append(&mut self, batch: &Batch) -> u64 {
         if let Some(last) = self.last() {
             return last.prefix;

@@ -137,7 +137,7 @@ impl Reports {
 
 fn is_unhashed(exit: &Exit) -> bool {
     is_unhashed_exit(exit.reason, &exit.preconditions)
-        // `Election` and `Content` damage keep an exit hashed. On nodes not in `unhashed_nodes`, only an ignored fsync causes such damage.
+        // Damage makes an exit unhashed, except `Election` and `Content`: outside `unhashed_nodes`, only an ignored fsync causes those.
         || exit.damage.iter().any(|damage| !matches!(damage, Damage::Election | Damage::Content))
         || exit.reason == ExitReason::BrokerRegistration
         || (exit.reason == ExitReason::LevelTooOld && exit.has_too_new_level)
