@@ -5,12 +5,11 @@ use records::NodeId;
 
 use crate::{Event, LeaderAndEpoch};
 
-/// Checks the events of one listener against the contract between raft and its listeners. The check is always active.
-/// It remembers the first violation and never panics.
+/// Checks the events of one listener against the contract between raft and its listeners. Keeps the first violation.
 ///
 /// | id (CB: callback) | invariant |
 /// |---|---|
-/// | CB-1 | a snapshot load advances the listener; commits have no gaps; leadership is announced only past the epoch's start offset |
+/// | CB-1 | snapshots neither rewind nor repeat; commits have no gaps; leadership is announced only past the epoch's start offset |
 /// | CB-2 | no snapshot or bootstrap load while the local replica is the leader |
 /// | CB-3 | within a bounded time, a raft leader's controller becomes active in the same epoch, or raft resigns |
 ///
@@ -158,7 +157,7 @@ pub enum ContractViolation {
         expected: i64,
         base_offset: i64,
     },
-    /// CB-1: loading the snapshot does not advance the listener's position.
+    /// CB-1: the snapshot ends before the listener's position, or it follows a snapshot with the same end offset.
     LoadWithoutJump { position: i64, end_offset: i64 },
     /// CB-1: the listener was notified of its leadership before it had acknowledged all records up to the start of the epoch.
     LedBeforeCaughtUp {

@@ -80,7 +80,7 @@ impl Dispatcher {
         (last.source == CommitSource::Memory).then_some(last.last_offset + 1)
     }
 
-    /// The offset after the last one that the listener acknowledged; −1 before its first event.
+    /// The offset after the last one that the listener acknowledged; −1 until the listener has a position.
     pub fn next_offset(&self) -> i64 {
         self.next_offset
     }
@@ -102,7 +102,7 @@ impl Dispatcher {
         self.queue.push_back(event);
     }
 
-    /// Begins at offset 0, for a new listener of a partition without a snapshot.
+    /// Positions a new listener at offset 0. Used if the log has no snapshot.
     pub fn begin_at_smallest_offset(&mut self) {
         self.next_offset = 0;
     }
@@ -186,8 +186,7 @@ impl Dispatcher {
         Some(event)
     }
 
-    /// Acknowledges the records before `next_offset`. Returns true if raft should check immediately whether
-    /// there are more records.
+    /// Acknowledges the records before `next_offset`. Returns true if raft should immediately check for more records.
     pub fn close_reader(&mut self, next_offset: i64) -> bool {
         let pending_count = self.outstanding.len();
         let is_read = |commit: &mut PendingCommit| commit.last_offset < next_offset;
@@ -197,11 +196,11 @@ impl Dispatcher {
             self.outstanding.pop_front();
         }
         self.next_offset = next_offset;
-        let is_caught_up = self.awaits_last_commit && self.outstanding.is_empty();
-        if is_caught_up {
+        let is_fully_acknowledged = self.awaits_last_commit && self.outstanding.is_empty();
+        if is_fully_acknowledged {
             self.awaits_last_commit = false;
         }
-        is_caught_up
+        is_fully_acknowledged
     }
 
     pub fn take_violation(&mut self) -> Option<ContractViolation> {

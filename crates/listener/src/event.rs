@@ -15,8 +15,7 @@ pub struct ListenerId(pub usize);
 pub enum Event {
     /// `handleLoadSnapshot`: the listener must discard its state and load this snapshot.
     LoadSnapshot(SnapshotReader),
-    /// `handleLoadBootstrap` (4.3+): the zero checkpoint, the snapshot at offset 0 that `kafka-storage format` writes. Its records are not
-    /// committed.
+    /// `handleLoadBootstrap` (4.3+): the zero checkpoint, an uncommitted snapshot at offset 0 that `kafka-storage format` writes.
     LoadBootstrap(SnapshotReader),
     /// `handleCommit`: these batches are committed. The listener must then call [`crate::RaftClient::close_reader`].
     Commit(CommittedBatches),
@@ -63,7 +62,6 @@ pub enum CommitSource {
 }
 
 impl CommittedBatches {
-    /// Offset of the last record.
     pub fn last_offset(&self) -> i64 {
         self.batches
             .last()

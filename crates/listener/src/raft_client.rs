@@ -6,8 +6,7 @@ use crate::{LeaderAndEpoch, ListenerId};
 
 /// The synchronous calls that a listener can make to its replica while it handles an event.
 ///
-/// Source: `4.4:raft/…/RaftClient.java`. `raft::Replica` implements this trait. The tests of a controller have their
-/// own implementations.
+/// Source: `4.4:raft/…/RaftClient.java`. `raft::Replica` implements this trait.
 pub trait RaftClient {
     fn node_id(&self) -> NodeId;
 
@@ -23,7 +22,7 @@ pub trait RaftClient {
         records: &[VersionedRecord],
     ) -> Result<i64, AppendError>;
 
-    /// Like [`Self::prepare_append`], but refused unless the first record gets `base_offset`. The default omits the check.
+    /// Like [`Self::prepare_append`], but fails unless the next offset is `base_offset`. The default implementation does not check.
     fn prepare_append_at(
         &mut self,
         now: Time,

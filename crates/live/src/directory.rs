@@ -13,7 +13,7 @@ use rustix::fs::{FlockOperation, fcntl_lock};
 
 use crate::error::LiveError;
 
-pub(crate) const LOCK: &str = ".lock";
+pub(crate) const LOCK_FILE: &str = ".lock";
 /// The marker file is inside the partition directory, so that both are copied and removed together. Kafka ignores it.
 const MARKER_FILE: &str = "kraftsim-live";
 
@@ -68,7 +68,7 @@ impl Directory {
                 dir: dir.to_owned(),
             });
         }
-        let path = path::join(dir, LOCK);
+        let path = path::join(dir, LOCK_FILE);
         let lock = open_for_writing(&path).and_then(|file| try_lock(&file).map(|()| file));
         let lock = lock.map_err(|error| LiveError::Lock { path, error })?;
         let log_dir = path::join(dir, METADATA_LOG_DIR_NAME);

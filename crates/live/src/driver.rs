@@ -60,7 +60,7 @@ impl LiveNode {
         } else {
             NetworkPolicy::Loopback
         };
-        let address = network.validate_listener(&config)?;
+        let address = network.validate_config(&config)?;
         let directory = Directory::open(&config.metadata_log_dir, options.allow_foreign_log)?;
         let runtime = Builder::new_current_thread()
             .enable_all()

@@ -8,6 +8,7 @@ use protocol::Address;
 
 use crate::error::LiveError;
 
+/// The keys that name Java plugin classes. A live node cannot load these, so it accepts only empty values.
 pub(crate) const PLUGIN_KEYS: [&str; 3] = [
     "authorizer.class.name",
     "create.topic.policy.class.name",
@@ -52,7 +53,7 @@ impl NetworkPolicy {
     }
 
     /// Rejects unsupported roles, plugins and listeners, and hosts that this policy forbids. Returns the address to listen on.
-    pub(crate) fn validate_listener(self, config: &ServerConfig) -> Result<Address, LiveError> {
+    pub(crate) fn validate_config(self, config: &ServerConfig) -> Result<Address, LiveError> {
         let unsupported = |key, supported| Err(LiveError::Unsupported { key, supported });
         if config.has_role(ProcessRole::Broker) {
             return unsupported("process.roles", "the role controller");

@@ -12,7 +12,7 @@ use crate::network::PLUGIN_KEYS;
 const MAX_BYTES_KEY: &str = "socket.request.max.bytes";
 const IDLE_KEY: &str = "connections.max.idle.ms";
 
-/// The keys that the node applies, provided that its Kafka release defines them. `is_supported` accepts some more.
+/// The keys that the node applies, provided that its Kafka release defines them. `is_supported` handles the special cases.
 const SUPPORTED_KEYS: &[&str] = &[
     "advertised.listeners",
     "auto.leader.rebalance.enable",

@@ -18,7 +18,7 @@ use releases::Rules;
 use serde::{Deserialize, Serialize};
 use server::{Input, Server};
 
-use crate::directory::LOCK;
+use crate::directory::LOCK_FILE;
 use crate::error::LiveError;
 use crate::limits::MAX_RECORDED_FILE_BYTES;
 
@@ -94,15 +94,16 @@ impl Start {
                     continue;
                 };
                 let file = path::join(&directory, &entry.name);
-                // Record the lock file and indexes as empty: reading the former would release the lock, and the latter are large.
-                let content =
-                    if entry.name == LOCK || FileKind::from_name(&entry.name) == FileKind::Index {
-                        Bytes::new()
-                    } else if total_bytes + size > MAX_RECORDED_FILE_BYTES {
-                        return Err(LiveError::TooLargeToRecord { dir: dir.clone() });
-                    } else {
-                        disk.read(&file)?
-                    };
+                // Record these as empty: indexes are large, and opening and closing the lock file would release the `fcntl` lock.
+                let content = if entry.name == LOCK_FILE
+                    || FileKind::from_name(&entry.name) == FileKind::Index
+                {
+                    Bytes::new()
+                } else if total_bytes + size > MAX_RECORDED_FILE_BYTES {
+                    return Err(LiveError::TooLargeToRecord { dir: dir.clone() });
+                } else {
+                    disk.read(&file)?
+                };
                 total_bytes += content.len() as u64;
                 self.files.insert(file, BASE64_STANDARD.encode(content));
             }
@@ -216,7 +217,6 @@ impl<R: BufRead> Reader<R> {
         self.line
     }
 
-    /// The next step; `None` at the end.
     pub fn next_step(&mut self) -> Result<Option<RecordedStep>, RecordingError> {
         let Some(line) = self.read_line()? else {
             return Ok(None);

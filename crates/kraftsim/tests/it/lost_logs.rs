@@ -60,7 +60,7 @@ fn simulate_loss(
     first_ids: &str,
     seed: u64,
 ) -> Impact {
-    let voters = if quorum == Quorum::Static {
+    let format_option = if quorum == Quorum::Static {
         ""
     } else {
         "initial-controllers"
@@ -78,7 +78,7 @@ fn simulate_loss(
         random delays
         controllers 1 2 3
         set metadata.log.max.record.bytes.between.snapshots 200
-        format all with 4.3.1 {voters} scram alice
+        format all with 4.3.1 {format_option} scram alice
         start all on 4.3.1
         run until quiet within 20s
         set-credential bob SCRAM-SHA-256
@@ -182,9 +182,9 @@ fn the_manual_lists_the_worst_impact_for_every_subset() {
 #[test]
 fn refusal_rules_do_not_affect_new_clusters_restarts_or_brokers() {
     for release in ["refuse-at-activation", "refuse-at-start"].map(load_rule_set) {
-        for format in ["4.3.1", "4.4.0"] {
+        for format_release in ["4.3.1", "4.4.0"] {
             let text = format!(
-                "version 2\ncontrollers 1 2 3\nbrokers 11\nformat all with {format}\nstart all on {release}
+                "version 2\ncontrollers 1 2 3\nbrokers 11\nformat all with {format_release}\nstart all on {release}
                 run until quiet within 20s\nroll\nstop 11\nremove 11:{LOG}\nstart 11\nrun until unfenced 11 within 30s"
             );
             assert_eq!(verify(&text).err(), None, "{text}");

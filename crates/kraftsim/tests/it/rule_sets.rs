@@ -166,9 +166,9 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
                 .find(|cell| cell["state"] == state && cell["quorum"] == "static")
                 .unwrap();
             let outcome = folder.outcome(&format!("run a.scenario --kafka {release}"));
-            let differs = outcome["lost"] != json!([]) || outcome["replaced"] != json!([]);
+            let loses_records = outcome["lost"] != json!([]) || outcome["replaced"] != json!([]);
             assert_eq!(
-                cell["loses_formatted_records"], differs,
+                cell["loses_formatted_records"], loses_records,
                 "{state} {release}"
             );
             assert_eq!(
@@ -176,7 +176,7 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
                 outcome["exited"] == json!([1]),
                 "{state} {release}"
             );
-            lossy_count += usize::from(differs);
+            lossy_count += usize::from(loses_records);
         }
     }
     assert_eq!(lossy_count, 5);
@@ -200,12 +200,12 @@ fn a_redundant_rule_changes_nothing_and_is_reported() {
         );
         assert_eq!(custom["rules_not_consulted"], json!([redundant_rule]));
     }
-    let path = "rehearse --path simulations/upgrades/to-4.4.path --seeds 1";
+    let rehearse = "rehearse --path simulations/upgrades/to-4.4.path --seeds 1";
     for line in [
         "run a.scenario --seeds 2",
         "sweep a.scenario --only crashes",
         "exhaust state.scenario --drops 0",
-        path,
+        rehearse,
     ] {
         let report = folder
             .run(&format!(
@@ -305,14 +305,14 @@ fn every_command_rejects_invalid_rules() {
         ("a.scenario", &format!("{BOTH_FILES}{START}")),
         ("bad.toml", &MY_RULE_SET.replace("4.4.0", "4.0.0")),
     ]);
-    let path = "rehearse --path simulations/upgrades/to-4.4.path";
+    let rehearse = "rehearse --path simulations/upgrades/to-4.4.path";
     for command in [
         "run a.scenario",
         "sweep a.scenario",
         "exhaust a.scenario",
         "explore --seeds 1",
         "matrix",
-        path,
+        rehearse,
     ] {
         for options in [
             "--kafka bad.toml",

@@ -72,7 +72,7 @@ fn the_terminal_is_restored_on_exit() {
         assert!(leave_position > output.find("\u{1b}[?1049h").unwrap());
         assert!(
             output.rfind("\u{1b}[?25h") > output.rfind("\u{1b}[?25l"),
-            "the cursor is visible"
+            "the cursor is still hidden"
         );
         assert_eq!(status, Some(code));
     }
@@ -131,7 +131,7 @@ fn a_killed_explore_resumes_from_its_last_saved_counts() {
     };
     let started_at = Instant::now();
     while finished_seeds() == 0 {
-        assert!(started_at.elapsed().as_secs() < 120, "nothing is counted");
+        assert!(started_at.elapsed().as_secs() < 120, "no counts were saved");
         std::thread::sleep(Duration::from_millis(50));
     }
     child.kill().unwrap();
@@ -165,7 +165,7 @@ fn ctrl_c_interrupts_a_running_simulation() {
         let kill_status = Command::new("kill").args(["-INT", &pid]).status();
         assert!(
             kill_status.expect("`kill` is installed").success(),
-            "{command} still runs"
+            "cannot signal {command}"
         );
         let started_at = Instant::now();
         let status = child.wait().unwrap();

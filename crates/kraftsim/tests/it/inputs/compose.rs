@@ -249,7 +249,8 @@ fn unsupported_yaml_is_refused_with_a_reason() {
 
 #[test]
 fn unverified_addresses_and_commands_are_reported() {
-    let project = |voter: &str, advertised: &str, extra_keys: &str| {
+    // In `advertised`, `N` is replaced with the node id.
+    let project = |host_prefix: &str, advertised: &str, extra_keys: &str| {
         let case = Case::empty();
         let services = [1, 2, 3].map(|id| {
             let advertised = advertised.replace('N', &id.to_string());
@@ -260,7 +261,7 @@ fn unverified_addresses_and_commands_are_reported() {
       KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
       KAFKA_LISTENERS: PLAINTEXT://:919{id},CONTROLLER://:9093
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://{advertised}
-      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@{voter}1:9093,2@{voter}2:9093,3@{voter}3:9093\n"
+      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@{host_prefix}1:9093,2@{host_prefix}2:9093,3@{host_prefix}3:9093\n"
             )
         });
         case.write("compose.yml", format!("services:\n{}", services.concat()));

@@ -8,7 +8,7 @@ use crate::inputs::case::Case;
 use crate::workdir::assert_contains;
 
 const NEW_CLUSTER: &str = "-c compose.yml --new-cluster";
-/// Kafka's Docker images refuse this environment variable on a controller.
+/// Kafka's Docker images refuse this environment variable on a controller-only node.
 const FORBIDDEN_VAR: &str = "KAFKA_ADVERTISED_LISTENERS";
 
 /// The YAML of the service for node `id`, with the extra `keys`. Nodes 1 to `voter_count` are static voters, and the others brokers.

@@ -166,10 +166,9 @@ fn a_damaged_broker_passes_after_the_recommended_request() {
     let retention = "set 11 metadata.log.segment.ms 10000\nset 11 metadata.max.retention.bytes 1";
     let restart = "set 11 metadata.log.max.snapshot.interval.ms 60000\nrestart 11\nrun 200s\nexpect violation SNAP-3\nexpect violation BRK-1";
     for (history, repair) in REPAIRS {
-        for settings in ["create-topic first", retention] {
+        for setup in ["create-topic first", retention] {
             for (last_request, status) in [("create-topic last", 1), (repair, 0)] {
-                let requests =
-                    [&[RESTART, settings], &history[..], &[restart, last_request]].concat();
+                let requests = [&[RESTART, setup], &history[..], &[restart, last_request]].concat();
                 let case = cluster("4.4.0", 1_000_000, &requests);
                 assert_eq!(has_warning(&case, "4.4.0"), status == 1, "{requests:?}");
                 case.expect(
