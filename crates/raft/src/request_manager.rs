@@ -7,8 +7,7 @@ use crate::message::Node;
 /// The requests in flight: at most one for each node, with its timeout and the backoff after a failure.
 ///
 /// Source: `4.4:raft/…/RequestManager.java`. The connections are in the order of Kafka's hash table. The order
-/// matters, because some queries stop at the first matching connection, and remove the timed-out connections before
-/// it.
+/// matters, because some queries stop at the first matching connection, and remove only the expired connections before it.
 #[derive(Clone, Debug)]
 pub(crate) struct RequestManager {
     connections: Vec<Connection>,
@@ -138,8 +137,8 @@ impl RequestManager {
         }
     }
 
-    /// The voter that an observer fetches from in Kafka 3.7: the last ready voter after a random start. `None` while a request to any
-    /// voter is in flight (`findReadyVoter` in `3.7:raft/…/RequestManager.java`).
+    /// The voter that an observer fetches from in Kafka 3.7: the last ready one in a round-robin scan from a random index. `None` while
+    /// a request to any voter is in flight (`findReadyVoter` in `3.7:raft/…/RequestManager.java`).
     pub(crate) fn find_last_ready_voter(&self, now_ms: i64, draws: &mut Draws) -> Option<Node> {
         let count = self.bootstrap_servers.len();
         let start = draws.next_int(count as i32) as usize;
@@ -215,7 +214,6 @@ impl RequestManager {
             .is_some_and(|c| c.in_flight_correlation_id == Some(correlation_id))
     }
 
-    /// Records that the response to a request was handled, with or without success.
     pub(crate) fn on_response(
         &mut self,
         node_id: i32,
@@ -269,9 +267,9 @@ impl RequestManager {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ResponseOutcome {
-    /// The node can receive the next request immediately.
+    /// The next request to the node can be sent immediately.
     Handled,
-    /// The node receives no request during the backoff time.
+    /// The next request to the node must wait for the retry backoff.
     Failed,
 }
 

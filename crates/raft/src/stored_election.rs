@@ -1,4 +1,4 @@
-//! The election state on disk: which part of a role is stored, and which role a replica assumes after its start.
+//! The election state on disk: which part of a role is stored, and which role a replica assumes at startup.
 //!
 //! Source: `4.4:raft/…/{QuorumState,ElectionState}.java`.
 
@@ -41,7 +41,7 @@ impl Replica {
             State::Candidate(self.candidate_state(cx, stored.epoch, None, 1)?)
         } else if let (Some(leader), None) = (stored.leader, self.vote_overriding_leader(stored)) {
             let endpoints = voters.listeners(leader);
-            // Some releases require the stored leader to be a voter; `Readable` accepts any file that can be read.
+            // No endpoints means that the stored leader is not a voter. Only releases with the `Readable` rule tolerate that.
             if endpoints.is_empty()
                 && self.shared.rules.raft.stored_election != StoredElection::Readable
             {

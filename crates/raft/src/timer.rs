@@ -1,7 +1,6 @@
 /// A deadline in milliseconds. The caller passes in the current time.
 ///
-/// Source: `clients/…/common/utils/Timer.java`. Time never moves backwards, and a reset counts from the last observed
-/// time.
+/// Source: `clients/…/common/utils/Timer.java`. The timer keeps the latest time it was given, and `reset` counts from that time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Timer {
     now_ms: i64,

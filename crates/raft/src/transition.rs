@@ -121,7 +121,7 @@ impl Replica {
         .with_assertion(crate::Assertion::IsVoter)
     }
 
-    /// Changes to Unattached, after a new epoch without a known leader, or after a lost pre-vote.
+    /// Changes to Unattached: in a newer epoch or, from Prospective only, in the current epoch.
     pub(crate) fn become_unattached(
         &mut self,
         cx: &mut Cx<'_>,

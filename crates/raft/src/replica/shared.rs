@@ -44,7 +44,7 @@ pub(crate) struct Shared {
     pub(super) outbox: VecDeque<Outbound>,
     pub(super) next_correlation_id: i32,
     pub(super) part_file_count: u64,
-    /// The last snapshot that has replaced the log.
+    /// The last snapshot that was fetched from a leader and replaced the log.
     pub(super) fetched_snapshot: Option<OffsetAndEpoch>,
     pub(super) schedule: PollSchedule,
 }
@@ -53,7 +53,7 @@ pub(crate) struct Shared {
 pub(super) struct PollSchedule {
     pub(super) wait: WaitState,
     pub(super) last_poll: Time,
-    /// The time at which the next poll has work, if nothing happens before.
+    /// When the next poll is due, unless an event wakes the replica earlier.
     pub(super) due: Time,
 }
 
@@ -75,7 +75,7 @@ pub struct WaitState {
     pub timeout_ms: Option<i64>,
 }
 
-/// The context of every step: the time of the wall clock, and the disk.
+/// The context passed to request handlers and polls: the wall-clock time and the disk.
 pub(crate) struct Cx<'a> {
     pub(crate) now_ms: i64,
     pub(crate) disk: &'a mut dyn Disk,

@@ -110,7 +110,7 @@ impl Replica {
         })
     }
 
-    /// Completes a snapshot: it is synced, read-only, has its final name, and is known to the log.
+    /// Completes a snapshot: syncs the file, makes it read-only, gives it its final name, and registers it with the log.
     pub fn freeze_snapshot(
         &mut self,
         now: Time,

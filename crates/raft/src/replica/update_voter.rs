@@ -51,7 +51,7 @@ impl Replica {
         let listener = self.shared.config.listener_name.clone();
         let address = match self.shared.rules.raft.update_voter_leader_address {
             UpdateVoterLeaderAddress::WhenPresent => response.leader_address,
-            // These releases invert the presence check, so they never use the leader address in the response.
+            // A Kafka bug in some releases: the check for an address is inverted, so the one in the response is never used.
             UpdateVoterLeaderAddress::WhenAbsent => None,
         };
         let leader = (response.leader_id >= 0).then_some(NodeId(response.leader_id));
@@ -106,7 +106,7 @@ impl Leader {
         let last_entry = shared
             .partition
             .last_voter_set_entry()
-            .map(|(at, set)| (at, set.clone()));
+            .map(|(offset, voters)| (offset, voters.clone()));
         let has_pending_change = self.add_voter.is_some() || self.remove_voter.is_some();
         let Some(high_watermark) = self.high_watermark().filter(|_| !has_pending_change) else {
             return Ok(Errors::REQUEST_TIMED_OUT);

@@ -45,7 +45,7 @@ impl Replica {
         self.leader_for_epoch(epoch).map_err(ErrorResponse::failed)
     }
 
-    /// Handles the response to this replica's request to add or remove itself (4.2+). `benign_error` means that this was already done.
+    /// Handles the response to this replica's request to add or remove itself (4.2+). `benign_error` is the code for "already done".
     pub(super) fn handle_auto_join_response(
         &mut self,
         cx: &mut Cx<'_>,
@@ -111,7 +111,7 @@ impl Leader {
         }
     }
 
-    /// Handles `ADD_RAFT_VOTER` by sending `API_VERSIONS` to the new voter. Only a rejection is returned as an immediate response.
+    /// Handles `ADD_RAFT_VOTER` by sending `API_VERSIONS` to the new voter. `Err` rejects it now; after `Ok`, the response follows later.
     pub(super) fn begin_adding_voter(
         &mut self,
         shared: &mut Shared,

@@ -21,7 +21,7 @@ pub(crate) struct Follower {
     pub(crate) fetch_timer: Timer,
     pub(crate) update_voter_period_ms: i64,
     pub(crate) update_voter_timer: Timer,
-    /// Whether the leader responded to a fetch in this epoch. If so, the follower rejects pre-votes.
+    /// Set by [`Self::on_leader_response`]. The follower then rejects pre-votes, unless `has_leader_resigned` is set.
     pub(crate) has_fetched_from_leader: bool,
     /// Whether the leader has resigned. Only set in releases where a resignation lets the follower grant pre-votes.
     pub(crate) has_leader_resigned: bool,
@@ -45,7 +45,7 @@ impl Follower {
         })
     }
 
-    /// Restarts the fetch timeout after a response of the leader.
+    /// Records that the leader answered a fetch or a voter update, and restarts the fetch timeout.
     pub(crate) fn on_leader_response(&mut self, now_ms: i64) {
         self.fetch_timer.restart(now_ms, self.fetch_timeout_ms);
         self.has_fetched_from_leader = true;

@@ -209,7 +209,7 @@ impl Leader {
         keys
     }
 
-    /// The time until the leader resigns because no majority fetches, in ms.
+    /// The time until the leader must resign unless a majority of the voters fetches, in ms.
     pub(crate) fn time_until_check_quorum_expires_ms(&mut self, now_ms: i64) -> i64 {
         match self.start.rules.check_quorum {
             CheckQuorum::Checked if self.voters.len() == 1 => i64::MAX,
@@ -330,7 +330,7 @@ impl Leader {
         })
     }
 
-    /// Returns the high watermark if its offset changed, or if its file position changed because a segment rolled.
+    /// Recomputes the high watermark. Returns it if its offset changed, or if its file position changed because a segment rolled.
     fn maybe_update_high_watermark(&mut self) -> Option<i64> {
         let end = |state: &ReplicaState| state.end_offset.map(|end| (end, state.end_position));
         let mut voters: Vec<&ReplicaState> = self.voters.iter().collect();

@@ -40,8 +40,7 @@ fn position_at(offset: i64) -> LogPosition {
     }
 }
 
-/// A simple model: the last fetch offset of every replica, the end of the leader's log, the voters, and the committed
-/// offset.
+/// A simple model: the last fetch offset of every replica, the end of the leader's log, the voters, and the high watermark.
 struct Model {
     end_offsets: BTreeMap<i32, i64>,
     voters: Vec<i32>,
@@ -71,14 +70,14 @@ impl Model {
 enum Step {
     Append { count: i64 },
     Fetch { id: i32, offset: i64 },
-    Voters { bits: u8 },
+    SetVoters { id_mask: u8 },
 }
 
 fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         3 => (1..4_i64).prop_map(|count| Step::Append { count }),
         6 => (1..6_i32, 0..60_i64).prop_map(|(id, offset)| Step::Fetch { id, offset }),
-        1 => (1..64_u8).prop_map(|bits| Step::Voters { bits }),
+        1 => (1..64_u8).prop_map(|id_mask| Step::SetVoters { id_mask }),
     ]
 }
 
@@ -117,9 +116,9 @@ proptest! {
                     continue;
                 }
                 // A voters record applies as soon as it is in the leader's own log.
-                Step::Voters { bits } => {
+                Step::SetVoters { id_mask } => {
                     end += 1;
-                    model.voters = (0..6).filter(|id| bits & (1 << id) != 0).collect();
+                    model.voters = (0..6).filter(|id| id_mask & (1 << id) != 0).collect();
                 }
             }
             leader.update_local_state(end, position_at(end), &voter_set(&model.voters)).expect("the log grows");

@@ -43,7 +43,7 @@ fn untagged_fields(schema: &StructSchema, version: i16) -> impl Iterator<Item = 
         .filter(move |field| field.tag.is_none() && (field.since..=field.until).contains(&version))
 }
 
-/// Finds a field by name. Kafka's classes name fields in snake case, and its JSON in camel case.
+/// Finds a field by name, ignoring case and underscores: a shape has snake-case names, but `expected` has a camel-case one.
 fn field_index(fields: &[(String, Shape)], expected: &FieldSchema) -> Option<usize> {
     fields
         .iter()

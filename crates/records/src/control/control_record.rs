@@ -166,8 +166,7 @@ control_records! {
 }
 
 impl ControlKind {
-    /// The layout of a value with this `version`. Kafka reads every version with the newest layout that its release
-    /// knows, so a higher number is not an error.
+    /// The layout of a value with this `version`. As in Kafka, a version above the newest known one is read with the newest layout.
     fn layout(self, version: i16) -> Layout {
         Layout::flexible(version.clamp(0, self.newest_version()))
     }

@@ -34,9 +34,9 @@ impl ReleaseLine {
         ["3.7", "3.8", "3.9", "4.0", "4.1", "4.2", "4.3", "4.4"][self as usize]
     }
 
-    /// Whether this line is `first` or a later one.
-    pub const fn is_at_least(self, first: ReleaseLine) -> bool {
-        self as u8 >= first as u8
+    /// Whether this line is `minimum` or a later one.
+    pub const fn is_at_least(self, minimum: ReleaseLine) -> bool {
+        self as u8 >= minimum as u8
     }
 }
 

@@ -20,7 +20,7 @@ pub struct MetadataVersionInfo {
     pub version: MetadataVersion,
     /// The name, such as `3.9-IV0`.
     pub name: &'static str,
-    /// Whether this level changed the format of the metadata. A downgrade across such a level loses metadata.
+    /// Whether this level changed the format of the metadata. A downgrade across such a level may lose metadata.
     pub changes_metadata: MetadataChange,
     /// Version of the fetch request that brokers send to each other.
     pub replica_fetch_version: i16,
