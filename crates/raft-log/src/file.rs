@@ -46,7 +46,7 @@ pub fn rename_over(disk: &mut dyn Disk, from: &str, to: &str) -> Result<(), Disk
             remove_empty_directory(disk, to, error)?;
             disk.rename(from, to)
         }
-        outcome => outcome,
+        result => result,
     }
 }
 
@@ -64,12 +64,12 @@ fn remove_empty_directory(
     }
 }
 
-/// Whether the `.tmp` file is removed when replacing a file fails.
+/// Whether [`replace`] removes the `.tmp` file if the rename fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TempFileCleanup {
-    /// The file stays, for `leader-epoch-checkpoint` and `partition.metadata`.
+    /// The file is kept, as Kafka does for `leader-epoch-checkpoint` and `partition.metadata`.
     Keep,
-    /// The file is removed, for `quorum-state` and `meta.properties`.
+    /// The file is removed, as Kafka does for `quorum-state` and `meta.properties`.
     Remove,
 }
 

@@ -94,7 +94,8 @@ impl FileKind {
 
     /// The kind of a file without a known name, recognized by its first bytes.
     pub fn from_content(content: &[u8]) -> FileKind {
-        // A batch header has 61 bytes. Byte 16 is the magic, and byte 22 has the control bit.
+        // A batch header has 61 bytes. Byte 16 is the magic, and byte 22 has the control bit. A checkpoint begins
+        // with a control batch at offset 0. So does the first segment of a log, which is therefore reported as a checkpoint too.
         let is_batch = content.get(16) == Some(&2) && content.len() >= 61;
         if is_batch {
             let is_control = content[22] & 0x20 != 0;

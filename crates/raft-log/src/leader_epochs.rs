@@ -91,8 +91,8 @@ impl LeaderEpochs {
         self.entries.first().copied()
     }
 
-    /// Adds an entry: `epoch` begins at `start_offset`. Nothing changes if the latest entry already covers it.
-    /// Earlier entries with a higher or equal epoch or start offset are removed.
+    /// Adds an entry: `epoch` begins at `start_offset`. Nothing changes if it is already the latest epoch and begins no later.
+    /// Otherwise, entries with a higher or equal epoch or start offset are removed.
     pub fn assign(&mut self, epoch: i32, start_offset: i64) -> Changed {
         if let Some(latest) = self.latest()
             && latest.epoch == epoch

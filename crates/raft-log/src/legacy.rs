@@ -35,7 +35,7 @@ pub struct LegacyFile {
 
 impl LegacyFile {
     /// Reads the file like Kafka's `BatchFileReader`. It requires neither header nor footer, and does not verify
-    /// checksums. If the file ends inside a batch, this point counts as the end of the file.
+    /// checksums. An incomplete last batch is skipped, and reported in `torn`.
     pub fn parse(file: &str, bytes: &Bytes) -> Result<LegacyFile, Corrupt> {
         let mut parsed = LegacyFile {
             batches: Vec::new(),
@@ -63,7 +63,7 @@ impl LegacyFile {
         })
     }
 
-    /// The control records in order. The allowed types differ between releases: 4.4 accepts all types, and earlier
+    /// The control records in order. Their types are not checked here, because releases differ: 4.4 accepts all types, and earlier
     /// releases accept only leader change, header and footer.
     pub fn control_records(&self) -> impl Iterator<Item = &ControlRecord> {
         self.batches.iter().flat_map(|batch| match batch {
@@ -140,7 +140,7 @@ pub fn write(disk: &mut dyn Disk, dir: &str, content: &Bytes) -> Result<(), Disk
             remove_if_exists(disk, &temporary)?;
             Err(error)
         }
-        outcome => outcome,
+        result => result,
     }
 }
 

@@ -10,7 +10,7 @@
 //! * [`log`](mod@log): the metadata log of a replica, with recovery, truncation and cleaning.
 //! * [`quorum_state`], [`leader_epochs`] and [`partition_metadata`]: small files; [`file`](mod@file): how they are
 //!   replaced.
-//! * [`file_kind`]: recognizes files by their names.
+//! * [`file_kind`]: recognizes files by their names or their content.
 //! * [`Corrupt`]: the error of every reader for corrupt input.
 //!
 //! ```

@@ -38,7 +38,7 @@ pub enum QuorumStateVersion {
     V0 {
         /// The text between the quotes of the JSON string. Kafka writes an empty one and ignores it when reading.
         cluster_id: String,
-        /// Always 0.
+        /// Kafka always writes 0.
         applied_offset: i64,
         /// The voters at the time of writing. Only Kafka 3.7 checks them.
         current_voters: Vec<NodeId>,
@@ -194,7 +194,7 @@ impl QuorumStateFile {
 }
 
 /// The fields of a JSON object, with the text of their values. If a name appears twice, the last value counts, as in
-/// Jackson. Values are parsed only when needed, so deeply nested unknown values cost nothing.
+/// Jackson, Kafka's JSON parser. Values are parsed only when needed, so deeply nested unknown values cost nothing.
 struct Fields<'a> {
     file: &'a str,
     /// The line that contains the object. Positions refer to this line.

@@ -19,7 +19,7 @@ fn kafka_file() -> Bytes {
     digits.chunks(2).map(byte).collect()
 }
 
-/// An empty builder with the header of `batch`.
+/// An empty builder with the type, base offset, epoch and base timestamp of `batch`.
 fn builder_like(batch: &Batch) -> BatchBuilder {
     let (offset, epoch) = (batch.base_offset(), batch.leader_epoch());
     if batch.is_control() {
@@ -41,7 +41,6 @@ fn copy_raw_records(batch: &Batch) -> Batch {
     builder.finish()
 }
 
-/// Decodes the records of a batch, and encodes them again.
 fn reencode(batch: &Batch) -> Batch {
     let mut builder = builder_like(batch);
     if batch.is_control() {

@@ -51,14 +51,13 @@ pub(super) fn partial_file_name(id: OffsetAndEpoch, part_number: u64) -> String 
     format!("{}-{part_number}{PARTIAL_SUFFIX}", stem(id))
 }
 
-/// `<offset>-<epoch>.checkpoint.deleted`
 pub(crate) fn deleted_file_name(id: OffsetAndEpoch) -> String {
     format!("{}{DELETED_SUFFIX}", stem(id))
 }
 
 fn stem(id: OffsetAndEpoch) -> String {
-    // Java's `NumberFormat` does not count the sign as a digit. The epoch -1 therefore has eleven characters, and
-    // [`parse_name`] reads it as 0.
+    // Java's `NumberFormat` does not count the sign as a digit. The epoch -1 therefore has eleven characters.
+    // `parse_name` reads only the first ten, and gets 0.
     let sign = if id.epoch < 0 { "-" } else { "" };
     let epoch = id.epoch.unsigned_abs();
     [&padded(id.offset, 20), "-", sign, &padded(epoch.into(), 10)].concat()

@@ -79,7 +79,7 @@ impl RawSnapshotWriter {
                 self.abandon(disk)?;
                 return Err(error);
             }
-            outcome => outcome?,
+            result => result?,
         }
         if steps.sync_snapshot_names == Step::Done {
             disk.sync_dir(&self.dir)?;

@@ -92,7 +92,7 @@ impl Checkpoint {
         Ok(batches.header)
     }
 
-    /// The items of [`Self::batches`], except for valid data batches. The result is cached if the file is in `shared`.
+    /// The items of [`Self::batches`], except for valid data batches. The result is cached if `shared` contains this file.
     pub fn control_batches_and_errors(
         &self,
         shared: &SharedFiles,
@@ -133,8 +133,8 @@ impl Checkpoint {
 /// Iterator over the batches of a checkpoint and their positions.
 ///
 /// The checks are the same as in Kafka. The first batch must be a control batch that begins with a header, and the
-/// checksums must be valid. A footer is not required. If the file ends inside a batch, this point counts as the end
-/// of the checkpoint, and [`CheckpointBatches::torn`] returns the details.
+/// checksums must be valid. A footer is not required. If the file ends inside a batch, iteration ends
+/// without an error, and [`CheckpointBatches::torn`] returns the details.
 #[derive(Clone, Debug)]
 pub struct CheckpointBatches {
     reader: BatchReader,

@@ -20,7 +20,7 @@ pub(crate) fn metadata_version(level: i16) -> VersionedRecord {
     )
 }
 
-/// A checkpoint with one data record. Without `KRaft` records, it has 249 bytes, and its batches begin at bytes 0, 83 and 174.
+/// A checkpoint with one data record. With `KRaftRecords::Absent`, it has 249 bytes, and its batches begin at bytes 0, 83 and 174.
 fn sample_checkpoint(kraft_records: KRaftRecords) -> Checkpoint {
     let mut writer = CheckpointWriter::new(BOOTSTRAP_SNAPSHOT_ID, 5, kraft_records, 6).unwrap();
     let mut batches = writer.append(&[metadata_version(21)], 7).unwrap();
@@ -165,7 +165,7 @@ fn many_records_fill_batches_of_eight_mebibytes() {
     );
     let counts: Vec<i32> = batches.iter().map(Batch::count).collect();
     assert_eq!(counts.iter().sum::<i32>(), 800 * 1024 + 2);
-    // A full batch, and then a batch with only the records that did not fit.
+    // Batch 0 is the header and batch 1 is full. Batch 2 has only the records of the append that did not fit.
     assert_eq!(counts[2], 1024);
     assert_eq!(batches[2].base_timestamp(), i64::from((counts[1]) / 1024));
     let offsets: Vec<_> = batches
@@ -215,7 +215,7 @@ fn a_part_file_is_frozen_or_abandoned() {
 }
 
 #[test]
-fn a_partial_header_is_an_error_but_an_empty_file_is_not() {
+fn a_partial_batch_header_is_an_error_but_an_empty_file_is_not() {
     let id = OffsetAndEpoch::new(0, 0);
     let zeros = |size| Checkpoint::new("c", id, Bytes::from(vec![0; size]));
     let is_rejected = |size| zeros(size).control_records().is_err();

@@ -42,7 +42,7 @@ pub enum WriteError {
 pub enum BufferStep {
     /// A buffer is allocated for the batch.
     Taken(usize),
-    /// The batch is complete in its buffer.
+    /// The batch with the sequence number `batch` is complete, and has a size of `bytes`.
     Built { batch: usize, bytes: usize },
     /// The batch was written, so its buffer is free.
     Released(usize),
@@ -98,7 +98,7 @@ impl CheckpointWriter {
         Ok(writer)
     }
 
-    /// Completes the open batch and adds a control batch. As in Kafka, its buffer is allocated first.
+    /// Completes the open batch and adds a control batch. As in Kafka, the control batch's buffer is allocated first.
     fn push_control(&mut self, records: &[ControlRecord], now_ms: i64) -> Result<(), EncodeError> {
         let number = self.allocate_buffer();
         self.complete_current();
@@ -152,9 +152,8 @@ impl CheckpointWriter {
 
     /// Appends records that must be in the same batch. If they begin a new batch, `now_ms` is its timestamp.
     ///
-    /// If the records do not fit into the open batch, that batch ends, and a new batch begins with them. All complete
-    /// batches are then written immediately, which also completes the new batch
-    /// (4.4:raft/…/internals/BatchAccumulator.java, `drain`).
+    /// If the records do not fit into the open batch, that batch ends, and a new batch begins with them. Kafka then
+    /// drains its accumulator, which completes the new batch too (4.4:raft/…/internals/BatchAccumulator.java, `drain`).
     pub fn append(
         &mut self,
         records: &[VersionedRecord],
@@ -198,7 +197,7 @@ impl CheckpointWriter {
             }
             self.next_offset = builder.next_offset();
         }
-        // If this call filled a batch, the new batch is completed and written with it.
+        // If this call completed the previous batch, the new batch is completed and returned with it.
         if was_drained && !self.completed.is_empty() {
             self.complete_current();
         }

@@ -39,7 +39,7 @@ impl MetadataLog {
     }
 
     /// Appends batches that were fetched from the leader of `epoch`. If a batch has a later epoch, this batch and all
-    /// following ones are ignored, because the leader lost its leadership while it built the response (KAFKA-18723).
+    /// following ones are ignored, because the sender may have lost its leadership while responding (KAFKA-18723).
     pub fn append_as_follower(
         &mut self,
         disk: &mut dyn Disk,

@@ -31,7 +31,7 @@ pub enum MissingSnapshot {
 }
 
 impl Default for LogConfig {
-    /// The defaults of `server.properties`.
+    /// Kafka's defaults.
     fn default() -> LogConfig {
         const DAY_MS: i64 = 24 * 60 * 60 * 1000;
         LogConfig {

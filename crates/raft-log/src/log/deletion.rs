@@ -28,7 +28,7 @@ impl Deletions {
     ) -> Result<(), DiskError> {
         match self.schedule(disk, dir, names, due_ms) {
             Err(DiskError::NotFound { .. }) => Ok(()),
-            outcome => outcome,
+            result => result,
         }
     }
 
@@ -46,10 +46,9 @@ impl Deletions {
         Ok(())
     }
 
-    /// Shifts all deletion deadlines, after a jump of the wall clock.
-    pub(super) fn shift_deadlines(&mut self, ms: i64) {
+    pub(super) fn shift_deadlines(&mut self, by_ms: i64) {
         for file in &mut self.files {
-            file.due_ms = file.due_ms.saturating_add(ms);
+            file.due_ms = file.due_ms.saturating_add(by_ms);
         }
     }
 

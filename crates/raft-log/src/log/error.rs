@@ -17,7 +17,7 @@ pub enum OpenError {
     /// A file name has a checkpoint suffix, but no valid offset and epoch.
     #[error(transparent)]
     SnapshotName(#[from] NameError),
-    /// A file name has a segment suffix, but does not begin with an offset.
+    /// The name of a segment, index, producer snapshot, `.cleaned` or `.swap` file does not begin with an offset.
     #[error("{name}: the name of a segment begins with its base offset")]
     SegmentName { name: String },
     /// `partition.metadata` contains another topic id.
@@ -114,7 +114,7 @@ pub enum SnapshotError {
         id: OffsetAndEpoch,
         high_watermark: i64,
     },
-    /// The log has no such epoch, or the epoch ended before this offset.
+    /// The log does not have the epoch of `id`, or that epoch ends before the offset of `id`.
     #[error("checkpoint id {id} is not valid according to the log, which ends that epoch at {end}")]
     NotInLog {
         id: OffsetAndEpoch,

@@ -1,4 +1,4 @@
-//! Cleans up the files that an interrupted deletion, cleaning or split left, like Kafka's log loader
+//! Cleans up the files that an interrupted deletion, compaction or segment split left, like Kafka's log loader
 //! (4.4:storage/…/LogLoader.java, `load`). Kafka rewrites a segment as `.cleaned`, renames it to `.swap` when it is complete,
 //! and then swaps it in: it deletes the old segments and drops the suffix.
 
@@ -14,7 +14,7 @@ const CLEANED_SUFFIX: &str = ".cleaned";
 const SWAP_SUFFIX: &str = ".swap";
 const INDEX_SUFFIXES: [&str; 3] = [".index", ".timeindex", ".txnindex"];
 
-const HEADER_UP_TO_MAGIC: usize = 17;
+const HEADER_SIZE_UP_TO_MAGIC: usize = 17;
 /// Minimum value of the length field (`LegacyRecord.RECORD_OVERHEAD_V0`).
 const MIN_BATCH_LENGTH: i32 = 14;
 
@@ -121,11 +121,8 @@ fn parse_offset(name: &str) -> Result<i64, OpenError> {
 fn end_offset(content: &Bytes, base: i64) -> Option<i64> {
     let mut next = base;
     let mut rest: &[u8] = content;
-    while rest.len() > HEADER_UP_TO_MAGIC {
-        let int_bytes = |at: usize| {
-            rest.get(at..at + 4)
-                .and_then(|int_bytes| int_bytes.try_into().ok())
-        };
+    while rest.len() > HEADER_SIZE_UP_TO_MAGIC {
+        let int_bytes = |at: usize| rest.get(at..at + 4).and_then(|bytes| bytes.try_into().ok());
         let length = i32::from_be_bytes(int_bytes(LENGTH_AT)?);
         if length < MIN_BATCH_LENGTH {
             return None;

@@ -161,7 +161,6 @@ impl MetadataLog {
         self.high_watermark = self.high_watermark.min(end_offset);
     }
 
-    /// Writes `leader-epoch-checkpoint` if the entries changed.
     fn write_epochs(&self, disk: &mut dyn Disk, changed: Changed) -> Result<(), DiskError> {
         if changed == Changed::No {
             return Ok(());
@@ -172,7 +171,7 @@ impl MetadataLog {
         replace_with_optional_sync(disk, &file, &content, TempFileCleanup::Keep, sync)
     }
 
-    /// Renames the files of a segment now, and removes them later.
+    /// Renames the files of a segment to `.deleted`, and schedules their removal.
     fn delete_segment_files(
         &mut self,
         disk: &mut dyn Disk,

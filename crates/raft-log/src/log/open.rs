@@ -22,7 +22,7 @@ use crate::{Corrupt, Damage};
 impl MetadataLog {
     /// Opens the log in the directory of a partition. It creates the directory if it is missing.
     ///
-    /// The steps are in Kafka's order. First it removes the leftovers of deletions and indexes without a segment, and
+    /// The steps are in Kafka's order. First it removes `.deleted` segments and orphaned indexes, and
     /// completes interrupted swaps. Then it scans every segment, and truncates the log at the first torn or invalid
     /// batch. It aligns the leader epoch cache with the log. It removes checkpoints that are unfinished, or that end before the
     /// start of the log. If the log is behind its latest checkpoint, it discards the log and restarts it there.
@@ -223,10 +223,10 @@ impl MetadataLog {
                 return Err(OpenError::SegmentName { name: name.clone() });
             };
             let in_log = offset > self.start_offset && offset <= self.end_offset;
-            let at_segment = self.segments().any(|s| s.base_offset() == offset);
+            let at_segment_start = self.segments().any(|s| s.base_offset() == offset);
             let at_end = offset == self.end_offset;
             has_end_snapshot |= in_log && at_end;
-            if !(in_log && (at_segment || at_end)) {
+            if !(in_log && (at_segment_start || at_end)) {
                 disk.remove(&self.path(name))?;
             }
         }

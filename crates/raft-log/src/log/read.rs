@@ -63,8 +63,7 @@ impl MetadataLog {
         })
     }
 
-    /// The position of the batch that contains an offset. At the end of the log, it is the position of the next
-    /// batch, if that batch does not begin a new segment.
+    /// The position of the batch that contains an offset. At or beyond the log end offset, it is the end of the last segment.
     pub fn position(&self, offset: i64) -> LogPosition {
         let log_end = || {
             let last = self.segments.last();
@@ -93,7 +92,7 @@ impl MetadataLog {
         self.read_up_to(from_offset, max_bytes, self.end_offset)
     }
 
-    /// Like [`MetadataLog::read`], but also returns the start of the next batch, up to `max_bytes` in total, as Kafka's file slice does.
+    /// Like [`MetadataLog::read`], but also returns the first bytes of the next batch, up to `max_bytes` in total, as Kafka does.
     pub fn read_bytes(
         &self,
         from_offset: i64,

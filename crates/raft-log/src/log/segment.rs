@@ -24,7 +24,7 @@ pub fn offset_in_name(name: &str) -> Option<i64> {
 /// `next` is the lowest offset at which the batch may begin.
 ///
 /// Fails if an offset goes backwards or is outside the segment's range. This is stricter than Kafka, whose recovery accepts all
-/// offsets and splits an overflowing segment. The checksum does not cover offsets, so two conflicting batches cannot be repaired.
+/// offsets and splits an overflowing segment. The checksum does not cover offsets, so it cannot show which batch is wrong.
 pub fn check_offsets(
     file: &str,
     position: u64,

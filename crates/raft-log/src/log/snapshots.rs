@@ -7,7 +7,7 @@ use super::{MetadataLog, MissingSnapshot, SnapshotError, Step, Validity};
 use crate::checkpoint::{Checkpoint, RawSnapshotWriter, deleted_file_name, snapshot_file_name};
 use crate::{Corrupt, ReadError};
 
-/// The default of a topic's `retention.ms`: 7 days.
+/// The default of a topic's `retention.ms`.
 const TOPIC_RETENTION_MS: i64 = 7 * 24 * 60 * 60 * 1000;
 
 /// Whether a proposed checkpoint should be written.
@@ -140,7 +140,7 @@ impl MetadataLog {
     }
 
     /// Moves the start of the log to checkpoint `id`, and deletes earlier checkpoints and all segments that end
-    /// before it. Nothing happens if the checkpoint does not exist, if it is later than the latest one, or if the log
+    /// before it. Nothing happens if the checkpoint is unknown or beyond the high watermark, or if the log
     /// already starts there or later. Returns whether anything was deleted.
     pub fn delete_before_snapshot(
         &mut self,
@@ -228,7 +228,7 @@ impl MetadataLog {
         let removed_ids = std::mem::replace(&mut self.snapshots, retained_ids);
         for id in removed_ids {
             let names = (snapshot_file_name(id), deleted_file_name(id));
-            // A missing file is an error in every release (`Snapshots.markForDelete`).
+            // A missing file is an error here, whatever `missing_snapshot` says (`Snapshots.markForDelete`).
             self.deletions
                 .schedule(disk, &self.dir, (&names.0, &names.1), due_ms)?;
         }

@@ -13,7 +13,7 @@ use super::{MetadataLog, Segment, TruncateError};
 pub enum Truncated {
     /// The log was discarded, and restarts at this checkpoint (snapshot).
     AtSnapshot(OffsetAndEpoch),
-    /// The log already contains all records that the checkpoint covers.
+    /// The log is unchanged, because no checkpoint is ahead of it.
     No,
 }
 

@@ -54,7 +54,7 @@ fn an_unfinished_split_is_undone() {
     assert!(
         fixture.files_ending(".swap").is_empty() && fixture.files_ending(".cleaned").is_empty()
     );
-    // A swap file before the cleaned file is valid.
+    // A `.swap` file is valid if its offset is below that of the `.cleaned` file.
     fixture.write_file("00000000000000000003.log.cleaned", b"");
     fixture.write_file(&format!("{FIRST_SEGMENT}.swap"), b"");
     fixture.reopen();

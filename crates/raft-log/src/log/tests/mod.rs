@@ -30,9 +30,9 @@ fn id(offset: i64, epoch: i32) -> OffsetAndEpoch {
     OffsetAndEpoch { offset, epoch }
 }
 
-fn batch_at(offset: i64, epoch: i32, count: usize, now_ms: i64) -> Batch {
+fn batch_at(offset: i64, epoch: i32, record_count: usize, now_ms: i64) -> Batch {
     let mut builder = BatchBuilder::data(offset, epoch, now_ms);
-    for _ in 0..count {
+    for _ in 0..record_count {
         builder
             .append_data(&VersionedRecord::new(0, NoOpRecord::default()))
             .unwrap();
@@ -63,8 +63,8 @@ impl Fixture {
         }
     }
 
-    fn append_at(&mut self, epoch: i32, count: usize, now_ms: i64) -> Batch {
-        let batch = batch_at(self.log.end_offset(), epoch, count, now_ms);
+    fn append_at(&mut self, epoch: i32, record_count: usize, now_ms: i64) -> Batch {
+        let batch = batch_at(self.log.end_offset(), epoch, record_count, now_ms);
         let batches = std::slice::from_ref(&batch);
         self.log
             .append_as_leader(&mut self.disk, batches, epoch, now_ms)

@@ -39,8 +39,8 @@ fn check_against_model(log: &MetadataLog, model: &Model) -> Result<(), TestCaseE
         }
         offset = batch.next_offset();
     }
-    // The start offset is not stored on disk. After opening, the log begins with its first segment again, but the
-    // epochs still begin at the later offset.
+    // The start offset is not stored on disk. After opening, it is the base offset of the first segment, while the
+    // leader epoch cache may still begin at the later start offset that cleaning had set.
     let first_epoch_start = log
         .epochs()
         .earliest()
