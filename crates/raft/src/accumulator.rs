@@ -10,7 +10,7 @@ use releases::raft::BatchDrain;
 use crate::buffer_pool::{BufferId, BufferPool};
 use crate::{SharedBatches, control_batch};
 
-/// Maximum number of completed batches that may wait to be drained.
+/// Maximum number of completed batches that may wait to be drained, under `BatchDrain::WhenComplete`.
 const MAX_NUMBER_OF_BATCHES: usize = 10;
 
 /// The batches that the leader of an epoch has yet to write to the log: one open batch, and the completed ones.
@@ -32,7 +32,7 @@ pub(crate) struct Accumulator {
     /// Batches with a record at or after this offset cannot be drained yet; `i64::MAX` if no batch is held back.
     drain_offset: i64,
     linger_deadline_ms: Option<i64>,
-    drain: DrainState,
+    drain_state: DrainState,
 }
 
 #[derive(Clone, Debug)]
@@ -45,7 +45,7 @@ struct OpenBatch {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DrainState {
     CompletesOpenBatch,
-    /// A control batch completed the previous batch. Later appends have their own linger time.
+    /// Appending a control batch already completed it. Records appended since then wait for their own linger time.
     AlreadyCompleted,
 }
 
@@ -90,7 +90,7 @@ impl Accumulator {
             completed: VecDeque::new(),
             drain_offset: i64::MAX,
             linger_deadline_ms: None,
-            drain: DrainState::CompletesOpenBatch,
+            drain_state: DrainState::CompletesOpenBatch,
         }
     }
 
@@ -199,7 +199,6 @@ impl Accumulator {
         }
     }
 
-    /// Allows all appended records to be drained.
     pub(crate) fn allow_drain(&mut self) {
         self.drain_offset = i64::MAX;
     }
@@ -213,7 +212,7 @@ impl Accumulator {
     ) -> i64 {
         let buffer = buffers.take();
         self.complete_current_and_stop_linger(buffers);
-        self.drain = DrainState::AlreadyCompleted;
+        self.drain_state = DrainState::AlreadyCompleted;
         let batch = control_batch::build(self.next_offset, self.epoch, now_ms, records);
         self.next_offset = batch.last_offset() + 1;
         buffers.record_batch_size(buffer, &batch);
@@ -235,7 +234,7 @@ impl Accumulator {
     pub(crate) fn time_until_drain_ms(&self, now_ms: i64) -> i64 {
         let first_completed = self.completed.front();
         let is_due = match self.drain_rule {
-            BatchDrain::AfterLinger => self.drain == DrainState::AlreadyCompleted,
+            BatchDrain::AfterLinger => self.drain_state == DrainState::AlreadyCompleted,
             BatchDrain::WhenComplete => {
                 first_completed.is_some_and(|batch| batch.is_drainable(self.drain_offset))
             }
@@ -253,7 +252,7 @@ impl Accumulator {
 
     /// Completes the open batch, unless a control batch was added since the last drain, and returns all batches that can be drained.
     pub(crate) fn drain(&mut self, buffers: &mut BufferPool) -> Vec<CompletedBatch> {
-        match std::mem::replace(&mut self.drain, DrainState::CompletesOpenBatch) {
+        match std::mem::replace(&mut self.drain_state, DrainState::CompletesOpenBatch) {
             DrainState::CompletesOpenBatch => self.complete_current_and_stop_linger(buffers),
             DrainState::AlreadyCompleted => {}
         }

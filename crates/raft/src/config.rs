@@ -23,7 +23,7 @@ pub struct RaftConfig {
     pub local_listeners: Endpoints,
     /// The levels of kraft.version that this node supports.
     pub supported_kraft_version: SupportedVersionRange,
-    /// Whether the node is a controller, which fsyncs the records that it fetches and can become a voter.
+    /// Whether the node is a controller, which can become a voter, or a broker.
     pub voter_ability: VoterAbility,
     /// `controller.quorum.auto.join.enable` (4.2+).
     pub auto_join: AutoJoinSetting,

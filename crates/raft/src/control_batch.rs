@@ -49,7 +49,7 @@ pub(crate) fn voters(set: &VoterSet) -> ControlRecord {
     ControlRecord::KRaftVoters(voters_record(set))
 }
 
-/// The content of the voters record, in the order of Kafka's `HashMap`.
+/// The voters record for `set`, with the voters in the iteration order of Kafka's `HashMap`.
 pub(crate) fn voters_record(set: &VoterSet) -> VotersRecord {
     let voters = set.in_map_order().map(|node| Voter {
         voter_id: node.voter_key.id.0,

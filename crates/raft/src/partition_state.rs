@@ -42,7 +42,7 @@ const STARTING_NEXT_OFFSET: i64 = -1;
 
 const NEWEST_KRAFT_VERSION: i16 = 1;
 
-/// Whether a custom Kafka build with its own record types may have written this batch. `Schemas::Declared` covers all such builds.
+/// Whether a custom Kafka build may have written this batch. `Schemas::Declared` includes the record types of all custom builds.
 fn may_be_from_custom_build(batch: &Batch) -> bool {
     Schemas::Declared.has_new_records() && batch.data_records_in(Schemas::Declared).is_ok()
 }
@@ -75,7 +75,7 @@ impl PartitionState {
         log: &mut MetadataLog,
         disk: &mut dyn Disk,
     ) -> Result<(), RaftFault> {
-        // Only the files read at startup can be corrupt, so later appends are not decoded.
+        // Only the files read at startup can be corrupt, so later appends are not checked for corruption.
         let data_check = if self.next_offset == STARTING_NEXT_OFFSET {
             DataCheck::Decode
         } else {
@@ -252,7 +252,6 @@ impl PartitionState {
             .map_or(&self.static_voters, |(_, voters)| voters)
     }
 
-    /// The newest voter set of the log and its offset.
     pub(crate) fn last_voter_set_entry(&self) -> Option<(i64, &VoterSet)> {
         self.voters.last()
     }

@@ -35,7 +35,7 @@ mod tests {
 
     use super::*;
 
-    /// Computes the same result by counting the voters for each offset.
+    /// A reference for `replicated_to_majority` that counts the voters for each offset.
     fn naive_majority_offset(end_offsets: &[Option<i64>]) -> Option<i64> {
         (0..=50).rev().find(|offset| {
             end_offsets

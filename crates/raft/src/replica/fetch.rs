@@ -24,7 +24,7 @@ use crate::role::{EpochState, Follower, Leader};
 use crate::{RaftFault, VoterAbility};
 
 /// Maximum number of bytes that a leader reads, in releases where the request does not set this limit.
-const FIXED_READ_BYTES: u64 = 8 * 1024 * 1024;
+const FIXED_MAX_READ_BYTES: u64 = 8 * 1024 * 1024;
 const FIRST_VERSION_WITH_ENDPOINTS: i16 = 17;
 
 impl Replica {
@@ -109,7 +109,7 @@ impl Leader {
         Ok(None)
     }
 
-    /// Builds the fetch response. As in Kafka, a fault becomes `UNKNOWN_SERVER_ERROR`; only `RaftFault::Disk` is passed on.
+    /// Builds the fetch response. As in Kafka, a fault becomes `UNKNOWN_SERVER_ERROR`; only `RaftFault::Disk` is propagated.
     fn try_complete_fetch(
         &mut self,
         shared: &mut Shared,
@@ -117,14 +117,14 @@ impl Leader {
         context: &RequestContext,
         request: &FetchRequest,
     ) -> Result<FetchResponse, RaftFault> {
-        match self.complete_fetch(shared, cx, context, request) {
+        match self.build_fetch_response(shared, cx, context, request) {
             Ok(response) => Ok(response),
             Err(fault @ RaftFault::Disk(_)) => Err(fault),
             Err(_) => Ok(shared.empty_fetch_response(self, context, Errors::UNKNOWN_SERVER_ERROR)),
         }
     }
 
-    fn complete_fetch(
+    fn build_fetch_response(
         &mut self,
         shared: &mut Shared,
         cx: &mut Cx<'_>,
@@ -164,7 +164,7 @@ impl Leader {
             (records, partial_batch) = shared.log.read_bytes(request.fetch_offset, max_bytes)?;
             let key = ReplicaKey::new(NodeId(request.replica_id), request.replica_directory_id);
             let end_offset = match (shared.rules.raft.snapshot_alignment, records.first()) {
-                // These releases round a fetch offset inside a batch down to the base offset of that batch.
+                // Some releases round a fetch offset inside a batch down to the base offset of that batch.
                 (SnapshotAlignment::BatchBoundary, Some(batch)) => batch.base_offset(),
                 _ => request.fetch_offset,
             };
@@ -232,7 +232,7 @@ impl Shared {
             self.rules.raft.fetch_limit,
             u64::try_from(request.max_bytes),
         ) {
-            (FetchLimit::EightMebibytes, _) => Ok(FIXED_READ_BYTES),
+            (FetchLimit::EightMebibytes, _) => Ok(FIXED_MAX_READ_BYTES),
             (FetchLimit::Configured, Ok(max_bytes)) => Ok(max_bytes),
             // At the end of the log there is nothing to read (`4.4:storage/…/log/LocalLog.java`).
             (FetchLimit::Configured, Err(_)) if request.fetch_offset == self.log.end_offset() => {
@@ -310,7 +310,7 @@ impl Follower {
         Ok(ResponseOutcome::Handled)
     }
 
-    /// Truncates the local log to the end of the diverging epoch. The removed records are not committed.
+    /// Truncates the local log to the end of the diverging epoch. Fails if the leader asks to remove committed records.
     ///
     /// Source: `truncateToEndOffset` in `4.4:raft/…/RaftLog.java`.
     fn truncate_to_diverging(

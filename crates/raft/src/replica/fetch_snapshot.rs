@@ -130,7 +130,7 @@ impl Follower {
         let error = partition.error_code;
         let id = partition.snapshot_id;
         if error == Errors::SNAPSHOT_NOT_FOUND || id.offset < 0 || id.epoch < 0 {
-            // The leader has deleted the snapshot. The next fetch response will specify a newer one.
+            // The leader cannot serve the snapshot, usually because it was deleted. Abandon the download and return to `FETCH`.
             let download = self.fetching_snapshot.take();
             self.on_leader_response(cx.now_ms);
             if let Some(download) = download {

@@ -79,7 +79,7 @@ impl Replica {
             Request::ApiVersions => {
                 Some(Response::ApiVersions(self.shared.api_versions_response()))
             }
-            // Only a rejected voter change gets an immediate response.
+            // Respond here only to a rejected voter change. The leader sends the response to an accepted one itself.
             Request::AddRaftVoter(request) => self
                 .leader_for_voter_change(request.cluster_id.as_deref())
                 .and_then(|(leader, shared)| {

@@ -12,7 +12,7 @@ use crate::RaftFault;
 use crate::role::{EpochState, Leader, State};
 
 /// Maximum number of bytes in one commit event, in releases that limit it.
-const LIMITED_READ_BYTES: u64 = 8 * 1024 * 1024;
+const MAX_COMMIT_EVENT_BYTES: u64 = 8 * 1024 * 1024;
 
 impl Replica {
     /// Adds a listener, which starts to receive events at the end of the next poll.
@@ -209,7 +209,7 @@ impl Shared {
 
     fn read_committed(&self, from: i64) -> Result<Vec<Batch>, RaftFault> {
         let max_bytes = match self.rules.listener.committed_read_limit {
-            CommittedReadLimit::EightMebibytes => LIMITED_READ_BYTES,
+            CommittedReadLimit::EightMebibytes => MAX_COMMIT_EVENT_BYTES,
             CommittedReadLimit::WholeSegment => i32::MAX as u64,
         };
         Ok(self.log.read_committed(from, max_bytes)?)

@@ -174,7 +174,7 @@ impl Replica {
         let jump_ms = clock.millis(now).saturating_sub(config.clock.millis(now));
         let safeguards = &self.shared.rules.safeguards;
         if jump_ms < 0 && safeguards.raft_time_is_monotonic.is_present() {
-            // In this release raft's clock is monotonic, so ignore the backward jump and apply only the new drift.
+            // With this safeguard raft's clock never goes back, so ignore the backward jump and apply only the new drift.
             config.clock = clock.shifted_by(jump_ms.saturating_neg());
             return;
         }
@@ -229,7 +229,7 @@ impl Replica {
     /// Whether Kafka's raft thread would busy-loop in this state. The simulator skips those iterations.
     pub fn is_spinning(&self) -> bool {
         let schedule = &self.shared.schedule;
-        // Only `PollOutcome::Spin` combines a zero timeout with a later due time.
+        // A zero timeout with a later due time comes from `PollOutcome::Spin`, or from a `PollOutcome::Wait(0)` rounded up to 1 ms.
         schedule.wait.timeout_ms == Some(0)
             && schedule.due > schedule.last_poll
             && self.is_running()

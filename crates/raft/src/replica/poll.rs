@@ -141,7 +141,7 @@ impl Replica {
         Ok(self.shared.log.run_deletions(disk, now_ms)?)
     }
 
-    /// Returns whether a shutdown was requested and the replica can stop now.
+    /// Marks a requested shutdown as complete if the replica can stop now, and returns whether it can.
     fn maybe_complete_shutdown(&mut self, now_ms: i64) -> bool {
         let shared = &self.shared;
         let can_stop_at_once = shared.shutdown.is_some()

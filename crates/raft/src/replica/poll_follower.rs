@@ -20,7 +20,7 @@ use crate::role::{EpochState, Follower};
 use crate::{AutoJoinSetting, RaftFault, VoterAbility};
 
 /// Maximum number of bytes in a fetch request, in releases where this is not configurable.
-const FIXED_FETCH_BYTES: i32 = 8 * 1024 * 1024;
+const FIXED_MAX_FETCH_BYTES: i32 = 8 * 1024 * 1024;
 
 impl Follower {
     pub(super) fn poll(
@@ -171,7 +171,7 @@ impl Follower {
         let tracks_per_voter = shared.rules.raft.request_tracking == RequestTracking::PerVoter;
         let has_timed_out = requests.has_request_timed_out(self.leader, cx.now_ms);
         if has_timed_out && tracks_per_voter {
-            // The connection is reset after the send, so if the fetch went to the leader, its response is ignored.
+            // The leader's connection is reset after the send, so if the new fetch goes to the leader, its response is ignored.
             let wait_ms = shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)?;
             shared.requests.reset(leader.id);
             Ok(wait_ms)
@@ -212,7 +212,7 @@ impl Follower {
                 _ if shared.rules.raft.fetch_snapshot_limit == FetchSnapshotLimit::Unlimited => {
                     i32::MAX
                 }
-                FetchLimit::EightMebibytes => FIXED_FETCH_BYTES,
+                FetchLimit::EightMebibytes => FIXED_MAX_FETCH_BYTES,
                 FetchLimit::Configured => shared.config.fetch_snapshot_max_bytes,
             },
             current_leader_epoch: self.epoch,
@@ -256,7 +256,7 @@ impl Shared {
             replica_directory_id: local.directory_id_or_zero(),
             max_wait_ms: self.rules.max_fetch_wait_ms,
             max_bytes: match self.rules.raft.fetch_limit {
-                FetchLimit::EightMebibytes => FIXED_FETCH_BYTES,
+                FetchLimit::EightMebibytes => FIXED_MAX_FETCH_BYTES,
                 FetchLimit::Configured => self.config.fetch_max_bytes,
             },
             current_leader_epoch: state.epoch(),

@@ -11,7 +11,7 @@ use crate::request_manager::ResponseOutcome;
 use crate::role::{Follower, State};
 use crate::{Endpoints, RaftFault};
 
-/// The leader and the epoch in a response.
+/// The current leader and epoch according to the sender of a response.
 #[derive(Clone, Debug)]
 pub(super) struct LeaderHint {
     pub(super) leader: Option<NodeId>,

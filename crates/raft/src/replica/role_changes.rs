@@ -37,7 +37,6 @@ impl Replica {
         }
     }
 
-    /// Begins an election: with a pre-vote or directly as a candidate, depending on the release.
     pub(super) fn start_election(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         match self.shared.rules.raft.pre_vote {
             PreVote::Asked => {
