@@ -77,7 +77,7 @@ impl WriteFailure {
         matches!(self, WriteFailure::NotLeader | WriteFailure::Unexpected(_))
     }
 
-    /// Converts any failure to `TaskFailed`, so that it causes no failover. Recorded test output contains the message text.
+    /// Converts any failure to `TaskFailed`, so that it causes no failover. Recorded test output depends on this exact wording.
     pub(crate) fn into_task_failure(self, task: PeriodicTask) -> Self {
         let cause = match self {
             Self::NotController | Self::NotLeader => "NotController".to_owned(),
@@ -92,7 +92,7 @@ impl WriteFailure {
 /// The response or error for a request. It is sent once the records that the request wrote or read are committed.
 pub(crate) type RequestResult = Result<ControllerResponse, RequestError>;
 
-/// Whether a task should run again soon.
+/// Whether a periodic task may have work left, in which case it runs again soon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MoreWork {
     Maybe,

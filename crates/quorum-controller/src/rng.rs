@@ -19,7 +19,7 @@ pub struct ControllerRng {
 pub enum IdSource {
     /// Random ids from a seeded generator.
     Drawn(Rng),
-    /// Sequential ids, like those of the Java driver that runs real Kafka in differential tests. Holds the last number used.
+    /// Sequential ids, as real Kafka is made to generate in differential tests. Holds the last number used.
     Counted(u64),
 }
 
@@ -35,7 +35,7 @@ impl ControllerRng {
 
 impl IdSource {
     pub(crate) fn next_id(&mut self, release: Release) -> Uuid {
-        // Newer Kafka releases skip ids whose text contains a dash. Sequential ids follow that rule, because tests compare them
+        // Newer Kafka releases skip ids whose Base64 form contains a dash. Sequential ids follow that rule, because tests compare them
         // with Kafka's. Random ids ignore it, so that a seed yields the same ids in every release.
         let skips_dashes =
             matches!(self, IdSource::Counted(_)) && AdminRules::of(release).ids_have_no_dash;

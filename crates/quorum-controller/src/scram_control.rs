@@ -19,7 +19,7 @@ use crate::view::View;
 
 const SHA_256: i8 = 1;
 const SHA_512: i8 = 2;
-const ITERATIONS: RangeInclusive<i32> = 4096..=16_384;
+const ITERATION_RANGE: RangeInclusive<i32> = 4096..=16_384;
 
 /// Writes the deletions, then the upsertions. If any change for a user is invalid, none of the changes for that user apply.
 pub(crate) fn alter_credentials(
@@ -114,10 +114,10 @@ fn check_deletion(view: View<'_>, user: &str, mechanism: i8) -> Result<(), ApiEr
 
 fn check_upsertion(view: View<'_>, upsertion: &ScramUpsertion) -> Result<(), ApiError> {
     check_user(view, &upsertion.user, upsertion.mechanism)?;
-    if ITERATIONS.contains(&upsertion.iterations) {
+    if ITERATION_RANGE.contains(&upsertion.iterations) {
         return Ok(());
     }
-    let text = format!("the number of iterations must be in {ITERATIONS:?}");
+    let text = format!("the number of iterations must be in {ITERATION_RANGE:?}");
     Err(ApiError::new(ErrorCode::UnacceptableCredential, text))
 }
 

@@ -23,7 +23,7 @@ impl BrokerIdAndEpoch {
     }
 }
 
-/// Unfenced brokers, sorted by their last heartbeat (3.9).
+/// Unfenced brokers, each with the time of its last heartbeat, oldest first (3.9).
 #[derive(Clone, Debug)]
 pub(crate) struct UnfencedList {
     timeout: Time,
@@ -96,7 +96,7 @@ impl HeartbeatTimes {
         entry.is_some_and(|(_, last_contact)| !self.has_expired(*last_contact, now))
     }
 
-    /// Removes and returns the first expired session in the order of the table.
+    /// Removes and returns the first expired session in the iteration order of Java's `ConcurrentHashMap`.
     pub(crate) fn take_expired(&mut self, now: Time) -> Option<BrokerIdAndEpoch> {
         let has_expired = |(_, last_contact): &&(_, Time)| self.has_expired(*last_contact, now);
         let expired = self.times.iter().find(has_expired)?.0;

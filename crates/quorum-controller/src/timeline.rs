@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A state that a timeline can hold.
+/// A state that a [`Timeline`] can revert to an earlier snapshot.
 pub trait Revert: Clone {
     /// Returns the result of undoing all changes that `self` has made since `earlier`.
     #[must_use]

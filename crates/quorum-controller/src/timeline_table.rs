@@ -11,9 +11,8 @@ pub(crate) type Hash<K> = fn(&K) -> i32;
 /// A table with keys only, like `TimelineHashSet`.
 pub(crate) type TimelineSet<K> = TimelineTable<K, ()>;
 
-/// The multiplier for Fibonacci hashing. The highest bits of the product select the slot.
-const FIBONACCI: i64 = -7_046_029_254_386_353_131;
-/// A table never has more than 2^30 slots.
+/// Fibonacci hashing multiplies the hash code by this number. The highest bits of the product select the slot.
+const HASH_MULTIPLIER: i64 = -7_046_029_254_386_353_131;
 const MAX_SLOT_BITS: u32 = 30;
 
 /// A hash table that iterates slot by slot, newest entry first. The table starts with two slots, doubles when it would average
@@ -22,6 +21,7 @@ const MAX_SLOT_BITS: u32 = 30;
 pub(crate) struct TimelineTable<K: Ord, V> {
     hash: Hash<K>,
     entries: OrdMap<(u64, K), Entry<V>>,
+    /// The table has 2^`slot_bits` slots.
     slot_bits: u32,
     next_seq: u64,
     /// Maps the `value_seq` of each removed value to the sequence number of its removal.
@@ -49,7 +49,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     }
 
     fn hashed_key(&self, key: K) -> (u64, K) {
-        let mixed_hash = i64::from((self.hash)(&key)).wrapping_mul(FIBONACCI);
+        let mixed_hash = i64::from((self.hash)(&key)).wrapping_mul(HASH_MULTIPLIER);
         (mixed_hash.cast_unsigned(), key)
     }
 
@@ -58,7 +58,6 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
         Some(&entry.value)
     }
 
-    /// Inserts a value, or replaces the value of the key.
     pub(crate) fn insert(&mut self, key: K, value: V) {
         self.insert_with_seq(key, value, self.next_seq);
     }
@@ -187,7 +186,7 @@ mod tests {
 
     impl ModelTable {
         fn slot(&self, key: i32) -> usize {
-            let mixed_hash = i64::from(key).wrapping_mul(FIBONACCI).cast_unsigned();
+            let mixed_hash = i64::from(key).wrapping_mul(HASH_MULTIPLIER).cast_unsigned();
             (mixed_hash >> (64 - self.slots.len().trailing_zeros())) as usize
         }
 
@@ -258,14 +257,14 @@ mod tests {
     /// `SnapshottableHashTable.executeRevert` for the simple model; `removed` contains the removed entries in the order
     /// of their removal.
     fn revert_model(model: &mut ModelTable, earlier: &[(i32, u8)], removed: &[(i32, u8)]) {
-        let retained: Vec<(i32, u8)> = model.slots.iter().flatten().copied().collect();
-        for (key, value) in &retained {
+        let current: Vec<(i32, u8)> = model.slots.iter().flatten().copied().collect();
+        for (key, value) in &current {
             if !earlier.contains(&(*key, *value)) {
                 model.remove(*key);
             }
         }
         for (key, value) in removed {
-            if !retained.contains(&(*key, *value)) {
+            if !current.contains(&(*key, *value)) {
                 model.insert(*key, *value);
             }
         }

@@ -7,7 +7,7 @@ use crate::timeline_table::TimelineTable;
 /// Maps each outer key `K` to a table from inner keys `I` to values `V`. If a table is removed and its key is used again, the new
 /// table is independent: it has the initial capacity and no undo history.
 ///
-/// The order of the keys is not kept, because Kafka only looks up single tables.
+/// Kafka's iteration order is not reproduced for the outer keys, because Kafka only looks them up.
 #[derive(Clone, Debug)]
 pub(crate) struct TimelineTables<K: Ord, I: Ord, V> {
     tables: OrdMap<K, LiveTable<I, V>>,
@@ -47,7 +47,6 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
         self.tables.get_mut(key).map(|live| &mut live.table)
     }
 
-    /// The table of a key. If there is none, the result of `make_table` is inserted.
     pub(crate) fn get_or_insert(
         &mut self,
         key: K,

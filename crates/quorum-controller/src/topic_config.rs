@@ -95,6 +95,7 @@ pub(crate) fn allows_unclean_elections(view: View<'_>, topic: &str) -> bool {
         && value.eq_ignore_ascii_case("true")
 }
 
+/// The topic's `min.insync.replicas`, capped at the replica count of its partition 0.
 pub(crate) fn min_isr(view: View<'_>, topic: &str) -> Result<i32, WriteFailure> {
     let value = effective_value(view, topic, "min.insync.replicas");
     let configured: i32 = value.parse().map_err(|_| {

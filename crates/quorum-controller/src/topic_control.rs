@@ -263,7 +263,7 @@ fn manual_partitions(
     Ok(partitions.into_values().collect())
 }
 
-/// A new partition on the brokers that an administrator has chosen.
+/// A new partition with manually assigned `replicas`, whose number must equal the topic's replication `factor`.
 pub(crate) fn assign_partition(
     view: View<'_>,
     replicas: &[i32],
@@ -280,7 +280,6 @@ pub(crate) fn assign_partition(
     new_partition(view, replicas.to_vec()).ok_or_else(|| ApiError::new(code, NO_LEADER_MESSAGE))
 }
 
-/// Builds the record for a new partition by filling in its topic id and index.
 pub(crate) fn partition_record(
     view: View<'_>,
     topic_id: Uuid,

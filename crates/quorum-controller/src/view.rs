@@ -100,7 +100,7 @@ impl<'a> View<'a> {
         self.image().cluster().broker(NodeId(id))
     }
 
-    /// Whether a broker is neither fenced nor shutting down.
+    /// Whether a broker is registered, unfenced and not in controlled shutdown.
     pub(crate) fn is_broker_active(self, broker: i32) -> bool {
         let registration = self.broker(broker);
         registration.is_some_and(|registration| {
@@ -119,7 +119,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// The log directory that a broker chooses for a new replica.
+    /// The directory id to record for a new replica: the broker's log directory if it has exactly one, or else a placeholder.
     pub(crate) fn default_directory(self, broker: i32) -> Uuid {
         if !self.supports(Capability::DirectoryAssignment) {
             return MIGRATING;
@@ -132,7 +132,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// The feature levels that this node supports.
+    /// The levels of the feature `name` that this node supports.
     pub(crate) fn supported_range(self, name: &str) -> VersionRange {
         let supported = self
             .rules

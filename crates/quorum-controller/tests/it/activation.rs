@@ -270,7 +270,8 @@ fn activation_validates_and_advances_the_zk_migration_in_3_9() {
     let mut env = env_at(21);
     env.raft.replicate(1, &[version(7)]);
     assert!(rejects_migration(&mut env), "too old");
-    let state = |zk_migration_state| {
+    // The migration states are 1 (MIGRATION), 2 (PRE_MIGRATION) and 3 (POST_MIGRATION).
+    let state_record = |zk_migration_state| {
         let record = ZkMigrationStateRecord {
             zk_migration_state,
             ..Default::default()
@@ -278,11 +279,11 @@ fn activation_validates_and_advances_the_zk_migration_in_3_9() {
         VersionedRecord::new(0, record)
     };
     let mut env = env_at(21);
-    env.raft.replicate(1, &[version(21), state(1)]);
+    env.raft.replicate(1, &[version(21), state_record(1)]);
     env.become_leader(2).unwrap();
     assert_eq!(env.raft.record_names().len(), 2, "stays in migration");
     let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
-    env.raft.replicate(1, &[version(21), state(1)]);
+    env.raft.replicate(1, &[version(21), state_record(1)]);
     env.become_leader(2).unwrap();
     assert_eq!(
         env.controller.image().features().zk_migration_state(),
@@ -323,7 +324,7 @@ fn an_oversized_bootstrap_is_split_only_inside_a_transaction() {
         ..config()
     };
     let rules = Release::V4_4_0.rules();
-    // After the leader's control batch, 10 records (8 and two transaction markers) are split into 4, 4 and 2.
+    // After the leader's control batch, 10 records (8 bootstrap records and 2 transaction markers) are split into 4, 4 and 2.
     let mut env = TestEnv::with_config(&rules, config.clone(), records(33));
     env.become_leader(1).unwrap();
     let sizes: Vec<i32> = env

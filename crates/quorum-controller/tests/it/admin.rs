@@ -1,4 +1,4 @@
-//! Tests the validation of admin requests that Kafka does in `ControllerApis`. The tests against the Java controller skip that class.
+//! Tests the admin request validation of Kafka's `ControllerApis`, which the differential tests against real Kafka bypass.
 
 use quorum_controller::request::{
     AlterConfigs, ConfigChange, ConfigOperation, CreatePartitions, Execution, NewPartitions,

@@ -44,8 +44,7 @@ fn upgrade(env: &mut TestEnv, name: &str, level: i16) -> Result<ControllerRespon
     )
 }
 
-/// The reason why an update was rejected.
-fn reason(outcome: Result<ControllerResponse, RequestError>) -> String {
+fn rejection(outcome: Result<ControllerResponse, RequestError>) -> String {
     match outcome.unwrap_err() {
         RequestError::InvalidUpdateVersion { reason, .. } => reason,
         other => panic!("{other}"),
@@ -80,21 +79,23 @@ fn a_dry_run_writes_nothing() {
 fn invalid_updates_are_rejected() {
     let mut env = active_env(Release::V4_4_0, 25);
     assert!(
-        reason(upgrade(&mut env, "metadata.version", 34)).contains("supports levels 7 to 33 only")
+        rejection(upgrade(&mut env, "metadata.version", 34))
+            .contains("supports levels 7 to 33 only")
     );
-    assert!(reason(upgrade(&mut env, "metadata.version", 20)).contains("asked for as one"));
+    assert!(rejection(upgrade(&mut env, "metadata.version", 20)).contains("asked for as one"));
     let updates = [("metadata.version", 33, UpgradeType::SafeDowngrade)];
-    assert!(reason(update(&mut env, &updates, Execution::Apply)).contains("newer level"));
+    assert!(rejection(update(&mut env, &updates, Execution::Apply)).contains("newer level"));
     let downgrade = [("metadata.version", 7, UpgradeType::SafeDowngrade)];
     assert!(
-        reason(update(&mut env, &downgrade, Execution::Apply)).contains("might delete metadata")
+        rejection(update(&mut env, &downgrade, Execution::Apply)).contains("might delete metadata")
     );
     let downgrade = [("metadata.version", 7, UpgradeType::UnsafeDowngrade)];
-    assert!(reason(update(&mut env, &downgrade, Execution::Apply)).contains("not supported"));
+    assert!(rejection(update(&mut env, &downgrade, Execution::Apply)).contains("not supported"));
     assert!(
-        reason(upgrade(&mut env, "no.such.version", 1)).contains("does not support this feature")
+        rejection(upgrade(&mut env, "no.such.version", 1))
+            .contains("does not support this feature")
     );
-    assert!(reason(upgrade(&mut env, "group.version", -1)).contains("negative"));
+    assert!(rejection(upgrade(&mut env, "group.version", -1)).contains("negative"));
     assert!(env.controller.is_active() && env.controller.faults().is_empty());
 }
 
@@ -119,7 +120,7 @@ fn an_incompatible_broker_blocks_an_upgrade() {
     env.become_leader(1).unwrap();
     env.commit_all().unwrap();
     assert!(
-        reason(upgrade(&mut env, "metadata.version", 33))
+        rejection(upgrade(&mut env, "metadata.version", 33))
             .contains("broker 5 supports levels 7 to 25 only")
     );
     assert_eq!(upgrade(&mut env, "metadata.version", 25), UPDATED);
@@ -136,7 +137,7 @@ fn every_controller_of_the_quorum_has_to_be_registered() {
     env.become_leader(1).unwrap();
     env.commit_all().unwrap();
     assert!(
-        reason(upgrade(&mut env, "metadata.version", 33))
+        rejection(upgrade(&mut env, "metadata.version", 33))
             .contains("controller 2 has not registered")
     );
 }
@@ -173,7 +174,7 @@ fn kraft_version_goes_through_raft_from_4_1_on() {
     assert_eq!(env.raft.kraft_version, 1);
     assert_eq!(env.raft.record_names().last(), Some(&"NoOpRecord"));
     let downgrade = [("kraft.version", 0, UpgradeType::SafeDowngrade)];
-    assert!(reason(update(&mut env, &downgrade, Execution::Apply)).contains("cannot go down"));
+    assert!(rejection(update(&mut env, &downgrade, Execution::Apply)).contains("cannot go down"));
     let mut env = active_env(Release::V4_0_2, 25);
     assert_eq!(upgrade(&mut env, "kraft.version", 1), UPDATED);
     assert_eq!(
@@ -187,7 +188,7 @@ fn kraft_version_goes_through_raft_from_4_1_on() {
 fn dependencies_are_checked_since_4_0() {
     let mut env = active_env(Release::V4_4_0, 22);
     let outcome = upgrade(&mut env, "eligible.leader.replicas.version", 1);
-    assert!(reason(outcome).contains("depends on metadata.version level 23"));
+    assert!(rejection(outcome).contains("depends on metadata.version level 23"));
     let updates = [
         ("metadata.version", 33, UpgradeType::Upgrade),
         ("eligible.leader.replicas.version", 1, UpgradeType::Upgrade),

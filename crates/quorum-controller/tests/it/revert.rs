@@ -13,7 +13,7 @@ use crate::support::{NODE, TestEnv, checkpoint, config, records_of, version};
 
 #[derive(Clone, Copy, Debug)]
 enum Step {
-    /// The controller receives a request to register the controller with this id.
+    /// A `RegisterController` request with this controller id arrives.
     Write(u8),
     /// The next batch is committed.
     Commit,
@@ -129,7 +129,7 @@ proptest! {
 fn a_revert_keeps_the_first_record_after_a_checkpoint_only_with_the_fix() {
     let buggy_rules = Release::V4_4_0.rules();
     let fixed_rules = buggy_rules.without("RECORD-AFTER-CHECKPOINT").unwrap();
-    for (rules, level) in [(buggy_rules, 0), (fixed_rules, 1)] {
+    for (rules, expected_level) in [(buggy_rules, 0), (fixed_rules, 1)] {
         let mut env = TestEnv::with_config(&rules, config(), vec![version(33)]);
         env.raft.replicate(1, &[version(33)]);
         env.raft.commit(1);
@@ -141,6 +141,6 @@ fn a_revert_keeps_the_first_record_after_a_checkpoint_only_with_the_fix() {
         env.become_leader(2).unwrap();
         env.become_follower(3).unwrap();
         let features = env.controller.image().features();
-        assert_eq!(features.level("group.version"), level);
+        assert_eq!(features.level("group.version"), expected_level);
     }
 }

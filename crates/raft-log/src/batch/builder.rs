@@ -79,8 +79,8 @@ impl BatchBuilder {
 
     /// The encoded size of the data record at `index` in a batch, if its value has `value_length` bytes.
     pub fn record_size(index: i32, value_length: usize) -> usize {
-        let body = body_length(index, None, Some(value_length));
-        varint_len(body as i32) + body
+        let body_len = body_length(index, None, Some(value_length));
+        varint_len(body_len as i32) + body_len
     }
 
     /// Appends a data record with this encoded value, and returns its offset.
@@ -105,10 +105,10 @@ impl BatchBuilder {
 
     /// Appends a record with this encoded key and value (`None` is null), and returns its offset.
     pub fn append(&mut self, key: Option<&[u8]>, value: Option<&[u8]>) -> i64 {
-        let body = body_length(self.count, key.map(<[u8]>::len), value.map(<[u8]>::len));
+        let body_len = body_length(self.count, key.map(<[u8]>::len), value.map(<[u8]>::len));
         let out = &mut self.bytes;
-        out.reserve(body + 5);
-        write_varint(body as i32, out);
+        out.reserve(body_len + 5);
+        write_varint(body_len as i32, out);
         out.push(0); // attributes
         write_varlong(0, out); // timestamp delta
         write_varint(self.count, out); // offset delta

@@ -29,7 +29,7 @@ pub(super) enum CodecError {
 pub(super) fn decompress(batch: &Batch) -> Result<Bytes, CodecError> {
     let (header, records) = batch.bytes().split_at(BATCH_OVERHEAD);
     match batch.compression() {
-        // Check the magic first, so that a flipped attribute bit does not allocate a decoder.
+        // Codec 1 is gzip. Checking its magic bytes avoids allocating a decoder for a batch whose attributes are corrupt.
         1 if records.starts_with(&GZIP_MAGIC) => {}
         2 => return Err(CodecError::Unsupported("snappy")),
         3 => return Err(CodecError::Unsupported("lz4")),

@@ -14,7 +14,7 @@ use super::{Batch, BatchReader, read_batches};
 /// cheap. An `index` argument is the number of a batch, counted from the start of the range.
 #[derive(Clone)]
 pub struct BatchRange {
-    index: Arc<SegmentIndex>,
+    segment: Arc<SegmentIndex>,
     batches: Range<usize>,
 }
 
@@ -55,14 +55,14 @@ impl BatchRange {
     /// The whole batches in `bytes`; `None` if there are none, or `bytes` does not begin at a batch of a shared file.
     fn at_start_of(bytes: &Bytes, shared: &SharedFiles) -> Option<Self> {
         let file_slice = shared.find(bytes)?;
-        let index = file_slice
+        let segment = file_slice
             .memo
             .get_or_compute((), || SegmentIndex::build(file_slice.content));
-        let batches =
-            index.count_within(file_slice.range.start)..index.count_within(file_slice.range.end);
+        let batches = segment.count_within(file_slice.range.start)
+            ..segment.count_within(file_slice.range.end);
         let is_aligned =
-            !batches.is_empty() && index.position(batches.start) == file_slice.range.start;
-        is_aligned.then_some(BatchRange { index, batches })
+            !batches.is_empty() && segment.position(batches.start) == file_slice.range.start;
+        is_aligned.then_some(BatchRange { segment, batches })
     }
 
     pub fn count(&self) -> usize {
@@ -77,13 +77,13 @@ impl BatchRange {
     /// The size of the batches before `index`, in bytes.
     pub fn position(&self, index: usize) -> u64 {
         let start = self.batches.start;
-        (self.index.position(start + index) - self.index.position(start)) as u64
+        (self.segment.position(start + index) - self.segment.position(start)) as u64
     }
 
     /// The batch at `index`. Panics unless `index` is below [`Self::count`].
     pub fn batch(&self, index: usize) -> &Batch {
         assert!(index < self.count(), "the batch is in the range");
-        self.index.batch(self.batches.start + index)
+        self.segment.batch(self.batches.start + index)
     }
 
     pub fn first(&self) -> &Batch {
@@ -96,13 +96,13 @@ impl BatchRange {
 
     /// Iterates over the batches and caches them. For a single pass, [`Self::scan`] needs less memory.
     pub fn batches(&self) -> impl DoubleEndedIterator<Item = &Batch> {
-        self.batches.clone().map(|index| self.index.batch(index))
+        self.batches.clone().map(|index| self.segment.batch(index))
     }
 
-    /// The batches, without keeping them in memory.
+    /// Iterates over the batches without caching them.
     pub fn scan(&self) -> impl Iterator<Item = Batch> + use<> {
-        self.index
-            .scan(self.index.position(self.batches.start))
+        self.segment
+            .scan(self.segment.position(self.batches.start))
             .take(self.count())
     }
 
@@ -111,15 +111,15 @@ impl BatchRange {
         if offset > self.last().last_offset() {
             return self.count();
         }
-        self.index
+        self.segment
             .index_at(offset)
             .saturating_sub(self.batches.start)
     }
 
     /// The number of whole batches in the first `size` bytes.
     pub fn count_within(&self, size: u64) -> usize {
-        let end = self.index.position(self.batches.start) + size.min(self.size()) as usize;
-        self.index.count_within(end) - self.batches.start
+        let end = self.segment.position(self.batches.start) + size.min(self.size()) as usize;
+        self.segment.count_within(end) - self.batches.start
     }
 
     /// The batches with these indexes; `None` if there are none.
@@ -127,14 +127,14 @@ impl BatchRange {
         let start = self.batches.start;
         let batches = start + indexes.start..start + indexes.end.min(self.count());
         (!batches.is_empty()).then(|| BatchRange {
-            index: self.index.clone(),
+            segment: self.segment.clone(),
             batches,
         })
     }
 
     /// The index of the next batch after `index` that begins a leader epoch; [`Self::count`] if there is none.
     pub fn epoch_end(&self, index: usize) -> usize {
-        let (starts, Range { start, end }) = (&self.index.epoch_starts, self.batches.clone());
+        let (starts, Range { start, end }) = (&self.segment.epoch_starts, self.batches.clone());
         let next = starts.get(starts.partition_point(|at| *at <= start + index));
         next.map_or(end, |next| end.min(*next)) - start
     }
@@ -150,8 +150,8 @@ impl BatchRange {
     #[must_use]
     pub fn whole_file(&self) -> Self {
         BatchRange {
-            index: self.index.clone(),
-            batches: 0..self.index.len,
+            segment: self.segment.clone(),
+            batches: 0..self.segment.len,
         }
     }
 
@@ -162,7 +162,7 @@ impl BatchRange {
 
     /// A cache for values computed from [`Self::whole_file`]. A cached value must not hold a `BatchRange`: that is a reference cycle.
     pub fn memo(&self) -> &Memo {
-        &self.index.memo
+        &self.segment.memo
     }
 }
 

@@ -94,8 +94,8 @@ impl BatchReader {
         };
         let magic = rest[MAGIC_AT] as i8;
         let wrong_magic = || invalid(MAGIC_AT, "magic 2", format!("magic {magic}"));
-        // The order of these checks decides whether an invalid tail counts as torn (an incomplete write) or as corrupt. Kafka treats a torn
-        // batch as the end of the file, and a corrupt batch as an error. Only its log reader checks the magic before the size.
+        // The order of these checks decides whether an invalid tail is torn (an incomplete write, which ends the file) or corrupt
+        // (an error). Kafka's log reader (`Checksum::Verify`) checks the magic before the size; `BatchFileReader` does not.
         let size = match usize::try_from(length) {
             Ok(length) if length >= MIN_LENGTH => length + LOG_OVERHEAD,
             _ => return Err(wrong_length(MIN_LENGTH)),

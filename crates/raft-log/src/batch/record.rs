@@ -42,14 +42,14 @@ impl RecordView {
 
     pub(crate) fn control(&self, batch: &Batch) -> Result<ControlRecord, RecordError> {
         const KEY_LENGTH: usize = 4;
-        let found = self.key.as_ref().map_or(0, Bytes::len);
+        let key_len = self.key.as_ref().map_or(0, Bytes::len);
         let key = self
             .key
             .as_ref()
             .filter(|key| key.len() >= KEY_LENGTH)
             .ok_or_else(|| {
                 let expected = format!("a control record with a key of {KEY_LENGTH} bytes");
-                record_error(batch, self.position, &expected, format!("{found} bytes"))
+                record_error(batch, self.position, &expected, format!("{key_len} bytes"))
             })?;
         let value = self.required_value(batch)?;
         ControlRecord::decode(key, value).map_err(|error| {
@@ -186,8 +186,7 @@ impl Records {
         Ok((Some(bytes.slice(start..start + length)), start + length))
     }
 
-    /// Checks the headers, which must be the last part of the record. Raft's reader treats the last byte of the
-    /// record as their count, and requires 0.
+    /// Checks the record headers, which must fill `at..end`. [`RecordRules::Raft`] allows none.
     fn check_headers(&self, at: usize, end: usize) -> Result<(), RecordError> {
         let bytes = self.batch.bytes();
         let (count, varint_size) = read_varint(&bytes[at..end])

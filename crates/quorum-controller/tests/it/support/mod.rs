@@ -273,7 +273,7 @@ impl TestEnv {
         self.controller.handle_listener_event(self.now, event);
     }
 
-    /// Runs all due events.
+    /// Processes the controller's due events, and returns their kinds.
     pub(crate) fn run(&mut self) -> Result<Vec<EventKind>, FatalFault> {
         let mut events = Vec::new();
         while let Some(kind) = self.controller.poll_event(self.now, &mut self.raft)? {
@@ -301,7 +301,6 @@ impl TestEnv {
         self.run().map(|_| ())
     }
 
-    /// Another node becomes the leader.
     pub(crate) fn become_follower(&mut self, epoch: i32) -> Result<(), FatalFault> {
         self.raft.leader_and_epoch = LeaderAndEpoch::new(Some(NodeId(2)), epoch);
         self.deliver(Event::LeaderChange(self.raft.leader_and_epoch));
