@@ -31,8 +31,7 @@ impl ReplicaKey {
         }
     }
 
-    /// Returns the same value as Kafka's `ReplicaKey.hashCode()`. This value decides the iteration order of Kafka's hash
-    /// tables of replicas.
+    /// Returns the same value as Kafka's `ReplicaKey.hashCode()`. It decides the iteration order of Kafka's hash tables of replicas.
     pub fn hash_code(&self) -> i32 {
         let directory = self.directory_id.map_or(0, |id| id.hash_code());
         determinism::java::hash_all([self.id.0, directory])

@@ -19,7 +19,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 /// Longest text that is decoded: 22 characters and two characters of padding.
 const MAX_TEXT_LEN: usize = 24;
 
-/// Kafka never generates the first 100 ids, counted from zero.
+/// The ids 0 to 99 are reserved: Kafka never generates them.
 const RESERVED_COUNT: u64 = 100;
 
 /// A 128-bit id of a topic, a log directory, a process incarnation, or a cluster.

@@ -18,7 +18,7 @@ const MAX_LISTED: usize = 5;
 #[non_exhaustive]
 pub struct BrokerOutcome {
     /// The brokers that serve no clients at the end of the phase, with the reason.
-    /// A broker that exited is listed only if it is known just from its registration in the metadata, not from files of the operator.
+    /// Exits are listed only for brokers that are simulated from their registration in the metadata, without files of their own.
     pub not_serving: BTreeMap<NodeId, String>,
     /// Non-fatal errors that a broker logged, except those already reported for an earlier phase.
     pub warnings: BTreeSet<(NodeId, String)>,
@@ -95,7 +95,7 @@ fn availability(unavailable: &UnavailablePartitions) -> Availability {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BrokerMonitor {
-    before_phase: UnavailablePartitions,
+    at_last_phase_end: UnavailablePartitions,
     during: UnavailablePartitions,
     warnings: BTreeSet<(NodeId, String)>,
     pub(crate) implied_roll: Option<(Release, BTreeSet<OldBroker>)>,
@@ -118,12 +118,12 @@ impl BrokerMonitor {
     pub(crate) fn end_phase(&mut self, run: &Run) -> (BrokerOutcome, BTreeSet<OldBroker>) {
         let mut during = std::mem::take(&mut self.during);
         during.retain(|partition, is_offline| {
-            self.before_phase
+            self.at_last_phase_end
                 .get(partition)
                 .is_none_or(|was_offline| *is_offline && !was_offline)
         });
-        self.before_phase.clear();
-        let under_replicated = add_unavailable(run, &mut self.before_phase);
+        self.at_last_phase_end.clear();
+        let under_replicated = add_unavailable(run, &mut self.at_last_phase_end);
         let fenced = run.brokers().filter_map(|broker| {
             let why = run.why_fenced(broker)?;
             Some((broker.id(), format!("fenced, because {why}")))
@@ -144,7 +144,7 @@ impl BrokerMonitor {
                 .filter(|warning| self.warnings.insert(warning.clone()))
                 .collect(),
             during: availability(&during),
-            at_end: availability(&self.before_phase),
+            at_end: availability(&self.at_last_phase_end),
             under_replicated,
             implied_roll,
         };

@@ -54,8 +54,8 @@ impl PlanRunner<'_> {
         true
     }
 
-    /// Before a feature is raised, rolls the brokers that do not support the level to the release of the active controller. Returns
-    /// whether the plan can continue. Does nothing if the plan has a broker roll of its own.
+    /// Upgrades the brokers that do not support `feature` at `level` to the active controller's release. Does nothing if the plan has
+    /// its own broker roll, or if no active controller supports the level. Returns whether the plan can continue.
     pub(super) fn roll_old_brokers(&mut self, feature: &str, level: i16) -> bool {
         let feature = underlying_feature(feature);
         let has_broker_roll = self

@@ -16,6 +16,7 @@ pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
     });
     let mut busy_periods = Vec::new();
     let steps = plan.steps.iter().map(Some);
+    // `None` is the first phase: the initial start of the cluster.
     for step in std::iter::once(None::<&Step>).chain(steps) {
         let start = runner.run().now();
         runner.run_phase(step);

@@ -5,7 +5,7 @@ use crate::visit::Visitor;
 use crate::wire::{Described, Layout, Path, Reader, StructSchema};
 use crate::{DecodeError, EncodeError};
 
-/// Lists the record types, and generates the enum of records and the enum of kinds.
+/// Generates `MetadataRecord` and `RecordKind` from a list of record types.
 macro_rules! metadata_records {
     ($($variant:ident($record:ident) = $api_key:literal, $type_name:literal;)*) => {
         /// The type of a metadata record: Kafka's `MetadataRecordType`.

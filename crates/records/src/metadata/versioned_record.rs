@@ -71,14 +71,12 @@ impl VersionedRecord {
 
     /// Decodes the value of one non-control log record. Trailing bytes are an error.
     ///
-    /// A version above the newest known one is read like the newest, as in Kafka. Its new tagged fields are kept as
-    /// unknown fields.
+    /// A version above the newest known one is read like the newest, as in Kafka. Its new tagged fields are kept as unknown fields.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         Self::decode_with(Reader::new(bytes))
     }
 
-    /// Like `decode`, but strings may be longer than 32767 bytes. Such a record can be held in memory but not
-    /// written.
+    /// Like `decode`, but strings may be longer than 32767 bytes. Such a record can be held in memory but not written.
     pub fn decode_without_string_limit(bytes: &[u8]) -> Result<Self, DecodeError> {
         Self::decode_with(Reader::without_string_limit(bytes))
     }

@@ -38,16 +38,16 @@ struct WriteRule {
     /// The first release line to which the rule applies. A later rule for the same record replaces it.
     line: ReleaseLine,
     /// Ascending pairs of (first metadata.version level, record version written from that level on). Empty if never written.
-    since: &'static [(i16, i16)],
+    versions: &'static [(i16, i16)],
     /// The first metadata.version at which the record is no longer written.
     until: Option<i16>,
 }
 
-const fn rule(kind: RecordKind, line: ReleaseLine, since: &'static [(i16, i16)]) -> WriteRule {
+const fn rule(kind: RecordKind, line: ReleaseLine, versions: &'static [(i16, i16)]) -> WriteRule {
     WriteRule {
         kind,
         line,
-        since,
+        versions,
         until: None,
     }
 }
@@ -74,9 +74,9 @@ const WRITE_RULES: &[WriteRule] = &[
     // The version depends on the kind of change. This is the highest version that may be written.
     rule(RecordKind::BrokerRegistrationChange, ReleaseLine::V3_7, &[(6, 0), (7, 1), (17, 2)]),
     rule(RecordKind::BrokerRegistrationChange, ReleaseLine::V4_3, &[(6, 0), (7, 1), (17, 2), (30, 3)]),
-    WriteRule { kind: RecordKind::FenceBroker, line: ReleaseLine::V3_7, since: &[(1, 0)], until: Some(6) },
+    WriteRule { kind: RecordKind::FenceBroker, line: ReleaseLine::V3_7, versions: &[(1, 0)], until: Some(6) },
     rule(RecordKind::FenceBroker, ReleaseLine::V4_0, &[]),
-    WriteRule { kind: RecordKind::UnfenceBroker, line: ReleaseLine::V3_7, since: &[(1, 0)], until: Some(6) },
+    WriteRule { kind: RecordKind::UnfenceBroker, line: ReleaseLine::V3_7, versions: &[(1, 0)], until: Some(6) },
     rule(RecordKind::UnfenceBroker, ReleaseLine::V4_0, &[]),
     rule(RecordKind::FeatureLevel, ReleaseLine::V3_7, &[(4, 0)]),
     rule(RecordKind::Config, ReleaseLine::V3_7, &[(1, 0)]),
@@ -114,7 +114,7 @@ pub fn record_version_for(
         return None;
     }
     let entry = rule
-        .since
+        .versions
         .iter()
         .rev()
         .find(|(since, _)| metadata_version.0 >= *since);

@@ -68,7 +68,7 @@ pub fn downgrade_field<T: Wire>(
     version: i16,
 ) -> Result<(), EncodeError> {
     if schema.is_in(version) {
-        return value.reduce(version);
+        return value.reduce(version); // Downgrades the nested fields.
     }
     check_omittable(value, schema, &default, record, version)?;
     *value = default();

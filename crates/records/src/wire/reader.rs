@@ -33,7 +33,6 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A reader that reports to `trace` the position of each field.
     pub(crate) fn traced(bytes: &'a [u8], trace: &'a dyn FieldTrace) -> Self {
         Self {
             trace: Some(trace),

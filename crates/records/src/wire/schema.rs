@@ -31,7 +31,7 @@ pub enum FieldKind {
 pub enum Exposure {
     Public,
     Secret,
-    /// Hidden from visitors, because callers print the value separately, as with the version of a control record.
+    /// Hidden from visitors. Callers print such a value (the version of a control record, for example) beside the other fields.
     Beside,
 }
 

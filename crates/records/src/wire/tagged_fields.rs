@@ -82,7 +82,7 @@ impl<'a> TaggedWriter<'a> {
         self.struct_name
     }
 
-    /// Adds a field of the schema; `write` appends its content.
+    /// Adds a schema-defined field; `write` appends its content.
     pub(crate) fn push(
         &mut self,
         tag: u32,

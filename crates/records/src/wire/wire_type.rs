@@ -144,8 +144,7 @@ fixed_width!(
 
 impl Element for Uuid {}
 
-/// Implements [`Wire`] for string types.
-macro_rules! impl_string {
+macro_rules! impl_wire_for_strings {
     ($($type:ty),*) => {$(
         impl Wire for $type {
             const KIND: FieldKind = FieldKind::String;
@@ -192,7 +191,7 @@ macro_rules! impl_string {
     )*};
 }
 
-impl_string! { String, Arc<str> }
+impl_wire_for_strings! { String, Arc<str> }
 
 fn read_text<'a>(
     path: &Path<'_>,

@@ -11,7 +11,7 @@ pub(crate) fn write_uvarint(out: &mut Vec<u8>, mut value: u32) {
     out.push(value as u8);
 }
 
-/// Writes the length of a byte string or of an array.
+/// Writes the length prefix of a byte string or an array. The flexible encoding stores the length plus one, because 0 means null.
 pub(super) fn write_count(
     field: &'static str,
     len: usize,

@@ -1,4 +1,4 @@
-//! Decodes bytes that real Kafka servers and tools wrote.
+//! Checks the codec against fixed bytes: records that real Kafka servers and tools wrote, and hand-written edge cases.
 
 use records::control::{
     ControlKind, ControlRecord, KRaftVersionFeature, KRaftVersionRecord, LeaderChangeMessage,

@@ -232,7 +232,7 @@ fn written_versions_match_every_row() {
     for row in &rows {
         add_expected_versions(row, &mut expected);
     }
-    // That table lacks level 4.3-IV0, which is unstable in Kafka 4.2. `metadata_versions.tsv` has it.
+    // The rows above omit `RegisterBrokerRecord` on Kafka 4.2 at its unstable level 4.3-IV0, so fill the gap from a second table.
     for row in fact_table("metadata_versions.tsv") {
         let version = row["register_broker_rec_ver"].parse().expect("a number");
         let level = row["level"].parse().expect("a number");

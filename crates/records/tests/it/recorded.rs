@@ -1,7 +1,7 @@
 //! Decodes sample records from the logs of real servers, and compares them with the JSON that Kafka's own tool printed.
 //!
 //! `fixtures/recorded.tsv` has these columns: the source of the sample, the key in hex (`-` for a metadata record), the value in
-//! hex, the type, the version, and the JSON. The ids, ports and timestamps in that JSON come from the bytes, not from the tool.
+//! hex, the type, the version, and the JSON. The JSON is the tool's output, with ids, ports and timestamps filled in from the bytes.
 
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;

@@ -1,6 +1,5 @@
 //! Encodes and decodes every record in every version. The tests generate random encodings from the schema alone,
-//! and decoding and re-encoding must reproduce them. Truncated bytes must be refused, and corrupt bytes must never cause a
-//! panic.
+//! and decoding and re-encoding must reproduce them. Truncated bytes must be refused, and corrupt bytes must never cause a panic.
 
 use std::collections::BTreeMap;
 
@@ -67,18 +66,18 @@ fn field_bytes(kind: FieldKind, version: i16) -> BoxedStrategy<Vec<u8>> {
 
 /// Bytes of a struct with up to two unknown tagged fields.
 fn struct_bytes(schema: &'static StructSchema, version: i16) -> BoxedStrategy<Vec<u8>> {
-    let present = |field: &&FieldSchema| field.since <= version;
+    let is_in_version = |field: &&FieldSchema| field.since <= version;
     let untagged: Vec<_> = schema
         .fields
         .iter()
-        .filter(present)
+        .filter(is_in_version)
         .filter(|field| field.tag.is_none())
         .map(|field| field_bytes(field.kind, version))
         .collect();
     let tagged: Vec<_> = schema
         .fields
         .iter()
-        .filter(present)
+        .filter(is_in_version)
         .filter_map(|field| Some((field.tag? as usize, field)))
         .map(|(tag, field)| {
             let default = default_bytes(field);
@@ -253,6 +252,7 @@ fn control_records_round_trip() {
             let key = [&[0, 0][..], &kind.type_id().to_be_bytes()].concat();
             let mut runner = proptest::test_runner::TestRunner::new(ProptestConfig::with_cases(64));
             let strategy = struct_bytes(kind.schema(), version).prop_map(move |mut value| {
+                // The first field of a control record is its version.
                 value[..2].copy_from_slice(&version.to_be_bytes());
                 value
             });

@@ -52,7 +52,7 @@ fn voters_at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Addre
     addresses.collect()
 }
 
-fn ip(host: &str) -> Option<IpAddr> {
+fn parse_ip(host: &str) -> Option<IpAddr> {
     match host {
         "localhost" => "127.0.0.1".parse().ok(),
         _ => host.parse().ok(),
@@ -64,7 +64,8 @@ fn has_address(config: &NodeConfig, address: &Address) -> bool {
     let server = config.server();
     let matches_address = |listener: &Listener| {
         let is_host = |host: &str| {
-            *host == *address.host || ip(host).is_some_and(|local| Some(local) == ip(&address.host))
+            *host == *address.host
+                || parse_ip(host).is_some_and(|local| Some(local) == parse_ip(&address.host))
         };
         server.controller_listener_names.contains(&listener.name)
             && listener.port == i32::from(address.port)
@@ -77,7 +78,6 @@ fn has_address(config: &NodeConfig, address: &Address) -> bool {
         .any(matches_address)
 }
 
-/// How well an address matches the configuration of its voter.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum AddressCheck {
     Verified,
@@ -91,17 +91,18 @@ fn check_address(config: &NodeConfig, address: &Address) -> AddressCheck {
     let mut listeners = config.server().controller_listeners();
     let listener = listeners.find(|listener| listener.port == i32::from(address.port));
     let listener = match listener {
-        // An advertised port needs port forwarding. The simulation itself shows the effect of any other wrong port.
+        // The address matches the configuration, but no controller listener binds its port: assume port forwarding.
         None if config.match_address(address) != AddressMatch::No => return AddressCheck::Assumed,
         Some(listener) if !has_address(config, address) => listener,
+        // Either a listener has this address, or the port is simply wrong, which `is_unreachable` and the simulation detect.
         _ => return AddressCheck::Verified,
     };
     let bound = listener
         .host
         .as_deref()
         .filter(|_| !listener.binds_all_interfaces())
-        .and_then(ip);
-    match (bound, ip(&address.host)) {
+        .and_then(parse_ip);
+    match (bound, parse_ip(&address.host)) {
         (Some(local), Some(target)) if local.is_loopback() && target.is_loopback() => {
             AddressCheck::Wrong
         }
@@ -268,11 +269,11 @@ pub(super) fn set_static_voters(
     let value = entries.filter(|entries| !entries.is_empty())?.join(",");
     // Keep unlisted controllers stopped: they would exit with the new list, and could form a second quorum with the old one.
     let controllers = quorum.controllers();
-    let is_listed = |id: &NodeId| voters.contains(id) || !controllers.contains(id);
+    let keeps_running = |id: &NodeId| voters.contains(id) || !controllers.contains(id);
     let ids = quorum.world.machines().map(Machine::id);
-    let (listed, others): (Vec<_>, Vec<_>) = ids.partition(is_listed);
+    let (running, others): (Vec<_>, Vec<_>) = ids.partition(keeps_running);
 
-    let edits = listed
+    let edits = running
         .iter()
         .map(|id| Edit::set(*id, VOTERS, Some(value.clone())));
     let edits = edits.chain(others.iter().copied().map(Edit::KeepStopped));
@@ -281,7 +282,7 @@ pub(super) fn set_static_voters(
         .map(|_| format!(" only, and keep {} stopped", nodes(&others)));
     let title = format!(
         "set {VOTERS}={value} on {}{}",
-        nodes(&listed),
+        nodes(&running),
         suffix.unwrap_or_default()
     );
     Some(RecoveryProcedure::new(title, edits.collect()))
@@ -320,7 +321,8 @@ pub(super) fn controllers_advertising_hostname(quorum: &Quorum<'_>) -> Vec<NodeI
         let voter = server.quorum_voter(machine.id());
         rule == releases::config::UnadvertisedController::AtMachineName
             && quorum.facts.len() > 1
-            && voter.is_some_and(|voter| !ip(&voter.host).is_some_and(|host| host.is_loopback()))
+            && voter
+                .is_some_and(|voter| !parse_ip(&voter.host).is_some_and(|host| host.is_loopback()))
             && listeners
                 .first()
                 .is_some_and(Listener::binds_all_interfaces)

@@ -65,7 +65,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     findings
 }
 
-/// Reports a renamed metadata log, unless the node's configured log contains all of its records: then it is only a backup.
+/// Reports a renamed metadata log, unless it looks like a backup: the node's configured log is at least as long and not known to diverge.
 fn renamed_log(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Option<Finding> {
     let (node, from) = (log.node, log.folder());
     let to = path::join(machine.metadata_dir(), METADATA_LOG_DIR_NAME);
@@ -76,7 +76,6 @@ fn renamed_log(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Opt
     (!is_backup).then(|| finding.with_edits(title, [Edit::Move { node, from, to }]))
 }
 
-/// Reports the nodes that do not belong to `cluster`.
 fn cluster_id_mismatch(
     quorum: &Quorum<'_>,
     inventory: &Inventory,
@@ -132,7 +131,7 @@ fn find_misplaced_partitions(inventory: &Inventory, node: &PlannedNode) -> Optio
     Some(Finding::for_node(Cause::PartitionsElsewhere, id, &fact).with_edits(title, [edit]))
 }
 
-/// A procedure that moves `log` away, as a leftover copy. `None` unless the node's configured log contains all of its records.
+/// A procedure that moves `log` away, as a leftover copy. `None` if the node's configured log is missing, shorter or known to diverge.
 fn leftover_log_procedure(inventory: &Inventory, log: &StoredLog) -> Option<RecoveryProcedure> {
     let configured = inventory
         .logs_in_use()
@@ -158,9 +157,10 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> V
         .filter(|damage| damage.kind == DamageKind::Corrupt);
     let findings = damage.map(|damage| {
         let kind = FileKind::from_name(path::file_name(&damage.file));
-        let is_snapshot = matches!(kind, FileKind::Checkpoint | FileKind::Legacy) && log.end > 0;
+        // `Legacy` is `bootstrap.checkpoint`.
+        let is_dispensable = matches!(kind, FileKind::Checkpoint | FileKind::Legacy) && log.end > 0;
         let why = "the node starts from its other files";
-        let move_aside = is_snapshot.then(|| move_away(log.node, &damage.file, why));
+        let move_aside = is_dispensable.then(|| move_away(log.node, &damage.file, why));
         let source = newest_intact.filter(|_| kind != FileKind::Legacy);
         let replacements = source.map(|from| [copy_log(from.node, &[log.node]), resync(machine)]);
         let rename_back = original_segment_name(path::file_name(&damage.file)).map(|name| {

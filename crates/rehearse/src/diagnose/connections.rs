@@ -1,4 +1,4 @@
-//! Whether brokers can connect to each other and to the controllers. Replication is not simulated, so only the configurations show this.
+//! Whether brokers can connect to each other and to the controllers. Partition replication is not simulated, so this checks the configs.
 
 use std::net::IpAddr;
 
@@ -54,7 +54,7 @@ fn advertised_loopback(
         .host
         .as_deref()
         .filter(|host| is_loopback(host))?;
-    // Two controllers with one port cannot both be at the loopback address of one machine.
+    // A controller that binds the same port must be on another host, or the two would conflict.
     let is_on_other_host = |other: &ServerConfig| {
         isolated.contains(&other.node_id)
             || are_on_different_hosts(server, other)
@@ -205,8 +205,8 @@ fn port_conflict(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) ->
     ))
 }
 
-/// Explains why `from` cannot fetch from `to`; `None` if it can. A follower connects to the leader's endpoint with the name of its own
-/// inter-broker listener (`4.4:core/…/server/ReplicaManager.scala`, `applyLocalFollowersDelta`).
+/// Explains why `from` cannot fetch from `to`; `None` if it can. A follower connects to the leader's listener that has the same name as
+/// the follower's inter-broker listener (`4.4:core/…/server/ReplicaManager.scala`, `applyLocalFollowersDelta`).
 fn fetch_failure(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
     let name = from
         .inter_broker_listener_name()
@@ -261,8 +261,8 @@ pub(super) fn port_forwarding_assumption(all: &[&ServerConfig]) -> Option<Assump
             .listeners
             .iter()
             .find(|listener| listener.name == advertised.name)?;
-        let is_local = is_loopback(advertised.host.as_deref()?);
-        let is_uncertain = if is_local {
+        let advertises_loopback = is_loopback(advertised.host.as_deref()?);
+        let is_uncertain = if advertises_loopback {
             !has_loopback_quorum(server)
         } else {
             is_bound_to_loopback(server, &bound.name)

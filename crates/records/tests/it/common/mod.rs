@@ -1,5 +1,4 @@
-//! Shared helpers for the tests of this crate: reading fact tables (TSV files of data extracted from Kafka's releases), and printing
-//! records.
+//! Shared test helpers: reading fact tables (TSV data extracted from Kafka's releases), and printing records.
 #![allow(clippy::disallowed_methods, reason = "the tests use real files")]
 
 use std::collections::BTreeMap;
@@ -42,7 +41,6 @@ pub(crate) fn fact_table(file: &str) -> Vec<Row> {
     rows
 }
 
-/// Parses the `branch` column of a fact table as a release line.
 pub(crate) fn parse_branch(branch: &str) -> ReleaseLine {
     branch.parse().expect("fact tables name known lines")
 }
