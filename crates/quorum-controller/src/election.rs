@@ -119,7 +119,6 @@ pub(crate) fn has_leader(partition: &PartitionRecord) -> bool {
     partition.leader >= 0
 }
 
-/// Pairs the records with `MoreWork::Maybe` if the run stopped at `MAX_ELECTIONS`, because more elections may be needed.
 fn attach_more_work_flag(records: Vec<VersionedRecord>) -> (Vec<VersionedRecord>, MoreWork) {
     if records.len() >= MAX_ELECTIONS {
         (records, MoreWork::Maybe)

@@ -95,6 +95,7 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
     pub fn next_at(&self) -> Option<Time> {
         let waiting = self.waiting.front().map(|(at, _)| *at);
         let deferred = self.deferred.first_key_value();
+        // `Time` counts microseconds, so a deadline with extra nanoseconds is rounded up.
         let deferred = deferred.map(|((deadline, extra_nanos), _)| match extra_nanos {
             0 => *deadline,
             _ => *deadline + Time::from_micros(1),

@@ -29,7 +29,7 @@ use crate::zk_migration;
 enum UpdateError {
     /// The response contains this error for the feature.
     Refused(RequestError),
-    /// The whole update fails.
+    /// The whole request fails.
     Failed(WriteFailure),
 }
 
@@ -182,7 +182,6 @@ fn update_feature(
     Ok(Some(feature_record(&update.feature, update.level)))
 }
 
-/// Checks that every registered broker and controller supports the new level.
 fn check_all_nodes_support(view: View<'_>, update: &FeatureUpdate) -> Result<(), RequestError> {
     let check = |node: String, range: VersionRange| {
         if range.contains(update.level) {
@@ -308,7 +307,7 @@ fn check_dependencies(
     let unmet_dependency = level
         .dependencies
         .iter()
-        .find(|(name, min_level)| level_of(name).is_none_or(|l| l < *min_level));
+        .find(|(name, min_level)| level_of(name).is_none_or(|proposed| proposed < *min_level));
     match unmet_dependency {
         Some((name, min_level)) => Err(refuse(
             update,
@@ -320,7 +319,7 @@ fn check_dependencies(
 
 /// The updates in the order in which Kafka processes them. This order decides the order of the records, and which
 /// error is found first. It is the iteration order of a hash map into which the updates are inserted one by one
-/// (`updateFeatures` in `4.4:…/QuorumController.java`, the same on all branches).
+/// (`updateFeatures` in `4.4:…/QuorumController.java`, the same in all releases).
 fn in_java_map_order(updates: &[FeatureUpdate]) -> Vec<&FeatureUpdate> {
     let mut unique: Vec<&FeatureUpdate> = Vec::with_capacity(updates.len());
     for update in updates {
@@ -352,7 +351,7 @@ fn update_kraft_version(
         };
         let result = raft.upgrade_kraft_version(now, epoch, update.level, mode);
         result.map_err(|error| match error {
-            // These two errors are not returned to the caller. Instead, the controller renounces leadership.
+            // These two errors fail the whole request, and make the controller renounce leadership.
             UpgradeError::NotLeader { .. } => UpdateError::Failed(WriteFailure::NotLeader),
             UpgradeError::IllegalState { .. } => {
                 UpdateError::Failed(WriteFailure::Unexpected(error.to_string()))

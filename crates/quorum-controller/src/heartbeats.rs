@@ -226,7 +226,7 @@ impl Heartbeats {
         Some((current, next))
     }
 
-    /// The earliest session expiry. `None` if there is no session, and since Kafka 4.0, which checks sessions periodically instead.
+    /// The earliest session expiry, if there is a session. Always `None` since Kafka 4.0, which checks sessions periodically.
     pub(crate) fn next_expiry(&self) -> Option<Time> {
         match &self.sessions {
             Sessions::Unfenced(list) => list.next_expiry(),

@@ -5,7 +5,7 @@
 //! undo uncommitted records, it reverts to an earlier version of this image.
 //!
 //! This crate contains no Raft elections, file access, clocks or networking. All differences between Kafka releases
-//! come from `releases::Rules`.
+//! come from the `releases` crate.
 //!
 //! Reading order: [`Controller`] (queue and state) with its parts `listener_events` (Raft events; claiming and
 //! renouncing leadership), `write_path` (how records reach raft, and how this can fail), `replay` and `periodic`;

@@ -37,14 +37,14 @@ pub enum OffsetError {
     /// A record ends or aborts a transaction, but there is no open transaction.
     #[error("a {record} at offset {offset} without an open transaction")]
     NoOpenTransaction { record: &'static str, offset: i64 },
-    /// An in-memory snapshot operation failed, such as a revert to an offset that has no snapshot.
+    /// An operation on the saved in-memory states failed, such as a revert to an offset that has no saved state.
     #[error(transparent)]
     Timeline(#[from] TimelineError),
 }
 
 /// The offsets of one controller, and its state with the earlier versions that a revert may need.
 ///
-/// The start offset of the open transaction is not part of the state, so a revert does not change it.
+/// The start offset of the open transaction is tracked outside the state `S`, so reverting `S` does not restore it.
 #[derive(Clone, Debug)]
 pub struct OffsetControl<S> {
     timeline: Timeline<S>,
@@ -121,7 +121,7 @@ impl<S: Revert> OffsetControl<S> {
         if next_write_offset < 0 {
             return Err(OffsetError::NegativeNextWriteOffset(next_write_offset));
         }
-        self.timeline.create_snapshot(self.standby_offset())?;
+        self.timeline.create_snapshot(self.revert_offset())?;
         self.next_write_offset = Some(next_write_offset);
         Ok(())
     }
@@ -132,11 +132,11 @@ impl<S: Revert> OffsetControl<S> {
             return Err(OffsetError::NotActive);
         }
         if self.failover_rule == TransactionAfterLeadership::AsCommitted {
-            self.transaction_start_offset = self.open_transaction_at_commit();
+            self.transaction_start_offset = self.open_transaction_at_committed_offset();
             let committed = self.last_committed_offset;
             self.markers.retain(|(offset, _)| *offset <= committed);
         }
-        let mut offset = self.standby_offset();
+        let mut offset = self.revert_offset();
         // Aborting a transaction drops the saved states inside that transaction. Reverting to the stable offset instead is safe,
         // because the next active controller aborts the transaction too.
         if self.timeline.state_at(offset).is_none() {
@@ -146,14 +146,14 @@ impl<S: Revert> OffsetControl<S> {
     }
 
     /// Start offset of the transaction that is open after the last committed record.
-    fn open_transaction_at_commit(&self) -> Option<i64> {
+    fn open_transaction_at_committed_offset(&self) -> Option<i64> {
         let first = self.markers.first();
         let (_, open) = first.filter(|(offset, _)| *offset <= self.last_committed_offset)?;
         *open
     }
 
     /// The offset to which the state reverts when the leadership is lost.
-    fn standby_offset(&self) -> i64 {
+    fn revert_offset(&self) -> i64 {
         match self.failover_rule {
             TransactionAfterLeadership::AsCommitted => {
                 self.last_stable_offset.max(self.last_committed_offset)
@@ -171,7 +171,7 @@ impl<S: Revert> OffsetControl<S> {
             .partition_point(|(offset, _)| *offset <= last_offset);
         self.markers.drain(..committed_count.saturating_sub(1));
         let open_start = match self.failover_rule {
-            TransactionAfterLeadership::AsCommitted => self.open_transaction_at_commit(),
+            TransactionAfterLeadership::AsCommitted => self.open_transaction_at_committed_offset(),
             TransactionAfterLeadership::AsWritten => self.transaction_start_offset,
         };
         let stable_offset = match open_start {

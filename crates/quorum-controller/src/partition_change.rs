@@ -20,11 +20,11 @@ pub(crate) const RECOVERING: i8 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Election {
-    /// The first replica, if it can lead.
+    /// Elects the first replica if it can lead; otherwise like `Online`.
     Preferred,
-    /// The current leader, if it can still lead.
+    /// Keeps the current leader if it can still lead; otherwise elects another replica, without data loss if possible.
     Online,
-    /// Like `Online`. If no in-sync replica can lead, another replica is chosen.
+    /// Like `Online`, but as a last resort elects any replica that may lead, even if it is out of sync.
     Unclean,
 }
 
@@ -168,6 +168,7 @@ impl<'a> PartitionChange<'a> {
                 candidates.push(*replica);
             }
         }
+        // Kafka collects the candidates in a `HashSet`, which determines their order.
         let table = HashTable::copy_of_collection(self.elr.len());
         table.sort(&mut candidates, |replica| *replica);
         self.elr = candidates
@@ -178,9 +179,9 @@ impl<'a> PartitionChange<'a> {
     }
 
     fn is_clean_candidate(&self, replica: i32) -> bool {
-        let is_in_sync =
+        let is_in_isr_or_elr =
             self.isr.contains(&replica) || (self.isr.is_empty() && self.elr.contains(&replica));
-        is_in_sync && (self.context.may_lead)(replica)
+        is_in_isr_or_elr && (self.context.may_lead)(replica)
     }
 
     fn last_known_leader(&self) -> Option<i32> {

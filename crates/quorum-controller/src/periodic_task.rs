@@ -1,5 +1,4 @@
-//! The periodic tasks of an active controller, and their intervals
-//! (`4.4:…/controller/PeriodicTaskControlManager.java`).
+//! The periodic tasks of an active controller, and their intervals (`4.4:…/controller/PeriodicTaskControlManager.java`).
 
 use determinism::Time;
 
@@ -25,9 +24,9 @@ pub(crate) enum TaskSchedule {
     /// The task is scheduled. A failed task also stays in this state.
     Scheduled,
     /// The task is not scheduled, and will next run after its regular interval.
-    Deferred,
-    /// The task is not scheduled, and must run again immediately.
-    Immediately,
+    RunAfterInterval,
+    /// The task is not scheduled, and will next run after a short delay, because it may have more work.
+    RunSoon,
 }
 
 /// `QuorumController`'s default interval between checks for unclean elections.

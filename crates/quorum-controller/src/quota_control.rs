@@ -16,8 +16,7 @@ use crate::view::View;
 /// A quota name, with `Some(maximum)` if values must be whole numbers, or else `None` (`4.4:server-common/…/config/QuotaConfig.java`).
 type QuotaKey = (&'static str, Option<f64>);
 
-/// `Long.MAX_VALUE` as a double.
-const LONG_MAX: f64 = 9_223_372_036_854_775_808.0;
+const LONG_MAX: f64 = 9_223_372_036_854_775_808.0; // Java's `Long.MAX_VALUE` as a double.
 const CLIENT_KEYS: &[QuotaKey] = &[
     ("producer_byte_rate", Some(LONG_MAX)),
     ("consumer_byte_rate", Some(LONG_MAX)),
@@ -71,7 +70,7 @@ fn quota_records(
     let parts = JavaMap::from_entries(HashTable::with_capacity(3), parts).into_ordered();
     let quotas = view.image().client_quotas().iter();
     let current_values: BTreeMap<&str, Float64> = quotas
-        .filter(|(key, ..)| key.iter().eq(entity))
+        .filter(|(quota_entity, ..)| quota_entity.iter().eq(entity))
         .map(|(_, key, value)| (key, value))
         .collect();
     let mut records = Vec::new();
@@ -118,7 +117,7 @@ fn allowed_keys(entity: &QuotaEntity) -> Result<&'static [QuotaKey], ApiError> {
         Some(_) if entity.len() > 1 => {
             invalid("an ip cannot be combined with a user or a client id")
         }
-        // Kafka resolves host names. A simulation has no DNS.
+        // Kafka resolves host names, but the simulator has no DNS, so the only host name that it accepts is `localhost`.
         Some(Some(host)) if host != "localhost" && host.parse::<IpAddr>().is_err() => {
             invalid(format!("`{host}` is not an IP address"))
         }

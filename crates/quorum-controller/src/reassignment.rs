@@ -46,8 +46,9 @@ impl Reassignment<'_> {
             ReassignmentEnd::AllInSync => is_subset(&replicas, &isr),
             ReassignmentEnd::OnlyAddedInSync => is_subset(self.adding, &isr),
             ReassignmentEnd::AddedInSync => {
-                let shrinks = self.adding.len() < self.removing.len();
-                is_subset(self.adding, &isr) && (!shrinks || is_subset(&replicas, &isr))
+                let reduces_replica_count = self.adding.len() < self.removing.len();
+                is_subset(self.adding, &isr)
+                    && (!reduces_replica_count || is_subset(&replicas, &isr))
             }
         };
         is_complete.then_some((replicas, isr))
@@ -77,12 +78,11 @@ impl ReassignmentPlan {
     }
 }
 
-/// The result of cancelling a reassignment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RevertedReassignment {
     pub(crate) replicas: Vec<i32>,
     pub(crate) isr: Vec<i32>,
-    /// Whether no in-sync replica remains, so that another replica must be chosen.
+    /// Whether no in-sync replica remains, so that `isr` holds an out-of-sync replica instead.
     pub(crate) is_unclean: bool,
 }
 

@@ -1,5 +1,4 @@
-//! Moves partitions to other brokers (`alterPartitionReassignments` in
-//! `4.4:…/controller/ReplicationControlManager.java`).
+//! Moves partitions to other brokers (`alterPartitionReassignments` in `4.4:…/controller/ReplicationControlManager.java`).
 
 use std::collections::BTreeSet;
 

@@ -73,8 +73,8 @@ pub(crate) fn check(view: View<'_>, record: &MetadataRecord) -> Result<(), Repla
             })
         }
         MetadataRecord::RemoveAccessControlEntry(record) => {
-            let content = view.image().acls().get(record.id);
-            match content.filter(|acl| !view.state.acl_contents.contains(&acl_content(acl))) {
+            let acl = view.image().acls().get(record.id);
+            match acl.filter(|acl| !view.state.acl_contents.contains(&acl_content(acl))) {
                 Some(_) => Err(ReplayError::AclRemovedBefore { id: record.id }),
                 None => Ok(()),
             }

@@ -4,7 +4,6 @@
 use determinism::Draws;
 use determinism::java::{HashTable, hash_string};
 
-/// A broker that can receive new replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct UsableBroker {
     pub(crate) id: i32,
@@ -75,8 +74,8 @@ struct Racks {
     rotation: Vec<usize>,
     broker_count: usize,
     unfenced_count: usize,
-    round: usize,
-    start: usize,
+    round: usize, // The number of partitions placed since the last shuffle.
+    start: usize, // The position in `rotation` at which the next placement starts.
 }
 
 impl Racks {
@@ -144,8 +143,8 @@ impl Racks {
                 break;
             }
         }
-        let (mut rack_index, mut misses) = (self.start, 0);
-        while placement.len() < replica_count && misses <= rack_count {
+        let (mut rack_index, mut miss_streak) = (self.start, 0);
+        while placement.len() < replica_count && miss_streak <= rack_count {
             let broker = if first_rack == Some(rack_index) {
                 // Skip this rack once, because it already holds the first replica.
                 first_rack = None;
@@ -156,7 +155,7 @@ impl Racks {
                 let unfenced = rack.unfenced.next(round);
                 unfenced.or_else(|| rack.fenced.next(round))
             };
-            misses = if broker.is_some() { 0 } else { misses + 1 };
+            miss_streak = if broker.is_some() { 0 } else { miss_streak + 1 };
             placement.extend(broker);
             rack_index = (rack_index + 1) % rack_count;
         }

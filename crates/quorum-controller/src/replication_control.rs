@@ -1,5 +1,4 @@
-//! Changes of leaders and in-sync replicas when the state of a broker changes
-//! (`4.4:…/controller/ReplicationControlManager.java`).
+//! Changes of leaders and in-sync replicas when the state of a broker changes (`4.4:…/controller/ReplicationControlManager.java`).
 
 use records::digest_text::Text as _;
 use records::feature::{Capability, MetadataVersion};
@@ -45,13 +44,13 @@ pub(crate) fn change_partition(
     let missing = || WriteFailure::Unexpected(format!("there is no partition {}", tp.to_text()));
     let topic = view.image().topics().by_id(tp.topic).ok_or_else(missing)?;
     let partition = topic.partition(tp.partition).ok_or_else(missing)?;
-    let has_directory = |broker: i32| {
+    let is_directory_online = |broker: i32| {
         let index = partition.replicas.iter().position(|id| *id == broker);
         let directory = index.and_then(|index| partition.directories.get(index));
         directory.is_some_and(|directory| view.has_online_directory(broker, *directory))
     };
     let version = view.require_metadata_version()?;
-    let may_lead = |broker| may_lead(broker) && has_directory(broker);
+    let may_lead = |broker| may_lead(broker) && is_directory_online(broker);
     let default_directory = |broker| view.default_directory(broker);
     let context = ChangeContext {
         rules: &view.rules.replication,
@@ -218,7 +217,7 @@ pub(crate) fn handle_broker_restart(
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), WriteFailure> {
     let state = view.state;
-    // Some releases treat every restart as an unclean shutdown; the others (`ByShutdown`) use `was_clean_shutdown`.
+    // Some releases treat every restart as unclean if ELR records are supported; the others (`ByShutdown`) use `was_clean_shutdown`.
     let is_unclean = match view.rules.replication.new_incarnation {
         NewIncarnation::UncleanWithElrRecords if view.supports(Capability::ElrRecords) => true,
         NewIncarnation::UncleanWithElrRecords => return Ok(()),
@@ -242,7 +241,7 @@ pub(crate) fn handle_offline_directories(
 ) -> Result<(), WriteFailure> {
     let mut directories = registration.log_dirs.clone();
     directories.sort_unstable();
-    let (failed_dirs, online): (Vec<Uuid>, Vec<Uuid>) =
+    let (failed_dirs, online_dirs): (Vec<Uuid>, Vec<Uuid>) =
         directories.into_iter().partition(|id| offline.contains(id));
     if failed_dirs.is_empty() {
         return Ok(());
@@ -254,7 +253,7 @@ pub(crate) fn handle_offline_directories(
         apply_broker_transition(view, transition, &partitions, records)?;
     }
     let record = BrokerRegistrationChangeRecord {
-        log_dirs: online,
+        log_dirs: online_dirs,
         ..registration_change(broker, registration.broker_epoch)
     };
     records.push(VersionedRecord::new(2, record));

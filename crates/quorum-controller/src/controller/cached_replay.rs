@@ -73,7 +73,7 @@ impl Controller {
         )
     }
 
-    /// Loads a snapshot's topics and ACLs at once, not record by record. On `None`, the caller must use [`Self::replay_snapshot`].
+    /// Loads a snapshot's topics and ACLs in bulk, not record by record. On `None`, the caller must use [`Self::replay_snapshot`].
     fn bulk_load(
         mut self,
         now: Time,
@@ -81,13 +81,13 @@ impl Controller {
         files: &SharedFiles,
     ) -> Option<Self> {
         let decoded = DecodedCheckpoint::decode_cached(files, &reader.bytes)?;
-        let hash = self.rules.replication.partition_hash;
+        let partition_hash = self.rules.replication.partition_hash;
         // Only the tables keyed by partition depend on the release's hash function, so the base state is cached separately.
         let base_state = files.cached(&reader.bytes, (), || {
             ControlState::from_topics_and_acls(&decoded)
         });
-        let state = files.cached(&reader.bytes, hash, || {
-            base_state.with_partition_tables(&decoded, hash)
+        let state = files.cached(&reader.bytes, partition_hash, || {
+            base_state.with_partition_tables(&decoded, partition_hash)
         });
         self.offsets.begin_load_snapshot(reader.snapshot_id).ok()?;
         self.offsets.state_mut().clone_from(&state);

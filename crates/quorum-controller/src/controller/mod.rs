@@ -1,5 +1,4 @@
-//! The single-threaded event loop of the quorum controller
-//! (`4.4:metadata/…/controller/QuorumController.java`).
+//! The single-threaded event loop of the quorum controller (`4.4:metadata/…/controller/QuorumController.java`).
 
 mod cached_replay;
 mod event;
@@ -98,8 +97,8 @@ impl Controller {
             ),
             heartbeats: None,
             rng: ControllerRng::from_rng(&Rng::from_seed(config.node_id.0.unsigned_abs().into())),
-            preferred_election_schedule: TaskSchedule::Deferred,
-            unclean_election_schedule: TaskSchedule::Deferred,
+            preferred_election_schedule: TaskSchedule::RunAfterInterval,
+            unclean_election_schedule: TaskSchedule::RunAfterInterval,
             deferred: DeferredEvents::default(),
             claim_epoch: None,
             has_ever_replayed: false,
@@ -173,7 +172,7 @@ impl Controller {
         Ok(id)
     }
 
-    /// Renews a broker's session when its heartbeat arrives, even if the controller's thread handles it later.
+    /// Since Kafka 4.0, a heartbeat renews the broker's session on arrival, before the controller's thread handles it.
     fn track_heartbeat(&mut self, now: Time, request: &ControllerRequest) {
         if let (Some(heartbeats), ControllerRequest::BrokerHeartbeat(heartbeat)) =
             (&mut self.heartbeats, request)
@@ -339,7 +338,7 @@ impl Controller {
         )
     }
 
-    /// The image from which an activation decides whether the log is empty.
+    /// The image that an activation inspects to decide whether the log is empty. Some releases exclude an open transaction.
     fn activation_image(&self) -> &MetadataImage {
         let transaction_start = self.offsets.transaction_start_offset();
         let prior_state =

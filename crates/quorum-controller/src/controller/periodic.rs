@@ -29,6 +29,7 @@ impl Controller {
         match self.rules.controller.periodic_tasks {
             PeriodicTasks::TaskManager => {
                 let mut tasks = PeriodicTask::ALL;
+                // Kafka schedules the tasks in the iteration order of a hash map that is keyed by name.
                 HashTable::new().sort(&mut tasks, |task| hash_string(task.name()));
                 for task in tasks {
                     if let Some(period) = task.period(&self.config) {
@@ -47,8 +48,8 @@ impl Controller {
         for task in PeriodicTask::ALL {
             self.queue.cancel(task);
         }
-        self.preferred_election_schedule = TaskSchedule::Deferred;
-        self.unclean_election_schedule = TaskSchedule::Deferred;
+        self.preferred_election_schedule = TaskSchedule::RunAfterInterval;
+        self.unclean_election_schedule = TaskSchedule::RunAfterInterval;
     }
 
     /// Runs a task and returns its records. Also reschedules the task.
@@ -74,8 +75,8 @@ impl Controller {
             PeriodicTasks::DeferredEvents => {
                 let (records, more_work) = outcome?;
                 let next = match more_work {
-                    MoreWork::Maybe => TaskSchedule::Immediately,
-                    MoreWork::No => TaskSchedule::Deferred,
+                    MoreWork::Maybe => TaskSchedule::RunSoon,
+                    MoreWork::No => TaskSchedule::RunAfterInterval,
                 };
                 match task {
                     PeriodicTask::WriteNoOpRecord => self.schedule_no_op(now),
@@ -144,8 +145,8 @@ impl Controller {
             return;
         }
         let delay_for = |schedule, interval| match schedule {
-            TaskSchedule::Immediately => MORE_WORK_DELAY,
-            TaskSchedule::Deferred | TaskSchedule::Scheduled => interval,
+            TaskSchedule::RunSoon => MORE_WORK_DELAY,
+            TaskSchedule::RunAfterInterval | TaskSchedule::Scheduled => interval,
         };
         if let Some(interval) = PeriodicTask::ElectPreferred.period(&self.config)
             && self.preferred_election_schedule != TaskSchedule::Scheduled

@@ -69,7 +69,7 @@ impl Controller {
         self.check_pre_migration(event)?;
         let (result, response) = self.generate_records(now, epoch, event, raft)?;
         let (awaited_offset, last_offset) = if result.records.is_empty() {
-            // The request only read the latest state. Its response must wait until this state is committed.
+            // There is nothing to write, but the response may reflect uncommitted state, so it waits for all pending writes.
             let next_offset = self.offsets.next_write_offset().unwrap_or(0);
             (self.deferred.highest_pending_offset(), next_offset - 1)
         } else {
@@ -348,8 +348,8 @@ impl Controller {
         records: &[VersionedRecord],
         raft: &mut impl RaftClient,
     ) -> Result<i64, WriteError> {
-        // In some releases the controller predicts the offsets of its records instead of getting them from raft. It then replays
-        // before it appends, so even a failed append sets `has_ever_replayed` (KAFKA-20839).
+        // In some releases the controller predicts the offsets of its records instead of getting them from raft. Those releases
+        // replay before they append, so even a failed append must set `has_ever_replayed` (KAFKA-20839).
         let predicts_offsets = !self.rules.safeguards.offsets_come_from_raft.is_present();
         self.has_ever_replayed |= predicts_offsets;
         let append_result = match self
@@ -403,7 +403,7 @@ impl Controller {
         } else {
             Ok(())
         };
-        // No response is sent after a fatal fault.
+        // A failure to renounce is a fatal fault, so no response is sent unless fatal faults are only logged.
         if let Some(id) = request_id(event)
             && (renounce_result.is_ok() || self.config.fatal_faults == FaultPolicy::Logged)
         {
