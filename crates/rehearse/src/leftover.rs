@@ -1,5 +1,5 @@
-//! Finds registrations without a process. Kafka finalizes a feature level only if every registration supports it, whether or not its
-//! node still exists (KAFKA-20295).
+//! Finds the registrations of nodes that are not running. Kafka finalizes a feature level only if every registration supports it,
+//! whether or not its node still exists (KAFKA-20295).
 
 use node::NodeView;
 use records::NodeId;
@@ -34,7 +34,7 @@ pub(crate) enum NodeKind {
 }
 
 impl LeftoverRegistration {
-    /// Whether the node is a voter that is only missing from the input, and presumably runs.
+    /// Whether the node is a voter that is missing from the input but presumably still running.
     pub(crate) fn is_absent_voter(&self) -> bool {
         self.owner == NodeKind::Voter && !self.is_stopped
     }

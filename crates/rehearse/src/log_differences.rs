@@ -27,7 +27,7 @@ impl Inventory {
             return Vec::new();
         };
         let mut differences = Vec::new();
-        let mut holders = vec![longest.node];
+        let mut up_to_date = vec![longest.node];
         let mut behind: BTreeMap<i64, Vec<NodeId>> = BTreeMap::new();
         for log in self.logs_in_use().filter(|log| log.node != longest.node) {
             let relation = Relation::of(log, longest);
@@ -50,7 +50,7 @@ impl Inventory {
                     behind.entry(common_end).or_default().push(log.node);
                 }
             } else {
-                holders.push(log.node);
+                up_to_date.push(log.node);
             }
         }
         let last = content_end(longest) - 1;
@@ -63,7 +63,7 @@ impl Inventory {
             let location = if behind.keys().any(|other| other > end) {
                 format!("are not in {pronoun}")
             } else {
-                format!("are only in the log of {}", nodes(&holders))
+                format!("are only in the log of {}", nodes(&up_to_date))
             };
             differences.push(format!(
                 "{} {verb} behind: offsets {end} to {last} {location}",

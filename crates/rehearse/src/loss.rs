@@ -33,7 +33,7 @@ pub enum LossCause {
 }
 
 impl LossCause {
-    /// The preferred alias for [`Self::Cut`].
+    /// The preferred name for [`Self::Cut`].
     pub const TRUNCATED: Self = Self::Cut;
 }
 

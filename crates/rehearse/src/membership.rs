@@ -51,7 +51,7 @@ impl PlanRunner<'_> {
     }
 
     pub(super) fn unregister_broker(&mut self, id: NodeId) {
-        // A broker without a machine runs only because the rehearsal has started it from its registration.
+        // A broker that is not in the input is simulated from its registration alone, so stop it before unregistering it.
         if self.run().world().machine(id).is_none() {
             self.keep_stopped(id);
         }

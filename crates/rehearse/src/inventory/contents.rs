@@ -33,7 +33,7 @@ pub(super) enum Expectation {
     Until(i64),
 }
 
-/// The entities after some records, each with the offset of its last change. Unlike `MetadataImage`, it accepts any records.
+/// The replayed entities, each with the offset of its last change. Unlike `MetadataImage`, it tolerates missing or inconsistent records.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Contents {
     pub(super) entities: BTreeMap<Entity, (i64, Expectation)>,
@@ -203,13 +203,13 @@ impl Contents {
                 _ => {}
             }
         }
-        if let Some((entity, expected)) = self.change(offset, record) {
+        if let Some((entity, expected)) = self.update(offset, record) {
             self.entities.insert(entity, (offset, expected));
         }
     }
 
     /// Updates the indexes, and returns the entity that the record changes, with its new state; `None` if there is none.
-    fn change(&mut self, offset: i64, record: MetadataRecord) -> Option<(Entity, Expectation)> {
+    fn update(&mut self, offset: i64, record: MetadataRecord) -> Option<(Entity, Expectation)> {
         use Expectation::{AtLeast, Deleted, Exactly, Present, Until};
         Some(match record {
             MetadataRecord::Topic(r) => {
@@ -313,7 +313,7 @@ impl<'a> Lookup<'a> {
     /// The entity to report as lost, or `None` if the image matches the expectation.
     pub(super) fn missing(&self, entity: &Entity, expected: &Expectation) -> Option<Entity> {
         let actual = self.value(entity, expected);
-        let holds = match expected {
+        let is_met = match expected {
             Expectation::Deleted => {
                 return actual.map(|_| Entity::Deletion(Box::new(entity.clone())));
             }
@@ -322,7 +322,7 @@ impl<'a> Lookup<'a> {
             Expectation::OneOf(values) => actual.is_some_and(|actual| values.contains(&actual)),
             Expectation::AtLeast(value) => actual >= Some(*value),
         };
-        (!holds).then(|| entity.clone())
+        (!is_met).then(|| entity.clone())
     }
 
     fn value(&self, entity: &Entity, expected: &Expectation) -> Option<i64> {

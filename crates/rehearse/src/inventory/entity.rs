@@ -66,6 +66,7 @@ impl Entity {
         self.kind_labels().0
     }
 
+    /// The name in JSON, the singular label and the plural label.
     fn kind_labels(&self) -> (&'static str, &'static str, &'static str) {
         match self {
             Entity::Topic { .. } => ("topic", "topic", "topics"),

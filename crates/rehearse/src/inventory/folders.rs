@@ -1,4 +1,4 @@
-//! The partition folders in a node's log directories.
+//! The partition folders, such as `orders-0`, in a node's log directories.
 
 use config::ProcessRole;
 use disk::{Disk, EntryKind, path};
@@ -14,7 +14,6 @@ use super::stored_log::StoredLog;
 use crate::messages::{Partitions, owner_of};
 use crate::plan::PlannedNode;
 
-/// A folder such as `orders-0`.
 #[derive(Clone, Debug)]
 pub(super) struct Folder {
     pub(super) node: NodeId,
@@ -24,8 +23,7 @@ pub(super) struct Folder {
     pub(super) topic_id: Option<Uuid>,
 }
 
-/// Lists the partition folders, except those that end in `-delete`, `-stray` or `-future`: the broker has abandoned them, or has the
-/// original.
+/// Lists the partition folders, except abandoned ones (`-delete`, `-stray`) and the targets of unfinished moves (`-future`).
 pub(super) fn list(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
     let mut disk = node.disk.clone();
     let mut folders = Vec::new();

@@ -74,8 +74,8 @@ impl History {
         true
     }
 
-    /// Marks as deleted the topics that older files have and the newest snapshot lacks. Returns the topics that may have been lost
-    /// instead, because the log that has them is not known to be a prefix of a newer log.
+    /// Marks as deleted the topics that older files have and the newest snapshot lacks. Returns those that may have been lost rather
+    /// than deleted, because their log is not known to be a prefix of a newer log.
     pub(super) fn add_deleted_topics(
         &self,
         logs: &[StoredLog],
@@ -131,7 +131,7 @@ impl History {
             }
             next = next.max(end);
         }
-        // Trailing invalid bytes cannot be a committed record if a majority of the logs ends just before them.
+        // Trailing invalid bytes count as one offset, which cannot be committed if a majority of the logs ends just before it.
         let shorter_logs = self
             .member_logs(logs)
             .filter(|log| !log.is_corrupt() && log.end == end - 1);

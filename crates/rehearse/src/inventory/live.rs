@@ -102,8 +102,8 @@ fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &Store
     }
     for (base, _, bytes) in files_by_offset(from, &ahead.folder(), ".log") {
         // Nodes roll their segments independently. If the base offsets match, the longer segment replaces the shorter.
-        let is_same = last_segment.as_ref().is_some_and(|(own, ..)| *own == base);
-        let first = if is_same { base } else { base.max(log.end) };
+        let replaces = last_segment.as_ref().is_some_and(|(own, ..)| *own == base);
+        let first = if replaces { base } else { base.max(log.end) };
         let rest = bytes.slice(size_below(&bytes, first)..size_below(&bytes, ahead.end));
         if size_below(&rest, log.end) < rest.len() {
             disk.put(
@@ -137,8 +137,8 @@ fn copy_newer_quorum_state(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, 
     let file = |log: &StoredLog| path::join(&log.folder(), quorum_state::FILE_NAME);
     let read = |disk: &SimDisk, file: &str| QuorumStateFile::parse(file, &disk.peek(file)?).ok();
     let recency = |state: &QuorumStateFile| (state.leader_epoch, state.leader_id.is_some());
-    if let Some((own, newer)) = read(disk, &file(log)).zip(read(from, &file(ahead)))
-        && recency(&own) < recency(&newer)
+    if let Some((local, newer)) = read(disk, &file(log)).zip(read(from, &file(ahead)))
+        && recency(&local) < recency(&newer)
     {
         disk.put(&file(log), newer.to_bytes());
     }

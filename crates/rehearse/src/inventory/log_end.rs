@@ -9,7 +9,7 @@ use crate::messages::Partitions;
 
 /// The node and the path of a folder that refers to newer records than any log contains; `None` if there is no such folder.
 ///
-/// The result holds only for stopped nodes, because the files of a running node are copied at different times.
+/// The result is valid only for stopped nodes, because the files of a running node are copied at different times.
 pub(super) fn evidence_of_later_records(
     logs: &[StoredLog],
     voters: &BTreeSet<NodeId>,

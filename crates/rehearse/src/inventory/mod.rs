@@ -69,7 +69,7 @@ pub struct Inventory {
     folders: Vec<Folder>,
     /// The partition folders that cannot be verified, because their topic was removed at an offset that no input log covers.
     pub(crate) unverified_folders: BTreeSet<Entity>,
-    strays: BTreeSet<NodeId>,
+    nodes_with_strays: BTreeSet<NodeId>,
     damage: Vec<FileDamage>,
     pub(crate) partitions: Arc<Partitions>,
     pub(crate) registered_directories: BTreeMap<NodeId, Vec<Uuid>>,
@@ -167,7 +167,7 @@ impl Inventory {
             uncommitted: UncommittedBatches::of(&sources, &voters),
             unverified_folders,
             damage,
-            strays,
+            nodes_with_strays: strays,
             sources,
             histories,
             expected,
@@ -248,7 +248,7 @@ impl Inventory {
 
     /// The nodes with partition folders that their broker has renamed to `-stray`.
     pub fn nodes_with_strays(&self) -> impl Iterator<Item = NodeId> {
-        self.strays.iter().copied()
+        self.nodes_with_strays.iter().copied()
     }
 
     /// Whether no directory holds a record that a controller wrote.
@@ -297,7 +297,7 @@ impl Inventory {
         registered_brokers(&self.expected).into_iter().collect()
     }
 
-    /// Whether the metadata has partitions, and this node has no folder of any.
+    /// Whether the metadata has partitions, but this node has no partition folder.
     pub fn lacks_partitions(&self, node: NodeId) -> bool {
         let has_topic = |entry: &(Entity, Expectation)| {
             matches!(entry, (Entity::Topic { .. }, Expectation::Present))

@@ -54,7 +54,7 @@ impl Obligation {
     }
 }
 
-/// The voters listed in the configurations and in the logs. If all logs are empty, the bootstrap files are read instead.
+/// The voters listed in the configurations and in the logs. If all logs are empty, the bootstrap files take their place.
 pub(super) fn voters(plan: &Plan, logs: &[StoredLog], contents: &[Contents]) -> BTreeSet<NodeId> {
     let listed = plan.servers().flat_map(|server| &server.quorum_voters);
     let mut voters: BTreeSet<NodeId> = listed.map(|(id, _)| *id).collect();

@@ -19,7 +19,7 @@ pub(crate) const CONFIG_BUG: &str = "CONFIG-OF-A-DELETED-TOPIC";
 pub(crate) const SCRAM_BUG: &str = "LOST-SCRAM-USERS";
 pub(crate) const REPLAY_BUG: &str = "KAFKA-19497";
 
-/// The effects of `CONFIG_BUG`, `SCRAM_BUG` and `REPLAY_BUG` on the replay of one log.
+/// The effects on one log's replay of `CONFIG_BUG` (stale configs), `SCRAM_BUG` (lost users) and `REPLAY_BUG` (the replay fails).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReplayHazards {
     /// The topic and key of each config that an existing topic wrongly inherits from a deleted topic of the same name.
@@ -96,7 +96,7 @@ fn relevant_records(batch: &Batch) -> Vec<VersionedRecord> {
     decoded.collect()
 }
 
-/// Takes the configs without a topic out of a snapshot's records. An earlier restart has left them there.
+/// Removes from a snapshot's records the configs of deleted topics, which `CONFIG_BUG` left behind at an earlier restart.
 fn take_orphans(records: &mut Vec<VersionedRecord>) -> Vec<VersionedRecord> {
     let topics = records.iter().filter_map(|record| match &record.record {
         MetadataRecord::Topic(topic) => Some(topic.name.clone()),
@@ -165,7 +165,7 @@ pub(crate) struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// The records that the node of `log` replays at startup, and those it fetches from `newest`. `None` if there is no hazard.
+    /// What the node of `log` replays at startup, plus what it fetches from `newest`, the most up-to-date log. `None` without a hazard.
     pub(crate) fn of(log: &'a StoredLog, newest: &'a StoredLog) -> Option<Self> {
         let latest = log.latest_snapshot();
         let is_prefix = log.end >= newest.start()

@@ -46,7 +46,6 @@ impl fmt::Display for FileDamage {
 /// Bytes that belong to no valid batch.
 pub(super) struct Gap {
     pub(super) reason: String,
-    /// Whether the bytes are a partially written batch at the end of the file.
     pub(super) is_torn_tail: bool,
 }
 

@@ -32,7 +32,7 @@ impl StoredLog {
         })
     }
 
-    /// The offsets at which the files give the complete metadata: from offset 0 and from each snapshot, as far as batches follow.
+    /// The offsets at which the metadata can be rebuilt: from offset 0 and from each intact snapshot, up to the next missing batch.
     pub(super) fn replayable_ranges(&self) -> impl Iterator<Item = RangeInclusive<i64>> {
         let bases = self.intact_snapshots().map(|(id, _)| id.offset);
         std::iter::once(0)

@@ -39,6 +39,7 @@ pub(crate) struct StoredLog {
     pub(super) epochs: Vec<(Range<i64>, i32)>,
     /// The valid batches other than no-ops, by base offset.
     pub(crate) batches: BTreeMap<i64, Batch>,
+    /// The base offset and the checksum of each no-op batch.
     pub(super) no_ops: Vec<(i64, u32)>,
     /// The offset that the log is known to have reached, although its last records may be unreadable.
     pub(crate) end: i64,
@@ -46,7 +47,6 @@ pub(crate) struct StoredLog {
     pub(super) may_lack_last_segment: bool,
     /// The epoch in `quorum-state`, if that file records another node as the leader.
     pub(super) followed_epoch: Option<i32>,
-    /// Append time of the last valid batch, in ms since 1970.
     pub(super) last_append_ms: i64,
     pub(super) snapshots: Vec<(OffsetAndEpoch, Snapshot)>,
     /// `bootstrap.checkpoint`, and the snapshot file at offset 0, which also holds bootstrap records.
@@ -170,7 +170,7 @@ impl StoredLog {
         entry.map(|(_, epoch)| epoch)
     }
 
-    /// The offset below which a snapshot shows that the records are committed.
+    /// The end offset of the latest intact snapshot, or 0. All records below it are committed.
     pub(crate) fn snapshot_end(&self) -> i64 {
         self.latest_snapshot().map_or(0, |(id, _)| id.offset)
     }
@@ -247,7 +247,7 @@ impl StoredLog {
                 self.add_damage(file, DamageKind::Corrupt, reason);
             }
             (next, after_gap) = (batch.next_offset(), false);
-            self.add(batch, &mut no_op);
+            self.add_batch(batch, &mut no_op);
         }
     }
 
@@ -272,7 +272,7 @@ impl StoredLog {
             };
             let mut no_op = Bytes::new();
             for batch in new_batches() {
-                self.add(batch, &mut no_op);
+                self.add_batch(batch, &mut no_op);
             }
             log_end = last + 1;
             let reason = format!(
@@ -282,8 +282,8 @@ impl StoredLog {
         }
     }
 
-    /// Adds a valid batch. `no_op` caches the records of the last no-op batch, so that repetitions need no decoding.
-    fn add(&mut self, batch: Batch, no_op: &mut Bytes) {
+    /// `no_op` caches the records of the last no-op batch, so that identical batches need no decoding.
+    fn add_batch(&mut self, batch: Batch, no_op: &mut Bytes) {
         let (offset, next) = (batch.base_offset(), batch.next_offset());
         match self.epochs.last_mut() {
             Some((offsets, epoch)) if (offsets.end, *epoch) == (offset, batch.leader_epoch()) => {
@@ -325,11 +325,11 @@ impl StoredLog {
     }
 
     fn read_snapshot(&mut self, file: String, bytes: &Bytes) -> Snapshot {
-        let (mut batches, mut fault) = (Vec::new(), None);
+        let (mut batches, mut first_error) = (Vec::new(), None);
         for entry in batches_and_gaps(&file, bytes) {
             match entry {
                 Ok(batch) => batches.push(batch),
-                Err(gap) => fault = fault.or(Some(gap.reason)),
+                Err(gap) => first_error = first_error.or(Some(gap.reason)),
             }
         }
         let control = |batch: Option<&Batch>| {
@@ -346,10 +346,10 @@ impl StoredLog {
         let is_unframed = path::file_name(&file) == legacy::FILE_NAME
             && batches.first().is_some_and(|first| !first.is_control());
         if !has_footer && !is_unframed {
-            fault = fault.or(Some("it ends before its snapshot footer".to_owned()));
+            first_error = first_error.or(Some("it ends before its snapshot footer".to_owned()));
         }
-        let is_intact = fault.is_none();
-        if let Some(reason) = fault {
+        let is_intact = first_error.is_none();
+        if let Some(reason) = first_error {
             self.add_damage(&file, DamageKind::Corrupt, reason);
         }
         Snapshot {
@@ -367,8 +367,8 @@ impl StoredLog {
         let epochs = disk
             .peek(&file)
             .and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
-        // A leader writes the entry of its epoch before the first batch, so a crash can leave an entry at the end of the log. For an
-        // empty log, that is indistinguishable from a truncated segment.
+        // A leader writes the entry of its epoch before the first batch, so a crash can leave an entry at the end of the log. In an
+        // empty log, such an entry looks the same as a truncated segment, and counts as a lost record.
         let epoch_start = epochs.and_then(|epochs| Some(epochs.last()?.start_offset));
         let epoch_start = epoch_start
             .map(|start| start.saturating_add(i64::from(first_segment.is_none() || self.end == 0)));

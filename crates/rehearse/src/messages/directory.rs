@@ -33,7 +33,7 @@ struct DirectoryReader<'a> {
     node: &'a PlannedNode,
     dir: &'a str,
     copies: &'a CopySummaries,
-    /// The partitions with a `-delete` folder of an earlier topic. The checkpoints can still have the offsets of that topic.
+    /// The partitions with a `-delete` folder of a deleted topic of the same name, whose offsets can still be in the checkpoints.
     recreated: BTreeSet<String>,
     /// The entries of each offset checkpoint, by the name of the partition.
     checkpoints: BTreeMap<&'static str, BTreeMap<String, i64>>,
@@ -147,7 +147,6 @@ impl DirectoryReader<'_> {
         Some(metadata.topic_id)
     }
 
-    /// Reads a folder that the broker has renamed to `-delete` or `-stray`, and ignores any other.
     fn read_delete_or_stray(
         &mut self,
         folder: &str,
@@ -238,7 +237,7 @@ impl DirectoryReader<'_> {
             && (folder == Folder::Gone || folder == Folder::WithoutTopicId && has_other_segments)
         {
             let mut empty = SegmentOffsets::default();
-            // Even an empty partition has a segment, so a folder without one may have had records.
+            // Even an empty partition has a segment, so mark a folder without one as possibly having lost its first record.
             empty.torn_end = (folder != Folder::Gone).then_some(1);
             segments = Ok(empty);
         }

@@ -36,12 +36,12 @@ struct PartitionAtRisk<'a> {
 }
 
 impl PartitionAtRisk<'_> {
-    fn is_eligible(&self, broker: NodeId) -> bool {
+    fn can_be_elected_cleanly(&self, broker: NodeId) -> bool {
         let mut last_known = self.partition.record.last_known_elr.iter().flatten();
         self.partition.is_electable(broker) || last_known.any(|id| *id == broker.0)
     }
 
-    /// Whether an unclean election, which picks the first started replica, picks one with all records.
+    /// Whether an unclean election, which picks the first running replica in assignment order, picks one with all records.
     fn elects_best_replica(&self, started: impl Fn(NodeId) -> bool) -> bool {
         let elected = self.partition.replicas().find(|id| started(*id));
         elected.is_some_and(|id| !self.behind.contains_key(&id))
@@ -51,7 +51,7 @@ impl PartitionAtRisk<'_> {
     fn is_harmed_by(&self, broker: NodeId) -> bool {
         let is_candidate = |id| id == broker || !self.behind.contains_key(&id);
         self.behind.contains_key(&broker)
-            && (self.is_eligible(broker) || !self.elects_best_replica(is_candidate))
+            && (self.can_be_elected_cleanly(broker) || !self.elects_best_replica(is_candidate))
     }
 }
 
@@ -84,7 +84,7 @@ impl Partitions {
             };
             risk.behind
                 .keys()
-                .any(|id| risk.is_eligible(*id))
+                .any(|id| risk.can_be_elected_cleanly(*id))
                 .then_some(risk)
         };
         self.all.iter().filter_map(risk_of).collect()
@@ -114,7 +114,7 @@ impl Partitions {
         names
     }
 
-    /// The partitions without records that have a replica on a new disk. Kafka elects no leader if such a broker is
+    /// The partitions without records that have a replica on a new disk. Kafka elects no leader if that replica's broker is
     /// unfenced before it has assigned the replica to its new directory, as in `tests/incidents`.
     pub(crate) fn partitions_on_new_disks(&self, placement: &Placement) -> Vec<(String, i32)> {
         let empty = self.empty_brokers(placement);

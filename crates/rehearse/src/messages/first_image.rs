@@ -17,7 +17,7 @@ use records::{NodeId, Uuid};
 pub(super) struct FirstImages(BTreeMap<NodeId, (u32, bool)>);
 
 impl FirstImages {
-    /// Returns the brokers that started without an active controller and have just fetched a snapshot, with the partitions it assigns them.
+    /// The brokers that started without an active controller and have just fetched a snapshot, with their partitions in that snapshot.
     pub(super) fn observe(&mut self, run: &Run) -> Vec<(NodeId, BTreeSet<(Uuid, i32)>)> {
         let brokers = run.world().machines().filter_map(|machine| {
             let (id, node) = (machine.id(), machine.process()?);

@@ -22,7 +22,7 @@ pub(super) struct Log {
     torn_end: Option<i64>,
     /// Whether the log was copied from a running broker, so that a torn end is no sign of a loss.
     pub(super) is_live_copy: bool,
-    /// Whether the replica is in the ISR or ELR, and so should have every committed record, and no file contradicts that.
+    /// Whether the replica is in the ISR or ELR, and so should have every committed record, and its files are consistent with that.
     pub(super) is_in_sync: bool,
     /// `Err` with the reason if the offsets or the epochs are unknown.
     known: Result<(), UnknownReason>,
@@ -69,8 +69,8 @@ impl Log {
         };
         let has_records =
             high_watermark > start || segments.as_ref().is_some_and(|stored| !stored.is_empty());
-        // Kafka moves the first epoch whenever it moves the log start (`4.4:storage/…/log/UnifiedLog.java`), and never starts
-        // after the end. Any other checkpoint is wrong, and Kafka would delete the records below it.
+        // A valid log start is at most the log end, and Kafka advances the first epoch with it (`4.4:storage/…/log/UnifiedLog.java`).
+        // Any other checkpointed log start is wrong, and would make Kafka delete the records below it.
         let is_start_wrong = |epochs: &[EpochEntry]| {
             segments.as_ref().is_some_and(|stored| {
                 start > stored.end || (start > stored.start && start > epochs[0].start_offset)
@@ -257,7 +257,7 @@ mod tests {
         Log::new(Some(epochs), Ok(offsets.into()), start, 0)
     }
 
-    /// Three replicas, of which a random one leads each epoch and appends, and others copy a part of its log.
+    /// Three random logs. In each epoch, a random leader appends records, and a random follower copies a prefix of its log.
     fn replicas(rng: &mut Rng) -> [Vec<i32>; 3] {
         let mut logs: [Vec<i32>; 3] = Default::default();
         for epoch in 0..rng.below(7) as i32 {

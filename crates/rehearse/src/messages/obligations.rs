@@ -46,7 +46,7 @@ impl Messages {
         placement: &Placement,
         partitions: impl Iterator<Item = Comparison<'a>>,
     ) -> Self {
-        // A recovery procedure can give a node its registered id back.
+        // Check the placement, because a recovery procedure can change a node's id to that of an absent broker.
         let is_absent = |id| !placement.brokers.contains_key(id);
         // If the input has no broker, the partitions are counted as unchecked, and are not listed individually.
         let unlisted = input.unlisted.iter().filter(|_| input.skipped_count == 0);
@@ -199,7 +199,7 @@ impl Comparison<'_> {
         }
     }
 
-    /// The replicas that lack records of another one, and that can lead only if they shut down cleanly, which their copies do not show.
+    /// The lagging replicas that can lead only after a clean shutdown, and for which it is unknown whether they had one.
     fn replicas_needing_clean_shutdown(&self) -> Vec<NodeId> {
         let partition = self.partition;
         let is_behind = |from| losses(partition, partition.log(from)).iter().any(has_copy);
@@ -241,7 +241,7 @@ impl Comparison<'_> {
             .all(|(_, origin)| origin == Origin::Empty)
     }
 
-    /// Whether the only replicas that may have records are on absent brokers whose addresses a node with new disks has taken.
+    /// Whether the only replicas that may have records are on absent brokers, each replaced by a node with its address and new disks.
     fn is_only_on_displaced_brokers(&self) -> bool {
         let is_displaced = |id| self.input.displaced.contains(&id);
         self.partition.on_disk.is_empty()
@@ -270,7 +270,7 @@ impl Comparison<'_> {
         if self.leader.is_none() && result.iter().any(has_copy) {
             return Vec::new();
         }
-        // A high watermark shows that a partition was empty only if a shutdown has written it.
+        // After an unclean shutdown the checkpointed high watermark can be stale, so it does not prove that a missing folder was empty.
         let is_outdated = |replica: &ReplicaFiles| {
             replica.folder == Folder::Gone && self.input.shutdown(replica.node) == Shutdown::Unclean
         };

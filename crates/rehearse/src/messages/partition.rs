@@ -82,9 +82,8 @@ impl Partition {
         self.record.isr.contains(&broker.0) || self.is_in_elr(broker)
     }
 
-    /// Whether `leader` lacks only records that were in flight when a broker stopped: they are above the high watermark, and an in-sync
-    /// replica never got them or a later epoch has replaced them. They can have been acknowledged only with `acks=1`, unless
-    /// the files have damage that cannot be detected.
+    /// Whether `leader` lacks only records that were in flight when a broker stopped: they are above the high watermark, and either
+    /// an in-sync replica never got them or a later epoch replaced them. Barring undetected damage, only `acks=1` acknowledged them.
     pub(super) fn has_uncommitted_tail(&self, replica: &ReplicaFiles, leader: &Log) -> bool {
         let log = &replica.log;
         let is_above_high_watermark = log
@@ -125,7 +124,7 @@ impl Partition {
         replica.compacted_gaps.iter().any(|gap| {
             let mut cleaned = self.on_disk.iter().filter(|other| other.cleaned >= gap.end);
             let covers = |other: &Range<i64>| other.start <= gap.start && gap.end <= other.end;
-            // The last record that a cleaner has read is the newest of its key, so no gap ends at the checkpoint.
+            // The last record that a cleaner has read is the newest of its key, so compaction leaves no gap that ends at `cleaned`.
             cleaned.clone().all(|other| other.cleaned == gap.end)
                 || cleaned.any(|other| {
                     other.cleaned >= replica.cleaned
@@ -135,8 +134,8 @@ impl Partition {
         })
     }
 
-    /// Lets the running in-sync replicas that are undamaged prefixes of the longest one start with its log. The leader is still
-    /// compared with their own logs.
+    /// Makes each in-sync replica of a running broker start with the longest in-sync log, if it is an undamaged prefix of that log.
+    /// Losses are still measured against the replica's original log.
     pub(super) fn catch_up(&mut self, was_running: impl Fn(NodeId) -> bool) {
         let is_in_sync = |replica: &ReplicaFiles| {
             replica.folder == Folder::Present && self.record.isr.contains(&replica.node.0)
@@ -174,13 +173,13 @@ impl Partition {
             .iter()
             .map(|replica| replica.log.high_watermark)
             .max();
-        let older = self.on_disk.iter().filter(move |replica| {
+        let lagging = self.on_disk.iter().filter(move |replica| {
             replica.folder == Folder::Present
                 && replica.log.is_known()
                 && replica.catches_up_with.is_none()
                 && Some(replica.log.max_known_offset()) < committed
         });
-        older.map(|replica| replica.node)
+        lagging.map(|replica| replica.node)
     }
 
     pub(super) fn log(&self, origin: Origin) -> &Log {

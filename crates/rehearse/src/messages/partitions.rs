@@ -27,7 +27,7 @@ pub(crate) struct Metadata {
     pub(crate) broker_epochs: BTreeMap<NodeId, i64>,
     /// The end of the undamaged metadata log of each input node.
     pub(crate) log_ends: BTreeMap<NodeId, i64>,
-    /// The topics whose own `cleanup.policy` contains `compact`.
+    /// The topics whose own `cleanup.policy` contains or once contained `compact`.
     pub(crate) compacted: BTreeSet<String>,
     pub(crate) tiered: BTreeSet<String>,
 }
@@ -45,14 +45,14 @@ pub(crate) struct Partitions {
     /// replicas of these nodes count as lost, although they may only be missing from the copy.
     only_metadata: BTreeSet<NodeId>,
     /// Maps a broker id to the input node that has the broker's disk under a different `node.id`.
-    misplaced: BTreeMap<NodeId, NodeId>,
+    misplaced_disks: BTreeMap<NodeId, NodeId>,
     /// Brokers that are not in the input, and at whose registered address a node with new disks listens.
     pub(super) displaced: BTreeSet<NodeId>,
     pub(crate) anomalies: FileAnomalies,
     /// Brokers whose disks may be older than the cluster, as after restoring a backup.
     pub(crate) restored: BTreeSet<NodeId>,
-    /// The brokers whose metadata logs end before their own registration records, which suggests a restored disk.
-    before_registration: BTreeSet<NodeId>,
+    /// The brokers whose metadata logs end before their own registration records.
+    with_outdated_log: BTreeSet<NodeId>,
     shutdowns: BTreeMap<NodeId, Shutdown>,
     /// The nodes that were not running when they were copied, as their shutdown markers or their archives show.
     stopped: BTreeSet<NodeId>,
@@ -110,7 +110,7 @@ impl Partitions {
             .filter_map(|(node, _)| Some((mismatched_disk_owner(node)?, node.id())));
         let misplaced: BTreeMap<NodeId, NodeId> = owners.collect();
         let original_id = |id| misplaced.get(&id).copied().unwrap_or(id);
-        // A broker fetches its own registration before it serves.
+        // A broker fetches its own registration before it serves, so a log that ends earlier suggests a restored disk.
         let epochs = metadata
             .broker_epochs
             .iter()
@@ -133,11 +133,11 @@ impl Partitions {
             not_copied: without_partitions
                 .filter(|_| with_partitions.is_empty())
                 .collect(),
-            before_registration: older.map(|(id, _)| id).collect(),
+            with_outdated_log: older.map(|(id, _)| id).collect(),
             shutdowns,
             all: by_name.into_values().collect(),
             anomalies,
-            misplaced,
+            misplaced_disks: misplaced,
             ..Partitions::default()
         };
         partitions.mark_restored();
@@ -152,7 +152,7 @@ impl Partitions {
     }
 
     fn mark_restored(&mut self) {
-        let (mut distrusted, mut older) = (self.before_registration.clone(), BTreeSet::new());
+        let (mut distrusted, mut older) = (self.with_outdated_log.clone(), BTreeSet::new());
         for partition in &self.all {
             for node in partition.lagging_nodes() {
                 if partition.is_electable(node) {
@@ -227,7 +227,7 @@ impl Partitions {
         }
         let Some((node, dirs)) = placement.brokers.get(&broker) else {
             let disk = self
-                .misplaced
+                .misplaced_disks
                 .get(&broker)
                 .filter(|node| !self.not_copied.contains(node));
             return match disk {
@@ -250,8 +250,8 @@ impl Partitions {
             && !self.stopped.contains(node)
             && partition.record.partition_epoch == 0
             && !partition.has_files_on(*node);
-        // If only a wrong `node.id` makes the node look like this broker, the broker's real disk is not in the input.
-        let has_wrong_id = self.misplaced.iter().any(|(owner, holder)| {
+        // If the node's disk belongs to an absent broker and its `node.id` is wrong, the disk of `broker` is not in the input.
+        let has_wrong_id = self.misplaced_disks.iter().any(|(owner, holder)| {
             holder == node && *owner != broker && self.absent_brokers.contains(owner)
         });
         match partition.on_disk.iter().position(is_loaded) {

@@ -67,7 +67,6 @@ impl Placement {
             && !is_removed(path::parent(file))
     }
 
-    /// Maps a broker's id after the edits to its id in the input configuration.
     pub(crate) fn original_id(&self, id: NodeId) -> NodeId {
         self.brokers.get(&id).map_or(id, |(original, _)| *original)
     }

@@ -25,7 +25,7 @@ pub(crate) struct UncommittedBatches {
 
 impl UncommittedBatches {
     pub(crate) fn of(all_logs: &[StoredLog], voters: &BTreeSet<NodeId>) -> Self {
-        // An empty or corrupt log may have had the batches.
+        // Ignore empty and corrupt logs: a batch that is missing from them may still have been committed.
         let logs = all_logs.iter().filter(|log| {
             log.is_configured && voters.contains(&log.node) && log.end > 0 && !log.is_corrupt()
         });
