@@ -68,7 +68,6 @@ impl Plan {
 }
 
 impl PlanRunner<'_> {
-    /// Applies the plan's edits to the disks, before the first start.
     pub(super) fn apply_disk_edits(&mut self) {
         self.plan.edits.iter().for_each(|edit| self.apply(edit));
     }
@@ -87,7 +86,7 @@ impl PlanRunner<'_> {
             Edit::Format(format) => {
                 let nodes =
                     Nodes::from_ids(edit.nodes().into_iter().map(|id| self.plan.renumbered(id)));
-                // Only numeric ids are renumbered; a selector such as `all` stays as it is.
+                // Renumber only a list of plain ids. A list with a selector such as `all` stays as it is.
                 let mut format = format.clone();
                 if nodes.0.len() == format.nodes.0.len() {
                     format.nodes = nodes;

@@ -12,7 +12,7 @@ use crate::plan_runner::PlanRunner;
 const MAX_WAIT: Time = Time::from_secs(300);
 
 impl PlanRunner<'_> {
-    /// Sends the feature update. Waits first if the controller would reject the update only because it comes too early.
+    /// Sends the feature update. Unless the plan allows retries, it is delayed if it would be rejected only for coming too early.
     ///
     /// A cluster can settle before every voter has reported its supported levels to a new leader. A real operator is slower, so such a
     /// refusal would be a false alarm. The update is tried on clones of the cluster, and is delayed only if that changes the response.
@@ -32,8 +32,8 @@ impl PlanRunner<'_> {
         self.request(step);
     }
 
-    /// Waits until all voters have reported their supported levels. A voter can need one fetch timeout to find the leader, and reports to
-    /// it after another one.
+    /// Gives the voters three fetch timeouts to report their supported levels. A voter can need one to find the leader, and another
+    /// before it reports.
     fn await_voters(&mut self) {
         let machines = self.run().world().machines();
         let timeouts = machines.map(|machine| machine.config().server().quorum.fetch_timeout_ms);

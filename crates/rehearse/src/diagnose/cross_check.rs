@@ -45,7 +45,7 @@ fn low_limits_assumption(plan: &Plan) -> Option<Assumption> {
 }
 
 impl CrossCheck {
-    /// Runs the checks. The host names of `containers` need no assumption, because Compose's DNS resolves them.
+    /// Runs the checks. `containers` are the nodes that run in Docker Compose, whose DNS is known to resolve their host names.
     pub(crate) fn of(plan: &Plan, inventory: &Inventory, containers: &[NodeId]) -> Self {
         let mut runner = PlanRunner::new(plan);
         runner.apply_disk_edits();
@@ -101,7 +101,7 @@ impl CrossCheck {
 
     /// Checks the connections of brokers, at the start and after each step. The `isolated` nodes each have their own loopback interface.
     pub(crate) fn add_connections(&mut self, plan: &Plan, input_count: usize, isolated: &[NodeId]) {
-        // Skip the nodes that a procedure appended to the plan: the operator has yet to write their configurations.
+        // Nodes after the first `input_count` were added by a procedure. Skip them: the operator has yet to write their configurations.
         let edited = plan.nodes.iter().take(input_count).map(|node| {
             plan.edited_config(node)
                 .unwrap_or_else(|| node.config.clone())

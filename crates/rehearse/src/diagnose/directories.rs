@@ -1,4 +1,4 @@
-//! Recovery procedures for log directories that do not fit the configuration. None of them changes a partition folder.
+//! Recovery procedures for log directories that do not fit the configuration. None of them changes a topic's partition folder.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ const NEVER_FORMATTED: &str =
 pub(super) const VOTERS: &str = "controller.quorum.voters";
 pub(super) const LOG_DIRS: &str = "log.dirs";
 
-/// The simulation removes the file, whereas the operator is advised to move it aside.
+/// Simulates moving a file or folder aside by removing it.
 fn move_aside(node: NodeId, dir: &str, name: &str) -> Edit {
     let file = path::join(dir, name);
     Edit::Remove { node, file }
@@ -49,7 +49,7 @@ pub(super) fn mismatched_node_id(machine: &Machine) -> Option<NodeId> {
     (id != machine.id()).then_some(id)
 }
 
-/// Restores each `node.id` from the node's directories. One procedure keeps the voter list, and another changes its ids too.
+/// Sets each `node.id` back to the id in `meta.properties`. If a static voter list has the wrong ids, a second procedure also fixes it.
 pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
     let machines = || quorum.world.machines();
     let old = machines().filter_map(|machine| Some((machine.id(), mismatched_node_id(machine)?)));
@@ -91,7 +91,7 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
     procedures
 }
 
-/// The procedures for a metadata log in `dir`, which the node does not read.
+/// The procedures for a metadata log that is in `dir` instead of the configured metadata directory.
 pub(super) fn misplaced_log_procedures(
     quorum: &Quorum<'_>,
     machine: &Machine,
@@ -240,7 +240,6 @@ pub(super) fn start_last(id: NodeId) -> RecoveryProcedure {
     RecoveryProcedure::new(title, vec![Edit::StartLast(id)])
 }
 
-/// Replaces the voter's old directory id with the one that the node has now.
 pub(super) fn replace_voter(id: NodeId) -> RecoveryProcedure {
     let title = format!("remove voter {id} with its old directory id, and add node {id} again");
     RecoveryProcedure::new(title, Vec::new())
@@ -267,11 +266,11 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
     for machine in quorum.world.machines() {
         let (id, server) = (machine.id(), machine.config().server());
         let voters = quorum.facts[&id].voter_ids();
-        let has_all_voters = voters.iter().all(|voter| ids.contains(voter))
+        let are_all_voters_in_input = voters.iter().all(|voter| ids.contains(voter))
             && server.quorum_bootstrap_servers.len() <= ids.len();
         // A broker's metadata log is a copy from which the cluster could be restored instead.
         let has_copy = !ids.contains(&id) && quorum.facts[&id].holds_metadata;
-        if !has_all_voters || has_copy || mismatched_node_id(machine).is_some() {
+        if !are_all_voters_in_input || has_copy || mismatched_node_id(machine).is_some() {
             return None;
         }
         if !ids.contains(&id) {

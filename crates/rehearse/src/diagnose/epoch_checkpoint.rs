@@ -34,29 +34,29 @@ pub(super) fn check(machine: &Machine, facts: &NodeFacts) -> Option<Finding> {
 }
 
 /// The first offset, with its actual epoch, for which `entries` are still wrong after log recovery. Recovery adds later epochs, and removes
-/// entries past the log end. Records before the oldest snapshot in the log need no entry.
+/// entries past the log end. The check starts at the snapshot that matches the first entry, or else at the oldest one in the log.
 fn first_mismatch(
     entries: &[EpochEntry],
     epochs: &[(i32, Range<i64>)],
     snapshots: impl Iterator<Item = i64>,
 ) -> Option<(i64, i32)> {
     let log = epochs.first()?.1.start..epochs.last()?.1.end;
-    // Retention truncates the entries before it deletes the older snapshot.
-    let first = entries.first()?.start_offset;
+    // Retention truncates the entries up to a snapshot before it deletes the older snapshots, so those may still exist.
+    let first_entry_offset = entries.first()?.start_offset;
     let start = snapshots
         .filter(|offset| *offset >= log.start)
-        .min_by_key(|offset| (*offset != first, *offset));
+        .min_by_key(|offset| (*offset != first_entry_offset, *offset));
     let start = start.unwrap_or(log.start);
     let mut kept = LeaderEpochs::from_entries(entries.iter().copied());
     let _ = kept.truncate_from_end(log.end);
-    let (latest, kept) = (kept.latest()?.epoch, kept.entries());
+    let (latest_epoch, kept) = (kept.latest()?.epoch, kept.entries());
     epochs.iter().find_map(|(epoch, offsets)| {
         let first_and_last = [offsets.start.max(start), offsets.end - 1];
         let is_wrong = |offset: &i64| {
             let entry = kept[..kept.partition_point(|entry| entry.start_offset <= *offset)].last();
             entry.map(|entry| entry.epoch) != Some(*epoch)
         };
-        let is_needed = offsets.end > start && *epoch <= latest;
+        let is_needed = offsets.end > start && *epoch <= latest_epoch;
         let offset = first_and_last.into_iter().find(is_wrong)?;
         is_needed.then_some((offset, *epoch))
     })

@@ -39,7 +39,7 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     {
         return Some(exit_finding(cause, &why).with_procedures([procedure]));
     }
-    // Changing the metadata log cannot fix an exit of the broker.
+    // These exits come from the broker role, so the metadata log procedures below cannot fix them.
     if let Some(
         ExitReason::BrokerRegistration | ExitReason::PartitionFolders | ExitReason::TopicConfig,
     ) = machine.exit_reason()
@@ -243,7 +243,7 @@ fn recovery_procedures(
 /// A procedure that rewrites the `meta.properties` of the metadata directory with the ids that are still known.
 fn rewrite_meta_properties(quorum: &Quorum<'_>, machine: &Machine) -> Option<RecoveryProcedure> {
     let (id, dir) = (machine.id(), machine.metadata_dir());
-    // Under another id, a broker's partitions become stray. That is harmless only for a clone of a disk that still exists.
+    // With a new node id, a broker marks its partitions as stray. That is harmless only if the disk is a clone and the original exists.
     let is_broker = machine.has_role(ProcessRole::Broker);
     let owner = mismatched_node_id(machine);
     let is_clone = owner

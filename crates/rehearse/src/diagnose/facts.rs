@@ -142,12 +142,12 @@ impl NodeFacts {
         FileLocation::whole_file(path::join(&self.metadata_dir, METADATA_LOG_DIR_NAME))
     }
 
-    /// The level in effect and its location. The snapshot at offset 0, which formatting writes, counts only for a log without metadata.
+    /// The location and level in effect. Ignores `bootstrap.checkpoint` and, once the log has metadata, the snapshot at offset 0.
     pub fn finalized_metadata_version(&self) -> Option<&(FileLocation, i16)> {
         let zero_checkpoint = snapshot_file_name(OffsetAndEpoch::new(0, 0));
         let is_effective = |location: &FileLocation| {
-            let is_zero = location.file.ends_with(&zero_checkpoint);
-            !is_in_bootstrap_file(location) && (!is_zero || !self.holds_metadata)
+            let is_zero_checkpoint = location.file.ends_with(&zero_checkpoint);
+            !is_in_bootstrap_file(location) && (!is_zero_checkpoint || !self.holds_metadata)
         };
         let mut versions = self.metadata_versions.iter();
         versions.find(|(location, _)| is_effective(location))
@@ -226,10 +226,10 @@ impl NodeFacts {
             self.log = (*first, *first);
         }
         for (base, file) in segments {
-            if base != self.log.1 {
+            if base != self.log_end() {
                 let why = format!(
                     "it begins at offset {base}, and the log before it ends at {}",
-                    self.log.1
+                    self.log_end()
                 );
                 self.add_damage(&file, Position::Whole, why);
                 continue;
@@ -259,14 +259,14 @@ impl NodeFacts {
     }
 
     fn read_checkpoint(&mut self, disk: &SimDisk, file: &str, bytes: &bytes::Bytes) {
-        let read = disk.shared_files().cached(bytes, (), || {
+        let parsed = disk.shared_files().cached(bytes, (), || {
             let mut changes = QuorumChanges::default();
             let damage = read_batches("", bytes, 0)
                 .try_for_each(|batch| batch.map(|batch| changes.add(&batch)))
                 .err();
             (changes, damage)
         });
-        let (changes, damage) = &*read;
+        let (changes, damage) = &*parsed;
         self.apply(file, changes);
         if let Some(corrupt) = damage {
             self.add_corruption(file, corrupt);

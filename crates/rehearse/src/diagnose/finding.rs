@@ -25,7 +25,7 @@ pub struct Finding {
     /// The description: the node, the fact and its consequence.
     pub sentence: String,
     pub evidence: Option<FileLocation>,
-    /// Candidate recovery procedures, the least harmful first. They are not verified: run [`RecoveryProcedure::applied_to`] to test one.
+    /// Candidate recovery procedures, the least harmful first. To verify one, run the plan from [`RecoveryProcedure::applied_to`].
     pub ways_out: Vec<RecoveryProcedure>,
 }
 
@@ -88,7 +88,7 @@ impl Finding {
         self.cause == Cause::ReplicaBehind || self.key.1 == Self::DAMAGED_REPLICA
     }
 
-    /// Whether both findings have the same cause, node and location, regardless of their descriptions.
+    /// Whether both findings have the same cause, node, tag and evidence, regardless of their descriptions.
     pub(crate) fn is_same(&self, other: &Finding) -> bool {
         (self.cause, self.key, &self.evidence) == (other.cause, other.key, &other.evidence)
     }
@@ -199,7 +199,7 @@ impl RecoveryProcedure {
         self
     }
 
-    /// Returns `plan` with this procedure applied.
+    /// Returns `plan` with this procedure's nodes and edits added. The procedure's steps replace those of the plan.
     pub fn applied_to(&self, plan: &Plan) -> Plan {
         let mut plan = plan.clone();
         let created = self.created.iter();

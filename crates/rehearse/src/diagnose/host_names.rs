@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use super::cause::Cause;
 use super::finding::Finding;
 
-/// The `--assume` value that dismisses the finding.
-const ASSUMPTION: &str = crate::diagnose::Assumption::HOST_NAMES;
+const ASSUME_VALUE: &str = crate::diagnose::Assumption::HOST_NAMES;
 /// The maximum number of hosts in the headline. The description lists all of them.
 const MAX_LISTED: usize = 3;
 
@@ -23,10 +22,10 @@ pub(crate) fn finding<'a>(unknown: impl Iterator<Item = &'a (String, String)>) -
         hosts[..hosts.len().min(MAX_LISTED)].join(" or ")
     );
     let description = format!(
-        "{headline}, where the nodes look for controllers: write {}; if your DNS resolves such names, add --assume {ASSUMPTION}",
+        "{headline}, where the nodes look for controllers: write {}; if your DNS resolves such names, add --assume {ASSUME_VALUE}",
         fixes.join(", ")
     );
     let finding =
-        Finding::new(Cause::OtherAddress, description).with_node_and_tag(None, ASSUMPTION);
+        Finding::new(Cause::OtherAddress, description).with_node_and_tag(None, ASSUME_VALUE);
     (!hosts.is_empty()).then(|| finding.with_headline(headline))
 }

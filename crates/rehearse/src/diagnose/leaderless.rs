@@ -69,7 +69,7 @@ fn node_findings(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
     findings
 }
 
-/// Reports a node whose cluster id differs from a peer's. Kafka rejects a request with another cluster id with `INCONSISTENT_CLUSTER_ID`.
+/// Reports a node whose cluster id differs from a peer's. The peer rejects its requests with `INCONSISTENT_CLUSTER_ID`.
 fn cluster_id_mismatch(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
     let (id, cluster_id) = (node.id(), node.cluster_id());
     let others = quorum.running.iter();
@@ -130,9 +130,8 @@ fn no_known_voter_finding(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
         "knows no voter: kraft.version is {}, and {VOTERS} is not set",
         node.log_kraft_version()
     );
-    // `led_voters` are the voters in the last leader change record.
+    // Take the voters from the last leader change record. In a long epoch, retention may have deleted it.
     let mut voters = quorum.facts[&id].led_voters.clone();
-    // If the epoch has lasted long, retention may have deleted that record.
     if voters.is_empty()
         && node.config().server().quorum_bootstrap_servers.len() == quorum.controllers().len()
     {
@@ -156,11 +155,11 @@ fn upgrade_to_dynamic_quorum(
     };
     let current = quorum.releases().into_values().max();
     let mut later = published_releases().skip_while(|release| Some(*release) != current);
-    let first = later
+    let newer_release = later
         .find(can_upgrade)
-        .filter(|first| Some(*first) != current);
-    let start = first.map_or_else(String::new, |first| {
-        format!(" and start all nodes on {first}")
+        .filter(|release| Some(*release) != current);
+    let start = newer_release.map_or_else(String::new, |release| {
+        format!(" and start all nodes on {release}")
     });
     let title = format!(
         "{}{start}, raise kraft.version with `kafka-features upgrade --feature {KRAFT_VERSION}=1`, and restart the nodes without \
@@ -175,7 +174,7 @@ fn upgrade_to_dynamic_quorum(
     let configs = quorum.world.machines();
     let configs = configs.map(|machine| (machine.id(), machine.config().clone()));
     let mut procedure = RecoveryProcedure::new(title, restore_voters.edits.clone()).then(raise);
-    procedure.first = first;
+    procedure.first = newer_release;
     procedure.then(restart_with(NodeChanges {
         configs: configs.collect(),
         ..NodeChanges::default()

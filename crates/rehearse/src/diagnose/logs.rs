@@ -46,7 +46,7 @@ pub(super) fn log_difference_findings(plan: &Plan, inventory: &Inventory) -> Vec
         .collect();
     intact.sort_by_key(|log| !log.is_controller);
     for from in intact {
-        // A broker fetches what it lacks.
+        // A broker that merely lags needs no copy, because it fetches the rest from the leader.
         let needs_copy = |log: &&StoredLog| {
             (log.is_controller && log.end < from.end) || Relation::of(log, from).fork.is_some()
         };
@@ -117,7 +117,7 @@ fn undetected_fork(log: &StoredLog, other: &StoredLog) -> Option<i64> {
 
 /// Copies the log of one node to others, and gives them the cluster id and the directory ids that this log records for them.
 ///
-/// The second procedure also removes every `quorum-state`, because a former leader without that file exits if a peer names it as leader.
+/// The second procedure also removes every `quorum-state`: a former leader that has lost its own exits if a peer's names it as leader.
 pub(super) fn restore_log(
     quorum: &Quorum<'_>,
     from: NodeId,
@@ -125,7 +125,7 @@ pub(super) fn restore_log(
 ) -> [RecoveryProcedure; 2] {
     let (source, mut procedure) = (&quorum.facts[&from], copy_log(from, to));
     let (mut id_edits, mut formats, mut empty_dirs) = (Vec::new(), Vec::new(), Vec::new());
-    // If the majority has the same log under another cluster id, then the id of the source is the mistake.
+    // Use the source's cluster id, unless a node with the most common cluster id has the same log: then the common id is right.
     let has_same_log = |other: &super::NodeFacts| {
         other.cluster_id.as_deref() == quorum.cluster_id()
             && other.log_end() > 0
@@ -185,8 +185,8 @@ pub(super) fn remove_quorum_state_files(quorum: &Quorum<'_>) -> impl Iterator<It
     })
 }
 
-/// Reports brokers that have partitions but no metadata log, although the cluster has a snapshot. They may fetch that outdated
-/// snapshot, and rename the folders of newer partitions to `-stray`.
+/// Reports brokers that have partitions but no metadata log, if the newest log has a snapshot. Such a broker may fetch the
+/// snapshot, and rename the folders of the partitions that were created after it to `-stray`.
 pub(crate) fn brokers_without_log(plan: &Plan, inventory: &Inventory) -> Option<Finding> {
     let mut runner = PlanRunner::new(plan);
     runner.apply_disk_edits();

@@ -57,7 +57,7 @@ pub(super) fn recreate_voters(
         from: source.node,
         to: *to,
     };
-    // A former leader that has lost its election state exits when another node reports it as leader.
+    // Make all nodes forget the last leader: if it is recreated without its `quorum-state`, it exits when a peer names it as leader.
     let vote_removals = remove_quorum_state_files(quorum);
     let mut procedure =
         RecoveryProcedure::new(title, lost.iter().map(copy).chain(vote_removals).collect());

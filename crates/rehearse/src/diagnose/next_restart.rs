@@ -46,7 +46,7 @@ fn start_releases(plans: &[Plan], is_selected: impl Fn(NodeId) -> bool) -> BTree
     starts.map(|(_, release)| release.base()).collect()
 }
 
-/// The hazards on one release, where a topic that a step creates counts as existing. `None` if the log cannot be replayed.
+/// The hazards on one release, or `None` if the log cannot be replayed. A topic that a step recreates inherits its orphaned configs.
 fn hazards(plans: &[Plan], replay: &Replay<'_>, release: Release) -> Option<ReplayHazards> {
     let mut hazards = replay.hazards(&plans[0].bug_overrides().rules(release).ok()?)?;
     let recreated = hazards.orphaned.extract_if(.., |(topic, _)| {

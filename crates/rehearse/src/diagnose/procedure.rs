@@ -12,7 +12,7 @@ use super::directories::{LOG_DIRS, METADATA_LOG_DIR, VOTERS};
 use super::finding::RecoveryProcedure;
 use crate::plan::{Edit, Plan, StartEvent, StartOrder, Step};
 
-/// Limits the enumeration of majorities: nine nodes already have 126.
+/// Limits the enumeration of majorities: nine nodes already have 126 minimal ones.
 const MAX_ENUMERATED_NODES: usize = 9;
 
 /// The kinds of recovery procedures, from the least destructive to the most.
@@ -30,7 +30,7 @@ pub enum ProcedureKind {
     RewriteMetaProperties,
     MoveAside,
     CopyLog,
-    /// A raised feature level cannot be rolled back.
+    /// Raises a feature level, which may be irreversible.
     RaiseFeature,
     /// A node gives up its log and its votes, and fetches the log from the leader.
     Resync,

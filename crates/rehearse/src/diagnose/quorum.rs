@@ -105,14 +105,14 @@ pub(super) fn directory_id(machine: &Machine, dir: &str) -> Option<Uuid> {
     meta_property_in(machine, dir, "directory.id")?.parse().ok()
 }
 
-/// Like `meta_property_in`, for the metadata directory or else any other.
+/// Like `meta_property_in`, but tries the metadata directory first, and then each of `log.dirs`.
 pub(super) fn meta_property(machine: &Machine, key: &str) -> Option<String> {
     let server = machine.config().server();
     let mut dirs = std::iter::once(&server.metadata_log_dir).chain(&server.log_dirs);
     dirs.find_map(|dir| meta_property_in(machine, dir, key))
 }
 
-/// The metadata.version in the `bootstrap.checkpoint` of any data directory.
+/// The metadata.version in the `bootstrap.checkpoint` of the first of `log.dirs` that has one.
 pub(super) fn bootstrap_level(machine: &Machine) -> Option<i16> {
     machine.config().server().log_dirs.iter().find_map(|dir| {
         let file = path::join(dir, legacy::FILE_NAME);

@@ -15,7 +15,7 @@ use super::quorum::Quorum;
 use crate::facts::{level_name, supported_range};
 use crate::plan::{Edit, NodeChanges, Step};
 
-/// A procedure that moves a file away. `why` explains what the node does without it.
+/// A procedure that moves a file away. `why` ends the title, and gives the reason or the consequence.
 pub(super) fn move_away(node: NodeId, file: &str, why: &str) -> RecoveryProcedure {
     let title = format!("move {file} of node {node} away: {why}");
     let file = file.to_owned();
@@ -90,7 +90,7 @@ fn raise_level_on_release(quorum: &Quorum<'_>, older: Release) -> Option<Recover
         .values()
         .filter_map(remove_bootstrap_checkpoint)
         .collect();
-    let move_step = if edits.is_empty() {
+    let title_prefix = if edits.is_empty() {
         ""
     } else {
         "move bootstrap.checkpoint away, which counts for an empty log only; "
@@ -98,7 +98,7 @@ fn raise_level_on_release(quorum: &Quorum<'_>, older: Release) -> Option<Recover
     let snapshot_at_once = |node| Edit::set(node, SNAPSHOT_BYTES, Some("1".to_owned()));
     edits.extend(quorum.ids().into_iter().map(snapshot_at_once));
     let title = format!(
-        "{move_step}start all nodes on {older} with {SNAPSHOT_BYTES}=1, raise metadata.version with `kafka-features upgrade --metadata \
+        "{title_prefix}start all nodes on {older} with {SNAPSHOT_BYTES}=1, raise metadata.version with `kafka-features upgrade --metadata \
          {}`, wait for a new snapshot in __cluster_metadata-0, then start them on {} without that setting",
         level_name(METADATA_VERSION, max_level),
         releases.values().next()?

@@ -8,7 +8,7 @@ use super::finding::Finding;
 use super::quorum::Quorum;
 use super::shared_procedures::missing_version_procedures;
 
-/// Reports a committed log with metadata and without metadata.version, which no release repairs by itself (KAFKA-20839).
+/// Reports an active controller whose log has metadata but no metadata.version (KAFKA-20839).
 pub(super) fn finding(world: &World) -> Option<Finding> {
     let leads_without_version = |machine: &&Machine| {
         let node = machine.process();

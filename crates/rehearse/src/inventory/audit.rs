@@ -88,7 +88,7 @@ impl<'a> Auditor<'a> {
 
     /// Finds the missing entities, and adds the input records that the leader lacks to `losses`.
     pub(crate) fn compare(&mut self, run: &Run, losses: &mut Vec<Loss>) -> Audit {
-        // The broker of a combined node can make the process exit after its controller has replaced the metadata.
+        // A combined node's broker can exit the process after its controller has lost metadata, so fall back to such a former leader.
         let exited_by_broker = |machine: &&Machine| {
             matches!(
                 machine.exit_reason(),
@@ -209,7 +209,7 @@ fn min_isr_broker(entity: &Entity) -> Option<&str> {
     }
 }
 
-/// Whether the metadata loader has caught up. Just after an activation, it is still behind.
+/// Whether the metadata loader has caught up. Just after the controller becomes active, it is still behind.
 fn has_loaded(node: NodeView<'_>) -> bool {
     node.loader().is_some_and(|loader| !loader.is_catching_up)
 }

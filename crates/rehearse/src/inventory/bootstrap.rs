@@ -36,11 +36,11 @@ pub(super) fn expected_entities(
     }
     initial.retain(|entity, _| !in_a_log(entity));
     if is_bootstrapped {
-        // A snapshot hides whether a user was deleted, and a node that joined later was formatted with later feature levels.
+        // Expect only SCRAM users, and only if no snapshot can hide their deletion. Feature levels may be those of a node formatted later.
         let shows_deletions = histories.iter().all(|history| history.base == 0);
         initial.retain(|entity, _| shows_deletions && matches!(entity, Entity::ScramUser { .. }));
     }
-    let records =
+    let expected =
         initial
             .into_iter()
             .map(|(entity, values)| match (&entity, values.iter().max()) {
@@ -52,5 +52,5 @@ pub(super) fn expected_entities(
     let unreadable = files().filter(is_needed);
     let unreadable = unreadable.map(|file| Entity::UnreadableFile(file.file.clone()));
     let unreadable = unreadable.map(|entity| (entity, Expectation::Present));
-    records.chain(unreadable).collect()
+    expected.chain(unreadable).collect()
 }

@@ -116,18 +116,18 @@ fn common_end(log: &StoredLog, batches: &LogBatches) -> i64 {
             .get(batches.index_at(offset))
             .filter(|batch| batch.base_offset() == offset)
     };
-    let content = log.batches.iter().rev().find_map(|(offset, own)| {
+    let last_shared_batch = log.batches.iter().rev().find_map(|(offset, own)| {
         batch_at(*offset).filter(|batch| batch_hash(batch) == batch_hash(own))
     });
-    let no_op = log.no_ops.iter().rev().find_map(|(offset, checksum)| {
+    let last_shared_no_op = log.no_ops.iter().rev().find_map(|(offset, checksum)| {
         batch_at(*offset).filter(|batch| {
             batch.stored_checksum() == *checksum
                 && log.epoch_at(*offset) == Some(batch.leader_epoch())
         })
     });
-    content
+    last_shared_batch
         .into_iter()
-        .chain(no_op)
+        .chain(last_shared_no_op)
         .map(Batch::next_offset)
         .max()
         .unwrap_or(0)
