@@ -8,7 +8,7 @@ use records::feature::ReleaseLine::{V3_7, V3_8, V3_9, V4_0, V4_1, V4_4};
 
 use crate::Release;
 
-/// One configuration of a topic.
+/// The definition of a topic config.
 #[derive(Clone, Copy, Debug)]
 pub struct TopicConfig {
     pub name: &'static str,
@@ -52,11 +52,11 @@ pub enum ConfigKind {
     Text,
 }
 
-/// Whether clients can see a configuration.
+/// Whether the controller lists a config in its responses to clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Visibility {
     Public,
-    /// Clients can see the config only if they have set it.
+    /// Listed only if it is set on the topic.
     Internal,
 }
 
@@ -73,7 +73,7 @@ impl TopicConfig {
             .filter(move |config| config.is_in(line))
     }
 
-    /// The configurations of topics in a release, sorted by name.
+    /// The topic configs of `release`, including backported ones, sorted by name.
     pub fn of_release(release: Release) -> impl Iterator<Item = &'static TopicConfig> {
         let line = release.rule_set().line();
         let is_defined = move |config: &&TopicConfig| {

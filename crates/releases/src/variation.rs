@@ -10,7 +10,7 @@ pub use crate::compat::RuleInForce;
 /// A rule or a known bug that is active in a release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ActiveRule {
-    /// The component, the rule's name, and the name of its current behaviour.
+    /// `[component, rule name, name of the current behaviour]`
     Rule([&'static str; 3]),
     /// A known bug that is active, by its id, such as `KAFKA-14145`.
     Quirk(&'static str),

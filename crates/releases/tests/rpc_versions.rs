@@ -34,14 +34,14 @@ fn rpc_versions_match_the_jars() {
                 .into_iter()
                 .find(|release| release.rule_set() == rule_set)
                 .expect("every rule set has a release");
-            let release_line = release.published().rule_set();
+            let published_rule_set = release.published().rule_set();
             let supported = release.rules().raft.api_versions.versions(api_key);
             let range = match supported.map(std::ops::RangeInclusive::into_inner) {
                 None => "-".to_owned(),
                 Some((first, last)) if first == last => first.to_string(),
                 Some((first, last)) => format!("{first}-{last}"),
             };
-            let expected = values[column(&format!("valid_{release_line}"))];
+            let expected = values[column(&format!("valid_{published_rule_set}"))];
             assert_eq!(range, expected, "{} on {release}", values[column("api")]);
             comparisons += 1;
         }

@@ -26,7 +26,7 @@ use crate::{Problem, Span, Spanned, VersionDefault, duration, feature_level};
 const MAX_DRIFT_PER_SECOND: Time = Time::from_millis(500);
 
 /// Checks that the scenario has controllers and uses only declared nodes and known bugs. The header, which declares
-/// the cluster, must come first. Only commands that take no simulated time can be scheduled with `at`, `after` or `when`.
+/// the cluster, must come first. `at`, `after` and `when` can schedule only actions, inspections and assertions.
 pub fn check(scenario: &Scenario) -> Result<(), Problem> {
     let mut checker = Checker::default();
     checker.check_part(scenario)?;
@@ -67,7 +67,7 @@ fn check_outcome_prefix(statement: &Statement) -> CheckResult {
     Err(Problem::new(prefix.span.clone(), message).with_suggestion("remove this word"))
 }
 
-/// The number of commands that a statement executes. Those in a `repeat` count once for each repetition.
+/// The number of commands that a statement executes. The body of a `repeat` counts once per iteration.
 fn command_count(statement: &Statement) -> u64 {
     match &statement.command.value {
         Command::Timing(Timing::Repeat(times, body)) => {
@@ -164,9 +164,9 @@ impl Checker {
                 | ProcessAction::Flip { at: point, .. }
                 | ProcessAction::FailAt(_, point)
                 | ProcessAction::Ignore(_, point) = process
-                    && let Some((_, file)) = &point.what
+                    && let Some((_, file_pattern)) = &point.what
                 {
-                    names::check_pattern(file, span)?;
+                    names::check_pattern(file_pattern, span)?;
                 }
                 self.check_nodes(process.clone().nodes_mut())
             }

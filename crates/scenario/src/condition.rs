@@ -64,7 +64,7 @@ impl Polarity {
     pub const NEGATIVE: Self = Self::HoldsNot;
 }
 
-/// A constraint on a number.
+/// A constraint on a count, an offset or an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Count {
     /// `7`
@@ -76,7 +76,7 @@ pub enum Count {
 }
 
 impl Count {
-    /// Whether `actual` satisfies the requirement.
+    /// Whether `actual` satisfies the constraint.
     pub const fn matches(self, actual: i64) -> bool {
         match self {
             Count::Exactly(bound) => actual == bound,
@@ -148,27 +148,27 @@ pub enum Fact {
     Unfenced(Nodes),
     /// These brokers are fenced in the active controller's committed metadata.
     Fenced(Nodes),
-    /// Number of partitions in a state, in the committed metadata of the active controller.
+    /// The number of partitions in this state matches, in the committed metadata of the active controller.
     Partitions(PartitionState, Count),
     /// `quiescent`: there is no activity except timers and no-op records.
     Quiet,
     /// `requests-completed`: every admin request has a response.
     Answered,
-    /// The highest epoch of any running node.
+    /// The highest epoch of any running node matches.
     Epoch(Count),
-    /// The log end offset.
+    /// The log end offset matches.
     LogEnd(Count, OnNode),
-    /// The high watermark.
+    /// The high watermark matches.
     Committed(Count, OnNode),
     /// The committed metadata.version has this name; `None` matches any.
     MetadataVersion(Option<String>, OnNode),
-    /// A committed feature level.
+    /// The named feature has this committed level.
     Feature(String, i16, OnNode),
-    /// Where the most recently activated controller read its bootstrap records.
+    /// The most recently activated controller read its bootstrap records from this source.
     Source(SourceKind, OnNode),
-    /// Number of bootstrap records that the most recently activated controller wrote.
+    /// The most recently activated controller wrote this many bootstrap records.
     BootstrapRecords(Count, OnNode),
-    /// Number of committed records of a type in the log.
+    /// The log has this many committed records of the named type.
     Records(String, Count, OnNode),
     File(Spanned<FileRef>),
     /// The logs contain the same batches.
@@ -183,7 +183,7 @@ pub enum Fact {
     FetchedSnapshot(Option<Nodes>),
     /// The active controller can commit a write now, because it replicates to a majority of the voters.
     Writable,
-    /// The leader and the epoch are those of the last `mark-leader`, or else of the first activation.
+    /// The leader and epoch have not changed since the last `mark-leader` command or, without one, since the first activation.
     LeaderUnchanged,
     /// These brokers are unfenced, and in the ISR of each of their partitions that has a leader.
     InIsr(Nodes),

@@ -45,11 +45,11 @@ fn format_quantified_nodes(fact: &Fact, nodes: &Nodes) -> String {
 impl fmt::Display for Fact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let group = |nodes: &Nodes| format_quantified_nodes(self, nodes);
-        let suffix = |word: &str, on: &OnNode| match on {
-            Some(node) => format!("{word}{}", group(&Nodes(vec![node.clone()]))),
+        let prefixed_node = |prefix: &str, on: &OnNode| match on {
+            Some(node) => format!("{prefix}{}", group(&Nodes(vec![node.clone()]))),
             None => String::new(),
         };
-        let on = |on| suffix(" on ", on);
+        let on = |on| prefixed_node(" on ", on);
         let use_standard = f.alternate();
         let name = |word| standard_name(word).filter(|_| use_standard).unwrap_or(word);
         match self.unquantified() {
@@ -58,9 +58,9 @@ impl fmt::Display for Fact {
             Fact::LeaderUnchanged => f.write_str("leader-unchanged"),
             Fact::InIsr(nodes) => write!(f, "in-isr {}", group(nodes)),
             Fact::Exists(entity, node) => write!(f, "{entity}{}", on(node)),
-            Fact::Active(node) => write!(f, "active{}", suffix(" ", node)),
-            Fact::Claimed(node) => write!(f, "claimed{}", suffix(" ", node)),
-            Fact::Leader(node) => write!(f, "leader{}", suffix(" ", node)),
+            Fact::Active(node) => write!(f, "active{}", prefixed_node(" ", node)),
+            Fact::Claimed(node) => write!(f, "claimed{}", prefixed_node(" ", node)),
+            Fact::Leader(node) => write!(f, "leader{}", prefixed_node(" ", node)),
             Fact::Leads(id, epoch) => write!(f, "leads {id} epoch {epoch}"),
             &Fact::READY => f.write_str(name("working")),
             Fact::MovedOn(nodes, offset) => {

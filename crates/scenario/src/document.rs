@@ -39,12 +39,12 @@ impl Statement {
 
 impl Scenario {
     /// Creates a scenario from commands and a header comment. Uses format version 1, in which a command without effect is no error.
-    pub fn from_commands(comment: &str, script: &[Command]) -> Self {
+    pub fn from_commands(comment: &str, commands: &[Command]) -> Self {
         let comment = comment
             .split('\n')
             .map(|line| ScenarioLine::Comment(format!(" {line}")));
         let version = Command::Declaration(Declaration::Version(1));
-        let commands = [&version].into_iter().chain(script).cloned();
+        let commands = [&version].into_iter().chain(commands).cloned();
         Scenario {
             lines: comment.chain(commands.map(statement_line)).collect(),
         }
@@ -91,7 +91,7 @@ impl Scenario {
     #[doc(hidden)]
     #[must_use]
     pub fn with_jars(&self, jar_releases: &[Release]) -> Self {
-        // Each `release` line also changes the default release, so one more is appended to restore the default.
+        // Each `release` line also changes the default release, so the header ends with one that restores the default.
         let default_release = jar_releases.first().map(|_| &Release::V4_4_0);
         let header = jar_releases
             .iter()
@@ -127,7 +127,7 @@ impl Scenario {
         scenario
     }
 
-    /// Whether any command has expected output.
+    /// Whether any top-level command has expected output.
     pub fn has_transcript(&self) -> bool {
         self.statements()
             .any(|statement| !statement.expected.value.is_empty())
@@ -145,7 +145,7 @@ impl Scenario {
         all
     }
 
-    /// A hash of the top-level commands, without comments, expected output and the bodies of `repeat`.
+    /// A hash of the top-level commands. Ignores `version`, `try` and `refused`, comments, expected output and `repeat` bodies.
     pub fn digest(&self) -> u64 {
         let mut digest = Digest::new();
         for statement in self.statements() {

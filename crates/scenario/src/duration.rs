@@ -41,8 +41,7 @@ pub fn parse(word: &str) -> Result<Time, Problem> {
         })
 }
 
-/// Multiplies `amount` (digits, possibly with a decimal point) by `unit`. `None` if the result is not a whole number
-/// or is too large.
+/// Multiplies `amount` (digits, possibly with a decimal point) by `unit`. `None` if the result is fractional or overflows.
 fn scale_decimal(amount: &str, unit: u64) -> Option<u64> {
     let (whole, fraction) = amount.split_once('.').unwrap_or((amount, ""));
     let whole: u64 = whole.parse().ok()?;
@@ -65,8 +64,7 @@ fn scale_decimal(amount: &str, unit: u64) -> Option<u64> {
     Some(total)
 }
 
-/// Formats a duration: whole hours, minutes, seconds or milliseconds if possible, else seconds or
-/// milliseconds with a fraction.
+/// Formats a duration: whole hours, minutes, seconds or milliseconds if possible, else with a fraction or in microseconds.
 pub fn print(time: Time) -> String {
     time.format_with_unit()
 }

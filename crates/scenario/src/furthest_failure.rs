@@ -19,14 +19,14 @@ const SYNONYMS: &[(&str, &[&str])] = &[
     ("leader-unchanged", &["leader-change", "leader-changed"]),
 ];
 
-/// A token that a parser would have accepted.
+/// A token that a parser would have accepted. The variant determines whether the error message lists or suggests it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Expected {
-    /// A word that the message lists, and may suggest.
+    /// A keyword, which is listed and can be suggested.
     Word(&'static str),
-    /// A token category that the message lists, such as "a node number".
+    /// A token category, such as "a node number", which is only listed.
     Kind(&'static str),
-    /// A word that the message may suggest, but does not list. Used for aliases and for the members of a `Kind`.
+    /// An alias or a member of a `Kind`, which can be suggested but is not listed.
     Candidate(&'static str),
     /// A number up to this maximum. Recorded when the token is a larger number.
     AtMost(u64),

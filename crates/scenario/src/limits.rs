@@ -19,7 +19,7 @@ pub const MAX_TRACE_EVENTS: u64 = 2_000_000;
 /// Maximum output of all commands together, in bytes: 64 MiB.
 pub const MAX_PRINTED_BYTES: usize = 64 << 20;
 
-/// The scenario format version that this build writes. A file without a `version` line has version 1.
+/// The newest scenario format version that this build supports. A file without a `version` line has version 1.
 pub const VERSION: u32 = 3;
 
 #[doc(hidden)]

@@ -117,7 +117,7 @@ pub(super) fn check_file(path: &str, span: &Span) -> Result<(), Problem> {
     // Also accept `TOPIC-N/partition.metadata`, which belongs to a broker's replica.
     let partition = path
         .strip_suffix("/partition.metadata")
-        .and_then(|folder| folder.rsplit_once('-'));
+        .and_then(|directory| directory.rsplit_once('-'));
     let is_replica_file = partition
         .is_some_and(|(topic, number)| !topic.starts_with('_') && number.parse::<u32>().is_ok());
     if name.is_empty() || is_replica_file || FILES.into_iter().any(is_known) {
@@ -153,7 +153,7 @@ pub(super) fn check_pattern(text: &str, span: &Span) -> Result<(), Problem> {
     Err(Problem::new(span.clone(), message).suggest_nearest(text, known))
 }
 
-/// Replaces every digit with 0, as in `FILES`.
+/// Replaces every digit with 0, so that a name with any offset or epoch equals its entry in `FILES`.
 fn zero_digits(name: &str) -> String {
     let zero = |c: char| if c.is_ascii_digit() { '0' } else { c };
     name.chars().map(zero).collect()

@@ -27,7 +27,7 @@ pub fn nearest_key(key: &str) -> Option<String> {
     nearest(base_key, known_keys()).map(|suggestion| format!("{prefix}{suggestion}"))
 }
 
-/// The Damerau-Levenshtein distance (optimal string alignment), which ignores upper and lower case.
+/// The Damerau-Levenshtein distance (optimal string alignment) of the lowercased words.
 fn distance(a: &str, b: &str) -> usize {
     strsim::osa_distance(&a.to_lowercase(), &b.to_lowercase())
 }

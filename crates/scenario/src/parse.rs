@@ -32,7 +32,7 @@ pub fn parse_command(text: &str) -> Result<Command, Problem> {
         end: text.len(),
     };
     match parse_line(&line)? {
-        // `demand` is the expected outcome. Any but `Effect` comes from a `try` or `refused` prefix, which is not part of a command.
+        // Reject a `try` or `refused` prefix: it sets the statement's expected outcome (`demand`), which a `Command` cannot hold.
         ParsedLine::Statement(statement) if statement.demand.value == ExpectedOutcome::Effect => {
             Ok(statement.command.value)
         }
@@ -123,15 +123,15 @@ fn finish_statement(
         *inner = body.lines;
         end = body.end;
     }
-    let (expected, last_line) = parse_output(lines)?;
+    let (expected, last_output_span) = parse_output(lines)?;
     if !open_repeats.is_empty() && !expected.is_empty() {
         return Err(Problem::new(
-            last_line.clone().unwrap_or_default(),
+            last_output_span.clone().unwrap_or_default(),
             "write the output of a `repeat` below its `end`",
         ));
     }
     let start = end;
-    let end = last_line.map_or(start, |span| span.end);
+    let end = last_output_span.map_or(start, |span| span.end);
     statement.expected = Spanned::new(expected, start..end);
     Ok(statement)
 }

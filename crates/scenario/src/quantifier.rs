@@ -66,7 +66,7 @@ pub fn with_quantifier(quantifier: Quantifier, fact: &Fact) -> Fact {
     }
 }
 
-/// Whether a clause could mean either `any of` or `all of` its nodes. `in_never` is true in a `never` command, which negates it.
+/// Whether a clause could mean either `any of` or `all of` its nodes. `in_never`: the clause is negated by a `never` command.
 pub(crate) fn is_ambiguous(clause: &Clause, in_never: bool) -> bool {
     use NodeSelector::{All, Brokers, Controllers, Followers, Running};
     let is_negated = in_never || clause.polarity() == Polarity::NEGATIVE;
@@ -78,8 +78,7 @@ pub(crate) fn is_ambiguous(clause: &Clause, in_never: bool) -> bool {
     })
 }
 
-/// An error for the first ambiguous clause of a command, which suggests both quantifiers; `None` if there is no such
-/// clause.
+/// Returns an error that suggests both quantifiers for the command's first ambiguous clause, if it has one.
 pub fn missing_quantifier(command: &Command, span: &Span) -> Option<Problem> {
     let in_never = matches!(command.as_assertion(), Some(Assertion::Never(_)));
     let mut clauses = command.condition()?.without_secrets().clauses.into_iter();

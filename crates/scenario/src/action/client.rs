@@ -56,11 +56,11 @@ pub enum ClientAction {
     StartBroker(NodeId, Option<Release>),
     /// `stop-broker ID`: the controlled shutdown of a broker that `start-broker` started.
     StopBroker(NodeId),
-    /// `describe-features NODE`: the finalized features according to this node.
+    /// `describe-features NODE`: prints the finalized features according to this node.
     DescribeFeatures(Spanned<NodeSelector>),
     /// `inject-error` (alias `meet-bug`): injects an unexpected exception into the active controller.
     MeetBug,
-    /// `describe-quorum`: the state of the quorum according to the leader.
+    /// `describe-quorum`: prints the state of the quorum according to the leader.
     DescribeQuorum,
     /// Any other request that changes the metadata (not Kafka's Metadata API), or one of the above with further options.
     Metadata(MetadataRequest),

@@ -35,8 +35,8 @@ pub enum NetworkAction {
     },
     /// `limit 1 to 3 to 20000 bytes per second`: limits the bandwidth, so that messages queue up.
     Limit(LinkEnds, u64),
-    /// Injects a fault into individual messages. `strand` closes the connection, but still delivers a request late.
-    /// `drop|delay|strand KIND [A to B] [by TIME|for TIME] [next N [after K]|number K]`
+    /// `drop|delay|strand KIND [A to B] [by TIME|for TIME] [next N [after K]|number K]`: injects a fault into individual messages.
+    /// `strand` closes the connection, but still delivers the request late.
     Single {
         /// The fault to apply to the matching messages.
         fate: MessageFault,

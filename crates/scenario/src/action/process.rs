@@ -13,8 +13,7 @@ pub enum ProcessAction {
     Stop(Nodes, Option<Time>),
     /// `crash NODES`: kills the process like `kill -9`. Written data stays, even if it was not synced.
     Crash(Nodes),
-    /// `crash NODES at OPERATION [K] of FILE`, `crash NODES at operation K`: the process dies just before this
-    /// operation.
+    /// `crash NODES at OPERATION [K] of FILE`, `crash NODES at operation K`: the process dies just before this disk operation.
     CrashAt(Nodes, DiskPoint),
     /// `fail NODES at OPERATION [K] of FILE`, …: this operation returns an I/O error, which the process handles as Kafka does.
     FailAt(Nodes, DiskPoint),
