@@ -50,7 +50,8 @@ impl Scenario {
         }
     }
 
-    /// Returns a copy in format version 2, which reports every process exit, with [unchecked outcomes](Self::with_outcomes_unchecked).
+    /// Returns a copy in format version 2, with [unchecked outcomes](Self::with_outcomes_unchecked).
+    /// Unlike version 1, it also reports documented process exits as violations.
     #[must_use]
     pub fn reporting_all_exits(&self) -> Self {
         self.in_version(2)
