@@ -154,13 +154,13 @@ fn mask_command(line: &str) -> Option<String> {
             mask(value.span.clone());
             has_secret = true;
         } else if let Some(start) = secret_start(&line[value.span.clone()]) {
-            let closing = usize::from(line[value.span.clone()].ends_with('"'));
-            mask(value.span.start + start..value.span.end - closing);
+            let closing_quote = usize::from(line[value.span.clone()].ends_with('"'));
+            mask(value.span.start + start..value.span.end - closing_quote);
         }
     }
     let (command, rest) = masked.split_at(tokens.last()?.span.end);
     Some(match rest.split_once('#') {
-        // A password without quotes can contain ` #`.
+        // Mask the comment too: it may be the rest of an unquoted password that contains ` #`.
         Some((blanks, comment)) if has_secret => {
             format!("{command}{blanks}#{}", asterisks(comment))
         }

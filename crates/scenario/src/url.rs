@@ -1,4 +1,4 @@
-//! Masks credentials in URLs. A config such as `sasl.oauthbearer.token.endpoint.url` is not of type `PASSWORD`, but can contain one.
+//! Masks credentials in URLs. A config such as `sasl.oauthbearer.token.endpoint.url` is not of type `PASSWORD`, but can hold a password.
 
 /// The URL schemes to mask. Any other scheme is taken to be a listener name, as in `1@CONTROLLER://a:9093`.
 const SCHEMES: [&str; 5] = ["http", "https", "ftp", "ldap", "ldaps"];

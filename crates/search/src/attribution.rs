@@ -4,10 +4,10 @@
 //! Known bugs are the cause only if all of this holds:
 //!
 //! 1. The run has them, and their preconditions in the [table](invariants::known_failures) hold.
-//! 2. Without them, and with everything else unchanged, the invariant holds. If it then fails in a way that other known bugs
-//!    explain, those are removed too.
-//! 3. That was not a coincidence: the failure does not disappear without the injected mutants. If the fix changes the schedule of
-//!    most runs, the failure is also absent under other schedules.
+//! 2. The invariant holds in a rerun that differs only in that they are fixed. If fixing them uncovers a failure that other known
+//!    bugs explain, those must be fixed too.
+//! 3. The fix did not help by coincidence: the failure also occurs without the injected mutants. If the fix changes the schedule of
+//!    most runs, the failure must also be absent under other schedules once all known bugs are fixed.
 //!
 //! Bugs whose table rows list the symptom are tried first. Blaming any other bug needs stronger evidence from the reruns.
 //!
@@ -56,7 +56,7 @@ pub trait Rerunnable {
     /// Whether a power loss discarded records that a process had found unsynced in its log.
     fn loses_unsynced_tail(&self) -> bool;
     fn mutants(&self) -> Vec<&'static str>;
-    /// Runs again without these bugs, with the original schedule or with the numbered alternative. `None` if it cannot run.
+    /// Reruns without these bugs. `schedule` numbers an alternative schedule (`None`: the original). Returns `None` if it cannot run.
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence>;
 
     /// The preconditions of known failures that held at any time in the run.
@@ -210,7 +210,7 @@ impl<'a> Attribution<'a> {
     /// Any fix can make an unrelated failure vanish by changing the schedule. So the bug must have caused an earlier failure in the run, or
     /// the coincidence must be ruled out in another way.
     fn causes_of_unlisted_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
-        // A rerun lacks custom invariants, and the caller may have passed only some of the run's failures.
+        // `self.run` may hold only some of the failures, so rerun to get all. Give up if `failure` is missing, as for a custom invariant.
         let Some(original) = self.rerun(&[]).filter(|run| run.has(failure)).cloned() else {
             return Vec::new();
         };
@@ -293,7 +293,7 @@ impl<'a> Attribution<'a> {
             && !schedules.into_iter().any(|schedule| fails(&ids, schedule))
     }
 
-    fn candidates(&self, failure: &Failure, at: Time) -> Bugs {
+    fn bugs_listed_for(&self, failure: &Failure, at: Time) -> Bugs {
         let mut bugs = self.present_bugs.clone();
         bugs.retain(|bug| {
             KnownFailure::named(bug.id).is_some_and(|row| self.matches_row(row, failure, at))
@@ -311,11 +311,12 @@ impl<'a> Attribution<'a> {
     }
 
     fn causes_of_listed_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
-        let all = self.candidates(failure, at);
-        let (disruptive, local): (Bugs, Bugs) = all.iter().partition(|bug| changes_most_runs(bug));
-        let mut culprits = self.individual_causes(&local, failure, at);
-        if culprits.is_empty() && local.len() > 1 {
-            culprits = self.minimal_set(local.clone(), failure, at);
+        let all = self.bugs_listed_for(failure, at);
+        let (disruptive, targeted): (Bugs, Bugs) =
+            all.iter().partition(|bug| changes_most_runs(bug));
+        let mut culprits = self.individual_causes(&targeted, failure, at);
+        if culprits.is_empty() && targeted.len() > 1 {
+            culprits = self.minimal_set(targeted.clone(), failure, at);
         }
         if culprits.is_empty() {
             culprits = self.individual_causes(&disruptive, failure, at);
@@ -370,7 +371,7 @@ impl<'a> Attribution<'a> {
             if masked_failure == *failure {
                 return None;
             }
-            let mut candidates = self.candidates(&masked_failure, at);
+            let mut candidates = self.bugs_listed_for(&masked_failure, at);
             candidates.retain(|bug| bugs.iter().all(|fixed| fixed.id != bug.id));
             let extended = |candidates: &[&'static KnownBug]| [&bugs[..], candidates].concat();
             let is_gone = |remaining: Vec<Failure>| !remaining.contains(&masked_failure);
@@ -399,8 +400,7 @@ impl<'a> Attribution<'a> {
         if fixed.stuck_at.is_some_and(|stuck| stuck < at) {
             return None;
         }
-        // Exits do not mask each other. An exit of the original run is attributed separately, and an exit that matches
-        // a finding is ignored.
+        // Exits do not mask each other, so ignore those of the original run (attributed separately) and those that match a finding.
         let is_unrelated = |other: &Failure| {
             (other.id == StrictProperty::NoExit.definition().0 && run.has(other))
                 || other.exit.is_some()

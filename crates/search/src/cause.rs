@@ -10,7 +10,7 @@ use world::TraceEvent;
 
 use super::removable::{ends_fault, is_fault};
 
-/// For each node, a position in the journal (the event log of a run): that of its last known state change.
+/// Maps each node to the position of one of its entries in the journal (the event log of a run).
 type VectorClock = BTreeMap<NodeId, usize>;
 
 struct InFlightMessage {
@@ -25,8 +25,8 @@ struct InFlightMessage {
 /// those messages and the immediate trigger. Unless the journal traces messages ([`TraceOptions`](world::TraceOptions)), only the state
 /// changes of the violating node are found.
 ///
-/// Faults need no such chain, because they suppress messages. The result includes all earlier exits and fault commands, and the first lost
-/// message on each link of a node that influenced the violation.
+/// Faults need no such chain, because they suppress messages. The result includes all earlier exits and fault commands, and the first of
+/// each series of lost messages to or from a node that influenced the violation.
 pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
     let is_violation = |entry: &JournalEntry| matches!(entry.what, JournalEvent::Violation(_));
     let Some(violation) = journal.iter().position(is_violation) else {
@@ -42,19 +42,19 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
         frontier.extend(nodes.map(|node| (node, violation)));
     }
     let mut cause = vec![violation];
-    for (at, entry) in journal[..violation].iter().enumerate().rev() {
+    for (pos, entry) in journal[..violation].iter().enumerate().rev() {
         let Some(node) = entry.node else { continue };
-        if frontier.get(&node).is_none_or(|frontier| at > *frontier) {
+        if frontier.get(&node).is_none_or(|frontier| pos > *frontier) {
             continue;
         }
         if let (Some(TraceEvent::Arrived { from, .. }), Some(send_position)) =
-            (entry.what.as_trace(), clock_advancing_arrivals.get(&at))
+            (entry.what.as_trace(), clock_advancing_arrivals.get(&pos))
         {
             let frontier = frontier.entry(*from).or_default();
             *frontier = (*frontier).max(*send_position);
-            cause.push(at);
+            cause.push(pos);
         } else if is_state_change(entry) {
-            cause.push(at);
+            cause.push(pos);
         }
     }
     cause.extend(fault_positions(&journal[..violation], &frontier));
@@ -67,9 +67,9 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
 /// The positions of the faults. `frontier` holds each node's last position that could influence the violation.
 fn fault_positions(journal: &[JournalEntry], frontier: &VectorClock) -> Vec<usize> {
     let mut lossy_links = BTreeSet::new();
-    let mut is_relevant = |at: usize, entry: &JournalEntry| match (&entry.what, entry.node) {
+    let mut is_relevant = |pos: usize, entry: &JournalEntry| match (&entry.what, entry.node) {
         (JournalEvent::Saw(TraceEvent::Lost { to, .. }), Some(from)) => {
-            let matters = |node| frontier.get(node).is_some_and(|frontier| at <= *frontier);
+            let matters = |node| frontier.get(node).is_some_and(|frontier| pos <= *frontier);
             lossy_links.insert((from, *to)) && (matters(&from) || matters(to))
         }
         (JournalEvent::Saw(TraceEvent::Sent { to, .. }), Some(from)) => {
@@ -86,7 +86,7 @@ fn fault_positions(journal: &[JournalEntry], frontier: &VectorClock) -> Vec<usiz
     };
     let positions = 0..journal.len();
     positions
-        .filter(|at| is_relevant(*at, &journal[*at]))
+        .filter(|pos| is_relevant(*pos, &journal[*pos]))
         .collect()
 }
 
@@ -105,7 +105,7 @@ fn trigger_positions(journal: &[JournalEntry]) -> Vec<usize> {
     let arrival = latest(last.node, |event| {
         matches!(event.as_trace(), Some(TraceEvent::Arrived { .. }))
     });
-    let sender_role = arrival.and_then(|at| match before[at].what.as_trace() {
+    let sender_role = arrival.and_then(|pos| match before[pos].what.as_trace() {
         Some(&TraceEvent::Arrived { from, .. }) => latest(Some(from), is_role),
         _ => None,
     });
@@ -121,7 +121,7 @@ fn trigger_positions(journal: &[JournalEntry]) -> Vec<usize> {
     });
     let earlier = [arrival, sender_role, latest(last.node, is_role)];
     simultaneous
-        .map(|(at, _)| at)
+        .map(|(pos, _)| pos)
         .chain(earlier.into_iter().flatten())
         .collect()
 }
@@ -132,13 +132,13 @@ fn clock_advancing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> 
     let mut in_flight: BTreeMap<(NodeId, NodeId, &str), VecDeque<InFlightMessage>> =
         BTreeMap::new();
     let mut clock_advancing_arrivals = BTreeMap::new();
-    for (at, entry) in journal.iter().enumerate() {
+    for (pos, entry) in journal.iter().enumerate() {
         let Some(node) = entry.node else { continue };
         match entry.what.as_trace() {
             Some(TraceEvent::Sent { to, kind, arrives }) => {
                 let message = InFlightMessage {
                     arrives: *arrives,
-                    send_position: at,
+                    send_position: pos,
                     sender_clock: clocks.get(&node).cloned().unwrap_or_default(),
                 };
                 in_flight
@@ -148,7 +148,7 @@ fn clock_advancing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> 
             }
             Some(TraceEvent::Arrived { from, kind }) => {
                 let messages = in_flight.entry((*from, node, kind)).or_default();
-                // A paused process receives its messages later.
+                // Match by arrival time. A paused process receives its messages late, so fall back to the oldest one.
                 let exact = messages
                     .iter()
                     .position(|message| message.arrives == entry.at);
@@ -159,25 +159,24 @@ fn clock_advancing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> 
                 for (other, change) in message.sender_clock {
                     if receiver_clock.get(&other).is_none_or(|last| change > *last) {
                         receiver_clock.insert(other, change);
-                        clock_advancing_arrivals.insert(at, message.send_position);
+                        clock_advancing_arrivals.insert(pos, message.send_position);
                     }
                 }
             }
-            _ if is_state_change(entry) => drop(clocks.entry(node).or_default().insert(node, at)),
+            _ if is_state_change(entry) => drop(clocks.entry(node).or_default().insert(node, pos)),
             _ => {}
         }
     }
     clock_advancing_arrivals
 }
 
-/// Whether an entry is a significant state change. Role changes other than to leader are omitted, because every
-/// election has them.
+/// Whether an entry is a significant state change. Role changes other than to leader are omitted, because every election has them.
 fn is_state_change(entry: &JournalEntry) -> bool {
-    let is_start = matches!(
+    let is_start_or_disk_change = matches!(
         entry.what,
         JournalEvent::Started(_) | JournalEvent::DiskChanged
     );
-    is_start || entry.what.importance() == Importance::Headline
+    is_start_or_disk_change || entry.what.importance() == Importance::Headline
 }
 
 #[cfg(test)]

@@ -53,7 +53,7 @@ fn cluster(input: &mut Input<'_>) -> ParseResult<Declaration> {
     .parse_next(input)
 }
 
-/// `strict` and `pedantic` enable more checks. `with` injects a known bug, and `without` fixes one.
+/// `strict` and `pedantic` enable more checks. `with` injects a known bug or overrides a rule, and `without` fixes a bug.
 fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
     alt((
         after("connection", keyword("errors")).map(|_| Declaration::ConnectionErrors),

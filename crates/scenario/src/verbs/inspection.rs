@@ -1,4 +1,4 @@
-//! The commands that print cluster state: `files`, `log`, `quorum`, `image`, `diff`, `callbacks`, `timeline`, `versions`.
+//! Parses and prints the commands that show cluster state, such as `files`, `log`, `quorum` and `image`.
 
 use std::fmt;
 

@@ -73,7 +73,7 @@ pub(super) fn on_release(input: &mut Input<'_>) -> ParseResult<Option<Release>> 
     opt(after("on", release)).parse_next(input)
 }
 
-/// `torn N` makes it a torn write: the seed `N` selects the unsynced data that survives.
+/// Parses the options of `lose-unsynced`. With `torn N`, part of the unsynced data survives, chosen with the seed `N`.
 fn power_loss(input: &mut Input<'_>) -> ParseResult<PowerLoss> {
     let torn = opt(after("torn", number("a whole number")));
     (opt(after("at", disk_point)), torn)

@@ -42,7 +42,7 @@ pub enum Timing {
     Repeat(u32, Vec<ScenarioLine>),
     /// `restart NODES [on RELEASE]`: a clean stop and a start.
     Restart(Nodes, Option<Release>),
-    /// `upgrade NODES to RELEASE`: a clean stop, and a start on another release.
+    /// `upgrade NODES to RELEASE`: like `restart` on another release, but also starts a node that is down.
     Upgrade(Nodes, Release),
     /// `write PATH [uncommitted]`: appends the record batches from `PATH` to the log, one at a time.
     Write {

@@ -52,7 +52,7 @@ impl MockRun {
 
     fn causes(&self) -> BTreeSet<&'static str> {
         let mut first = self.rerun(&[], None).unwrap();
-        first.events = Some(7);
+        first.events = Some(7); // differs from every rerun, so that each fix appears to change the schedule
         causes(self, &first).remove(0).into_iter().collect()
     }
 }
@@ -178,7 +178,7 @@ fn a_finding_is_the_cause_only_if_its_preconditions_hold_without_injected_bugs()
     assert!(simulation.causes().is_empty());
 }
 
-/// A run whose process exits at this time because of KAFKA-19192. With that bug fixed, a finding causes the same exit after 5 seconds.
+/// A run whose process exits at the given time. With KAFKA-19192 fixed, the same exit occurs at 5 s, caused by a finding.
 struct ExitingRun(Time);
 
 impl Rerunnable for ExitingRun {

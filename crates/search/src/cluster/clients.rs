@@ -48,7 +48,7 @@ impl Clients {
         }
     }
 
-    /// Sometimes returns a delay after which to inject a fault on the leader, so that a voter change stays uncommitted.
+    /// For one voter change in three, returns a short delay after which to inject a fault on the leader, to interrupt the change.
     pub(super) fn fault_delay(&mut self, request: Option<&ClientAction>) -> Option<Time> {
         let changes_voters = matches!(
             request,

@@ -142,12 +142,11 @@ impl Cluster {
         self.director.record(Timing::RunFor(duration).into());
     }
 
-    /// Advances time until `until` holds, but at most by `timeout`, and returns whether it holds. The script records
-    /// only the elapsed time.
+    /// Advances time until `until` holds, at most by `timeout`, and returns whether it holds. The script records only the elapsed time.
     pub fn run_until(&mut self, timeout: Time, until: impl FnMut(&Run) -> bool) -> bool {
         let start = self.run.now();
         let is_met = self.advance(start + timeout, until);
-        // Other events at the same moment happen before the next command.
+        // Process the remaining events of this instant, as the recorded `run` command will.
         self.advance(self.run.now(), |_| false);
         let duration = self.run.now().since(start);
         self.director.record(Timing::RunFor(duration).into());
