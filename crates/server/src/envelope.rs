@@ -66,7 +66,7 @@ impl EnvelopeRequest {
         let key = RequestPrefix::decode(&self.request)
             .map_err(|_| Errors::UNSUPPORTED_VERSION)?
             .api_key;
-        // Check only the header fields that are common to all header versions.
+        // Parse the header as non-flexible, to check only the fields that flexible and non-flexible headers share.
         if !KAFKA_APIS.iter().any(|keys| keys.contains(&key))
             || !lenient::has_header(&self.request, Layout::for_version(0, 1))
         {

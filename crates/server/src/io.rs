@@ -87,7 +87,7 @@ impl Output {
 pub(crate) enum Mode {
     #[default]
     Kafka,
-    /// The behaviour of kraftsim 0.1.1, needed to replay recordings made by that version.
+    /// Decodes frames without normalizing them, and skips most of Kafka's validation. Recordings made by kraftsim 0.1.1 need this.
     Strict,
 }
 
@@ -139,7 +139,7 @@ pub struct Step {
 }
 
 impl Step {
-    /// Delivers to the node a message that arrived from `peer` over the connection `id`.
+    /// Delivers to the node a message from `peer`. `id` identifies the incoming request, or the outgoing connection of a response.
     pub(crate) fn deliver(
         &mut self,
         node: &mut Node,

@@ -35,12 +35,11 @@ pub(crate) fn normalize(frame: &Bytes, schema: &StructSchema, layout: Layout) ->
     }
 }
 
-/// Whether the frame begins with a complete header.
 pub(crate) fn has_header(frame: &Bytes, layout: Layout) -> bool {
     Copier::new(frame, layout).copy_header().is_some()
 }
 
-/// Whether the bytes begin with a complete struct.
+/// Whether `bytes` begins with a complete struct of this schema.
 pub(crate) fn has_fields(bytes: &[u8], schema: &StructSchema, layout: Layout) -> bool {
     Copier::new(bytes, layout).copy_fields(schema).is_some()
 }

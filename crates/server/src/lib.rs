@@ -2,8 +2,8 @@
 //! raft and the quorum controller, and no I/O: a driver passes in frames and the time, and gets frames back.
 //!
 //! Reading order: [`Input`] and [`Output`], [`Server`], `apis` (supported versions), `requests` (incoming requests),
-//! `lenient` and `checks` (request normalization and validation),
-//! `cluster` and `envelope` (two RPCs that never reach the node), `client` (outgoing requests).
+//! `lenient` and `checks` (request normalization and validation), `cluster` (`DescribeCluster`),
+//! `envelope` (requests that a broker forwards), `client` (outgoing requests).
 
 mod apis;
 mod checks;

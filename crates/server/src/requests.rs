@@ -47,7 +47,6 @@ struct PendingRequest {
     peer: Option<NodeId>,
 }
 
-/// Whether a request gets an immediate response or is passed to the node.
 enum Route {
     Respond(Bytes),
     ToNode(Box<(PendingRequest, Payload)>),

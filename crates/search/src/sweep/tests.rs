@@ -19,9 +19,9 @@ fn every_point_injects_its_fault() {
         crashes > 30 && sweep.points.len() > 3 * crashes,
         "{crashes}"
     );
-    // A process that crashes in the last second does not start again before the end.
     let play = |scenario: &Scenario| run(scenario, &Options::default(), &mut file_loader(&files));
     let fault_free = play(&scenario).unwrap();
+    // Skip the points in the last second, because a process that crashes then does not restart before the end.
     let restarts_before_end = |point: &&SweepPoint| point.at() + DOWNTIME < fault_free.simulated;
     for point in sweep.points.iter().filter(restarts_before_end).step_by(7) {
         let outcome = play(&sweep.scenario_with_fault(point)).unwrap();

@@ -30,7 +30,6 @@ pub(super) struct ExpectedState {
     /// Every feature that was ever finalized, metadata.version included.
     pub(super) levels: BTreeMap<&'static str, i16>,
     pub(super) voters: BTreeSet<NodeId>,
-    /// The highest id of any controller so far.
     pub(super) highest_controller_id: usize,
     pub(super) has_bootstrap_servers: bool,
     /// The kafka-storage release and the metadata.version level of each `format` command so far.
@@ -242,8 +241,8 @@ impl ExpectedState {
         Some(downgrades)
     }
 
-    /// Records that a node is formatted. Fails for a dynamic quorum at a metadata.version that predates that feature, which some tools
-    /// refuse (KAFKA-19719).
+    /// Records a `format` command. Fails for a dynamic quorum whose metadata.version predates `kraft.version` 1, because some
+    /// releases of kafka-storage refuse that combination (KAFKA-19719).
     fn record_format(&mut self) -> Result<(), Unsupported> {
         let dynamic_quorum_level = self
             .release
@@ -372,7 +371,7 @@ impl ExpectedState {
         require(self.level(feature) >= minimum, error)
     }
 
-    /// Whether Kafka must refuse this update. It can detect an incomplete roll only if controllers register their features.
+    /// Whether Kafka must refuse this update. Kafka can detect an incomplete roll only if controllers register their features.
     fn refuses(&self, update: FeatureLevel) -> bool {
         let feature = if update.sets_metadata_version() {
             METADATA_VERSION

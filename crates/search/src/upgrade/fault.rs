@@ -48,7 +48,7 @@ impl InjectedFault {
                     .extend((1..=count as u32).map(|nth| (old.id(), Moment::DiskOperation(nth))));
             }
         } else {
-            // The journal has the starts, elections, activations and responses, around which a fault does the most harm.
+            // Begin near a journal entry (a start, election, activation or response), where a fault does the most harm.
             let entries = &after.observer().journal()[before.observer().journal().len()..];
             let length = Time::from_millis(rng.range(1_000, 8_000));
             let earlier_by = Time::from_millis(rng.below(2) * 30);
@@ -68,7 +68,7 @@ impl InjectedFault {
                     .clamp(before.now(), after.now());
                 Some((entry.node?, Moment::Period { start, length }))
             }));
-            // A candidate that is cut off before it sends its requests splits the vote, which is rare with pre-vote.
+            // Pre-vote makes split votes rare, so sometimes provoke one: isolate a candidate just before it requests votes.
             let candidate = entries.iter().rfind(|entry| {
                 entry.data == EventData::Role(raft::Role::Candidate) && entry.at > before.now()
             });
@@ -86,7 +86,7 @@ impl InjectedFault {
         }
     }
 
-    /// Picks a target and moment without a trial run, because real Kafka nodes cannot be cloned.
+    /// Picks a random target and moment without running the step first, because real Kafka nodes cannot be cloned.
     pub(super) fn estimate(
         kind: Fault,
         step: Step,

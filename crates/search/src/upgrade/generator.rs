@@ -127,7 +127,7 @@ impl Generator {
         let (from, to) = pick(&mut rng, &self.pairs()?);
         let mut intermediates = self.to.clone();
         intermediates.retain(|release| from.base() < release.base() && release.base() < to.base());
-        // Few attempts are rejected: most of those are dynamic quorums at an old metadata.version.
+        // Retry until a path is valid. Retries are rare, and mostly due to a dynamic quorum at an old metadata.version.
         for _ in 0..10_000 {
             let Ok(state) = ExpectedState::new(self.random_setup(from, &mut rng)) else {
                 continue;
@@ -304,7 +304,7 @@ impl Draft<'_> {
         self.roll_back() && self.rng.chance(2, 3)
     }
 
-    /// Adds up to three feature or voter changes. Each further change has probability `numerator / denominator`.
+    /// Adds up to three feature or voter changes. Before each one, it continues with probability `numerator / denominator`.
     fn add_maintenance(&mut self, numerator: u64, denominator: u64) {
         for _ in 0..3 {
             if !self.rng.chance(numerator, denominator) || !(0..10).any(|_| self.add_change()) {

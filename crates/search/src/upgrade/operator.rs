@@ -269,7 +269,7 @@ impl Operator<'_> {
         }
         self.send_client_request();
         self.stop(&[id])?;
-        // A quorum of three or more must work while one node is down. Some restarts are too quick to show that.
+        // Check that a quorum of three or more is writable while this node is down. Sometimes skip that, to cover quick restarts.
         if self.goal.voters.len() >= 3 && self.rng.chance(2, 3) {
             self.wait([Fact::Writable], QUORUM_LIVENESS)?;
             self.send_client_request();
@@ -326,21 +326,21 @@ impl Operator<'_> {
         Some(())
     }
 
-    fn change_voters(&mut self, request: &ClientAction, goal: Fact) -> Option<()> {
+    fn change_voters(&mut self, request: &ClientAction, membership: Fact) -> Option<()> {
         self.send_client_request();
-        self.send_with_retries(request, &goal.clone().into())?;
-        self.wait([goal], QUORUM_LIVENESS)
+        self.send_with_retries(request, &membership.clone().into())?;
+        self.wait([membership], QUORUM_LIVENESS)
     }
 
-    fn update(&mut self, update: FeatureLevel, change: UpgradeType, code: &str) -> Option<()> {
+    fn update(&mut self, update: FeatureLevel, change: UpgradeType, expected: &str) -> Option<()> {
         let level = update.level_name();
         let request = update_feature(update.feature, &level, change, Execution::Apply);
-        let mut changes = self.feature_level_facts();
-        changes.retain(|level| !self.cluster.run.holds(&level.clone().into()));
+        let mut pending_levels = self.feature_level_facts();
+        pending_levels.retain(|level| !self.cluster.run.holds(&level.clone().into()));
         self.send_client_request();
-        self.send_with_retries(&request, &response_is(code).into())?;
+        self.send_with_retries(&request, &response_is(expected).into())?;
         self.wait(
-            [response_is(code)].into_iter().chain(changes),
+            [response_is(expected)].into_iter().chain(pending_levels),
             QUORUM_LIVENESS,
         )?;
         self.send_client_request();
@@ -357,15 +357,15 @@ impl Operator<'_> {
         self.wait([response_is("NONE")], QUORUM_LIVENESS)
     }
 
-    /// Sends a request until it succeeds or `goal` holds, but only a few times. The caller checks the result.
-    fn send_with_retries(&mut self, request: &ClientAction, goal: &Condition) -> Option<()> {
+    /// Sends a request until it succeeds or `done` holds, at most once per backoff. The caller checks the result.
+    fn send_with_retries(&mut self, request: &ClientAction, done: &Condition) -> Option<()> {
         for backoff in BACKOFFS_MS {
             if !self.cluster.run.holds(&Fact::Writable.into()) {
                 self.wait([Fact::Writable], QUORUM_LIVENESS)?;
             }
             self.cluster.perform(request.clone());
             self.wait([Fact::REQUESTS_COMPLETED], CATCH_UP_LIVENESS)?;
-            if self.cluster.run.holds(goal) || self.cluster.run.holds(&response_is("NONE").into()) {
+            if self.cluster.run.holds(done) || self.cluster.run.holds(&response_is("NONE").into()) {
                 break;
             }
             self.cluster.run_for(Time::from_millis(backoff));

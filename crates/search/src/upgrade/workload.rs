@@ -84,7 +84,7 @@ pub(super) fn random_request(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
     Some(MetadataRequests { rng, image }.generate(kind))
 }
 
-/// Requests that re-register the scripted brokers, which have no process for a roll to upgrade, with the leader's features.
+/// Requests that re-register the scripted brokers with the leader's features. They have no process, so a roll does not upgrade them.
 pub(super) fn broker_reregistrations(run: &Run) -> Vec<ClientAction> {
     let requests = SCRIPTED_BROKERS.into_iter().filter_map(|broker| {
         let registration = run.leading_process()?.image().cluster().broker(broker)?;
