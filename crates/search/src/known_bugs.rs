@@ -138,9 +138,9 @@ impl Rerunnable for RerunnableScenario<'_> {
     }
 
     fn may_reach(&self, bug: &KnownBug) -> bool {
-        let is_removed = |id: &String| Rules::known_bug(id) == Ok(bug.id);
+        let is_the_bug = |id: &String| Rules::known_bug(id) == Ok(bug.id);
         (!bug.affects.is_empty() || self.injected_bugs().any(|id| id == bug.id))
-            && !self.options.bug_overrides().without.iter().any(is_removed)
+            && !self.options.bug_overrides().without.iter().any(is_the_bug)
     }
 
     fn loses_unsynced_tail(&self) -> bool {

@@ -118,7 +118,8 @@ impl Script {
         Script { commands }
     }
 
-    /// Replaces all waits with one `run` up to `end`; `None` if an action lies between them.
+    /// Replaces all waits with one `run` up to `end`, and drops what is scheduled later. Returns `None` if there is no wait, or if a
+    /// command that is neither a wait nor scheduled with `at` follows the first one.
     pub(super) fn with_one_run(&self, end: Time) -> Option<Self> {
         let mut remaining = self.commands.clone();
         let first = remaining.iter().position(is_wait)?;
@@ -229,7 +230,7 @@ impl Script {
         Script { commands }
     }
 
-    /// Replaces the `mend` (restores one link) at `index` with `heal` (restores all), and removes the others; `None` if it is no `mend`.
+    /// If the command at `index` is a `mend` (restores one link), replaces it with `heal` (restores all) and drops every other `mend`.
     fn with_heal_at(&self, index: usize) -> Option<Self> {
         let is_mend = |command: &Command| {
             let action = action_of(command);
@@ -248,9 +249,9 @@ impl Script {
     }
 
     pub(super) fn without_jitter(&self) -> Self {
-        let is_delays =
+        let is_jitter =
             |command: &Command| matches!(command, Command::Declaration(Declaration::RandomDelays));
-        self.without(0..self.len(), is_delays)
+        self.without(0..self.len(), is_jitter)
     }
 
     /// Removes the lines that disable the known `MetadataDelta` bugs; `None` if there are none, or if a command could trigger such a bug.

@@ -97,15 +97,16 @@ pub fn shrink_until(
         let trial = run(&script, (end, u64::MAX, version), files)?;
         Ok::<_, Problem>((FailingRun::of(&trial, end), version))
     };
-    // Prefer version 1 of the scenario language, in which commands may fail. Fall back to the declared one, which reports more exits.
+    // Prefer version 1 of the scenario language, which tolerates commands without effect, unless that would turn off the `strict`
+    // checks. If the violation does not occur there, use the declared version, which also reports unexpected process exits.
     let declared = scenario.version().unwrap_or(1);
-    let lowest = if scenario.has_default(VersionDefault::Strict) {
+    let preferred = if scenario.has_default(VersionDefault::Strict) {
         declared
     } else {
         1
     };
-    let (failing_run, version) = match run_original(lowest)? {
-        (None, _) if declared > lowest => run_original(declared)?,
+    let (failing_run, version) = match run_original(preferred)? {
+        (None, _) if declared > preferred => run_original(declared)?,
         failing_run => failing_run,
     };
     let Some(failing_run) = failing_run else {
@@ -191,7 +192,6 @@ fn run(
     )
 }
 
-/// Finds the files of `load` commands in memory.
 pub(super) fn file_loader(files: &InputFiles) -> impl FnMut(&str) -> Result<Files, String> + '_ {
     |path| {
         let files = files.get(path).cloned();
@@ -219,7 +219,7 @@ impl Search<'_> {
     fn minimize(&mut self) {
         if self.removable == Removable::Faults {
             self.remove_ranges();
-            return self.remove_no_op_commands();
+            return self.remove_commands_without_effect();
         }
         self.end_at_failure();
         self.reduce_randomness();
@@ -262,7 +262,6 @@ impl Search<'_> {
         accepted
     }
 
-    /// Runs a script. Returns `None` unless it reproduces the original failure.
     fn reproduce(&self, script: &Script, max_events: u64) -> Option<FailingRun> {
         if self.requires_intact_majority && !majority_keeps_its_disks(script) {
             return None;
@@ -298,7 +297,7 @@ impl Search<'_> {
         }
     }
 
-    fn remove_no_op_commands(&mut self) {
+    fn remove_commands_without_effect(&mut self) {
         for at in (0..self.script.len()).rev() {
             let max_events = self.failing_run.events;
             let Some(event_budget) = self.event_budget.checked_sub(max_events) else {

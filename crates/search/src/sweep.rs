@@ -160,7 +160,7 @@ impl<'a> Sweep<'a> {
         })
     }
 
-    /// The liveness property that does not hold after the scenario even without a fault. No run with a fault has to satisfy it.
+    /// The liveness property, if any, that the scenario leaves unmet even without a fault. Runs with a fault are exempt from it.
     pub fn unmet_liveness_property(&self) -> Option<&'static str> {
         self.recovery.unmet_property()
     }
@@ -224,7 +224,7 @@ impl<'a> Sweep<'a> {
             return self.run_with_recovery(point, Restart::Never, 0, options);
         };
         let trial = self.run_with_recovery(point, Restart::At(at + DOWNTIME), 0, options);
-        // `Removable::Faults` identifies the liveness violations.
+        // `Removable::of` returns `Faults` exactly for liveness violations.
         let has_no_safety_violation = trial
             .outcome
             .iter()

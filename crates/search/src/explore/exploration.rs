@@ -35,7 +35,6 @@ pub struct ImpossibleSelection {
     voters: u64,
 }
 
-/// The source of a seed's run: a built-in profile, or a user-defined one (a recipe).
 #[derive(Clone, Debug)]
 enum RunSource {
     Profile(Profile),
@@ -136,16 +135,17 @@ impl Exploration {
     pub fn run_seed(&self, seed: u64) -> SeedOutcome {
         let mut outcome = self.run(seed);
         if !outcome.script.iter().any(delta_bugs::is_deletion) {
+            // Only deleting a topic or a SCRAM user triggers the `MetadataDelta` bugs, so drop the lines that disable them.
             outcome
                 .script
                 .retain(|command| !delta_bugs::is_removal(command));
-        } else if !self.removed_delta_bugs().is_empty() {
+        } else if !self.disabled_delta_bugs().is_empty() {
             outcome.skip(invariants::Skip::DeltaBugs);
         }
         outcome
     }
 
-    fn removed_delta_bugs(&self) -> Vec<String> {
+    fn disabled_delta_bugs(&self) -> Vec<String> {
         match self.source {
             RunSource::Profile(Profile::Limits) => Vec::new(),
             _ => delta_bugs::bugs_to_disable(&self.rules, &self.bugs),
@@ -201,18 +201,18 @@ impl Exploration {
 
     /// Returns a copy in which the bugs `without` are fixed, and whose runs stop at `horizon`.
     pub(super) fn variant(&self, without: &[&str], horizon: Time, schedule: Option<u64>) -> Self {
-        let mut fixed = Exploration {
+        let mut variant = Exploration {
             horizon,
             schedule,
             ..self.clone()
         };
         for id in without {
-            fixed.bugs.without.push((*id).to_owned());
-            for rules in &mut fixed.rules {
+            variant.bugs.without.push((*id).to_owned());
+            for rules in &mut variant.rules {
                 *rules = rules.without(id).expect("the id is that of a known bug");
             }
         }
-        fixed
+        variant
     }
 
     /// The same exploration, with `jar_release` on every node that runs Kafka jars.
@@ -244,7 +244,7 @@ impl Exploration {
     ) -> ClusterShape {
         let overrides = (self.selection.quorum.or(quorum), self.selection.voters);
         let mut bugs = self.bugs.clone();
-        bugs.without.extend(self.removed_delta_bugs());
+        bugs.without.extend(self.disabled_delta_bugs());
         let mut shape = ClusterShape::random(seed, voter_counts, (&self.rules, &bugs), overrides);
         shape.horizon = self.horizon;
         shape.world_seed = seed.wrapping_add(self.schedule.unwrap_or(0) << 32);
@@ -320,7 +320,7 @@ impl Exploration {
             let length = *rng.pick(&[15, 15, 70]).expect("the list is not empty");
             let length = Time::from_secs(length);
             let now = cluster.run.now();
-            let mut pending_voter = None;
+            let mut voter_with_stale_address = None;
             match moved_voter {
                 None => {
                     cluster.director.begin_administration(now, administration);
@@ -333,12 +333,12 @@ impl Exploration {
                         cluster.director.begin_administration(now, administration);
                         cluster.run_for(rest);
                     } else {
-                        pending_voter = Some(id);
+                        voter_with_stale_address = Some(id);
                     }
                 }
             }
             recovered_in = liveness::check_recovery(&mut cluster);
-            if let Some(id) = pending_voter.filter(|_| recovered_in.is_some()) {
+            if let Some(id) = voter_with_stale_address.filter(|_| recovered_in.is_some()) {
                 recovered_in = membership::check_address_update(&mut cluster, id).and(recovered_in);
             }
             if recovered_in.is_some() {

@@ -19,7 +19,7 @@ pub(super) const CLUSTER_RECOVERS: &str = "LIVE-1";
 pub(super) const ALL_CATCH_UP: &str = "LIVE-3";
 pub(super) const PROMPTNESS: &str = "LIVE-4";
 
-/// `ControllerRegistrationManager` doubles its backoff up to 120 s, and each attempt times out after 5 s.
+/// `ControllerRegistrationManager` doubles its backoff up to 120 s, plus 2% jitter.
 const MAX_REGISTRATION_BACKOFF: Time = Time::from_secs(123);
 const REGISTRATION_TIMEOUT: Time = Time::from_secs(5);
 /// `request.timeout.ms` of Kafka's tools.
@@ -46,12 +46,11 @@ impl Cluster {
     }
 }
 
-/// Ends all faults, and returns the time until the cluster has recovered. A timeout returns `None` and violates LIVE-1.
 pub(super) fn check_recovery(cluster: &mut Cluster) -> Option<Time> {
     heal_and_recover(cluster, Some(CLUSTER_RECOVERS))
 }
 
-/// Ends all faults, and returns the time until the cluster has recovered. A timeout returns `None` and violates `invariant`.
+/// Ends all faults, and returns the time until the cluster has recovered. A timeout returns `None` and violates `invariant`, if given.
 pub(super) fn heal_and_recover(cluster: &mut Cluster, invariant: Option<&str>) -> Option<Time> {
     cluster.director.end_faults(&cluster.run);
     let start = cluster.run.now();
@@ -79,7 +78,7 @@ pub(super) fn greater_than(offset: i64) -> Count {
 }
 
 /// The time limit for catching up: three rounds of timeouts, because a node may fail to find the leader in the first two,
-/// plus the registration backoff, which is at most the age of the run.
+/// plus one admin request, one controller registration, and the registration backoff, which is at most the age of the run.
 fn catch_up_bound(cluster: &Cluster) -> Time {
     let round_ms_of = |machine: &world::Machine| {
         let quorum = &machine.config().server().quorum;
@@ -165,8 +164,8 @@ pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
     cluster.wait(caught_up, catch_up_bound(cluster), Some(ALL_CATCH_UP))
 }
 
-/// Checks that every node catches up, and returns the outcome. Unless this wait fails, it does not count towards the hash and the
-/// counters, so that existing seeds keep their hashes. Its commands go to [`SeedOutcome::tail`].
+/// Waits until every node catches up, and returns the outcome. If the wait adds no violation, it is excluded from the hash and the
+/// counters, which keeps the hashes of stored seeds stable, and its commands go to [`SeedOutcome::tail`].
 pub(super) fn finish_run(
     mut cluster: Cluster,
     seed: u64,
@@ -199,8 +198,8 @@ fn settled_leader(cluster: &mut Cluster) -> Option<NodeId> {
 pub(super) fn check_prompt_commit(cluster: &mut Cluster) -> Option<Time> {
     // The fetch requests of older releases carry no high watermark, so followers learn of a commit only with the next data.
     let delays_commits = |machine: &world::Machine| {
-        let published = machine.rules().release.base().rules();
-        published.raft.high_watermark_news == HighWatermarkPropagation::WithNextData
+        let base_rules = machine.rules().release.base().rules();
+        base_rules.raft.high_watermark_news == HighWatermarkPropagation::WithNextData
     };
     if cluster.machines().any(delays_commits) {
         cluster.skip(Skip::Promptness);

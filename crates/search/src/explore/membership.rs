@@ -72,14 +72,13 @@ fn has_new_address(id: NodeId) -> Fact {
     Fact::VoterAt(Spanned::unspanned(id), NEW_PORT)
 }
 
-/// Waits until the voter set contains the new address of a voter, but at most for `length`. Returns the rest of this time, or `None`
-/// after a timeout.
+/// Waits at most `timeout` until the voter set contains the new address of `id`. Returns the time left, or `None` if it runs out.
 ///
 /// Other changes of the voters must wait: while the voter that moved is unreachable, they could leave a quorum without a majority.
-pub(super) fn wait_for_address(cluster: &mut Cluster, id: NodeId, length: Time) -> Option<Time> {
+pub(super) fn wait_for_address(cluster: &mut Cluster, id: NodeId, timeout: Time) -> Option<Time> {
     let (start, condition) = (cluster.run.now(), has_new_address(id).into());
-    let is_updated = cluster.run_until(length, |run| run.holds(&condition));
-    is_updated.then(|| length.since(cluster.run.now().since(start)))
+    let is_updated = cluster.run_until(timeout, |run| run.holds(&condition));
+    is_updated.then(|| timeout.since(cluster.run.now().since(start)))
 }
 
 /// Checks that the voter set gets the new address of `id`. Releases up to 4.0 are skipped: their followers send the update only while no
@@ -97,7 +96,7 @@ fn uses_bootstrap_servers(rules: &Rules) -> bool {
 }
 
 /// Whether the leader is missing from the bootstrap servers of some node. Up to 4.1, an observer that loses such a leader never
-/// finds it again. This only affects a static quorum, whose configurations do not list all nodes.
+/// finds it again. This only affects a quorum that started out static, because its configurations list only the initial voters.
 fn is_leader_undiscoverable(cluster: &Cluster) -> bool {
     let (leader, spec) = (cluster.run.leader(), cluster.run.spec());
     let mut machines = cluster.machines();

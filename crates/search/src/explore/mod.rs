@@ -3,9 +3,9 @@
 //! This module does not deal with threads, progress or the real clock. The caller decides how many seeds run in parallel, and in
 //! which order they are reported.
 //!
-//! Every run stays within a *fault contract*, so that a violation is always a bug in the software: only a minority of the voters
-//! ever loses unsynced data, and a disk is only lost while every other voter has the whole log. In a fault-free phase at the end, a
-//! controller must become active (LIVE-1).
+//! Unless its [`Recipe`] opts out, a run stays within a *fault contract*, so that a violation is always a bug in the software: only a
+//! minority of the voters ever loses unsynced data, and a disk is only lost while every other voter has the whole log. In a fault-free
+//! phase at the end, a controller must become active (LIVE-1).
 //!
 //! Reading order: [`Exploration`] (runs one seed of a profile), [`Profile`], [`Recipe`] (a profile from a file), `cluster` (the generated
 //! cluster and its fault injection), [`Situation`] (the failure patterns of profile `quorum`), `situation_runner` (sets up a situation and

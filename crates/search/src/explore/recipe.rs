@@ -67,7 +67,7 @@ pub enum RecipeError {
 /// The maximum number of voters, and of observers.
 const MAX_VOTERS: u64 = 9;
 /// The maximum length of the fault phase, and of a pause between faults: one hour.
-const MAX_MS: u64 = 3_600_000;
+const MAX_TIME_MS: u64 = 3_600_000;
 
 impl Recipe {
     /// Checks the numbers and the names of the faults.
@@ -104,9 +104,9 @@ impl Recipe {
         let what = "the shortest time with faults, in ms,";
         check("faults-for", what, min_ms, 0, max_ms)?;
         let what = "the longest time with faults, in ms,";
-        check("faults-for", what, max_ms, 0, MAX_MS)?;
+        check("faults-for", what, max_ms, 0, MAX_TIME_MS)?;
         let what = "the longest pause between faults, in ms,";
-        check("max-pause", what, self.longest_pause_ms, 100, MAX_MS)?;
+        check("max-pause", what, self.longest_pause_ms, 100, MAX_TIME_MS)?;
         check("faults", "the sum of all weights", weights.sum(), 0, 1_000)
     }
 

@@ -50,16 +50,16 @@ impl Situation {
             Situation::FirstElection => Some(Time::ZERO),
             Situation::LeaderKilled => {
                 cluster.crash_without_restart(leader);
-                recover_without(cluster, leader)
+                restart_after_failover(cluster, leader)
             }
             Situation::LeaderStopped => {
                 cluster.director.disable_restart(leader);
                 cluster.act(ProcessAction::Stop(Nodes::single(leader), None));
-                recover_without(cluster, leader)
+                restart_after_failover(cluster, leader)
             }
             Situation::AllKilled => kill_all(cluster, &mut rng),
             Situation::LeaderCutOff => {
-                isolate_leader(cluster, leader)?;
+                isolate_until_progress(cluster, leader)?;
                 await_progress_on_all(cluster)
             }
             Situation::Split => split(cluster, &mut rng),
@@ -72,9 +72,9 @@ impl Situation {
                 check_stable_leader(cluster, leader)
             }
             Situation::TwoLeadersInARow => {
-                isolate_leader(cluster, leader)?;
+                isolate_until_progress(cluster, leader)?;
                 let second = cluster.run.leader().unwrap_or(leader);
-                isolate_leader(cluster, second)?;
+                isolate_until_progress(cluster, second)?;
                 await_progress_on_all(cluster)
             }
             Situation::DiskLost => replace_random_disk(cluster, leader, &mut rng),
@@ -82,8 +82,7 @@ impl Situation {
     }
 }
 
-/// Keeps the leader's process down until the others make progress, and then restarts it.
-fn recover_without(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
+fn restart_after_failover(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     let rest = cluster.others(leader);
     let elapsed = await_progress(cluster, &rest);
     cluster.allow_restart(leader, Time::ZERO);
@@ -104,8 +103,7 @@ fn kill_all(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     await_progress(cluster, restarted)
 }
 
-/// Isolates the leader until the others make progress.
-fn isolate_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
+fn isolate_until_progress(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     cluster.act(NetworkAction::Isolate(Nodes::single(leader)));
     let rest = cluster.others(leader);
     let elapsed = await_progress(cluster, &rest);

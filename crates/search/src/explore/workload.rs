@@ -14,11 +14,11 @@ pub const DEFAULT_VOTERS: u64 = 3;
 /// A benchmark: the same work for every seed, with all invariants checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Workload {
-    /// Starts three newly formatted controllers, and runs until one is active and all are registered.
+    /// Starts newly formatted controllers (three by default), and runs until one is active and all are registered.
     Activate3,
-    /// Three controllers for 120 simulated seconds, without faults.
+    /// Runs the controllers (three by default) for 120 simulated seconds, without faults.
     Idle3,
-    /// Three controllers for ten simulated hours, without faults.
+    /// Like `Idle3`, for ten simulated hours.
     Long,
     /// Every [`Situation`] except the lost disk, with the timing and load of Kafka's `RaftEventSimulationTest`.
     Rig,
@@ -34,7 +34,7 @@ pub struct RunMetrics {
 }
 
 impl RunMetrics {
-    /// The measurements of one seed.
+    /// Copies the counters and the hash from `outcome`.
     pub fn of(outcome: &SeedOutcome) -> Self {
         RunMetrics {
             events: outcome.events,
