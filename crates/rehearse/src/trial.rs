@@ -67,7 +67,7 @@ impl Trial {
         self.led_by.values().sum::<usize>() == self.runs
     }
 
-    /// Whether every run has a leader that all nodes follow, and loses nothing.
+    /// Whether every run loses nothing, and ends with no unhealthy node and a leader that has a metadata.version.
     pub fn is_healthy(&self) -> bool {
         self.always_has_leader()
             && self.without_version == 0
@@ -75,7 +75,7 @@ impl Trial {
             && !self.has_losses()
     }
 
-    /// Whether every run ends with a leader that has a metadata.version, and something improved on `before`, the trial without recovery.
+    /// Whether every run ends with a leader that has a metadata.version, and this trial beats `before`, the trial without recovery.
     pub fn improves_on(&self, before: &Trial) -> bool {
         let has_improved = !before.always_has_leader()
             || before.without_version > 0

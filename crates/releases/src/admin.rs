@@ -27,7 +27,7 @@ pub struct AdminRules {
     pub refuses_large_deletion: bool,
     /// Whether `CreateTopics` limits the number of new partitions before assigning replicas.
     pub limits_new_topics: bool,
-    /// Whether `CreatePartitions` limits the number of new partitions too, as in 4.3.2 and 4.4.0.
+    /// Whether `CreatePartitions` also limits the number of new partitions, as it does since 4.3.2 and 4.4.0.
     pub limits_new_partitions: bool,
     /// Whether a random `Uuid` is regenerated if its text has a dash anywhere, not only at the start (`clients/…/common/Uuid.java`).
     pub ids_have_no_dash: bool,

@@ -42,7 +42,7 @@ impl BrokerPath {
         run_in(&path, self.topology, seed, bugs, invariants)
     }
 
-    /// Extends the path with a topic, a roll of the brokers for each controller roll, and the brokers in each restart.
+    /// The path with broker steps added: it first creates a topic, and every roll or restart also covers the brokers.
     /// `legs` are the steps of a path, and `trouble` is the fault injected during a step.
     fn with_broker_steps(&self) -> Path {
         let without_fault = |step| PathStep {

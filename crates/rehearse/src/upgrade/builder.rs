@@ -35,7 +35,7 @@ pub struct PathBuilder {
 }
 
 impl Path {
-    /// Begins a path: a static quorum of three, formatted by and started on this release, with no fault (`trouble`) or steps (`legs`).
+    /// Begins a path: a static quorum of three, formatted by and started on `release`, with no fault (`trouble`) or steps (`legs`).
     pub fn builder(release: Release) -> PathBuilder {
         let path = Path {
             quorum: QuorumKind::Static,

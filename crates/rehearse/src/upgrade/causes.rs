@@ -26,9 +26,9 @@ fn is_known_bug(cause: &str) -> bool {
 }
 
 impl Outcome {
-    /// Whether the cluster ended in the requested state, or in a state that an unsupported step excuses. The step excuses what
-    /// [`UnsupportedOperation::allows`] accepts, if the cluster was healthy before it and it explains every process exit. This does
-    /// not include the audit, a second run that checks the metadata against a model: see [`Path::verify`](super::Path::verify).
+    /// Whether the cluster ended in the requested state, or in one that an unsupported step [allows](UnsupportedOperation::allows).
+    /// In the second case, the cluster must have been healthy before the first such step, and such steps must explain every process exit.
+    /// This omits the audit, a second run that checks the metadata against a model: see [`Path::verify`](super::Path::verify).
     pub fn is_expected(&self) -> bool {
         self.failures().is_empty()
     }
@@ -45,7 +45,7 @@ impl Outcome {
             return Vec::new();
         }
         let mut unsupported = self.path.unsupported_operations();
-        // A static voter remains a voter after a request to remove it, so later steps can do more harm than intended.
+        // Kafka refuses voter changes in a static quorum, so also collect the steps that are unsupported without those changes.
         let (mut without_static_changes, mut phase) = (self.path.clone(), 0);
         without_static_changes.steps_mut().retain(|_| {
             phase += 1;
@@ -53,17 +53,19 @@ impl Outcome {
         });
         unsupported.extend(without_static_changes.unsupported_operations());
         let phases = &self.rehearsal.phases;
-        let is_excused = unsupported
+        let was_healthy_before = unsupported
             .first()
             .is_some_and(|(first, _)| self.is_healthy_before(*first));
         let excusing_operations = || {
             unsupported
                 .iter()
                 .map(|(_, operation)| *operation)
-                .filter(|_| is_excused)
+                .filter(|_| was_healthy_before)
         };
         // An unsupported step excuses only the harm that it does without the injected bugs.
-        let baseline = is_excused.then(|| self.without_injected_bugs()).flatten();
+        let baseline = was_healthy_before
+            .then(|| self.without_injected_bugs())
+            .flatten();
         let baseline = baseline.as_ref().unwrap_or(self);
         let baseline_failures = failures_of(&baseline.rehearsal);
         let mut failures = failures_of(&self.rehearsal);
@@ -173,10 +175,10 @@ impl Outcome {
 
     /// The known causes of all failures; `None` if any failure has none.
     fn find_causes(&self, remaining_depth: usize) -> Option<Vec<&'static str>> {
-        let run = self.evidence();
+        let evidence = self.evidence();
         let mut all = Vec::new();
-        for ((failure, _), mut ids) in run.failures.iter().zip(causes(self, &run)) {
-            // The rest of the path can fail for a reason that these bugs have hidden.
+        for ((failure, _), mut ids) in evidence.failures.iter().zip(causes(self, &evidence)) {
+            // Accept these bugs as the cause only if a rerun with them fixed passes, or fails for other known causes.
             let is_rest_explained = |bugs: &[&str]| {
                 remaining_depth > 0
                     && self
@@ -190,7 +192,7 @@ impl Outcome {
             if ids.is_empty() {
                 ids = self.causes_before_reformat_during_outage(failure, remaining_depth)?;
                 if !ids.iter().any(|id| is_known_bug(id)) {
-                    ids.extend(bugs_that_exit_first(self, &run, failure));
+                    ids.extend(bugs_that_exit_first(self, &evidence, failure));
                 }
             }
             ids.retain(|cause| !all.contains(cause));
@@ -257,7 +259,7 @@ impl Rerunnable for Outcome {
         summary.preconditions_at(at, failure.exit)
     }
 
-    /// The ids of the injected bugs and the rule overrides.
+    /// The ids of the injected bugs and of the rules that the path's releases override.
     fn additions(&self) -> Vec<&'static str> {
         let ids = self.bug_overrides().with.iter();
         let added = ids.filter_map(|id| Rules::known_bug(id).ok());

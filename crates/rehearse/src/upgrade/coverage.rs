@@ -13,7 +13,7 @@ pub struct Transition {
     /// The release before the step. For the first start, it is the release of `kafka-storage`.
     pub from: Release,
     pub to: Release,
-    /// One of [`STEPS`].
+    /// The kind of step. In a generated path, it is one of [`STEPS`].
     pub step: &'static str,
     /// The fault that fired, if any: one of [`fault_names`], such as `crash at sync of quorum-state`.
     pub trouble: Option<String>,
@@ -30,7 +30,7 @@ pub const STEPS: [&str; 7] = [
     "reformat",
 ];
 
-/// The faults that can be injected during a step of a generated path.
+/// The names of the faults that can be injected during a step of a generated path.
 pub fn fault_names() -> Vec<String> {
     let crashes = CRASH_POINTS.iter();
     let crashes = crashes.map(|(operation, file)| crash_name(*operation, file));

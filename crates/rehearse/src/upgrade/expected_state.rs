@@ -136,15 +136,14 @@ impl ExpectedState {
     fn check_voter_change(&self, is_possible: bool) -> Result<(), UnsupportedOperation> {
         if self.facts.level(KRAFT_VERSION) == 0 {
             Err(UnsupportedOperation::StaticVoters)
-        } else if !is_possible || self.has_no_majority() {
+        } else if !is_possible || self.is_majority_lost() {
             Err(UnsupportedOperation::ImpossibleVoters)
         } else {
             Ok(())
         }
     }
 
-    /// Whether so many voters lost their directories that the others are not a majority.
-    fn has_no_majority(&self) -> bool {
+    fn is_majority_lost(&self) -> bool {
         let voters = self.facts.voters.len();
         voters - self.wiped_voters.len() <= voters / 2
     }
@@ -157,7 +156,7 @@ impl ExpectedState {
             return Ok(());
         }
         self.wiped_voters.insert(id);
-        if self.has_no_majority() {
+        if self.is_majority_lost() {
             return Err(UnsupportedOperation::MajorityLost);
         }
         if self.facts.level(KRAFT_VERSION) == 0 {

@@ -47,10 +47,10 @@ pub(super) fn failures_of(rehearsal: &Rehearsal) -> Vec<(Failure, Time)> {
         .flat_map(|phase| phase.nodes.values());
     for reason in nodes.filter_map(|node| node.exit) {
         let failure = Failure::unlabelled("exit", Symptom::ProcessExits, Some(reason));
-        if failures.iter().any(|(known, _)| *known == failure) {
+        if failures.iter().any(|(existing, _)| *existing == failure) {
             continue;
         }
-        // Keep the first exit for each set of preconditions of known failures, because each needs its own explanation.
+        // Exits under different preconditions can have different known causes, so keep the first exit for each set of preconditions.
         let mut times = BTreeMap::new();
         for exit in &rehearsal.check_summary.process_exits {
             if exit.violation.breach.exit_reason() == Some(reason) {

@@ -114,7 +114,7 @@ impl Generator<'_> {
         Some(path)
     }
 
-    /// Returns whether the scope allows a step. It allows at most one unsupported step per path, which this records.
+    /// Returns whether the scope allows a step. Admitting an unsupported step uses up the path's allowance of one.
     fn try_admit(&mut self, is_supported: bool) -> bool {
         if is_supported {
             return true;

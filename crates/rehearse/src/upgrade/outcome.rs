@@ -124,8 +124,8 @@ impl OutcomeKind {
 fn is_explained_by_refusal(path: &Path, rehearsal: &Rehearsal) -> bool {
     let mut candidates = vec![ExpectedState::formatted(path)];
     for (entry, phase) in path.steps().iter().zip(&rehearsal.phases[1..]) {
-        // A failed step may or may not have taken effect (a timeout), so both states stay possible. A step without a response
-        // has succeeded if a controller is active.
+        // A failed step may or may not have taken effect (a timeout), so both states stay possible. A step without a response code
+        // counts as successful if a controller is active.
         let succeeded = phase
             .codes
             .last()
@@ -189,13 +189,13 @@ impl UnsupportedOperation {
 
 /// Runs a path with a seed, which determines delays, elections and pauses between starts.
 ///
-/// This skips the audit: a second run that changes metadata, compares it with a reference model, and checks the strict properties.
+/// This skips the audit: a second run that changes metadata, compares it with a reference model, and enables stricter checks.
 /// [`Path::verify`] includes it, and `kraftsim::property` has paths with more steps and faults.
 pub fn run(path: &Path, seed: u64) -> Outcome {
     run_with(path, seed, &BugOverrides::default())
 }
 
-/// Like [`run`], with known bugs injected or fixed. It misses those that only the audit shows: see [`Path::verify`].
+/// Like [`run`], with known bugs injected or fixed. It misses bugs that only the audit detects: see [`Path::verify`].
 ///
 /// # Panics
 ///

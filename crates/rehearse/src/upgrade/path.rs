@@ -91,17 +91,17 @@ impl Path {
 
     /// Every release on the path, including that of `kafka-storage`.
     pub fn releases(&self) -> BTreeSet<Release> {
-        let changed = self.steps().iter().flat_map(|entry| match &entry.step {
+        let of_steps = self.steps().iter().flat_map(|entry| match &entry.step {
             Step::Restart(changes, _) | Step::Roll(changes, _) => {
                 changes.releases.values().copied().collect()
             }
             Step::RollBrokers(release) | Step::Start(_, release) => vec![*release],
             _ => Vec::new(),
         });
-        changed.chain([self.tool, self.start.release]).collect()
+        of_steps.chain([self.tool, self.start.release]).collect()
     }
 
-    /// The faults, each with the number of its phase.
+    /// The faults, each with the number of its phase: 0 is the first start, and 1 the first step.
     pub(super) fn faults(&self) -> impl Iterator<Item = (usize, &PhaseFault)> {
         let step_faults = self.steps().iter().map(PathStep::fault);
         let all = std::iter::once(self.start.fault()).chain(step_faults);

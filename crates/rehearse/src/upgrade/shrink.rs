@@ -1,5 +1,3 @@
-//! Shrinks a path that fails.
-
 use std::collections::BTreeSet;
 
 use records::NodeId;

@@ -11,24 +11,24 @@ fn an_exported_scenario_replays_with_the_same_hash() {
     {
         let outcome = run(&Path::generate(seed, scope), seed);
         let text = outcome.scenario().to_string();
-        let scenario = parse(&text).expect("a path's run can be read again");
+        let scenario = parse(&text).expect("the exported scenario should parse");
         let replayed = playback::run(&scenario, &Options::default(), &mut |_| {
-            unreachable!("no file is named")
+            unreachable!("the scenario refers to no file")
         });
-        let replayed = replayed.expect("a path's run can be run again");
+        let replayed = replayed.expect("the exported scenario should run");
         assert_eq!(replayed.hash, outcome.rehearsal.hash, "seed {seed}: {text}");
     }
 }
 
 #[test]
 fn simpler_paths_are_smaller_and_stay_supported() {
-    let length = |path: &Path| path.to_string().len();
+    let text_len = |path: &Path| path.to_string().len();
     for seed in 0..200 {
         let path = Path::generate(seed, Scope::Supported);
         assert_eq!(path.expected_state().1, None, "{path}");
         for simpler in path.simpler() {
             assert_eq!(simpler.expected_state().1, None, "{simpler}");
-            assert!(length(&simpler) <= length(&path), "{simpler} of {path}");
+            assert!(text_len(&simpler) <= text_len(&path), "{simpler} of {path}");
         }
     }
 }

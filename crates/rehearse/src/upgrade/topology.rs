@@ -1,5 +1,3 @@
-//! The brokers of an upgrade path.
-
 use std::fmt;
 
 use determinism::Rng;

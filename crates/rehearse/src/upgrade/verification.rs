@@ -41,8 +41,8 @@ impl JudgedOutcome {
         summary.exits.clear();
         summary.process_exits.clear();
         result.judgement = Judgement::of(&violations, summary, checker.policy());
-        let added = &result.outcome.bug_overrides().with;
-        result.judgement.attribute(Status::Failed, added, |failed| {
+        let bugs = &result.outcome.bug_overrides().with;
+        result.judgement.attribute(Status::Failed, bugs, |failed| {
             vec![result.causes.clone(); failed.len()]
         });
         result

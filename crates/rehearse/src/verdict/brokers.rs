@@ -64,7 +64,7 @@ pub fn named_brokers(ids: &[NodeId]) -> String {
     format!("broker{plural} {}", join_ids(ids))
 }
 
-/// Formats one line for each group of brokers with the same message.
+/// Formats one line for each sequence of adjacent brokers with the same message.
 pub(super) fn group_by_message(messages: &[(NodeId, String)]) -> Vec<String> {
     let groups = messages.chunk_by(|a, b| a.1 == b.1);
     groups

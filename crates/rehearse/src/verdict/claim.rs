@@ -21,7 +21,7 @@ pub enum MetadataState {
 /// Whether the metadata and the messages are kept in a set of runs.
 #[derive(Clone, Debug)]
 pub(crate) struct Claim {
-    /// The logs and images whose contents must survive, each with the result of its check.
+    /// The logs and metadata images whose contents must survive, each with the result of its check.
     pub(crate) obligations: Vec<Obligation>,
     pub(crate) metadata: MetadataState,
     /// The most serious reason why one of `obligations` could not be verified.

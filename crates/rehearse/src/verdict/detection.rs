@@ -116,7 +116,7 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults) -> Vec<Problem> {
         for group in results.groups() {
             let phases = &group.example.phases;
             let mut kinds = phase_problems(step, &phases[index]);
-            kinds.extend(permanent_effects(step, phases, index));
+            kinds.extend(lasting_problems(step, phases, index));
             for kind in kinds {
                 let (step, runs) = (Some(index), group.runs.len());
                 let is_same =
@@ -187,7 +187,7 @@ fn message_loss(results: &RunResults, index: usize) -> Option<Problem> {
 }
 
 /// The irreversible changes of a step, and the stale node registrations that block it or remain after the last step.
-fn permanent_effects(
+fn lasting_problems(
     step: Option<&Step>,
     phases: &[PhaseOutcome],
     index: usize,
@@ -205,14 +205,14 @@ fn permanent_effects(
     if !audit.removed_configs.is_empty() {
         kinds.push(ProblemKind::RemovedConfigs(audit.removed_configs.clone()));
     }
-    let has_blocked = |id: NodeId| {
+    let blocked_earlier_step = |id: NodeId| {
         let mut earlier = phases[..index]
             .iter()
             .flat_map(|phase| &phase.audit.leftovers);
         earlier.any(|leftover| leftover.id == id && leftover.blocks.is_some())
     };
     let leftovers = audit.leftovers.iter().filter(|leftover| {
-        leftover.blocks.is_some() || index + 1 == phases.len() && !has_blocked(leftover.id)
+        leftover.blocks.is_some() || index + 1 == phases.len() && !blocked_earlier_step(leftover.id)
     });
     kinds.extend(leftovers.cloned().map(ProblemKind::Leftover));
     kinds

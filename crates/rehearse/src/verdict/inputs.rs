@@ -34,7 +34,7 @@ pub struct NodeInput {
     pub not_checked: Vec<(&'static str, String)>,
     /// The parts of its deployment that are assumed to work: they are not simulated, and could make the node fail.
     pub assumed: Vec<String>,
-    /// Whether its participation in elections depends on the `assumed` parts.
+    /// Whether it can vote in elections only if the `assumed` parts really work.
     pub is_vote_assumed: bool,
     /// Controller host names that match no service of its Compose project, each with the service that was probably intended.
     pub unknown_hosts: Vec<(String, String)>,
@@ -85,7 +85,7 @@ pub struct Inputs {
     pub(crate) is_live: bool,
     pub(crate) check: CrossCheck,
     pub(crate) next_restart: NextRestart,
-    confirmed_names: Vec<String>,
+    confirmed_assumptions: Vec<String>,
 }
 
 impl Inputs {
@@ -153,7 +153,7 @@ impl Inputs {
             nodes,
             is_live,
             check: CrossCheck::default(),
-            confirmed_names: Vec::new(),
+            confirmed_assumptions: Vec::new(),
         };
         inputs.check = inputs.cross_check(&original_plan);
         inputs
@@ -161,15 +161,14 @@ impl Inputs {
 
     /// Records that the operator confirmed the assumptions with this name, one of [`Assumption::NAMES`].
     pub fn confirm(&mut self, name: &str) {
-        self.confirmed_names.push(name.to_owned());
+        self.confirmed_assumptions.push(name.to_owned());
         self.check
             .faults
             .retain(|fault| !fault.is_dismissed_by(name));
     }
 
-    fn is_unconfirmed(&self, finding: &Finding) -> bool {
-        !self
-            .confirmed_names
+    fn is_dismissed(&self, finding: &Finding) -> bool {
+        self.confirmed_assumptions
             .iter()
             .any(|name| finding.is_dismissed_by(name))
     }
@@ -181,7 +180,7 @@ impl Inputs {
         results: &crate::RunResults,
     ) -> Option<Finding> {
         super::observers::finding(plan, results)
-            .filter(|finding| self.check.faults.is_empty() && self.is_unconfirmed(finding))
+            .filter(|finding| self.check.faults.is_empty() && !self.is_dismissed(finding))
     }
 
     /// The plans to run. In them, logs that were copied from running nodes have already caught up with the longest log.
@@ -194,7 +193,7 @@ impl Inputs {
     }
 
     pub(crate) fn is_confirmed(&self, assumption: &Assumption) -> bool {
-        self.confirmed_names
+        self.confirmed_assumptions
             .iter()
             .any(|name| name == assumption.name())
     }
@@ -222,7 +221,7 @@ impl Inputs {
         let unknown_hosts = self.nodes.values().flat_map(|node| &node.unknown_hosts);
         check
             .faults
-            .extend(host_names::finding(unknown_hosts).filter(|fault| self.is_unconfirmed(fault)));
+            .extend(host_names::finding(unknown_hosts).filter(|fault| !self.is_dismissed(fault)));
         let parts: BTreeSet<&str> = self
             .nodes
             .values()
@@ -243,7 +242,7 @@ impl Inputs {
                 decides_leader,
             });
         }
-        // For mismatched cluster ids, advise setting the variable: the image formats each new container, so edited files would not last.
+        // For mismatched cluster ids, advise setting the variable: each new container is formatted again, so edited files would not last.
         let mut formatted = self
             .nodes
             .values()

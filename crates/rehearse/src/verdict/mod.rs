@@ -110,7 +110,7 @@ impl<'a> Verdict<'a> {
                 || !matches!(problem.kind, Kind::Interrupted | Kind::EntryPoint(..))
         });
         let claim = Claim::of(&self.obligations, &self.messages, problems);
-        let unproven = claim
+        let claim_failure = claim
             .unmet_reason(requirement)
             .filter(|_| self.timings.count() > 0 || requirement != Requirement::NoLoss);
         let violates = |problem: &&Problem| match (requirement, &problem.kind) {
@@ -124,9 +124,9 @@ impl<'a> Verdict<'a> {
             }
             (Requirement::Available, Kind::Fault(finding)) => finding.cause == Cause::Configuration,
             (Requirement::Active, kind) => matches!(kind, Kind::NoController | Kind::RollStopped),
-            // `unproven` decides whether the requirement fails. The matching problem only supplies the message.
+            // `claim_failure` decides whether the requirement fails. The matching problem only supplies the message.
             (Requirement::NoLoss | Requirement::Messages | Requirement::Metadata, kind) => {
-                unproven.is_some() && (kind.is_loss() || self.may_hide_loss(problem))
+                claim_failure.is_some() && (kind.is_loss() || self.may_hide_loss(problem))
             }
             (Requirement::Rollback, kind) => {
                 matches!(kind, Kind::NoRollback(_) | Kind::NoController)
@@ -145,14 +145,14 @@ impl<'a> Verdict<'a> {
             kind: Kind::Unmet(requirement, problem.headline(self.timings)),
             ..*problem
         });
-        self.add(unmet.or(unproven.map(|why| Kind::Unmet(requirement, why).into())));
+        self.add(unmet.or(claim_failure.map(|why| Kind::Unmet(requirement, why).into())));
     }
 
     pub(crate) fn claim(&self) -> Claim {
         Claim::of(&self.obligations, &self.messages, &self.problems)
     }
 
-    /// Whether the metadata is kept, lost or unknown. Unlike [`Self::is_lossless`], `Kept` needs evidence for every node.
+    /// Whether the metadata is kept, lost or unknown. Unlike [`Self::is_lossless`], `Kept` requires every node to be in the input.
     pub fn metadata(&self) -> MetadataState {
         self.claim().metadata
     }
@@ -253,7 +253,7 @@ impl<'a> Verdict<'a> {
             // The shorter variant omits the cause after the colon, which is also printed separately.
             Some((_, text)) => vec![text.clone(), text.split(": ").take(1).collect()],
         };
-        // No other problem may hide an irreversible change that the user has not requested.
+        // Always mention an irreversible change that the user has not requested, even if another problem is worse.
         let is_side_effect = |problem: &&Problem| {
             problem.kind
                 == ProblemKind::DynamicQuorum {

@@ -27,7 +27,7 @@ const STATIC_QUORUM_ADVICE: &str = "--release-version also raises kraft.version 
 #[non_exhaustive]
 pub struct Problem {
     pub kind: ProblemKind,
-    /// The step in which the problem occurs, where 0 is the first start; `None` for a problem of the input or of whole runs.
+    /// The index of the step, where 0 is the first start (printed as step 1); `None` for a problem of the input or of whole runs.
     pub step: Option<usize>,
     /// The number of runs in which it occurs, or `None` if it does not depend on the runs.
     pub runs: Option<usize>,
@@ -118,7 +118,7 @@ impl From<ProblemKind> for Problem {
 }
 
 impl ProblemKind {
-    /// The name in JSON, the status, and the rank among problems with this status.
+    /// The name in JSON, the status, and the sort order among problems with this status (lowest first).
     fn attributes(&self) -> (&'static str, Status, u8) {
         match self {
             Self::Loss { .. } => ("loss", Status::Failed, 0),

@@ -65,7 +65,7 @@ impl LeftoverRegistration {
             NodeKind::Controller {
                 is_quorum_static, ..
             } => {
-                // The remedy needs an observer to re-register. In a static quorum it knows no voters, and so cannot.
+                // The remedy starts an observer that replaces the stale registration, which works only in a dynamic quorum.
                 let prerequisite = if is_quorum_static {
                     "raise kraft.version to 1, which needs 4.1 and cannot be undone; then "
                 } else {

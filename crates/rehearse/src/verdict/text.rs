@@ -16,11 +16,11 @@ const MAX_HEADLINE_CHARS: usize = 160;
 /// Returns the first candidate that fits into the headline, followed by `suffix`. If none fits, the last one is truncated.
 pub(super) fn fit_headline(candidates: &[String], suffix: &str) -> String {
     let max_chars = MAX_HEADLINE_CHARS.saturating_sub(suffix.chars().count());
-    if let Some(whole) = candidates
+    if let Some(fitting) = candidates
         .iter()
         .find(|text| text.chars().count() <= max_chars)
     {
-        return format!("{whole}{suffix}");
+        return format!("{fitting}{suffix}");
     }
     let last = candidates.last().map_or("", String::as_str);
     let start: String = last.chars().take(max_chars.saturating_sub(1)).collect();
@@ -51,7 +51,7 @@ pub(super) fn unknown_logs(ids: &[NodeId]) -> String {
     )
 }
 
-/// ` in each of 32 seeds`, ` in 7 of 32 seeds`, or nothing for a single run.
+/// Formats a number of runs as ` in each of 32 seeds` or ` in 7 of 32 seeds`. The text is empty if there is only one run.
 pub(super) fn frequency(count: usize, results: &RunResults) -> String {
     match results.count() {
         1 => String::new(),

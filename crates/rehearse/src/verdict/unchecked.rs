@@ -12,7 +12,6 @@ use crate::inventory::{LogStatus, Obligation, Uncertainty};
 use crate::text::truncated_list;
 use crate::{Messages, RunResults, Step, UnknownReason, entity_list, join_ids};
 
-/// More brokers than this are counted, not named.
 const MAX_NAMED_BROKERS: usize = 6;
 
 /// A part of the real cluster that can fail although the simulation passes.
@@ -179,9 +178,9 @@ fn describe_brokers(brokers: &[NodeId]) -> Option<String> {
     Some(format!("the releases, configurations and disks of {names}"))
 }
 
-/// The nodes with an entry in `controller.quorum.voters` that is in no controller's own list. A run can miss such a wrong address,
-/// because a listener without a host matches by port alone.
-fn nodes_with_unknown_voters(inputs: &Inputs) -> impl Iterator<Item = NodeId> {
+/// The nodes whose `controller.quorum.voters` has an entry that no controller lists. If that address is wrong, a run may still succeed,
+/// because a simulated listener without a host name accepts any address with its port.
+fn nodes_with_unlisted_voters(inputs: &Inputs) -> impl Iterator<Item = NodeId> {
     let is_listed = move |voter| {
         inputs.plans[0].servers().any(|server| {
             server.has_role(config::ProcessRole::Controller) && server.quorum_voters.contains(voter)
@@ -220,7 +219,7 @@ fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Optio
         let description = "a rolling restart of all brokers (see --roll-brokers)";
         add("broker-roll", description.to_owned(), None);
     }
-    for id in nodes_with_unknown_voters(inputs) {
+    for id in nodes_with_unlisted_voters(inputs) {
         let description = "whether brokers reach the voters at addresses that no controller lists";
         add("voter-addresses", description.to_owned(), Some(id));
     }
