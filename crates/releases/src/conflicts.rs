@@ -53,14 +53,14 @@ struct Dependency {
 }
 
 static DEPENDENCIES: LazyLock<Vec<Dependency>> = LazyLock::new(|| {
-    let resolved = DEPENDENCY_TABLE
+    let dependencies = DEPENDENCY_TABLE
         .iter()
         .map(|(dependents, prerequisites, reason)| Dependency {
             dependents: parse_changes(dependents),
             prerequisites: parse_changes(prerequisites),
             reason,
         });
-    resolved.collect()
+    dependencies.collect()
 });
 
 fn parse_changes(text: &str) -> Vec<RuleChange> {
@@ -119,7 +119,8 @@ impl Rules {
         Ok(())
     }
 
-    /// Keeps `storage.bootstrap_file` and `bootstrap.legacy_file_deletion` consistent after either has changed since `before`.
+    /// `storage.bootstrap_file` and `bootstrap.legacy_file_deletion` both say whether the storage tool deletes `bootstrap.checkpoint`.
+    /// If either has changed since `before`, this adjusts the other to match.
     pub fn align_deletion(&mut self, before: &Rules) {
         use BootstrapFile::{LegacyFile, ZeroCheckpoint, ZeroCheckpointAndLegacyDeleted};
         use LegacyFileDeletion::{Formatter, Nobody};

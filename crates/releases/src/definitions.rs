@@ -1,5 +1,4 @@
-//! The definitions of the keys of `server.properties` in a release: types, defaults, valid values, and relations
-//! between two keys.
+//! The definitions of the keys of `server.properties` in a release: types, defaults, valid values, and constraints between keys.
 //!
 //! `data/definitions.tsv` is generated from Kafka's jars (`cargo xtask release`). `data/relations.tsv` comes
 //! from `KafkaConfig`, `GroupCoordinatorConfig` and `ShareGroupConfig` of each Kafka branch.
@@ -64,7 +63,7 @@ pub enum Default {
     Value(&'static str),
 }
 
-/// The values that are accepted.
+/// A restriction on the values of a key, like Kafka's `ConfigDef.Validator`.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Validator {
     /// All values of the type.
@@ -86,7 +85,7 @@ pub enum Validator {
     OneOfAnyCase(Vec<&'static str>),
     /// A list whose items are among these strings.
     ListOf(Vec<&'static str>),
-    /// A list without empty items. Duplicates are ignored.
+    /// A list without empty items. Duplicates are ignored, not rejected.
     Distinct {
         /// The allowed items; empty if any item is allowed.
         words: Vec<&'static str>,
@@ -101,13 +100,13 @@ pub enum Validator {
     MetadataVersion,
 }
 
-/// A relation that must hold between two keys.
+/// A constraint `left OPERATOR right` on the value of the key `left`, such as being at most the value of another key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Relation {
     pub left: &'static str,
     /// The comparison operator.
     pub is: Comparison,
-    /// A key, a number, or names separated by commas.
+    /// Another key, a number, or (for [`Comparison::Names`]) a comma-separated list of names.
     pub right: &'static str,
 }
 
@@ -161,7 +160,7 @@ impl Definitions {
         required.map(|index| (*index, &self.rows[*index]))
     }
 
-    /// The relations that must hold for any of `keys`, in the order in which Kafka checks them.
+    /// The relations that mention any of `keys`, in the order in which Kafka checks them.
     pub fn relations<'k>(&self, keys: impl Iterator<Item = &'k str>) -> Vec<&Relation> {
         let indexes = keys.filter_map(|key| self.relations_by_key.get(key));
         let indexes: BTreeSet<usize> = indexes.flatten().copied().collect();
@@ -289,7 +288,7 @@ fn parse_validator(kind: ValueKind, text: &'static str) -> Validator {
     }
 }
 
-/// Reads `MIN..MAX` or `MIN..MAX,ALSO`. A missing bound means that there is no limit.
+/// Parses `MIN..MAX` or `MIN..MAX,ALSO`. A missing bound means that there is no limit.
 fn parse_range(kind: ValueKind, text: &str) -> Validator {
     let (range, also) = text.split_once(',').unwrap_or((text, ""));
     let (min, max) = range.split_once("..").expect("a range has two bounds");

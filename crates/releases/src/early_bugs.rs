@@ -1,4 +1,4 @@
-//! Bugs that Kafka fixed in 3.9.1 or earlier. Most affect no simulated release, but each can be injected into any release.
+//! Missing steps and checks that Kafka added in 3.9.1 or earlier. Most of these bugs affect no simulated release, but can be injected.
 
 use crate::{KnownBug, Release, Rules, Safeguard};
 
@@ -16,7 +16,7 @@ macro_rules! missing_safeguard {
     ($id:literal, $safeguard:ident, $summary:literal, $source:literal) => {
         missing_safeguard!($id, $safeguard, $summary, $source, "")
     };
-    // `$suffix` is appended to the scenario's file name. `-planted` marks a scenario that injects the bug into a release without it.
+    // `$suffix` ends the scenario's name. `-planted` distinguishes the scenario that injects the bug from `$id.scenario`.
     ($id:literal, $safeguard:ident, $summary:literal, $source:literal, $suffix:literal) => {
         KnownBug {
             id: $id,

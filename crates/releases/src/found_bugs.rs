@@ -6,9 +6,8 @@ use crate::raft::{OwnVoteAtStart, VotersAfterCheckpoint, VotersAfterTruncation};
 use crate::release::between;
 use crate::{KnownBug, Release, Safeguard};
 
-/// The releases in which a controller can add itself to the voters.
 const SINCE_AUTO_JOIN: &[Release] = between(Release::V4_2_0, Release::Kip1170);
-/// The releases in which the log contains voter sets.
+/// The releases with dynamic quorums, whose log can contain voter sets.
 const SINCE_KIP_853: &[Release] = between(Release::V3_9_0, Release::Kip1170);
 
 pub(crate) const FOUND_BUGS: &[KnownBug] = &[

@@ -15,8 +15,7 @@ pub use crate::compat::{may_name, of_listener};
 /// (`4.4:metadata/…/metadata/authorizer/StandardAuthorizer.java`).
 const AUTHORIZER_KEYS: [&str; 2] = ["allow.everyone.if.no.acl.found", "super.users"];
 
-/// All keys of `server.properties` that at least one release defines, in ascending order. The map's value is true if any release defines
-/// the key as a password.
+/// Maps each key of `server.properties` that some release defines to whether any release defines it as a password.
 fn defined_keys() -> &'static BTreeMap<&'static str, bool> {
     static KEYS: OnceLock<BTreeMap<&'static str, bool>> = OnceLock::new();
     KEYS.get_or_init(|| {
@@ -53,7 +52,7 @@ pub fn split_listener_prefix(key: &str) -> (&str, &str) {
     key.split_at(key.len() - rest.len())
 }
 
-/// The part after `config.providers.NAME.`: `class`, or `param.` with a name that the provider defines.
+/// The part of `key` after `config.providers.NAME.`. In a valid key, it is `class` or `param.PARAMETER`.
 fn provider_suffix(key: &str) -> Option<&str> {
     let rest = key.strip_prefix("config.providers.")?;
     rest.split_once('.').map(|(_, suffix)| suffix)
@@ -89,7 +88,7 @@ pub fn may_print_key(key: &str, file_has_secret: bool) -> bool {
     is_known_key(key) || (!file_has_secret && key.contains('.') && key.chars().all(is_key_char))
 }
 
-/// The release that removed `key`; `None` if `release` still defines it, or if no earlier release did.
+/// The release that removed `key`; `None` if `release` still defines it, or if no earlier release defined it.
 pub fn removed_in(key: &str, release: Release) -> Option<Release> {
     let up_to_release = Release::ALL.into_iter().filter(|older| *older <= release);
     let last_with_key = up_to_release

@@ -12,7 +12,7 @@ use crate::published_bugs::PUBLISHED_BUGS;
 pub use crate::rules::KnownBug;
 use crate::{Mutant, Release, RuleChange, Rules, mutant};
 
-/// All known bugs: those with a JIRA ticket, those that kraftsim found, and those that Kafka fixed in 3.9.1 or earlier.
+/// All known bugs: those with a JIRA ticket (`PUBLISHED_BUGS` and `EARLY_BUGS`), and those that kraftsim found.
 pub const KNOWN_BUGS: &[KnownBug] = &{
     let mut all = [PUBLISHED_BUGS[0]; PUBLISHED_BUGS.len() + FOUND_BUGS.len() + EARLY_BUGS.len()];
     let (published, rest) = all.split_at_mut(PUBLISHED_BUGS.len());
@@ -70,7 +70,7 @@ impl UnknownBug {
 
 const DELAY_ONLY_BUGS: [&str; 3] = ["KAFKA-14145", "KAFKA-19354", "SILENT-LEADER"];
 
-const OUTSIDE_FAULT_MODEL: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UNSYNCED-TAIL"];
+const BUGS_OUTSIDE_FAULT_MODEL: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UNSYNCED-TAIL"];
 
 const PEDANTIC_BUGS: [&str; 4] = ["KAFKA-20895", "KAFKA-20914", "KAFKA-21252", "KAFKA-21657"];
 
@@ -83,7 +83,7 @@ impl KnownBug {
     /// Whether the bug needs faults that random runs do not inject. A search for the cause of a failure skips such a bug,
     /// because disabling it changes the timing and could hide the failure by chance.
     pub fn is_outside_fault_model(&self) -> bool {
-        OUTSIDE_FAULT_MODEL.contains(&self.id)
+        BUGS_OUTSIDE_FAULT_MODEL.contains(&self.id)
     }
 
     /// Whether the bug only causes a delay. Disabling it shifts all later events, so a changed outcome does not implicate the bug.
@@ -103,7 +103,7 @@ impl KnownBug {
         })
     }
 
-    /// Whether `release` has the bug without it being injected.
+    /// Whether the bug is built into `release`: it affects the base release, and no rule override replaces the buggy behaviour.
     pub fn is_in(&self, release: Release) -> bool {
         let overrides_bug = |change: &RuleChange| {
             change.targets(self.field) && !change.is_active_in(&release.base().rules())
@@ -137,7 +137,7 @@ impl Rules {
         Self::without_bugs(release).with_bugs(bugs)
     }
 
-    /// Rebuilds the rules from the release's [`PATCHES`] and these known bugs. A known bug takes precedence over a patch.
+    /// Rebuilds the rules from these known bugs, the release's rule overrides and its [`PATCHES`], in descending order of precedence.
     fn with_bugs(&self, active_bugs: BTreeMap<&'static str, &'static KnownBug>) -> Self {
         let mut rules = self.rebuild_with_bugs(active_bugs);
         for patch in PATCHES
@@ -152,14 +152,14 @@ impl Rules {
         rules
     }
 
-    /// Enables or disables a rule override. A disabled one is listed in `suspended`, and stays in the custom release's name.
+    /// Enables or disables a rule override. A disabled one is listed in `disabled_changes`, and stays in the custom release's name.
     fn with_change(&self, change: RuleChange, is_enabled: bool) -> Self {
         let mut rules = self.clone();
-        rules.suspended.retain(|suspended| *suspended != change);
+        rules.disabled_changes.retain(|other| *other != change);
         if is_enabled {
             rules.release = rules.release.with_rule(change);
         } else if rules.release.changes().contains(&change) {
-            rules.suspended.push(change);
+            rules.disabled_changes.push(change);
         } else {
             return rules;
         }

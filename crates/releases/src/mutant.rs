@@ -1,4 +1,4 @@
-//! Mutants: artificial bugs, which Kafka never had. They test the invariants: a random run with one of them must fail.
+//! Mutants: artificial bugs, which Kafka never had. They test the invariant checkers, which must detect each of them in random runs.
 //!
 //! No release has a mutant. `--with MUTANT-…`, or `with MUTANT-…` in a scenario, injects one into all releases of that run.
 //! [`mutant!`](crate::mutant!) guards the buggy code.
@@ -25,7 +25,7 @@ pub enum MutantCategory {
     Memory,
     /// A metadata transaction that stays open, or is aborted.
     Transactions,
-    /// The files after a power loss.
+    /// Writes that a power loss can lose or tear.
     PowerLoss,
     /// Snapshots, their download, and the start of the log.
     Checkpoints,

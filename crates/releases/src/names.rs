@@ -42,7 +42,6 @@ pub enum RuleError {
     },
 }
 
-/// Converts a name to lower case and removes `-` and `_`, for lenient matching.
 fn normalized(name: &str) -> String {
     name.trim().replace(['-', '_'], "").to_ascii_lowercase()
 }
@@ -158,7 +157,7 @@ impl Release {
     }
 }
 
-/// Reads `BASE+RULE=BEHAVIOUR+…`. `None` if the text does not begin with a release and a `+`.
+/// Parses `BASE+RULE=BEHAVIOUR+…`. `None` if the text does not begin with a release and a `+`.
 fn parse_custom_release(text: &str) -> Option<Result<Release, RuleError>> {
     let (base, changes) = text.split_once('+')?;
     let base = Release::built_in(base)?;

@@ -1,4 +1,4 @@
-//! Bugs with a JIRA ticket. Most affect a simulated release; a few were fixed earlier.
+//! Bugs with a JIRA ticket, except for those in `early_bugs`. Most affect a simulated release; a few were fixed earlier.
 
 use crate::bootstrap::LegacyFileLevel;
 use crate::config::{UnadvertisedController, WildcardControllerListener};
@@ -171,7 +171,7 @@ pub(crate) const PUBLISHED_BUGS: &[KnownBug] = &[
         scenario: Some("simulations/museum/KAFKA-19964.scenario"),
         apply: |rules| rules.loader.unknown_features = UnknownFeatures::CalledOldest,
     },
-    // Kafka 4.2.0 and older have this bug. `affects` is empty because saved scenarios rely on a controller retrying its registration.
+    // Kafka 4.2.0 and older have this bug, but `affects` is empty: saved scenarios rely on a controller retrying its registration.
     KnownBug {
         id: "KAFKA-20247",
         affects: &[],

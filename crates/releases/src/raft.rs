@@ -460,6 +460,6 @@ rules! {
 }
 
 impl ElectionBackoff {
-    /// The preferred alias for [`Self::SoonTheSame`].
+    /// The preferred name for [`Self::SoonTheSame`]: once the backoff reaches its maximum, it has no jitter.
     pub const WITHOUT_JITTER: Self = Self::SoonTheSame;
 }

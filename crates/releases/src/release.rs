@@ -26,7 +26,7 @@ pub enum RuleSet {
     V4_2,
     V4_3,
     V4_4,
-    /// The first drafts of KIP-1170 (bootstrap records in the snapshot at offset 0). Where they are silent, the rules of 4.4 apply.
+    /// The first drafts of KIP-1170 (bootstrap records in the snapshot at offset 0). Whatever they do not specify follows 4.4.
     Kip1170,
 }
 
@@ -181,7 +181,7 @@ impl Release {
         }
     }
 
-    /// This release, or the published release on which KIP-1170 or a custom release is based.
+    /// The published Kafka release that this one is based on: 4.4.0 for KIP-1170, and `self` if it is published.
     #[must_use]
     pub fn published(self) -> Release {
         match self.base() {
@@ -191,7 +191,7 @@ impl Release {
     }
 }
 
-/// The releases from `first` to `last`, both included.
+/// The releases in `first..=last`.
 pub(crate) const fn between(first: Release, last: Release) -> &'static [Release] {
     let all: &[Release] = &Release::ALL;
     all.split_at(last.index() + 1).0.split_at(first.index()).1

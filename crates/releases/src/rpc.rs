@@ -11,7 +11,7 @@ use crate::rule::value_at;
 struct Row {
     api_key: i16,
     /// The `(min, max)` versions before dynamic quorums (KIP-853); `None` if the API did not exist then.
-    static_voters: Option<(i16, i16)>,
+    legacy_range: Option<(i16, i16)>,
     /// The `(min, max)` versions for `Reconfiguration`, `PreVote`, `FetchHighWatermark`, `AutoJoin` and `CheckedIdentity`, in this order.
     ranges: [(i16, i16); 5],
 }
@@ -46,10 +46,10 @@ const ROWS: [Row; 11] = [
     row(82, None, [(0, 0); 5]),
 ];
 
-const fn row(api_key: i16, static_voters: Option<(i16, i16)>, ranges: [(i16, i16); 5]) -> Row {
+const fn row(api_key: i16, legacy_range: Option<(i16, i16)>, ranges: [(i16, i16); 5]) -> Row {
     Row {
         api_key,
-        static_voters,
+        legacy_range,
         ranges,
     }
 }
@@ -59,7 +59,7 @@ impl RaftApiVersions {
     pub fn versions(self, api_key: i16) -> Option<RangeInclusive<i16>> {
         let row = ROWS.iter().find(|row| row.api_key == api_key)?;
         let (min, max) = match self {
-            RaftApiVersions::StaticVoters => row.static_voters?,
+            RaftApiVersions::StaticVoters => row.legacy_range?,
             later => row.ranges[later as usize],
         };
         Some(min..=max)

@@ -3,9 +3,9 @@
 /// One possible behaviour for a rule, as `kraftsim explain` shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Behaviour {
-    /// Name of the enum's variant.
+    /// The name of the enum variant.
     pub name: &'static str,
-    /// The description of the behaviour: the doc comment of the variant.
+    /// The doc comment of the variant, which [`Self::description`] returns.
     pub sentence: &'static str,
 }
 
@@ -29,7 +29,7 @@ pub trait Behaviours: Copy + 'static {
 /// One rule and its behaviour in a release, for printing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RuleRow {
-    /// The component that implements the rule, such as `controller`.
+    /// The component that implements the rule, such as `controller`. Prefer the getter [`Self::component`].
     pub room: &'static str,
     /// Name of the field, such as `empty_log_test`.
     pub name: &'static str,
@@ -111,10 +111,10 @@ macro_rules! rules {
                 )+ }
             }
 
-            /// Switches each rule to a different behaviour if `is_varied([component, name, behaviour])` is true.
-            pub(crate) fn vary(&mut self, is_varied: &dyn Fn([&'static str; 3]) -> bool, choice: u64) {
+            /// Switches each rule for which `should_vary([component, name, behaviour])` is true to `Behaviours::other(choice)`.
+            pub(crate) fn vary(&mut self, should_vary: &dyn Fn([&'static str; 3]) -> bool, choice: u64) {
                 use $crate::rule::Behaviours as _;
-                $( if is_varied([$component, stringify!($field), self.$field.behaviour().name]) {
+                $( if should_vary([$component, stringify!($field), self.$field.behaviour().name]) {
                     self.$field = self.$field.other(choice);
                 } )+
             }

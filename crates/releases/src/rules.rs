@@ -17,12 +17,12 @@ pub struct Rules {
     pub release: Release,
     /// The levels of metadata.version and of other features that the release knows.
     pub features: &'static FeatureTable,
-    /// The parsing of `server.properties`.
+    /// The parsing and validation of `server.properties`.
     pub config: ConfigRules,
     pub storage: StorageRules,
     /// The source of bootstrap records.
     pub bootstrap: BootstrapRules,
-    /// Elections, replication and files of raft.
+    /// Raft's elections, log replication and storage.
     pub raft: RaftRules,
     pub listener: ListenerRules,
     pub controller: ControllerRules,
@@ -34,7 +34,7 @@ pub struct Rules {
     pub safeguards: SafeguardRules,
     pub(crate) active_bugs: BTreeMap<&'static str, &'static KnownBug>,
     /// The rule overrides of a custom release that [`Self::without`] has switched off.
-    pub(crate) suspended: Vec<RuleChange>,
+    pub(crate) disabled_changes: Vec<RuleChange>,
     /// Artificial bugs that no release has, injected to test the invariant checkers.
     pub mutants: Mutants,
     /// How long a leader may delay the response to a fetch, in ms. It is 500 except in Kafka's tests
@@ -59,7 +59,7 @@ impl Rules {
             loader: LoaderRules::of(rule_set),
             safeguards: SafeguardRules::of(rule_set),
             active_bugs: BTreeMap::new(),
-            suspended: Vec::new(),
+            disabled_changes: Vec::new(),
             mutants: Mutants::default(),
             max_fetch_wait_ms: 500,
         }
@@ -75,16 +75,16 @@ impl Rules {
         }
         rules.active_bugs = active_bugs;
         rules.mutants = self.mutants;
-        rules.suspended.clone_from(&self.suspended);
+        rules.disabled_changes.clone_from(&self.disabled_changes);
         rules.max_fetch_wait_ms = self.max_fetch_wait_ms;
         rules
     }
 
-    /// Applies the rule overrides of a custom release, except those that are suspended or whose rule an active known bug sets.
+    /// Applies the rule overrides of a custom release, except those that are disabled or whose rule an active known bug sets.
     pub(crate) fn apply_changes(&mut self) {
         let mut changes = self.release.changes().to_vec();
         changes.retain(|change| {
-            !self.suspended.contains(change)
+            !self.disabled_changes.contains(change)
                 && self.active_bugs().all(|bug| !change.targets(bug.field))
         });
         if changes.is_empty() {
@@ -142,7 +142,7 @@ pub struct KnownBug {
     pub affects: &'static [Release],
     /// The affected rule, as `component.field`.
     pub field: &'static str,
-    /// Description of the bug and of the events that lead to it.
+    /// What goes wrong, and the events that lead to it.
     pub summary: &'static str,
     /// The location in Kafka's source.
     pub source: &'static str,

@@ -1,4 +1,4 @@
-//! A release with overridden rules (Kafka behaviours that vary by release), or with real jars. Its name lists the overrides.
+//! A release that overrides rules (Kafka behaviours that vary by release) or runs real Kafka jars. Its name lists the overrides.
 
 use std::cmp::Ordering;
 
@@ -7,7 +7,7 @@ use super::runner::Jars;
 use crate::RuleChange;
 use crate::interner::Interner;
 
-/// The content of [`Release::Custom`].
+/// The interned payload of [`Release::Custom`].
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct CustomRelease {
     pub(super) base: Release,

@@ -11,8 +11,8 @@ use super::runner::{Jars, Runner};
 
 #[doc(hidden)]
 impl Release {
-    /// Returns the release for the `number`th set of jars in a scenario, named `BASE+jars`, `BASE+jars2`, etc. It must be
-    /// [bound](Self::bound_to) to run.
+    /// Returns a variant of the base release that runs real jars once [`Self::bound_to`] gives it a runner. `number` counts a
+    /// scenario's sets of jars from 1, and determines the name: `BASE+jars`, `BASE+jars2`, etc.
     #[must_use]
     pub fn with_jars(self, number: u8) -> Release {
         let name = match number {
@@ -42,7 +42,7 @@ impl Release {
         CustomRelease::intern(self.base(), Vec::new(), self.name().to_owned(), Some(jars))
     }
 
-    /// The feature levels of the release's jars, or else those of its minor version.
+    /// The feature levels of the build passed to [`Self::with_build`], or else those of the release's minor version.
     pub fn features(self) -> &'static FeatureTable {
         let build = self.jars().and_then(|jars| jars.build);
         build.map_or(FeatureTable::for_line(self.rule_set().line()), |build| {

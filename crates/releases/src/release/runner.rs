@@ -18,7 +18,7 @@ pub(super) struct Jars {
 }
 
 impl Jars {
-    fn addresses(self) -> [Option<usize>; 2] {
+    fn pointers(self) -> [Option<usize>; 2] {
         [
             self.runner.map(|runner| std::ptr::from_ref(runner).addr()),
             self.build.map(|build| std::ptr::from_ref(build).addr()),
@@ -28,7 +28,7 @@ impl Jars {
 
 impl PartialEq for Jars {
     fn eq(&self, other: &Self) -> bool {
-        self.addresses() == other.addresses()
+        self.pointers() == other.pointers()
     }
 }
 
@@ -36,7 +36,7 @@ impl Eq for Jars {}
 
 impl Ord for Jars {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        self.addresses().cmp(&other.addresses())
+        self.pointers().cmp(&other.pointers())
     }
 }
 

@@ -27,8 +27,8 @@ impl UnknownRelease {
         }
     }
 
-    /// An explanation if the name is a version that is not modelled; `None` if it is a misspelling. The text suggests no substitute,
-    /// because even patch releases differ in what they accept (KAFKA-18281).
+    /// An explanation if the name is a version that is not modelled; `None` if it is a misspelling. The text does not recommend the
+    /// nearest release, because even patch releases differ in what they accept (KAFKA-18281).
     pub fn not_modelled(&self) -> Option<String> {
         let input = self.given.split('+').next()?;
         let version = input.trim_start_matches(['v', 'V']);
@@ -69,7 +69,7 @@ fn confluent_to_kafka(major: u32, minor: u32) -> Option<(u32, u32)> {
     }
 }
 
-/// The advice that ends the error message for an unmodelled release. `line` is its `(major, minor)` version.
+/// The advice that ends the error message for an unmodelled release. `line` is its release line, as `(major, minor)`.
 fn advice_for_line(line: (u32, u32)) -> String {
     let names = Release::ALL.map(Release::name);
     let same_line: Vec<&str> = names
