@@ -110,7 +110,7 @@ pub enum PhaseEnd {
 #[derive(Clone, Debug)]
 pub struct NodeOutcome {
     pub release: Release,
-    /// The exit message of the process, including Kafka's error, or `None` if it did not exit with an error.
+    /// The error exit: the message of the process, including Kafka's error, or `None` if it did not exit with an error.
     pub refusal: Option<String>,
     /// The category of the error exit or of the endless loop, if either occurred.
     pub exit: Option<ExitReason>,

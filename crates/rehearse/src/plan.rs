@@ -19,7 +19,6 @@ pub struct Plan {
     pub edits: Vec<Edit>,
     /// The order of the first start. Each [`PlannedNode`] specifies its own release.
     pub order: StartOrder,
-    /// What happens after the first start.
     pub steps: Vec<Step>,
     /// The bug overrides: known bugs that are injected into, or fixed in, every release.
     pub quirks: BugOverrides,
@@ -69,8 +68,8 @@ pub enum RollbackCheck {
 pub enum Step {
     /// A clean stop of all nodes, then a start of all.
     Restart(NodeChanges, StartOrder),
-    /// A rolling restart: each node in turn is stopped cleanly and started, and the cluster becomes quiet. It stops at the first node
-    /// after which no controller is active.
+    /// A rolling restart: stops and starts each node in turn, and waits for the cluster to become quiet in between. It ends early
+    /// if a restarted node does not recover, for example because no controller is active.
     Roll(NodeChanges, RollOrder),
     /// A rolling restart, in order of id, of the broker-only nodes and of the brokers that are known only from the metadata.
     RollBrokers(Release),
@@ -127,7 +126,7 @@ pub enum Edit {
         from: String,
         to: String,
     },
-    /// The node's start is delayed until the other nodes have an active controller.
+    /// Delays the node's start until the other nodes have an active controller.
     StartLast(NodeId),
     /// The node does not start at all.
     KeepStopped(NodeId),

@@ -45,7 +45,7 @@ pub(super) struct PlanRunner<'a> {
     pub(super) no_quorum_without: BTreeSet<NodeId>,
     pub(super) brokers: BrokerMonitor,
     pub(super) replication: Replication,
-    /// Brokers that are registered in the metadata but are not started.
+    /// Brokers that are registered in the metadata, but must never be started from their registrations.
     pub(super) abandoned_brokers: Vec<NodeId>,
     /// The nodes that are down because the plan has stopped them or not yet started them.
     pub(super) stopped: BTreeSet<NodeId>,
@@ -157,7 +157,7 @@ impl<'a> PlanRunner<'a> {
         }
     }
 
-    fn record_outage(&mut self, ids: &[NodeId]) {
+    fn record_quorum_loss(&mut self, ids: &[NodeId]) {
         if quorum_needs(self.run(), ids) {
             self.no_quorum_without.extend(ids);
         }
@@ -261,7 +261,7 @@ impl<'a> PlanRunner<'a> {
 
     /// Stops nodes cleanly, and keeps them down.
     pub(super) fn stop(&mut self, ids: &[NodeId]) {
-        self.record_outage(ids);
+        self.record_quorum_loss(ids);
         for id in ids {
             self.cluster.director.disable_restart(*id);
         }
@@ -366,7 +366,7 @@ impl<'a> PlanRunner<'a> {
     }
 
     fn kill(&mut self, id: NodeId) {
-        self.record_outage(&[id]);
+        self.record_quorum_loss(&[id]);
         self.cluster.crash_without_restart(id);
         let has_leader = |run: &Run| !run.is_up(id) && run.active().is_some();
         self.run_until(self.plan.phase_limit, has_leader);
@@ -410,14 +410,14 @@ impl<'a> PlanRunner<'a> {
         let mut quiet = QuiescenceDetector::default();
         let limit = self.plan.phase_limit;
         let planned_ids = self.plan.node_ids();
-        let known: Vec<NodeId> = planned_ids.chain(self.abandoned_brokers.clone()).collect();
+        let excluded: Vec<NodeId> = planned_ids.chain(self.abandoned_brokers.clone()).collect();
         let mut is_quiet = false;
         // The registered brokers that are not in the plan can be started only once an active controller has loaded the metadata.
         self.run_until(limit, |run| {
             is_quiet = quiet.observe_and_check_quiet(run);
-            is_quiet || !brokers_to_start(run, &known).is_empty()
+            is_quiet || !brokers_to_start(run, &excluded).is_empty()
         });
-        let unstarted = brokers_to_start(self.run(), &known);
+        let unstarted = brokers_to_start(self.run(), &excluded);
         if !unstarted.is_empty() {
             self.unused_brokers = unused_brokers(self.run(), &unstarted);
             for id in unstarted {

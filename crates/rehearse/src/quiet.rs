@@ -31,7 +31,7 @@ impl QuiescenceDetector {
     }
 }
 
-/// The state that must stay unchanged for the controllers to be quiet. No-op records, fetches and timers do not affect it.
+/// The state that must stay unchanged for the cluster to be quiet. No-op records, fetches and timers do not affect it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct ClusterState {
     digest: u64,
@@ -70,7 +70,7 @@ impl ClusterState {
     }
 }
 
-/// The brokers that are known only from the metadata and have not been started yet, other than those in `except`.
+/// The brokers that are known only from the metadata, other than those in `except`. Empty once any such broker has been started.
 pub(super) fn brokers_to_start(run: &Run, except: &[NodeId]) -> Vec<NodeId> {
     let active = run
         .active_process()

@@ -46,7 +46,6 @@ pub(crate) fn rehearse_in(cluster: Cluster, plan: &Plan, audit: Option<StepAudit
 /// A callback that runs instead of the plan's edits, first start and steps. It returns whether it completed.
 type Operator<'a> = &'a dyn Fn(&mut PlanRunner<'_>) -> bool;
 
-/// Runs a single phase, in which the `operator` callback replaces the plan's steps.
 pub(crate) fn rehearse_with_operator(
     plan: &Plan,
     inventory: &Inventory,
@@ -169,6 +168,7 @@ fn run_phase(
                 auditor.record_step(step);
             }
             let is_done = operator(runner);
+            // Any node id marks the procedure as incomplete.
             runner.stopped_after = runner.cluster.ids().pop().filter(|_| !is_done);
             is_done && runner.settle()
         }

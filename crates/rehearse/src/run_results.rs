@@ -49,7 +49,6 @@ impl RunResults {
         results
     }
 
-    /// The groups of runs with equal outcomes, the most frequent first.
     pub fn groups(&self) -> &[RunGroup] {
         &self.endings
     }

@@ -41,7 +41,7 @@ impl StepAudit {
     pub(crate) fn after_step(&mut self, cluster: &mut Cluster, is_last_step: bool) {
         cluster.audit();
         if is_last_step && cluster.run.active().is_some() {
-            // Few paths enable eligible leader replicas, which changes configs, so try it at the end. Older controllers reject the request.
+            // Cover the config changes of enabling eligible leader replicas, which few paths do. Older controllers reject the request.
             self.upgrade_brokers(cluster);
             let [feature, level] = ["eligible.leader.replicas.version", "1"]
                 .map(|word| Spanned::unspanned(word.to_owned()));

@@ -88,7 +88,6 @@ pub fn join_ids(ids: &[NodeId]) -> String {
     ids.join(", ")
 }
 
-/// Joins the first few names with commas, and adds an ellipsis if there are more.
 pub(crate) fn truncated_list(names: &[String]) -> String {
     const MAX_LISTED: usize = 6;
     let (listed, rest) = names.split_at(names.len().min(MAX_LISTED));

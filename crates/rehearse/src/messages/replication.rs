@@ -23,9 +23,9 @@ use super::{Candidacy, MessageLoss, Messages};
 pub(crate) struct Replication {
     initial_partitions: Arc<Partitions>,
     placement: Placement,
-    /// The logs that followers have fetched, by partition index (in `Partitions::all`) and broker id.
+    /// Where the log of each replica that changed during the run came from, by partition index (in `Partitions::all`) and broker id.
     fetched: BTreeMap<(usize, NodeId), Origin>,
-    /// The partitions whose replicas differ. Replication is modelled only for these; a healthy cluster has none.
+    /// The indexes of the partitions whose replicas differ or are being added. Replication is modelled only for these.
     differing: Vec<usize>,
     /// The digest of the metadata and the broker states at the last observation.
     last_digest: u64,
@@ -90,6 +90,7 @@ impl Replication {
             .collect();
     }
 
+    /// Where the broker's current log of the partition at `index` came from.
     fn origin(&self, index: usize, broker: NodeId) -> Origin {
         let fetched = self.fetched.get(&(index, broker)).copied();
         fetched.unwrap_or_else(|| {
@@ -138,7 +139,7 @@ impl Replication {
         let fetching: BTreeSet<NodeId> = fetching.map(node::Broker::id).collect();
         let (serving, mut differing) = (serving_brokers(run), std::mem::take(&mut self.differing));
         differing.retain(|index| {
-            let record = record(image, &self.initial_partitions.all[*index])
+            let record = record_in(image, &self.initial_partitions.all[*index])
                 .filter(|record| serving.contains(&NodeId(record.leader)));
             let Some(record) = record else {
                 return true;
@@ -168,7 +169,7 @@ impl Replication {
                 .iter()
                 .enumerate()
                 .map(|(index, partition)| {
-                    let record = image.and_then(|image| record(image, partition));
+                    let record = image.and_then(|image| record_in(image, partition));
                     let leader = record
                         .map(|record| NodeId(record.leader))
                         .filter(|id| serving.contains(id));
@@ -204,7 +205,7 @@ fn serving_brokers(run: &Run) -> BTreeSet<NodeId> {
     unfenced.map(node::Broker::id).collect()
 }
 
-fn record<'a>(image: &'a MetadataImage, partition: &Partition) -> Option<&'a PartitionRecord> {
+fn record_in<'a>(image: &'a MetadataImage, partition: &Partition) -> Option<&'a PartitionRecord> {
     let topic = image.topics().by_id(partition.record.topic_id)?;
     topic.partition(partition.record.partition_id)
 }

@@ -28,7 +28,7 @@ impl Shutdown {
                 .split_once("\"brokerEpoch\":")?;
             rest.split([',', '}']).next()?.trim().parse::<i64>().ok()
         };
-        // A broker creates its checkpoints at startup, and deletes its locks in a clean shutdown.
+        // A checkpoint shows that the broker has run, and a missing `.lock` is consistent with a clean shutdown, which deletes it.
         let may_omit_marker = |dir: &String| {
             has_file(dir, HIGH_WATERMARKS)
                 && !has_file(dir, ".lock")

@@ -1,4 +1,4 @@
-//! Why it is unknown whether the messages of a replica are kept.
+//! The reasons why a rehearsal cannot verify that the messages of a replica are kept.
 
 use std::fmt;
 
@@ -37,7 +37,7 @@ pub enum UnknownReason {
     NoHighWatermarks,
     /// Offsets are missing inside the log, and nothing shows whether compaction has removed them.
     Gap,
-    /// The leader lacks records that, according to all files, were never committed.
+    /// The leader lacks records, but no file shows that they were committed.
     UncommittedRecords,
     /// Conflicting records: two replicas have different batches at the same offset and leader epoch.
     OtherRecords,
@@ -47,7 +47,7 @@ pub enum UnknownReason {
     /// An older metadata log has the topic, a newer one lacks it, and no log has the records between them.
     DeletedInGap,
     NotInMetadata,
-    /// A run has elected a complete replica, but this incomplete one could have won.
+    /// This replica lacks records and could have been elected, although the run elected a complete one.
     ReplicaBehind,
     RestoredDisks,
     RetentionChanges,

@@ -57,15 +57,14 @@ pub(super) fn collect(
     }
     findings.extend_from_slice(&inputs.next_restart.faults);
     findings.extend_from_slice(&inputs.next_restart.warnings);
-    // Adding voters repairs nothing else, so it must not be offered as the recovery procedure of a broken cluster.
+    // This finding proposes to add the observers as voters. That would not repair a broken cluster, so it is not offered for one.
     if verdict.status() < Status::Unhealthy {
         findings.extend(inputs.observers_finding(plan, results));
     }
     (findings, logs_agree)
 }
 
-/// Deduplicates and orders the findings. A log that is only behind is not a root cause, although copying another log can be part of a
-/// repair.
+/// Deduplicates and orders the findings. Differing logs rank below the root causes, and are omitted if they do no harm.
 pub(super) fn sorted_findings(
     findings: &[Finding],
     verdict: &Verdict<'_>,

@@ -35,7 +35,7 @@ pub(super) fn remove_unverifiable(
         });
     }
     if partitions.lacks_metadata {
-        // Newly formatted voters could outvote the absent one, which may have the only copy of a committed record.
+        // A voter is not in the input. Newly formatted voters could outvote it, although it may have the only copy of a committed record.
         let is_broker_only = |id: &NodeId| {
             let node = inputs.plans[0].node(*id);
             node.is_some_and(|node| !node.server().has_role(ProcessRole::Controller))
@@ -87,7 +87,7 @@ struct AffectedPartitions {
     /// All partitions of these nodes: they start late, or their log directories change as a whole.
     nodes: BTreeSet<NodeId>,
     elected: BTreeSet<String>,
-    /// The names of changed entries of log directories. A copy such as `orders-0.bak` concerns its partition too.
+    /// The names of the changed files and folders directly in a log directory. `orders-0.bak` counts as a change to `orders-0`.
     entries: BTreeSet<String>,
 }
 

@@ -42,14 +42,14 @@ pub(super) fn execute(
         runner.start(running, &StartOrder::default());
         runner.settle();
     }
-    let lines = plan
+    let properties = plan
         .nodes
         .iter()
         .map(|node| (node.id(), node.server().lines.clone()));
     let mut execution = Execution {
         runner,
         plan,
-        lines: lines.collect(),
+        lines: properties.collect(),
         order: plan.order.clone(),
         elected: Vec::new(),
         snapshot_ends: BTreeMap::new(),
@@ -62,7 +62,6 @@ impl Execution<'_, '_> {
         ids.iter().map(|id| self.plan.renumbered(*id)).collect()
     }
 
-    /// Returns whether the step succeeded.
     fn execute_step(&mut self, step: &ProcedureStep) -> bool {
         match step {
             ProcedureStep::Stop(ids) => self.runner.stop_brokers_first(&self.renumbered(ids)),
@@ -70,10 +69,10 @@ impl Execution<'_, '_> {
             ProcedureStep::Backup(..) | ProcedureStep::Create(_) => {}
             ProcedureStep::GiveUp(ids) => self.runner.abandoned_brokers.extend(ids),
             ProcedureStep::Edit(Edit::Set { node, key, value }) => {
-                let lines = self.lines.entry(*node).or_default();
+                let properties = self.lines.entry(*node).or_default();
                 match value {
-                    Some(value) => lines.insert(key.clone(), value.clone()),
-                    None => lines.remove(key),
+                    Some(value) => properties.insert(key.clone(), value.clone()),
+                    None => properties.remove(key),
                 };
             }
             ProcedureStep::Edit(edit) => self.runner.apply(edit),
@@ -99,10 +98,10 @@ impl Execution<'_, '_> {
     fn start(&mut self, releases: &BTreeMap<NodeId, Release>) -> Option<()> {
         let mut ids = Vec::new();
         for (original_id, release) in releases {
-            let (id, lines) = (self.plan.renumbered(*original_id), &self.lines[original_id]);
-            if self.runner.cluster.machine(id).config().server().lines != *lines {
+            let (id, edited) = (self.plan.renumbered(*original_id), &self.lines[original_id]);
+            if self.runner.cluster.machine(id).config().server().lines != *edited {
                 let rules = self.plan.bug_overrides().rules(*release).ok()?;
-                let server = ServerConfig::parse(&rules, lines.clone()).ok()?;
+                let server = ServerConfig::parse(&rules, edited.clone()).ok()?;
                 self.runner.configure(
                     id,
                     &NodeConfig::new(server).with_advertised(AdvertisedRouting::AlsoMapped),
@@ -114,12 +113,12 @@ impl Execution<'_, '_> {
         let mut order = std::mem::take(&mut self.order);
         // Append the nodes that the start order omits, so that the step also waits for them to start.
         if let StartOrder::Given(events) = &mut order {
-            let late: Vec<StartEvent> = ids
+            let unlisted: Vec<StartEvent> = ids
                 .iter()
                 .map(|id| StartEvent::Start(*id))
                 .filter(|event| !events.contains(event))
                 .collect();
-            events.extend(late);
+            events.extend(unlisted);
         }
         self.runner.start(&ids, &order);
         Some(())
@@ -143,7 +142,7 @@ impl Execution<'_, '_> {
     }
 
     fn wait(&mut self, condition: Condition, ids: &[NodeId]) -> bool {
-        let (elected, old_ends) = (std::mem::take(&mut self.elected), &self.snapshot_ends);
+        let (elected, old_snapshot_ends) = (std::mem::take(&mut self.elected), &self.snapshot_ends);
         let holds = |run: &Run| {
             let Some(image) = run.active_process().map(node::NodeView::image) else {
                 return false;
@@ -161,7 +160,7 @@ impl Execution<'_, '_> {
                     .cluster()
                     .broker(*id)
                     .is_none_or(|broker| broker.fenced),
-                Condition::Checkpoint => old_ends
+                Condition::Checkpoint => old_snapshot_ends
                     .get(id)
                     .is_some_and(|old| snapshot_end(run, *id) > *old),
                 Condition::PartitionLeaders => true,
@@ -172,15 +171,15 @@ impl Execution<'_, '_> {
             self.runner.settle();
             // Odd seeds simulate a slow operator, so that the controller fences the brokers that are still down.
             if condition == Condition::Leader && self.plan.seed % 2 == 1 {
-                let session = time_to_register(self.runner.run()).unwrap_or(Time::ZERO);
-                self.runner.run_until(session, |_| false);
+                let fencing_time = time_to_register(self.runner.run()).unwrap_or(Time::ZERO);
+                self.runner.run_until(fencing_time, |_| false);
                 self.runner.settle();
             }
             return holds(self.runner.run());
         }
-        let session = time_to_register(self.runner.run()).unwrap_or(Time::ZERO);
+        let fencing_time = time_to_register(self.runner.run()).unwrap_or(Time::ZERO);
         self.runner
-            .run_until(self.plan.phase_limit + session, holds)
+            .run_until(self.plan.phase_limit + fencing_time, holds)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Keeps ids that the simulator generated out of the commands, because a real node would generate different ones.
+//! Ensures that the operator's commands contain no id that the simulator generated, because a real node would generate another.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -82,7 +82,7 @@ impl KnownIds {
     }
 
     /// Whether the procedure formats a broker's directory that still has partitions, which gives it a new id.
-    pub(super) fn is_id_lost_by(&self, procedure: &RecoveryProcedure) -> bool {
+    pub(super) fn loses_dir_id(&self, procedure: &RecoveryProcedure) -> bool {
         let formats = procedure
             .edits
             .iter()

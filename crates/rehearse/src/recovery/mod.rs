@@ -157,7 +157,7 @@ impl<'a> Diagnosis<'a> {
         self.verdict.headline_with_assumptions(&[self.state()])
     }
 
-    /// Like [`Self::headline`], and adds the leader and what is kept, as far as the runs show them.
+    /// Like [`Self::headline`], but also names the leader and the data that is kept, as far as the runs show them.
     pub fn first_line(&self) -> String {
         let state = self.state();
         let mut candidates = Vec::new();
@@ -265,19 +265,19 @@ impl Procedure {
 
 /// Describes the final leaders, as in `node 2 leads in 32 of 32 seeds`.
 fn describe_leaders(trial: &Trial) -> String {
-    let (all, led) = (trial.runs, trial.led_by.values().sum::<usize>());
+    let (all, with_leader) = (trial.runs, trial.led_by.values().sum::<usize>());
     let ids: Vec<String> = trial.led_by.keys().map(ToString::to_string).collect();
     match ids.split_last() {
         None => format!("no node leads in any of {all} seeds"),
-        Some((leader, [])) => format!("node {leader} leads in {led} of {all} seeds"),
+        Some((leader, [])) => format!("node {leader} leads in {with_leader} of {all} seeds"),
         Some((last, others)) => format!(
-            "node {} or {last} leads in {led} of {all} seeds",
+            "node {} or {last} leads in {with_leader} of {all} seeds",
             others.join(", ")
         ),
     }
 }
 
-/// Whether no procedure can fix the problem. Procedures cannot restore the missing end of a log, or avoid an unsafe restart.
+/// No procedure can restore the missing end of a log, or avoid an unsafe restart.
 fn is_unfixable(kind: &ProblemKind) -> bool {
     match kind {
         ProblemKind::Fault(finding) => finding.cause == Cause::UnsafeRestart,

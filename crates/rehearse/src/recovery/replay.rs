@@ -10,7 +10,7 @@ use crate::messages::Placement;
 use crate::run::rehearse_with_operator;
 use crate::verdict::Inputs;
 
-/// Executes the steps with each seed until one step fails. Nodes that no step starts run from the beginning.
+/// Executes the steps with each seed until one step fails. A node that no step starts is running from the beginning.
 ///
 /// # Panics
 /// If a step refers to a node that is neither in the input nor created by a step.

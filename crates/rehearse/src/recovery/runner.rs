@@ -2,8 +2,7 @@ use crate::{Rehearsal, RunResults};
 
 /// Executes a batch of simulation runs. An implementation can run them in parallel, show progress, and stop early.
 pub trait Runner {
-    /// Collects `run(0)` to `run(count - 1)`. Returns `None` if it was stopped, because partial results do not show that a procedure
-    /// works.
+    /// Collects `run(0)` to `run(count - 1)`. Returns `None` if interrupted, because partial results cannot verify a procedure.
     fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<RunResults>;
 }
 

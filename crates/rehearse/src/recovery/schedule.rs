@@ -139,7 +139,7 @@ impl Schedule {
         }
         self.steps
             .extend(procedure.created.iter().cloned().map(ProcedureStep::Create));
-        // The storage tool reads the edited configuration.
+        // Property edits come first, because `kafka-storage format` reads the configuration.
         let edits = procedure
             .edits
             .iter()
@@ -151,8 +151,8 @@ impl Schedule {
             .extend(sets.into_iter().chain(others).map(ProcedureStep::Edit));
     }
 
-    /// The brokers that must start after the election. A broker with an empty metadata log can rename its partitions as stray if it
-    /// starts before the quorum has a leader. A simulation cannot rule that out if a node is not in the input.
+    /// The brokers that must not start before the quorum has a leader: with an empty metadata log, they could rename their partitions
+    /// as stray. Empty if every node is in the input, because the simulation then shows whether that happens.
     fn brokers_that_need_a_leader(&self, inputs: &Inputs) -> Vec<NodeId> {
         let inventory = &inputs.inventory;
         let is_at_risk = |id: &NodeId| {
@@ -188,6 +188,7 @@ impl Schedule {
         let waiting = self.delayed_brokers(0);
         let is_last =
             |id: &NodeId| late.contains(id) || procedure.edits.contains(&Edit::StartLast(*id));
+        // The delayed brokers that run as controllers only, until their stage begins.
         let mut voting = waiting.clone();
         voting.retain(|id| {
             delay == BrokerDelay::AsController

@@ -1,4 +1,4 @@
-//! Tries the procedures that the findings propose (`Finding::ways_out`), alone and combined.
+//! Tries the procedures that the findings propose ([`Finding::procedures`]), alone and combined.
 
 use std::collections::BTreeSet;
 
@@ -72,12 +72,12 @@ pub(super) struct Search<'a> {
     pub(super) runner: &'a dyn Runner,
     pub(super) inputs: &'a Inputs,
     pub(super) known_ids: KnownIds,
-    /// The cluster without any procedure.
+    /// A summary of the runs without any repair.
     pub(super) baseline: &'a Trial,
     /// Whether the cluster is healthy without a procedure, and its files are neither damaged nor contradictory.
     pub(super) is_baseline_healthy: bool,
     pub(super) seed_count: u64,
-    /// Whether all nodes have the same undamaged log, so that it does not matter which of them elect the leader.
+    /// Whether all nodes have the same undamaged log, so that it does not matter which majority elects the leader.
     pub(super) logs_agree: bool,
 }
 
@@ -183,7 +183,7 @@ impl Search<'_> {
         (helps && !is_worse && !loses_avoidably).then_some(candidate)
     }
 
-    /// Whether `procedure` replaces a snapshot by a log of the same cluster that ends before it. That can undo deletions unnoticed.
+    /// Whether `procedure` overwrites a snapshot with a log of the same cluster that ends earlier, which can silently undo deletions.
     fn discards_a_snapshot(&self, procedure: &RecoveryProcedure) -> bool {
         let inventory = &self.inputs.inventory;
         let log = |id: &NodeId| inventory.logs_in_use().find(|log| log.node == *id);
@@ -255,19 +255,19 @@ impl Search<'_> {
             results = run_seeds(seed_count).filter(is_healthy)?;
         }
         let mut trial = Trial::of(&results);
-        // A loss of committed records violates invariants too, and is reported as such.
+        // Reject a procedure that violates an invariant, unless lost metadata explains the violation: that is reported as a loss.
         if has_violations(&results) && !trial.loses_metadata() {
             return None;
         }
         if !self.logs_agree && !trial.loses_metadata() {
             for plan in procedure.with_each_majority_first(self.plan()) {
                 let run = self.run(schedule, &plan, &[], 1)?;
-                let worst = Trial::of(&run);
-                if worst.always_has_leader() || worst.loses_metadata() {
+                let majority_trial = Trial::of(&run);
+                if majority_trial.always_has_leader() || majority_trial.loses_metadata() {
                     results.endings.extend(run.endings);
                 }
-                trial.losses.extend(worst.losses);
-                trial.missing.extend(worst.missing);
+                trial.losses.extend(majority_trial.losses);
+                trial.missing.extend(majority_trial.missing);
             }
             // A majority of lagging voters could elect its own leader, and act as a second cluster until a higher epoch wins.
             let voters = &results.groups()[0].example.phases[0].facts.as_ref()?.voters;
@@ -400,7 +400,7 @@ impl Search<'_> {
             })
             .collect();
         candidates.sort_by_key(|(_, procedure)| {
-            (self.known_ids.is_id_lost_by(procedure), procedure.kind())
+            (self.known_ids.loses_dir_id(procedure), procedure.kind())
         });
         candidates.dedup();
         candidates.into_iter().find_map(|(finding, procedure)| {

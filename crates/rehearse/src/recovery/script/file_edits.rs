@@ -2,7 +2,7 @@
 
 use config::meta_properties::{FILE_NAME as META_FILE, MetaProperties};
 use disk::{Disk, path};
-use raft_log::log::METADATA_LOG_DIR_NAME as LOG;
+use raft_log::log::METADATA_LOG_DIR_NAME as LOG_FOLDER;
 use raft_log::{legacy, quorum_state};
 use records::NodeId;
 
@@ -25,7 +25,8 @@ impl Script<'_> {
         let changed = |path: &str| self.changed.get(&(id, path.to_owned())).copied();
         // A path is gone if its parent was moved away, and exists if its parent is an unpacked metadata log.
         let parent = path::parent(path);
-        let inherited = changed(parent).filter(|exists| !exists || path::file_name(parent) == LOG);
+        let inherited =
+            changed(parent).filter(|exists| !exists || path::file_name(parent) == LOG_FOLDER);
         changed(path).or(inherited).unwrap_or_else(|| {
             let input = self.inputs.nodes.get(&id);
             let is_real = input.is_none_or(|node| !node.is_formatted_in_memory);
@@ -58,7 +59,8 @@ impl Script<'_> {
         let has_links = input.is_some_and(|node| node.has_links);
         let link_flag = if has_links { 'L' } else { 'H' };
         for (number, dir) in (1..).zip(&dirs) {
-            let files = [META_FILE, legacy::FILE_NAME, LOG].map(|name| path::join(dir, name));
+            let files =
+                [META_FILE, legacy::FILE_NAME, LOG_FOLDER].map(|name| path::join(dir, name));
             let files = files.iter().filter(|file| self.exists(id, file));
             let mut files: Vec<String> = files.map(|file| self.host_path(id, file)).collect();
             if with_partitions && self.exists(id, dir) {
@@ -148,7 +150,7 @@ impl Script<'_> {
             _ => quoted(line),
         });
         let lines = lines.collect::<Vec<_>>().join(" ");
-        // On the wrong host, `set -C` refuses to overwrite that node's file.
+        // `set -C` refuses to overwrite a file, which protects another node if the command is run on the wrong host.
         let shell = format!(
             "(set -C; printf '%s\\n' {lines} > {})",
             self.host_path(id, file)
@@ -163,14 +165,14 @@ impl Script<'_> {
         let state_file = quorum_state::FILE_NAME;
         if self.archived_nodes.insert(from) {
             let shell = format!(
-                "(umask 077; tar -chf {archive} --exclude {state_file} -C {} {LOG})",
+                "(umask 077; tar -chf {archive} --exclude {state_file} -C {} {LOG_FOLDER})",
                 self.host_path(from, &source)
             );
             self.add_edit(from, "pack the metadata log".to_owned(), shell);
         }
         let text = format!("fetch {archive} from the host of node {from}");
         self.add(Some(to), Action::Transfer, text, None);
-        let folder = path::join(&target, LOG);
+        let folder = path::join(&target, LOG_FOLDER);
         let has_state_file = self.exists(to, &path::join(&folder, state_file));
         let aside = self.move_aside(to, &folder);
         self.create_dir(to, &target);
