@@ -37,12 +37,12 @@ fn run_of(scenario: &Scenario) -> Run {
 }
 
 /// Runs the commands, and returns the results other than violations: checked invariants, skipped checks and process exits.
-fn report_of(commands: &str) -> CheckSummary {
+fn summary_of(commands: &str) -> CheckSummary {
     run_of(&parse_semicolon_separated(commands)).check_summary()
 }
 
-fn justifications(report: &CheckSummary) -> Vec<Option<ExitJustification>> {
-    report
+fn justifications(summary: &CheckSummary) -> Vec<Option<ExitJustification>> {
+    summary
         .process_exits
         .iter()
         .map(|exit| exit.justification)
@@ -50,8 +50,9 @@ fn justifications(report: &CheckSummary) -> Vec<Option<ExitJustification>> {
 }
 
 fn preconditions_hold(finding: &str, preconditions: &BTreeSet<Precondition>) -> bool {
-    let row = KnownFailure::named(finding).expect("the finding exists");
-    row.needs
+    let known_failure = KnownFailure::named(finding).expect("the finding exists");
+    known_failure
+        .needs
         .iter()
         .all(|needed| preconditions.contains(needed))
 }
@@ -59,10 +60,10 @@ fn preconditions_hold(finding: &str, preconditions: &BTreeSet<Precondition>) -> 
 #[test]
 fn invariants_without_input_are_not_reported_as_checked() {
     assert_eq!(
-        report_of("strict; controllers 1; run 1s").checked,
+        summary_of("strict; controllers 1; run 1s").checked,
         [].into()
     );
-    let checked = report_of(DYNAMIC).checked;
+    let checked = summary_of(DYNAMIC).checked;
     for id in ["BOOT-2", "CB-2", "DUR-1", "LOG-2"] {
         assert!(checked.contains(id), "{id}");
     }
@@ -146,10 +147,10 @@ fn the_exits_of_a_scenario_that_is_not_strict_have_causes() {
 
 #[test]
 fn a_finding_requires_all_its_preconditions() {
-    let report = report_of(&format!(
+    let summary = summary_of(&format!(
         "release 3.9.2; {DYNAMIC}; restart all; run 20s; remove-voter follower; run 6s; fail leader at append of *.log; run 2s"
     ));
-    let preconditions = &report.process_exits[0].preconditions;
+    let preconditions = &summary.process_exits[0].preconditions;
     assert!(preconditions.contains(&Precondition::DynamicVoters));
     assert!(preconditions.contains(&Precondition::Restart));
     assert!(preconditions.contains(&Precondition::NoPreVote));
@@ -173,7 +174,7 @@ fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter
         );
         preconditions_hold(
             "voter-of-a-lost-directory",
-            &report_of(&commands).preconditions_at(at, None),
+            &summary_of(&commands).preconditions_at(at, None),
         )
     };
     assert!(explains(&[reformat, upgrade], Time::MAX));
@@ -207,11 +208,11 @@ fn a_failed_registration_is_excused_only_by_an_outage_or_a_wrong_cluster_id() {
         // The session of the first process outlasts the timeout of the second.
         ("start 11; run 2s; kill 11", None, None),
     ] {
-        let report = report_of(&format!("{WITH_BROKER}; {commands}; start 11; run 5s"));
-        assert_eq!(justifications(&report), [justification], "{commands}");
-        let last_skip = report.skipped.iter().rfind(|skip| **skip != Skip::Spin);
+        let summary = summary_of(&format!("{WITH_BROKER}; {commands}; start 11; run 5s"));
+        assert_eq!(justifications(&summary), [justification], "{commands}");
+        let last_skip = summary.skipped.iter().rfind(|skip| **skip != Skip::Spin);
         assert_eq!(last_skip.copied(), skip, "{commands}");
-        assert_eq!(report.exits.len(), usize::from(justification.is_none()));
+        assert_eq!(summary.exits.len(), usize::from(justification.is_none()));
     }
 }
 
@@ -231,24 +232,24 @@ fn a_harmless_command_does_not_disable_any_check() {
             &format!("{copy}; remove 2:meta.properties; put saved at 2:meta.properties"),
         ),
     ] {
-        let report = report_of(&format!(
+        let summary = summary_of(&format!(
             "strict; controllers 1; observers 2; format 1 standalone{option}; format 2 no-initial-controllers{option}; start 1; \
              run 1s; crash 2 at append 1 of *.log; start 2; run 3s; {command}; start 2; run 3s"
         ));
-        assert_eq!(justifications(&report), [None], "{option}{command}");
-        assert_eq!(report.exits[0].node, Some(NodeId(2)));
-        assert_eq!(report.skipped, [].into(), "{option}{command}");
+        assert_eq!(justifications(&summary), [None], "{option}{command}");
+        assert_eq!(summary.exits[0].node, Some(NodeId(2)));
+        assert_eq!(summary.skipped, [].into(), "{option}{command}");
     }
 }
 
 #[test]
 fn a_refused_start_on_a_wiped_disk_is_recorded_and_excused() {
-    let report = report_of(&format!("{DYNAMIC}; kill 3; wipe 3; refused start 3"));
+    let summary = summary_of(&format!("{DYNAMIC}; kill 3; wipe 3; refused start 3"));
     assert_eq!(
-        justifications(&report),
+        justifications(&summary),
         [Some(ExitJustification::DiskFault)]
     );
-    assert!(report.process_exits[0].is_refused_start);
+    assert!(summary.process_exits[0].is_refused_start);
 }
 
 #[test]

@@ -192,7 +192,7 @@ impl Search<'_> {
         statement.command.span.contains(&self.span.start)
     }
 
-    /// Unrolls each `repeat`, and drops expected output, comments, inspections and unrelated assertions.
+    /// Unrolls each `repeat`, and drops expected output, comments, commands that only print, and unrelated assertions.
     fn unroll(&mut self, lines: &[ScenarioLine]) {
         for statement in statements(lines) {
             let command = &statement.command.value;
@@ -336,9 +336,9 @@ impl Search<'_> {
     /// Tries to remove each node that is not a voter. Removing a voter would change the size of a majority.
     fn remove_non_voters(&mut self) {
         let script = Script::of(&scenario_of(&self.best));
-        let mut others = script.all_nodes();
-        others.retain(|id| !script.voters().contains(id));
-        for id in others {
+        let mut non_voters = script.all_nodes();
+        non_voters.retain(|id| !script.voters().contains(id));
+        for id in non_voters {
             let without = |statement: &Statement| {
                 let mut statement = statement.clone();
                 statement.command.value = without_node(&statement.command.value, id)?;
@@ -371,8 +371,8 @@ fn is_ever_removable(command: &Command) -> bool {
         )
 }
 
-/// Whether the expectation may be about the effect of this request. A request that failed and one that was never sent
-/// leave the same metadata.
+/// Whether the expectation may check the effect of this request. Such a request must be kept: without it, the expectation would fail
+/// trivially, with the same message.
 fn relies_on(expectation: &Command, action: &Action) -> bool {
     let (Command::Judging(Assertion::Expect(condition, _))
     | Command::Timing(Timing::RunUntil(condition, ..) | Timing::RunWhile(condition, ..))) =

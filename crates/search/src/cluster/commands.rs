@@ -9,7 +9,7 @@ pub(crate) fn selector(id: NodeId) -> Spanned<NodeSelector> {
     Spanned::unspanned(NodeSelector::Number(id))
 }
 
-/// Sets a line of `server.properties` on `node`, or on all nodes if it is `None`.
+/// Builds a declaration that sets a line of `server.properties` on `node`, or on all nodes if it is `None`.
 pub(crate) fn set_config(node: Option<NodeId>, key: &str, value: &str) -> Declaration {
     Declaration::Set {
         node: node.map(Spanned::unspanned),

@@ -18,7 +18,7 @@ enum Task {
     Act(Action),
     /// Start this node, unless its restarts are disabled.
     Start(NodeId),
-    /// Inject a fault on a random node.
+    /// Inject a fault on a random node, and schedule the next such task.
     Fault,
     FaultOn(NodeId),
     Administer,
@@ -56,7 +56,6 @@ pub struct Director {
     /// All nodes, with the release of their next processes.
     nodes: BTreeMap<NodeId, Release>,
     supervision: Supervision,
-    /// Nodes that the supervisor does not start.
     restart_disabled: BTreeSet<NodeId>,
     faults: Option<Faults>,
     administration: Option<Administration>,
@@ -140,7 +139,7 @@ impl Director {
         self.nodes.get(&id).copied()
     }
 
-    /// The number of `pause` actions after which a process was paused.
+    /// The number of `pause` actions that took effect, that is, left at least one process paused.
     pub(crate) fn pause_count(&self) -> u64 {
         self.pause_count
     }
@@ -161,7 +160,6 @@ impl Director {
         self.faults = Some(faults);
     }
 
-    /// Counts a fault that the caller has scheduled.
     pub(crate) fn count_fault(&mut self) {
         self.fault_count += 1;
     }
@@ -184,7 +182,7 @@ impl Director {
         self.restart_delay = delay;
     }
 
-    /// Hashes the state that determines later actions. Valid only if there are no random faults, admin actions or clients.
+    /// Hashes the state that determines later actions. Omits the random generators of faults, admin actions and clients.
     pub(crate) fn fingerprint(&self, fingerprint: &mut Fingerprint) {
         fingerprint.add(&(&self.nodes, &self.restart_disabled, &self.pending_starts));
         self.tasks
@@ -192,7 +190,7 @@ impl Director {
             .for_each(|((at, _), task)| fingerprint.add(&(at, task)));
     }
 
-    /// Ends all faults. Afterwards, every process is running or has a scheduled start.
+    /// Ends all faults, admin actions and client requests. Afterwards, every process is running or has a scheduled start.
     pub fn end_faults(&mut self, run: &Run) {
         let now = run.now();
         self.faults = None;

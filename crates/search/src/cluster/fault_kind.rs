@@ -5,8 +5,7 @@ pub(crate) enum FaultKind {
     Crash,
     /// A crash just before one of the next disk operations.
     CrashAtDisk,
-    /// A power loss, now or at one of the next disk operations, in which unsynced data is lost or torn. It is limited to a minority
-    /// of the nodes.
+    /// A power loss, now or at one of the next disk operations, in which unsynced data is lost or torn.
     PowerLoss,
     /// A clean shutdown.
     Stop,

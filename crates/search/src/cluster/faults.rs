@@ -64,7 +64,6 @@ pub struct FaultPlan {
 }
 
 impl FaultPlan {
-    /// Creates a plan from fault names and their relative weights.
     pub(crate) fn new(
         weights: &BTreeMap<String, u32>,
         max_interval_ms: u64,
@@ -175,7 +174,7 @@ impl Faults {
         self
     }
 
-    /// Allows at most one node to lose unsynced data, which is a minority of any three voters.
+    /// Allows at most one node to lose unsynced data. One node is a minority in every quorum of three or more voters.
     pub(crate) fn limit_data_loss_to_one_node(mut self) -> Self {
         while self.lossy_nodes.len() > 1 {
             self.lossy_nodes.pop_last();
@@ -239,14 +238,14 @@ mod tests {
     #[test]
     fn both_names_of_a_fault_give_the_same_plan_and_only_one_is_listed() {
         let message = plan("none").unwrap_err().to_string();
-        for (standard, alias) in [
+        for (documented, legacy) in [
             ("clock-skew", "wrong-clocks"),
             ("dns-errors", "wrong-names"),
             ("early-stops", "hasty-stops"),
         ] {
-            assert_eq!(plan(standard).unwrap(), plan(alias).unwrap());
+            assert_eq!(plan(documented).unwrap(), plan(legacy).unwrap());
             assert!(
-                message.contains(standard) && !message.contains(alias),
+                message.contains(documented) && !message.contains(legacy),
                 "{message}"
             );
         }

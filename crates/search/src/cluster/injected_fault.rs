@@ -18,7 +18,7 @@ use super::selector;
 
 /// A random crash happens within this number of disk operations. The first start of a node performs about forty.
 const MAX_DISK_OPS: u64 = 60;
-/// The limit for a backward clock jump, in ms. No raft timeout expires before the clock has caught up.
+/// Backward jumps are short, because they postpone every pending Raft timeout by the size of the jump.
 const MAX_BACKWARD_JUMP_MS: u64 = 5_000;
 const MAX_FORWARD_JUMP_MS: u64 = 60_000;
 
@@ -50,7 +50,7 @@ struct FaultParams {
 /// What can happen to the data that a node has not synced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum UnsyncedRisk {
-    /// The node can lose power, but never crashes between an append and its sync.
+    /// The node can lose power, but its process alone never crashes between an append and its sync.
     PowerLoss,
     /// The process can crash between an append and its sync, but power never fails.
     Crash,
@@ -136,7 +136,7 @@ impl FaultParams {
             FaultKind::CrashAtDisk if self.risk != UnsyncedRisk::PowerLoss => {
                 ProcessAction::CrashAt(node, point(None))
             }
-            // What is on the disk after a power loss is durable, so the next process finds no unsynced batch.
+            // This may also happen between an append and its sync: whatever survives a power loss is durable.
             FaultKind::PowerLoss if self.risk != UnsyncedRisk::Crash => {
                 let at = self.coin_flip.then_some(point(None));
                 let torn = rng.chance(3, 4).then(|| rng.below(1_000_000));
@@ -164,8 +164,7 @@ impl FaultParams {
         Some(action)
     }
 
-    /// Makes the disk slow, full or read-only. A failed append leaves unsynced batches, so a node that can lose power only gets a slow
-    /// disk.
+    /// Makes the disk slow, full or read-only. With [`UnsyncedRisk::PowerLoss`] only slow: a failed append leaves unsynced batches.
     fn disk_fault(&self, kind: FaultKind) -> Option<FaultActions> {
         let disk = |state| Action::from(MachineAction::Disk(Nodes::single(self.id), state));
         let state = match kind {

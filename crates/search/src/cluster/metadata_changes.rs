@@ -1,4 +1,4 @@
-//! Populates a cluster with random metadata, which an audit then compares with the reference model.
+//! Populates a cluster with random metadata, by sending broker and admin requests to its leader.
 
 use determinism::{Rng, Time};
 use scenario::action::{ClientAction, Incarnation, MetadataRequest};
@@ -17,7 +17,7 @@ impl Cluster {
         for broker in BROKERS {
             let image = self.run.leading_process()?.image();
             if image.cluster().broker(broker).is_none() {
-                rng.next_u64(); // The runs of stored seeds depend on this draw.
+                rng.next_u64(); // Advances the generator, so that stored seeds reproduce.
                 self.request(ClientAction::Metadata(MetadataRequest::RegisterBroker {
                     broker,
                     directories: 1,

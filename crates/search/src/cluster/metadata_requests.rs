@@ -73,6 +73,7 @@ pub(crate) struct MetadataRequests<'a> {
 impl<'a> MetadataRequests<'a> {
     /// The number of request kinds. A kind is a number below this, which selects an arm of the `match` in [`Self::generate`].
     pub(crate) const KINDS: u64 = 16;
+    /// The request kind that creates or deletes a topic.
     pub(crate) const TOPIC: u64 = 3;
     /// The kinds of requests that admin clients send, as opposed to brokers.
     pub(crate) const ADMIN_KINDS: [u64; 7] = [3, 4, 10, 11, 12, 13, 14];
@@ -250,7 +251,7 @@ impl<'a> MetadataRequests<'a> {
             assignments: if is_auto_assigned {
                 Vec::new()
             } else {
-                self.rng.next_u64(); // The runs of stored seeds depend on this draw.
+                self.rng.next_u64(); // Advances the generator, so that stored seeds reproduce.
                 vec![self.brokers(factor)]
             },
             configs: (0..self.pick(&[0, 0, 1, 2]))
@@ -293,11 +294,11 @@ impl<'a> MetadataRequests<'a> {
                 .broker(NodeId(*id))
                 .is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown)
         };
-        let keep_odds = self.rng.range(1, 4);
+        let chance_in_4 = self.rng.range(1, 4);
         let mut isr = Vec::new();
         if let Some(record) = record {
             for id in &record.replicas {
-                if *id == record.leader || (is_in_service(id) && self.rng.chance(keep_odds, 4)) {
+                if *id == record.leader || (is_in_service(id) && self.rng.chance(chance_in_4, 4)) {
                     isr.push(NodeId(*id));
                 }
             }
@@ -336,13 +337,13 @@ impl<'a> MetadataRequests<'a> {
             !partition.adding_replicas.is_empty() || !partition.removing_replicas.is_empty()
         });
         let count = self.pick(&[1, 2, 3, 3, 4]);
-        let factor = self.pick(&[
+        let factor_change = self.pick(&[
             ReplicationFactorChange::Allowed,
             ReplicationFactorChange::Allowed,
             ReplicationFactorChange::Refused,
         ]);
         let target = (!self.rng.chance(if is_reassigning { 6 } else { 1 }, 10))
-            .then(|| (self.brokers(count), factor));
+            .then(|| (self.brokers(count), factor_change));
         MetadataRequest::Reassign {
             topic,
             partition,

@@ -51,7 +51,6 @@ impl ClusterShape {
         Cluster::from_run(run, preamble, releases.collect(), supervision)
     }
 
-    /// The commands that declare the cluster and format every node.
     pub(super) fn preamble(&self) -> Vec<Command> {
         let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::unspanned).collect();
         let (voters, observers) = self.voters_and_observers();
@@ -59,7 +58,7 @@ impl ClusterShape {
             Declaration::Seed(self.world_seed),
             Declaration::Controllers(spanned(&voters)),
         ];
-        // Some config keys differ between releases, so the scenario declares the release that they are meant for.
+        // Some config keys differ between releases, so the scenario declares the release whose keys it uses.
         declarations.extend(self.initial_release().map(Declaration::Release));
         if !observers.is_empty() {
             declarations.push(Declaration::Observers(spanned(&observers)));
@@ -113,7 +112,7 @@ impl ClusterShape {
             }
         }
         let (_, observers) = self.voters_and_observers();
-        // Up to 4.1, an observer that lost its leader contacts only these servers, so they must include the next leader.
+        // Up to 4.1, an observer that lost its leader contacts only its bootstrap servers, so they must include the next leader.
         let servers: Vec<String> = self.ids().into_iter().map(address).collect();
         let brokers = self
             .brokers
@@ -138,8 +137,8 @@ impl ClusterShape {
     }
 
     fn can_auto_join(&self, id: NodeId) -> bool {
-        let mut rules = self.nodes.iter().filter(|(other, _)| *other == id);
-        rules.any(|(_, rules)| rules.raft.auto_join == releases::raft::AutoJoin::Configurable)
+        let mut nodes = self.nodes.iter().filter(|(other, _)| *other == id);
+        nodes.any(|(_, rules)| rules.raft.auto_join == releases::raft::AutoJoin::Configurable)
     }
 
     /// The release on which the cluster first starts. The default is the oldest release of any node.

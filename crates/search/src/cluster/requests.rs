@@ -37,8 +37,8 @@ pub(crate) fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     let voters = run.leading_process()?.voters().voter_keys().count();
     Some(match rng.below(24) {
         0..4 => add_voter(id),
-        // A quorum of two rarely shrinks, because a sole voter has no contested elections. Its leader is never
-        // removed: see docs/findings/leader-of-two-removes-itself.md.
+        // Rarely remove one of two voters, because a sole voter has no contested elections to test. Never remove the
+        // leader of two voters: see docs/findings/leader-of-two-removes-itself.md.
         4..7 if voters != 2 || (rng.chance(1, 4) && run.leader() != Some(id)) => remove_voter(id),
         7 => ClientAction::RemoveVoter {
             node,
@@ -93,7 +93,7 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
         ])?,
         _ => *rng.pick(&[0, 0, 1, 1, 1, 2, 3])?,
     };
-    // The controller validates the level only against registered nodes, so an unregistered node could become unable to start.
+    // The controller checks a level only against registered nodes. Use a dry run if the level could keep any node from starting.
     let feature = if name == RELEASE_VERSION {
         METADATA_VERSION
     } else {

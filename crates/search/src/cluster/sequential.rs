@@ -51,8 +51,8 @@ impl Cluster {
         }
     }
 
-    /// Waits until a condition holds, and returns whether it does. A timeout violates `invariant`. A process exit ends
-    /// the wait without violating it, because the exit is already the failure.
+    /// Waits until a condition holds, and returns whether it does. A timeout is reported as a violation of `invariant`. An unexpected
+    /// process exit ends the wait without that violation, because the exit is already the failure.
     pub(crate) fn wait_unless_exited(
         &mut self,
         condition: Condition,

@@ -16,8 +16,9 @@ use scenario::action::QuorumKind;
 )]
 pub struct ClusterShape {
     pub(super) quorum: QuorumKind,
+    /// The controllers: first the initial voters, then the observers.
     pub(super) nodes: Vec<(NodeId, Rules)>,
-    /// Number of initial voters; they are the first nodes.
+    /// Number of initial voters.
     pub(super) voters: usize,
     /// Nodes that are only brokers.
     pub(super) brokers: Vec<(NodeId, Release)>,
@@ -33,8 +34,7 @@ pub struct ClusterShape {
     pub(super) bootstrap_batch_size: Option<u32>,
     pub(super) bugs: BugOverrides,
     pub(super) seed: u64,
-    /// The release whose `kafka-storage` formats the directories. If `None`, the oldest release is used, so that all nodes can
-    /// read the files.
+    /// The release whose `kafka-storage` formats the directories. Defaults to `first_release`, or else to the oldest release of any node.
     pub(super) tool: Option<Release>,
     /// The `--release-version` option of `kafka-storage`.
     pub(super) release_version: Option<String>,
@@ -50,7 +50,7 @@ pub struct ClusterShape {
     pub(crate) horizon: Time,
 }
 
-/// Settings for small and frequent snapshots with a short retention. They produce within seconds what normally takes a day.
+/// Settings for small and frequent snapshots with a short retention. With them, snapshots and log deletion occur within seconds.
 const SMALL_SNAPSHOTS: [(&str, &str); 3] = [
     ("metadata.log.max.record.bytes.between.snapshots", "1000"),
     ("metadata.max.retention.bytes", "4000"),
@@ -106,7 +106,7 @@ impl ClusterShape {
         (quorum, voters): (Option<QuorumKind>, Option<u64>),
     ) -> Self {
         let mut rng = Rng::from_seed(seed).fork("shape");
-        let random_choice = if rng.chance(1, 2) {
+        let random_quorum = if rng.chance(1, 2) {
             QuorumKind::Static
         } else {
             QuorumKind::Dynamic
@@ -114,10 +114,10 @@ impl ClusterShape {
         let quorum = if has_only_static_voters(rules) {
             QuorumKind::Static
         } else {
-            quorum.unwrap_or(random_choice)
+            quorum.unwrap_or(random_quorum)
         };
-        let random_choice = rng.pick(sizes).copied().unwrap_or(3);
-        let size = voters.unwrap_or(random_choice);
+        let random_size = rng.pick(sizes).copied().unwrap_or(3);
+        let size = voters.unwrap_or(random_size);
         let mut shape = Self::new(seed, quorum, size, |_| {
             rng.pick(rules).cloned().expect("some release is explored")
         });
@@ -216,7 +216,7 @@ impl ClusterShape {
         }
     }
 
-    /// Writes the configurations and formats the disks for an older release.
+    /// Sets an older release on which the cluster first starts. The nodes are configured and formatted for it.
     pub(crate) fn with_first_release(self, release: Release) -> Self {
         ClusterShape {
             first_release: Some(release),
@@ -311,9 +311,7 @@ impl ClusterShape {
         self
     }
 
-    /// Enables small snapshots for some seeds, so that their logs begin at a later offset.
-    ///
-    /// `rules` are the rules of all releases that nodes run now or later.
+    /// Applies [`Self::with_short_logs`] for some seeds. `rules` must cover all releases that nodes run now or later.
     pub(crate) fn with_random_snapshots(mut self, rules: &[Rules]) -> Self {
         if Rng::from_seed(self.seed).fork("checkpoints").chance(1, 5) {
             self = self.with_short_logs(rules);
@@ -321,7 +319,7 @@ impl ClusterShape {
         self
     }
 
-    /// Enables small snapshots and small segments, so that logs begin at a later offset.
+    /// Enables small snapshots and small segments, so that old segments are deleted and the log start offset advances.
     pub(crate) fn with_short_logs(mut self, rules: &[Rules]) -> Self {
         self = self.with_small_snapshots();
         if rules.iter().any(has_segment_key) {

@@ -19,7 +19,7 @@ use crate::cluster::{Cluster, selector};
 
 /// The maximum delay of a message. After this time, its request has timed out as if it were lost.
 const MAX_DELAY: Time = Time::from_secs(2);
-/// The threads of a process hand work to each other in less time than this, so a later event is caused by a timer.
+/// The threads of a process hand work to each other in less time than this, so an event after a longer gap comes from a timer or a message.
 const MAX_THREAD_HANDOFF: Time = Time::from_millis(1);
 
 #[derive(Clone, Debug, PartialEq, Eq)]

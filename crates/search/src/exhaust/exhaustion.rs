@@ -41,7 +41,7 @@ pub struct ExhaustiveSearch {
     pub reductions: Reductions,
     /// Whether results include the fingerprints of their end states.
     pub keeps_ends: bool,
-    /// The commands of the scenario that have no effect on the path without deviations.
+    /// Warnings about the scenario, such as commands that have no effect on the path without deviations.
     pub warnings: Vec<Problem>,
     /// The `expect` lines at the end of the scenario. They are checked at the end of every path.
     pub expectations: Vec<Spanned<Condition>>,
@@ -53,7 +53,7 @@ pub struct ExhaustiveSearch {
 }
 
 impl ExhaustiveSearch {
-    /// Runs the scenario, and starts the nodes that it has not started.
+    /// Runs the scenario, and prepares a search from its final state. Nodes that are down at that point are started.
     pub fn of(
         scenario: &Scenario,
         options: &Options,
@@ -69,7 +69,7 @@ impl ExhaustiveSearch {
     }
 
     /// In version 1 scenarios, an expectation that holds before the search but not after the fault-free path is a
-    /// precondition. This replaces it with a warning.
+    /// precondition. Removes the expectations up to the last precondition, with a warning for each.
     fn drop_preconditions(&mut self) {
         let fault_free = self.search(0, self.task_count - 1, &|| false).outcomes;
         let unmet = fault_free.keys().flat_map(|end| end.unmet.iter().copied());

@@ -124,7 +124,7 @@ fn a_stalled_node_in_an_idle_cluster_is_a_counterexample() {
     let without_no_ops = "set metadata.max.idle.interval.ms 0";
     assert_eq!(violation(without_no_ops, "", 1), None);
     assert_eq!(violation(without_no_ops, "pause 3", 0), Some("LIVE-3"));
-    // The timer that would retry a lost fetch does not expire.
+    // With the clock set back, the timer that would retry a lost fetch does not expire.
     assert_eq!(violation("", "clock 3 back 1h", 0), None);
     assert_eq!(violation("", "clock 3 back 1h", 1), Some("LIVE-3"));
 }

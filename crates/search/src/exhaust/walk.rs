@@ -28,7 +28,7 @@ const FIRST_PROBE_BROKER: i32 = 1_000;
 #[non_exhaustive]
 pub enum Reductions {
     On,
-    /// Follows every path, which is used to test the reductions.
+    /// Follows every path. Tests compare the result with that of a pruned search.
     Off,
 }
 
@@ -44,7 +44,7 @@ pub struct Counterexample {
     pub hash: u64,
 }
 
-/// The outcome of a path. Paths are grouped by it.
+/// How a path ended. [`SearchResult::outcomes`] groups paths by this value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct PathEnd {
@@ -118,7 +118,7 @@ pub(super) struct State {
     pub(super) last_active_nodes: Vec<NodeId>,
     pub(super) deviations: Vec<Command>,
     pub(super) last_deviation: Time,
-    /// The time that the recorded commands have reached; at first the end of the input scenario.
+    /// The time up to which the recorded script covers the run. Initially, the end of the input scenario.
     pub(super) recorded_until: Time,
 }
 
@@ -171,7 +171,7 @@ fn fingerprint(cluster: &Cluster) -> Fingerprint {
 }
 
 impl Walk<'_> {
-    /// Whether a path ends in this state. A path never ends directly after a deviation, or while a restart is pending.
+    /// Whether a path ends in this state. It ends at a violation, the deadline, a stop, or once the cluster has settled.
     pub(super) fn is_end(&self, state: &State) -> bool {
         let now = state.cluster.run.now();
         let is_overdue =
@@ -228,8 +228,7 @@ impl Walk<'_> {
 
     /// Explores each deviation that is possible in `state`. Returns the nodes that write or send next if no deviation is injected.
     ///
-    /// Deviations at different nodes commute, so of two orders only one is followed: `sleep_set` holds the deviations that
-    /// were already explored.
+    /// Deviations at different nodes commute, so only one order is explored: those in `sleep_set` were already explored, and are skipped.
     pub(super) fn branch(&mut self, state: &State, sleep_set: &[Deviation]) -> Vec<NodeId> {
         let lookahead = look_ahead(&state.cluster, &state.last_active_nodes, state.budget);
         let mut explored = sleep_set.to_vec();
@@ -406,7 +405,7 @@ impl Walk<'_> {
     }
 }
 
-/// Writes a record, because a stuck node only falls behind once the log grows. A new broker's registration writes one on every release.
+/// Registers a new broker, which appends a record on every release. A stuck node only falls behind once the log grows.
 ///
 /// Returns the condition that the log has grown.
 fn write_probe_record(cluster: &mut Cluster) -> Condition {

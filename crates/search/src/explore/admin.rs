@@ -67,8 +67,8 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     liveness::finish_run(cluster, seed, description, final_check.and(recovered_in))
 }
 
-/// Lists every node in the bootstrap servers of the initial voters, because requests may replace all voters. For some seeds, an
-/// observer's list has only one voter.
+/// If there are observers, makes every node a bootstrap server of the initial voters, because requests may replace all voters.
+/// For some seeds, also gives the first observer a single voter as its only bootstrap server.
 pub(super) fn set_bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
     let addresses: Vec<String> = cluster.ids().into_iter().map(address).collect();
     let spec = cluster.run.spec();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-/// The number of extra schedules in which a build is searched for a failure that only the other build had.
+/// How often, at most, a build is rerun with different random timing to look for a failure that only the other build had.
 pub const OTHER_SCHEDULES: u64 = 4;
 
 /// The failures of one seed or scenario, grouped by the build on which they occur.

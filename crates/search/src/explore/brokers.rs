@@ -27,7 +27,8 @@ const SETTINGS: [(&str, &str); 3] = [
 ];
 
 const TOPIC_COUNT: u64 = 4;
-const MAX_PARTITIONS: u64 = 4;
+/// A topic has fewer partitions than this.
+const PARTITION_LIMIT: u64 = 4;
 /// The session timeout that [`SETTINGS`] configures.
 const SESSION_TIMEOUT: Time = Time::from_secs(3);
 const HEARTBEAT: Time = Time::from_secs(1);
@@ -56,9 +57,10 @@ pub(super) fn run_seed(
     let brokers: Vec<Release> = (0..count)
         .filter_map(|_| rng.pick(&releases).copied())
         .collect();
-    // A replica exits if it fetches more than its own segments hold, so all nodes need the same size.
-    let is_uniform = rules.iter().all(has_segment_key) || !rules.iter().any(has_segment_key);
-    if is_uniform {
+    // A replica exits if a fetch exceeds its segment size, so use small segments only if one config key sets them on all releases.
+    let is_same_segment_key =
+        rules.iter().all(has_segment_key) || !rules.iter().any(has_segment_key);
+    if is_same_segment_key {
         shape = shape.with_random_snapshots(rules);
     }
     let shape = shape
@@ -77,7 +79,7 @@ pub(super) fn run_seed(
         .await_controller()
         .and_then(|_| await_brokers(&mut cluster));
     if recovered_in.is_some() {
-        // Every node is registered, so the controller refuses a feature level that one of them lacks.
+        // Wait until every node has registered, so that the controller can reject upgrades that a node does not support.
         cluster.eventually(Fact::QUIESCENT, CLUSTER_RECOVERS);
         let [topic, key, value] = ["t0", "min.insync.replicas", &rng.range(1, 4).to_string()]
             .map(|text| Spanned::unspanned(text.to_owned()));
@@ -130,7 +132,7 @@ fn check_sessions(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     }
     cluster.allow_restart(id, Time::ZERO);
     cluster.run_for(HEARTBEAT);
-    // Only with real nodes, because further steps would change the hashes of existing modelled seeds.
+    // Check failover only if a node runs real Kafka jars: the extra steps would change the hashes of purely simulated runs.
     if cluster.run.has_real_node() {
         await_brokers(cluster)?;
         cluster.director.disable_restart(id);
@@ -178,7 +180,7 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
     let mut clauses = Vec::new();
     for id in &cluster.run.spec().brokers {
         for (topic, number) in (0..TOPIC_COUNT).flat_map(|topic| {
-            (0..MAX_PARTITIONS as i32).map(move |number| (format!("t{topic}"), number))
+            (0..PARTITION_LIMIT as i32).map(move |number| (format!("t{topic}"), number))
         }) {
             let partition = topics
                 .by_name(&topic)
@@ -216,7 +218,7 @@ fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
     match rng.below(10) {
         0..5 => cluster.act(ClientAction::CreateTopic {
             name: topic,
-            partitions: rng.range(1, MAX_PARTITIONS) as u32,
+            partitions: rng.range(1, PARTITION_LIMIT) as u32,
         }),
         5 => cluster.act(ClientAction::DeleteTopic(topic)),
         6..8 => {

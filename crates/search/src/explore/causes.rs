@@ -1,5 +1,5 @@
-//! Attributes the failures of a seed. Reruns regenerate the run from the seed, because its recorded scenario waits for the
-//! epochs and offsets of the original run.
+//! Attributes the failures of a seed to known bugs, by rerunning it without them. A rerun starts from the seed, because the
+//! recorded scenario waits for the epochs and offsets of the original run.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use crate::attribution::{Evidence, Rerunnable, attribute, causes, changes_most_r
 use crate::failure::Failure;
 use crate::known_bugs::evidence;
 
-/// How long a rerun continues past the last symptom of the original run.
+/// How long a rerun continues past the last sign of a failure in the original run.
 const RERUN_MARGIN: Time = Time::from_secs(3);
 
 impl Exploration {
@@ -127,6 +127,7 @@ impl Rerunnable for SeedRun<'_> {
         summary.preconditions_at(at, failure.exit)
     }
 
+    /// The ids of the injected bugs and the rule overrides.
     fn additions(&self) -> Vec<&'static str> {
         let changes = self
             .exploration

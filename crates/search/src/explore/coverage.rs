@@ -32,7 +32,7 @@ impl From<ActiveRule> for CoverageEvent {
     }
 }
 
-/// The coverage kind of a run whose release has modified rules, and commits other bootstrap records than `kafka-storage format` wrote.
+/// The coverage kind for a run with modified rules in which the committed bootstrap records differ from those of `kafka-storage format`.
 pub const NOT_AS_FORMATTED: &str = "bootstrap records not as formatted";
 const ROLE_TRANSITION: &str = "role";
 const LOST_MESSAGE: &str = "lost message";

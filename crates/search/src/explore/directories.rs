@@ -62,7 +62,7 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
             .map(|(_, release)| release.rules().features);
         tables.all(|table| table.metadata_version_named(name).is_some())
     };
-    // A dynamic quorum needs 3.9-IV0.
+    // A dynamic quorum needs at least 3.9-IV0, so it skips the first version.
     let versions: Vec<&str> = VERSIONS
         .into_iter()
         .skip(is_dynamic.into())
@@ -114,7 +114,7 @@ fn set_up_directory(cluster: &mut Cluster, id: NodeId, Directory { state, format
     if has_legacy {
         edit(cluster, format!("put legacy-{id} at {legacy}"));
     }
-    // A restore makes the checks expect the bootstrap records of these files, not those of the last format command.
+    // Back up and restore the disk, so that the invariants expect the bootstrap records of the edited files, not of the last format.
     edit(cluster, format!("back-up {id} as disk-{id}"));
     edit(cluster, format!("restore disk-{id} to {id}"));
 }
