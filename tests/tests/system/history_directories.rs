@@ -25,7 +25,7 @@ use releases::{Definitions, Release};
 use simulator::run::{ClusterSpec, Run};
 use simulator::{Machine, World};
 
-const PARTITION: &str = "/data/__cluster_metadata-0";
+const PARTITION_DIR: &str = "/data/__cluster_metadata-0";
 
 /// A copy of a real node's data directory: its `server.properties`, and its files by relative path.
 #[derive(Clone, Debug, Default)]
@@ -330,8 +330,8 @@ fn masked_quorum_state(state: &Bytes) -> serde_json::Value {
     state
 }
 
-/// For each recorded case with three controllers, the final `quorum-state` must match the real one, and
-/// `leader-epoch-checkpoint` must match the log. The names of these cases start with `f-`.
+/// In each recorded case `f-*` (three controllers), the final `quorum-state` must match the real one, and
+/// `leader-epoch-checkpoint` must match the log.
 #[test]
 fn final_files_match_those_of_real_controllers() {
     let cases = files(&root().join("tests/golden"), &["input.tar.gz"]);
@@ -381,7 +381,7 @@ fn compare_final_files(archive: &Path) -> usize {
                 .cloned();
             (
                 real_file,
-                machine.disk().peek(&format!("{PARTITION}/{name}")),
+                machine.disk().peek(&format!("{PARTITION_DIR}/{name}")),
             )
         };
         let (recorded, simulated) = file("quorum-state");

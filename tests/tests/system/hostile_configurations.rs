@@ -73,7 +73,7 @@ fn unreadable_cases(folder: &Path) -> Vec<(String, &'static str)> {
 /// Properties that Kafka also rejects (`format` exits with 1), each with a part of the expected error.
 fn invalid_cases(folder: &Path) -> Vec<(String, &'static str)> {
     vec![
-        // A file that is too large, a link to a device, and a missing file. The program must not wait for them.
+        // A file that is too large, a link to a device, and a missing file. None of them may make the program hang.
         (
             file_provider_config(&folder.join("larger"), 1),
             "cannot read",

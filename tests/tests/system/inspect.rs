@@ -58,7 +58,7 @@ fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
     let mut archives = files(&golden(), &["input.tar.gz"]);
     archives.extend(files(&root().join("tests/lived"), &["controllers.tar.xz"]));
     assert!(archives.len() > 500, "{} archives", archives.len());
-    let total: usize = archives
+    let damaged_count: usize = archives
         .par_iter()
         .map(|path| {
             let case = path.parent().and_then(Path::file_name).unwrap_or_default();
@@ -83,7 +83,7 @@ fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
             damaged.len()
         })
         .sum();
-    assert!(total > 50, "{total} damaged files are reported");
+    assert!(damaged_count > 50, "{damaged_count} damaged files");
 }
 
 #[test]
@@ -236,7 +236,7 @@ fn diff_checkpoints(name: &str, left: &[u8], right: &[u8]) -> (Exit, String) {
     (exit, status.unwrap_or_default().to_owned())
 }
 
-/// Groups the checkpoints of real Kafka by cluster and file name. A group holds the files that different nodes wrote.
+/// Groups the snapshots of the recorded clusters `l2-*` by cluster and file name, so that each entry has one snapshot's differing copies.
 fn checkpoints_by_cluster_and_name() -> BTreeMap<(String, String), Vec<KafkaFile>> {
     let mut checkpoints: BTreeMap<(String, String), Vec<KafkaFile>> = BTreeMap::new();
     for file in distinct_files() {

@@ -7,14 +7,13 @@ use kraftsim::limits::MAX_COMPRESSION_RATIO;
 use kraftsim_tests::repository::root;
 use simulator::scenario::limits as scenario;
 
-/// Pairs the path of each constant with its value.
-macro_rules! by_path {
+macro_rules! values_by_path {
     ($($limit:path,)*) => { BTreeMap::from([$((stringify!($limit), $limit.to_string())),*]) };
 }
 
 /// The value of each limit constant, by its path in `docs/limits.md`. Times are in seconds.
 fn constants() -> BTreeMap<&'static str, String> {
-    let mut limits = by_path![
+    let mut limits = values_by_path![
         live::limits::MAX_REQUEST_BYTES,
         live::limits::MAX_RESPONSE_BYTES,
         live::limits::MAX_CONNECTIONS,

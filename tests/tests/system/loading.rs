@@ -17,9 +17,9 @@ fn load(folder: &Path, source: &str) -> CliOutput {
     run_cli(&["run", scenario.to_str().unwrap()])
 }
 
-fn pack(folder: &Path, from: &str) {
+fn pack(folder: &Path, subdir: &str) {
     let mut archive = Builder::new(fs::File::create(folder.join("a.tar")).unwrap());
-    archive.append_dir_all(from, folder.join(from)).unwrap();
+    archive.append_dir_all(subdir, folder.join(subdir)).unwrap();
     archive.finish().unwrap();
 }
 

@@ -125,7 +125,7 @@ fn a_run_warns_about_skipped_checks() {
         let warnings = outcome_of(&text).warnings;
         warnings
             .iter()
-            .map(|failure| failure.position(&text).line)
+            .map(|warning| warning.position(&text).line)
             .collect::<Vec<_>>()
     };
     assert!(warned_lines("strict", "broker-heartbeat 11").is_empty());

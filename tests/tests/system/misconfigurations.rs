@@ -13,7 +13,7 @@ const CLUSTER: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 const OTHER_CLUSTER: &str = "BBBBBBBBBBBBBBBBBBBBBQ";
 
 impl Workdir {
-    /// Writes a configuration, in which `@W@` means the folder. Returns its path.
+    /// Writes a configuration, with `@W@` replaced by this folder's path. Returns the file's path.
     fn write_config(&self, name: &str, lines: &str) -> String {
         self.write(name, lines.replace("@W@", self.path().to_str().unwrap()))
     }
@@ -224,7 +224,6 @@ fn remove_cluster_id(tmp: &Path) {
     fs::write(&path, text.replace("cluster.id=", "cluster.name=")).unwrap();
 }
 
-/// Assigns each voter the address of the next voter.
 fn rotate_voter_addresses(tmp: &Path) {
     for node in 1..=3 {
         let file = format!("node-{node}/server.properties");

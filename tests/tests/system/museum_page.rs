@@ -75,8 +75,8 @@ fn every_scenario_reproduces_its_bug_and_passes_without_it() {
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
-/// Bugs for which no random seed is recorded. The list is explicit, so that a test fails if random runs stop finding any other bug.
-const ONLY_IN_SCENARIOS: &str =
+/// Bugs within the fault model that have no recorded failing seed. A test fails if random runs stop finding any bug not listed here.
+const BUGS_WITHOUT_SEED: &str =
     "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 KAFKA-18907 KAFKA-20914 LATE-REGISTRATION OLD-LEADER-ADDRESS
     REFUSED-UPGRADE TIMED-OUT-REMOVAL";
 
@@ -126,6 +126,6 @@ fn the_recorded_seeds_still_find_their_bugs() {
     assert!(errors.is_empty(), "{}", errors.join("\n"));
     assert_eq!(
         bugs_without_seed,
-        ONLY_IN_SCENARIOS.split_whitespace().collect()
+        BUGS_WITHOUT_SEED.split_whitespace().collect()
     );
 }

@@ -16,7 +16,7 @@ fn mutants_md_is_current() {
     );
 }
 
-/// A hit is a seed that violates an invariant. `median` is the hit that took the median number of seeds to find.
+/// Searches a single seed range, so `median` is the first hit (a seed that violates an invariant) of that range.
 #[test]
 fn selected_mutants_are_detected_within_a_few_seeds() {
     for (mutant, invariant) in [

@@ -39,8 +39,8 @@ fn simulated_file_hashes(
     release: &str,
 ) -> BTreeMap<String, BTreeMap<String, String>> {
     let path = tests_dir().join(format!("opened-by-kafka/{scenario}.scenario"));
-    let recorded = fs::read_to_string(path).unwrap();
-    let lines = recorded.lines().map(|line| match line {
+    let source = fs::read_to_string(path).unwrap();
+    let lines = source.lines().map(|line| match line {
         line if line.starts_with("release ") => format!("release {release}\n"),
         line => format!("{line}\n"),
     });

@@ -24,8 +24,8 @@ fn a_rewound_state_equals_the_state_of_a_forward_run() {
     let forward = forward.run_mut();
     for rewound_state in states.iter().rev() {
         assert_ne!(forward.hash(), rewound_state.hash());
-        let events = rewound_state.world().events();
-        assert!(forward.run_until(Time::from_secs(300), |run| run.world().events() == events));
+        let count = rewound_state.world().events();
+        assert!(forward.run_until(Time::from_secs(300), |run| run.world().events() == count));
         assert_eq!(
             (forward.now(), forward.hash()),
             (rewound_state.now(), rewound_state.hash())

@@ -24,12 +24,12 @@ fn documented_apis(page: &str) -> Vec<[String; 3]> {
 
 fn implemented_apis() -> Vec<[String; 3]> {
     let row = |api: Api| {
-        let server = if matches!(api, Api::Raft(_)) {
+        let handler = if matches!(api, Api::Raft(_)) {
             "raft"
         } else {
             "controller"
         };
-        [api.name(), &api.code().to_string(), server].map(str::to_owned)
+        [api.name(), &api.code().to_string(), handler].map(str::to_owned)
     };
     Api::all().map(row).collect()
 }

@@ -36,11 +36,11 @@ fn rules_per_minor_version() -> impl Iterator<Item = (RuleSet, Rules)> {
 
 #[test]
 fn the_model_uses_every_rule() {
-    let crates = repository::files(&repository::root().join("crates"), &[".rs"]);
+    let sources = repository::files(&repository::root().join("crates"), &[".rs"]);
     let is_outside_releases =
         |path: &std::path::PathBuf| !path.components().any(|part| part.as_os_str() == "releases");
-    let crates = crates.iter().filter(|path| is_outside_releases(path));
-    let code: String = crates
+    let sources = sources.iter().filter(|path| is_outside_releases(path));
+    let code: String = sources
         .map(|path| fs::read_to_string(path).unwrap())
         .collect();
     for row in Release::V4_4_0.rules().rows() {

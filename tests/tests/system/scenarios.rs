@@ -35,7 +35,7 @@ fn every_scenario_passes_with_and_without_encoded_messages() {
         let (exit, encoded_run) = run(path, &["--wire", "on"]);
         let name = path.display();
         if exit != Exit::SUCCESS {
-            return Some(format!("{name} does not hold: {encoded_run:#}"));
+            return Some(format!("{name} fails: {encoded_run:#}"));
         }
         let compare_without_encoding = index.is_multiple_of(sample_or_full(4, 1));
         (compare_without_encoding && encoded_run != run(path, &["--wire", "off"]).1)

@@ -219,7 +219,7 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
         Harness::new("1@localhost:9093,2@localhost:9094,3@localhost:9095"),
     );
     let cluster = leader.send(
-        &kafka::DescribeClusterRequest::default().with_endpoint_type(2),
+        &kafka::DescribeClusterRequest::default().with_endpoint_type(2), // Type 2 asks for the controllers.
         2,
     );
     assert_eq!(
@@ -316,7 +316,7 @@ fn a_broker_can_register_heartbeat_and_manage_topics() {
             .configs
             .unwrap()
             .iter()
-            .any(|config| &*config.name == "retention.ms" && config.config_source == 5)
+            .any(|config| &*config.name == "retention.ms" && config.config_source == 5) // `DEFAULT_CONFIG`
     );
     let ids = kafka::AllocateProducerIdsRequest::default()
         .with_broker_id(11.into())
@@ -334,7 +334,7 @@ fn a_broker_can_register_heartbeat_and_manage_topics() {
     assert_eq!(errors, [0, 3]); // `NONE` and `UNKNOWN_TOPIC_OR_PARTITION`.
 }
 
-/// A request of each API that kafka-protocol can encode with default values, in the newest version that the crate supports.
+/// Requests with default values, in the newest version that kafka-protocol supports, and some `CreateTopics` requests with a topic.
 fn valid_frames() -> Vec<Bytes> {
     macro_rules! defaults {
         ($($request:ident)*) => { vec![$(frame(&kafka::$request::default(), <kafka::$request as kafka_protocol::protocol::Message>::VERSIONS.max)),*] };
