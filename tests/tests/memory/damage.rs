@@ -9,18 +9,17 @@ use kraftsim_tests::readers::{self, BATCH_READERS, FILE, Reader, TEXT_READERS};
 use raft_log::Corrupt;
 use rayon::prelude::*;
 
-/// Selects the byte positions at which a file is damaged.
 #[derive(Clone, Copy)]
-enum Coverage {
+enum Positions {
     /// All bytes of files up to `SMALL_FILE_BYTES`, and some bytes of all others. This is for normal test runs.
     Sample,
     /// All bytes of all files. This takes minutes, so its test is ignored by default.
-    Everything,
+    All,
 }
 
 /// Files up to this size are always damaged at every byte. The size fits a header, a few records and a footer.
 const SMALL_FILE_BYTES: usize = 300;
-/// Number of damaged positions in any larger file.
+/// With `Positions::Sample`, the maximum number of damaged positions in a larger file.
 const SAMPLED_POSITIONS: usize = 16;
 /// Maximum memory per input byte. Decoding can expand a record of a dozen bytes to hundreds of bytes.
 const MAX_MEMORY_PER_BYTE: u64 = 128;
@@ -51,11 +50,11 @@ fn batch_files() -> Vec<KafkaFile> {
     files
 }
 
-fn positions(file: &KafkaFile, coverage: Coverage) -> impl Iterator<Item = usize> {
+fn positions(file: &KafkaFile, selection: Positions) -> impl Iterator<Item = usize> {
     let size = file.content.len();
-    let step = match coverage {
-        Coverage::Sample if size > SMALL_FILE_BYTES => size.div_ceil(SAMPLED_POSITIONS),
-        Coverage::Sample | Coverage::Everything => 1,
+    let step = match selection {
+        Positions::Sample if size > SMALL_FILE_BYTES => size.div_ceil(SAMPLED_POSITIONS),
+        Positions::Sample | Positions::All => 1,
     };
     (0..size).step_by(step)
 }
@@ -103,27 +102,27 @@ fn read_damaged_batches(bytes: &Bytes, context: &str) {
     }
 }
 
-fn check_bit_flips(coverage: Coverage) {
+fn check_bit_flips(selection: Positions) {
     batch_files().par_iter().for_each(|file| {
         warm_up(file);
-        for position in positions(file, coverage) {
+        for position in positions(file, selection) {
             let mut bytes = file.content.to_vec();
             bytes[position] ^= [0x01, 0x80, 0xff, 0x40][position % 4];
             let context = format!("{} flipped at byte {position}", file.origin);
             let flipped_bytes = Bytes::from(bytes);
             read_damaged_batches(&flipped_bytes, &context);
-            // The checksum does not cover the offset and epoch of a batch. All other changes must be found.
+            // The checksum does not cover the base offset and leader epoch of a batch. All other changes must be detected.
             let errors = read_and_check(&readers::by_name("batches"), &flipped_bytes, &context);
             assert_eq!(
                 errors.is_empty(),
-                is_outside_checksum(file, position),
+                is_in_base_offset_or_epoch(file, position),
                 "{context}: {errors:?}"
             );
         }
     });
 }
 
-fn is_outside_checksum(file: &KafkaFile, position: usize) -> bool {
+fn is_in_base_offset_or_epoch(file: &KafkaFile, position: usize) -> bool {
     let mut start = 0;
     for batch in raft_log::batch::read_batches(FILE, &file.content, 0).flatten() {
         if position < start + batch.size() {
@@ -135,14 +134,14 @@ fn is_outside_checksum(file: &KafkaFile, position: usize) -> bool {
     false
 }
 
-fn check_truncations(coverage: Coverage) {
+fn check_truncations(selection: Positions) {
     batch_files().par_iter().for_each(|file| {
         warm_up(file);
         let mut batch_boundaries = vec![0];
         for batch in raft_log::batch::read_batches(FILE, &file.content, 0).flatten() {
             batch_boundaries.push(batch_boundaries[batch_boundaries.len() - 1] + batch.size());
         }
-        for position in positions(file, coverage) {
+        for position in positions(file, selection) {
             let context = format!("{} cut at byte {position}", file.origin);
             let truncated = file.content.slice(..position);
             let errors = read_and_check(&readers::by_name("batches"), &truncated, &context);
@@ -156,10 +155,10 @@ fn check_truncations(coverage: Coverage) {
     });
 }
 
-fn check_insertions(coverage: Coverage) {
+fn check_insertions(selection: Positions) {
     batch_files().par_iter().for_each(|file| {
         warm_up(file);
-        for position in positions(file, coverage) {
+        for position in positions(file, selection) {
             let (before, after) = file.content.split_at(position);
             let context = format!("{} inflated at byte {position}", file.origin);
             // Insert bytes at the position. Separately, overwrite the bytes at the position with a huge length.
@@ -177,7 +176,7 @@ fn check_insertions(coverage: Coverage) {
     });
 }
 
-fn check_text_file_damage(coverage: Coverage) {
+fn check_text_file_damage(selection: Positions) {
     let files = distinct_by_size(|name| {
         name.ends_with("properties")
             || [
@@ -190,7 +189,7 @@ fn check_text_file_damage(coverage: Coverage) {
     assert!(files.len() > 10, "{} files", files.len());
     files.par_iter().for_each(|file| {
         warm_up(file);
-        for position in positions(file, coverage) {
+        for position in positions(file, selection) {
             let context = format!("{} damaged at byte {position}", file.origin);
             let (before, after) = file.content.split_at(position);
             let mut flipped_bytes = file.content.to_vec();
@@ -209,29 +208,29 @@ fn check_text_file_damage(coverage: Coverage) {
 
 #[test]
 fn bit_flips_in_batches_are_detected() {
-    check_bit_flips(Coverage::Sample);
+    check_bit_flips(Positions::Sample);
 }
 
 #[test]
 fn truncated_batches_are_detected() {
-    check_truncations(Coverage::Sample);
+    check_truncations(Positions::Sample);
 }
 
 #[test]
 fn inserted_bytes_and_huge_lengths_are_handled() {
-    check_insertions(Coverage::Sample);
+    check_insertions(Positions::Sample);
 }
 
 #[test]
 fn damaged_text_files_are_handled() {
-    check_text_file_damage(Coverage::Sample);
+    check_text_file_damage(Positions::Sample);
 }
 
 #[test]
 #[ignore = "minutes; `cargo test --release -p kraftsim-tests --test memory -- damage --ignored`"]
 fn every_byte_of_every_file() {
-    check_bit_flips(Coverage::Everything);
-    check_truncations(Coverage::Everything);
-    check_insertions(Coverage::Everything);
-    check_text_file_damage(Coverage::Everything);
+    check_bit_flips(Positions::All);
+    check_truncations(Positions::All);
+    check_insertions(Positions::All);
+    check_text_file_damage(Positions::All);
 }

@@ -98,7 +98,7 @@ proptest! {
             producer_epoch: -1,
             timestamp_type: TimestampType::Creation,
             offset: base_offset + index as i64,
-            // The encoder of kafka-protocol computes the sequence number from the offset in the batch.
+            // kafka-protocol expects consecutive sequence numbers. Start at -1, the base sequence of a batch without a producer.
             sequence: index as i32 - 1,
             timestamp,
             key: None,

@@ -120,11 +120,11 @@ fn run_workload(disk: &mut SimDisk, progress: &mut Progress, config: LogConfig) 
 fn assert_recovers(disk: &mut SimDisk, progress: &Progress, context: &str) {
     let log = MetadataLog::open(disk, DIR, CONFIG, 0)
         .unwrap_or_else(|error| panic!("{context}: the log does not open: {error}"));
-    // A power loss can undo a truncation. The removed batch then reappears, and Raft would truncate it again.
-    let last_appended_batch = progress
+    let last_batch_before_end = progress
         .appended
         .iter()
         .rfind(|batch| batch.last_offset() < log.end_offset());
+    // A power loss can undo the truncation. The batch at offset 4 then reappears, and Raft would truncate it again.
     let truncation_was_lost = log
         .batches()
         .last()
@@ -135,14 +135,14 @@ fn assert_recovers(disk: &mut SimDisk, progress: &Progress, context: &str) {
     });
     assert!(
         has_only_appended_batches,
-        "{context}: the log holds what was never appended"
+        "{context}: the log has a batch that was never appended"
     );
     assert!(
         log.end_offset() >= progress.flushed_offset,
-        "{context}: what was flushed is lost"
+        "{context}: a flushed batch is lost"
     );
     assert!(
-        last_appended_batch.is_some() || log.end_offset() == 0 || log.batches().next().is_none(),
+        last_batch_before_end.is_some() || log.end_offset() == 0 || log.batches().next().is_none(),
         "{context}"
     );
     let mut next = log
@@ -161,7 +161,7 @@ fn assert_recovers(disk: &mut SimDisk, progress: &Progress, context: &str) {
         );
     }
     let state = QuorumStateFile::read(disk, QUORUM_STATE)
-        .unwrap_or_else(|error| panic!("{context}: quorum-state does not read: {error}"));
+        .unwrap_or_else(|error| panic!("{context}: cannot read quorum-state: {error}"));
     let epoch = state.map_or(0, |state| state.leader_epoch);
     assert!(
         epoch >= progress.last_written_epoch && epoch <= progress.last_attempted_epoch,

@@ -27,8 +27,8 @@ fn shrink(scenario: &str) -> Vec<String> {
     let text = document["scenario"].as_str().unwrap();
     let expectation = document["expectation"].as_str().unwrap();
     // The shrunk scenario uses language version 3, which has a different message for a timed-out wait.
-    let in_version_3 = expectation.replace("nobody is active", "no node is active");
-    for (text, expected) in [(scenario, expectation), (text, in_version_3.as_str())] {
+    let version_3_message = expectation.replace("nobody is active", "no node is active");
+    for (text, expected) in [(scenario, expectation), (text, version_3_message.as_str())] {
         let failure = &kraftsim::play(text).unwrap().failures[0].message;
         assert!(failure.starts_with(expected), "{failure}\n{text}");
     }
@@ -103,7 +103,6 @@ fn a_sweep_continues_runs_that_end_before_their_restart() {
 fn the_causal_trace_includes_the_injected_fault() {
     let start = "controllers 1 2 3\nsmall appends 3\nset controller.quorum.fetch.max.bytes 100\n\
                  format all with 4.3.1 scram alice\nstart all on 4.4.0\nwhen log-end at-least 4 on 2";
-    // In the journal, `Acted` is a scenario command, `Saw` a trace event such as a lost message, and `Ended` a process exit.
     let mut options = scenarios::Options::default();
     (options.detail.messages, options.states) = (true, scenarios::States::Recorded);
     for (fault, effect_kind) in [("crash", "exit"), ("isolate", "message")] {
@@ -114,6 +113,7 @@ fn the_causal_trace_includes_the_injected_fault() {
             &mut |_| Err(String::new()),
         );
         let journal = outcome.unwrap().journal;
+        // In the journal, `Acted` is a scenario command, `Saw` a trace event such as a lost message, and `Ended` a process exit.
         let is_command =
             |index: &usize| journal[*index].what == JournalEvent::Acted(format!("{fault} leader"));
         let causes = cause_of_violation(&journal);
@@ -157,7 +157,7 @@ fn rule_descriptions_do_not_answer_open_questions_with_yes_or_no() {
                 .iter()
                 .any(|prefix| answer.starts_with(prefix));
             assert!(!(is_open && is_yes_or_no), "{} {answer}", row.question);
-            assert!(!answer.contains("[`"), "a link of rustdoc: {answer}");
+            assert!(!answer.contains("[`"), "contains a rustdoc link: {answer}");
         }
     }
 }

@@ -32,18 +32,14 @@ fn assert_replays(name: &str, recording: &Recording) -> usize {
 fn oracle_schedules_match_their_recorded_responses() {
     let folder = repository::root().join("oracle").join("schedules");
     let mut compared_count = 0;
-    for responses in repository::files(&folder.join("answers"), &[".jsonl"]) {
-        let name = responses
-            .file_stem()
-            .unwrap()
-            .to_string_lossy()
-            .into_owned();
-        let (schedule, _) = name.split_once('@').unwrap();
-        let schedule = folder.join(format!("{schedule}.jsonl"));
-        let recording = Recording::from_files(&schedule, &responses).unwrap();
+    for path in repository::files(&folder.join("answers"), &[".jsonl"]) {
+        let name = path.file_stem().unwrap().to_string_lossy().into_owned();
+        let (schedule_name, _) = name.split_once('@').unwrap();
+        let schedule_path = folder.join(format!("{schedule_name}.jsonl"));
+        let recording = Recording::from_files(&schedule_path, &path).unwrap();
         compared_count += assert_replays(&name, &recording);
     }
-    assert!(compared_count > 100, "{compared_count} answers compared");
+    assert!(compared_count > 100, "{compared_count} responses compared");
 }
 
 #[test]

@@ -62,6 +62,7 @@ fn oversized_input_is_refused_early_with_its_limit() {
             output.err.len()
         );
     }
+    // Matching a file pattern with thousands of wildcards must not take exponential time.
     let scenario_prefix = "controllers 1\nformat 1\ncrash 1 at sync 1 of ".to_owned();
     run_scenario(
         &format!(

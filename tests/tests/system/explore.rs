@@ -281,10 +281,10 @@ fn until_saturated_reports_that_coverage_still_grows() {
 fn bench_reports_the_totals_of_its_runs() {
     for workload in [Workload::Activate3, Workload::Idle3] {
         let (first, second) = (workload.run(1, 3), workload.run(2, 3));
-        let (exit, line) =
+        let (exit, stdout) =
             run_without_warnings(&["bench", workload.name(), "--runs", "2", "--json"]);
         assert_eq!(exit, Exit::SUCCESS);
-        let line: serde_json::Value = serde_json::from_str(&line).expect("a line is a document");
+        let report: serde_json::Value = serde_json::from_str(&stdout).expect("the output is JSON");
         let sums = [
             ("events", first.events + second.events),
             ("messages", first.messages + second.messages),
@@ -294,7 +294,7 @@ fn bench_reports_the_totals_of_its_runs() {
             ),
         ];
         for (name, sum) in sums {
-            assert_eq!(line[name], sum, "{name} of {}", workload.name());
+            assert_eq!(report[name], sum, "{name} of {}", workload.name());
         }
     }
 }
@@ -343,12 +343,12 @@ fn rule_coverage_reruns_old_seeds_and_counts_each_rule_once() {
 #[test]
 fn coverage_counts_do_not_overflow() {
     let tmp = Workdir::new();
-    let saturated_row = format!("{}\taction\theal\n", u64::MAX);
-    let file = tmp.write("reached.tsv", &saturated_row);
+    let max_count_row = format!("{}\taction\theal\n", u64::MAX);
+    let file = tmp.write("reached.tsv", &max_count_row);
     let (exit, _, printed) = explore_resumed(&tmp, "1..6");
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
     let coverage_tsv = std::fs::read_to_string(&file).expect("the file exists");
-    assert!(coverage_tsv.contains(&saturated_row), "{coverage_tsv}");
+    assert!(coverage_tsv.contains(&max_count_row), "{coverage_tsv}");
 }
 
 #[test]
@@ -373,7 +373,7 @@ fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
 fn a_resumed_run_keeps_earlier_failures() {
     let tmp = Workdir::new();
     let failures = tmp.arg("failures");
-    let explore = |release: &str| {
+    let resume_on = |release: &str| {
         let seeds = split_args("explore --profile bootstrap --seeds 447..450 --resume", &[]);
         let options = ["--effort", "0", "--kafka", release, "--failures", &failures];
         let (exit, _, printed) = run_captured(&[&seeds[..], &options].concat());
@@ -381,8 +381,8 @@ fn a_resumed_run_keeps_earlier_failures() {
     };
     // Both releases have the same failure, so the second release reuses the existing failure folder.
     for release in ["4.0.2", "4.0.1"] {
-        assert_eq!(explore(release).0, Exit::Failed);
-        let (exit, printed) = explore(release);
+        assert_eq!(resume_on(release).0, Exit::Failed);
+        let (exit, printed) = resume_on(release);
         assert_eq!(exit, Exit::Failed);
         assert_contains(&printed, "failed in earlier runs: seeds 448; see");
     }
@@ -403,7 +403,7 @@ fn a_profile_can_be_a_file() {
     assert_contains(&printed, "a number of voters is 50, and must be 1 to 9");
 }
 
-/// A simultaneous power loss on all nodes exceeds the faults that a cluster must recover from, so liveness is not checked.
+/// A simultaneous power loss on all nodes is not a fault that a cluster must recover from, so liveness is not checked after it.
 #[test]
 fn only_safety_is_checked_outside_the_fault_model() {
     let folder = Workdir::new();

@@ -112,7 +112,7 @@ fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
         mismatches.extend(list.as_array().unwrap().iter().map(Value::to_string));
     }
     for violation in run["violations"].as_array().unwrap() {
-        // Real servers also keep a first segment that begins before their first leader epoch.
+        // Ignore this symptom, which real servers show too: their first segment can begin before their first known leader epoch.
         if violation["symptom"] != "epochs-incomplete" {
             mismatches.push(violation.to_string());
         }

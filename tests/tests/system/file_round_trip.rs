@@ -94,7 +94,7 @@ fn strip_temp_suffix(name: &str) -> &str {
 /// file, a decoding error at a position inside the file also counts as success.
 fn round_trip_error(file: &KafkaFile) -> Option<String> {
     let mismatch = |message: String| Some(format!("{}: {message}", file.origin));
-    match rewrite_file(file) {
+    match reencode_file(file) {
         Ok(bytes) if bytes == file.content => None,
         Ok(bytes) => {
             let position = bytes
@@ -109,28 +109,28 @@ fn round_trip_error(file: &KafkaFile) -> Option<String> {
     }
 }
 
-fn rewrite_file(file: &KafkaFile) -> Result<Bytes, Corrupt> {
+fn reencode_file(file: &KafkaFile) -> Result<Bytes, Corrupt> {
     let (name, content) = (file.name.as_str(), &file.content);
     match kind(file) {
         // A damaged checkpoint may lack its header or footer, so it is re-encoded batch by batch.
-        "bootstrap.checkpoint" | "checkpoint" if file.tampered => rewrite_batches(name, content),
-        "bootstrap.checkpoint" => rewrite_legacy(name, content),
+        "bootstrap.checkpoint" | "checkpoint" if file.tampered => reencode_batches(name, content),
+        "bootstrap.checkpoint" => reencode_legacy(name, content),
         "leader-epoch-checkpoint" if content.is_empty() => Ok(Bytes::new()),
         "leader-epoch-checkpoint" => Ok(leader_epochs::to_bytes(&leader_epochs::parse(
             name, content,
         )?)),
-        "meta.properties" => rewrite_meta_properties(name, content),
+        "meta.properties" => reencode_meta_properties(name, content),
         "partition.metadata" => Ok(PartitionMetadata::parse(name, content)?.to_bytes()),
         "producers" => Ok(Bytes::from_static(EMPTY_PRODUCER_SNAPSHOT)),
         "quorum-state" => Ok(QuorumStateFile::parse(name, content)?.to_bytes()),
         "server.properties" => Ok(Properties::parse(name, content)?.to_bytes()),
-        "checkpoint" => rewrite_checkpoint(name, content),
-        _ => rewrite_batches(name, content),
+        "checkpoint" => reencode_checkpoint(name, content),
+        _ => reencode_batches(name, content),
     }
 }
 
-/// Rewrites `meta.properties`. A file without Kafka's date comment was edited for a test, and keeps its key order.
-fn rewrite_meta_properties(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
+/// Re-encodes `meta.properties`. A file without Kafka's date comment was edited for a test, and keeps its key order.
+fn reencode_meta_properties(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     let properties = Properties::parse(name, content)?;
     let meta = MetaProperties::from_properties(name, &properties)?;
     let comments: Vec<String> = properties.comments().collect();
@@ -140,7 +140,7 @@ fn rewrite_meta_properties(name: &str, content: &Bytes) -> Result<Bytes, Corrupt
     }
 }
 
-fn reencode(name: &str, position: u64, batch: &Batch) -> Result<Batch, Corrupt> {
+fn reencode_batch(name: &str, position: u64, batch: &Batch) -> Result<Batch, Corrupt> {
     let (offset, epoch, time) = (
         batch.base_offset(),
         batch.leader_epoch(),
@@ -165,18 +165,18 @@ fn reencode(name: &str, position: u64, batch: &Batch) -> Result<Batch, Corrupt> 
     Ok(builder.finish())
 }
 
-fn rewrite_batches(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
+fn reencode_batches(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     let mut bytes = Vec::new();
     for batch in read_batches(name, content, 0) {
-        let rewritten = reencode(name, bytes.len() as u64, &batch?)?;
-        bytes.extend_from_slice(rewritten.bytes());
+        let reencoded = reencode_batch(name, bytes.len() as u64, &batch?)?;
+        bytes.extend_from_slice(reencoded.bytes());
     }
     Ok(Bytes::from(bytes))
 }
 
-/// Rewrites a checkpoint with [`CheckpointWriter`]. A file without a valid name or header is re-encoded batch by batch.
-fn rewrite_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
-    let reencoded_batches = rewrite_batches(name, content)?;
+/// Re-encodes a checkpoint with [`CheckpointWriter`]. A file without a valid name or header is re-encoded batch by batch.
+fn reencode_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
+    let reencoded_batches = reencode_batches(name, content)?;
     let Ok(Some(parsed)) = parse_name(name) else {
         return Ok(reencoded_batches);
     };
@@ -185,7 +185,7 @@ fn rewrite_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     let Some((_, first)) = batches.first() else {
         return Ok(reencoded_batches);
     };
-    let mut control = first.control_records().expect("read before").into_iter();
+    let mut control = first.control_records().expect("decoded above").into_iter();
     let Some(ControlRecord::SnapshotHeader(header)) = control.next() else {
         return Ok(reencoded_batches);
     };
@@ -206,7 +206,7 @@ fn rewrite_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
             .expect("decoded records can be encoded");
     let mut written = Vec::new();
     for (_, batch) in batches.iter().filter(|(_, batch)| !batch.is_control()) {
-        let records = batch.data_records().expect("read before");
+        let records = batch.data_records().expect("decoded above");
         written.extend(
             writer
                 .append(&records, batch.base_timestamp())
@@ -225,12 +225,12 @@ fn rewrite_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     Ok(Bytes::from(bytes.concat()))
 }
 
-fn rewrite_legacy(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
-    rewrite_batches(name, content)?;
+fn reencode_legacy(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
+    reencode_batches(name, content)?;
     let file = LegacyFile::parse(name, content)?;
     let records: Vec<_> = file.records().cloned().collect();
     let mut times =
-        read_batches(name, content, 0).map(|batch| batch.expect("read before").base_timestamp());
+        read_batches(name, content, 0).map(|batch| batch.expect("decoded above").base_timestamp());
     Ok(legacy::to_bytes(&records, || times.next().unwrap_or(0))
         .expect("decoded records can be encoded"))
 }

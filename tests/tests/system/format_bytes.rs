@@ -52,7 +52,7 @@ fn every_formatted_directory_is_the_same_byte_for_byte() {
 fn formatted_folder(case: &UnpackedCase) -> Option<std::path::PathBuf> {
     let only_formats = case.spec.steps.iter().all(|step| step.edits.is_empty());
     let phases = &case.spec.phases;
-    let is_edited = phases.first().is_some_and(|phase| !phase.before.is_empty());
+    let edits_phase_1 = phases.first().is_some_and(|phase| !phase.before.is_empty());
     let formats = &case.outcome.formats;
     let has_repeated_format = formats.iter().enumerate().any(|(index, format)| {
         formats[..index]
@@ -62,7 +62,7 @@ fn formatted_folder(case: &UnpackedCase) -> Option<std::path::PathBuf> {
     let succeeded = formats
         .iter()
         .all(|format| format.exit_code == 0 && format.folder == "node");
-    if !only_formats || is_edited || has_repeated_format || !succeeded || formats.is_empty() {
+    if !only_formats || edits_phase_1 || has_repeated_format || !succeeded || formats.is_empty() {
         return None;
     }
     let name = if case.outcome.phases.is_empty() {
@@ -237,7 +237,7 @@ impl ValueSource for Replay<'_> {
     fn now_ms(&mut self) -> i64 {
         self.timestamps
             .pop_front()
-            .expect("as many readings as Kafka took")
+            .expect("no more clock reads than in Kafka")
     }
 
     fn salt(&mut self) -> Vec<u8> {

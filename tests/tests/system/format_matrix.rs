@@ -73,16 +73,16 @@ const REASONS: [(&str, &str); 18] = [
 #[test]
 fn every_case_matches_its_recorded_result() {
     let table = read_repo_file("tests/facts/format_matrix.tsv");
-    let mut scratch = None;
+    let mut work_dir = None;
     let mut differences = String::new();
     let mut count = 0;
     for line in table.lines().skip(1) {
         let case = parse_case(line);
         // A case named `NAME#2`, `NAME#3`, ... runs in the directories that the previous case left.
         if !case.name.contains('#') {
-            scratch = Some(tempfile::tempdir().unwrap());
+            work_dir = Some(tempfile::tempdir().unwrap());
         }
-        let folder = scratch.as_ref().unwrap().path();
+        let folder = work_dir.as_ref().unwrap().path();
         if let Err(difference) = check(&case, folder) {
             writeln!(differences, "{} {}: {difference}", case.release, case.name).unwrap();
         }
@@ -139,7 +139,7 @@ fn check(case: &Case, folder: &Path) -> Result<(), String> {
         let reason = REASONS
             .iter()
             .find(|(reason, _)| case.refusal.contains(reason));
-        let (_, phrase) = reason.ok_or_else(|| format!("no word for `{}`", case.refusal))?;
+        let (_, phrase) = reason.ok_or_else(|| format!("no phrase for `{}`", case.refusal))?;
         if !output.err.contains(phrase) {
             return Err(format!(
                 "refused for `{}`, but: {}",

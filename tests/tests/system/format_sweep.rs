@@ -20,7 +20,7 @@ struct Case {
     seed: u64,
     /// Latin-1 text. `@W@` means the working directory, and `@C@` the path of the configuration file.
     properties: String,
-    before: Vec<Step>,
+    before: Vec<SetupStep>,
     args: Vec<String>,
     /// kraftsim options that reproduce the ids and timestamps that kafka-storage generated.
     #[serde(rename = "given")]
@@ -34,10 +34,10 @@ struct Case {
     deleted_files: Vec<String>,
 }
 
-/// An item of `Case::before`: a step that prepares the working directory before the tool runs.
+/// A step that prepares the working directory before the tool runs.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
-enum Step {
+enum SetupStep {
     Directory { mkdir: String },
     File { write: String, text: String },
     Link { link: String, to: String },
@@ -116,12 +116,12 @@ impl Sandbox {
         sandbox
     }
 
-    fn apply(&self, step: &Step) -> std::io::Result<()> {
+    fn apply(&self, step: &SetupStep) -> std::io::Result<()> {
         let work_dir = self.work_dir();
         match step {
-            Step::Directory { mkdir } => fs::create_dir_all(work_dir.join(mkdir)),
-            Step::Link { link, to } => symlink(to, work_dir.join(link)),
-            Step::File { write, text } => {
+            SetupStep::Directory { mkdir } => fs::create_dir_all(work_dir.join(mkdir)),
+            SetupStep::Link { link, to } => symlink(to, work_dir.join(link)),
+            SetupStep::File { write, text } => {
                 let path = work_dir.join(write);
                 path.parent().map_or(Ok(()), fs::create_dir_all)?;
                 fs::write(path, latin1(&self.expand_paths(text)))
@@ -212,21 +212,21 @@ fn compare(kinds: &[RefusalKind], release: &str, case: &Case) -> Result<(), Stri
     }
     actual.retain(|name, content| expected.get(name) != Some(content));
     let names: Vec<&String> = actual.keys().collect();
-    Err(format!("other files, or other content: {names:?}"))
+    Err(format!("unexpected files or contents: {names:?}"))
 }
 
 #[test]
 fn kraftsim_formats_and_refuses_as_the_releases_do() {
     let kinds = read_kinds();
     let folder = repository::root().join("tests/fixtures/format-sweep");
-    let mut releases: Vec<PathBuf> = fs::read_dir(&folder)
+    let mut fixtures: Vec<PathBuf> = fs::read_dir(&folder)
         .unwrap()
         .map(|entry| entry.unwrap().path())
         .collect();
-    releases.sort();
-    assert_eq!(releases.len(), 6, "the newest release of each line");
+    fixtures.sort();
+    assert_eq!(fixtures.len(), 6, "one file for each minor version");
     let mut cases = Vec::new();
-    for path in &releases {
+    for path in &fixtures {
         let release = path.file_stem().unwrap().to_str().unwrap();
         let text = fs::read_to_string(path).unwrap();
         for line in text.lines() {

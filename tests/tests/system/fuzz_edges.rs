@@ -24,7 +24,7 @@ fn assert_well_behaved(output: &CliOutput, context: &str) {
     let is_control_char = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
     assert!(!printed.contains(is_control_char), "{context}: {output:?}");
     if output.code == 2 {
-        assert!(!printed.is_empty(), "{context}: bad input is named");
+        assert!(!printed.is_empty(), "{context}: no error message");
     }
 }
 
@@ -119,9 +119,9 @@ fn scenarios() {
         .with_max_len(1_024)
         .for_each(|input: &[u8]| {
             fs::write(&path, hostile::scenario::scenario(&mut Sampler::new(input))).unwrap();
-            let text = run_checked(&["run", &path_arg]);
-            let json = run_checked(&["run", &path_arg, "--json", "--trace"]);
-            assert_eq!(text.code, json.code);
+            let text_output = run_checked(&["run", &path_arg]);
+            let json_output = run_checked(&["run", &path_arg, "--json", "--trace"]);
+            assert_eq!(text_output.code, json_output.code);
         });
 }
 

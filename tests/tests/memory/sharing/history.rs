@@ -43,7 +43,7 @@ pub(super) fn isr_change(version: i16, topic: u8, isr: Vec<i32>) -> VersionedRec
 }
 
 impl History {
-    /// Creates a log of three epochs. Each epoch creates a topic, followed by `filler_count` filler batches.
+    /// Creates a log of three epochs. Each epoch has one batch that creates a topic, followed by `filler_count` filler batches.
     pub(super) fn new(filler_count: usize) -> Self {
         let mut history = History {
             batches: Vec::new(),

@@ -149,11 +149,11 @@ fn damaged_and_diverged_logs_give_equal_results() {
         let rehearsal = assert_sharing_is_neutral(&format!("case {case}"), &plan);
         let first = &rehearsal.phases[0];
         outcomes.extend(violation_ids(&rehearsal));
-        let is_upgraded = rehearsal.phases.iter().all(|phase| phase.leader.is_some());
+        let always_has_leader = rehearsal.phases.iter().all(|phase| phase.leader.is_some());
         // `refusal` is the error with which a process exited.
         let has_exit = first.nodes.values().any(|node| node.refusal.is_some());
         let has_loss = !first.losses.is_empty();
-        outcomes.extend(is_upgraded.then_some("upgraded"));
+        outcomes.extend(always_has_leader.then_some("upgraded"));
         outcomes.extend(has_exit.then_some("exit"));
         outcomes.insert(if has_loss { "loss" } else { "no loss" });
     }
@@ -243,7 +243,7 @@ fn a_file_that_changes_after_a_run_is_read_again() {
     let mut history = History::new(500);
     let mut plan = Plan::new(voters_with(&history).into());
     assert_eq!(rehearse(&plan).phases[0].losses, []);
-    // The topic's records follow the corrupt bytes, so only the scan of the input files finds the topic.
+    // The new topic comes after the corrupt bytes, so node 3 loses it. Reporting that loss requires reading the changed file.
     let extended_files = history
         .create_topic(9)
         .node(3, &[0], None)
