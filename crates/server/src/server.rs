@@ -13,7 +13,7 @@ use crate::requests::Requests;
 pub struct Server {
     requests: Requests,
     client: Client,
-    /// The index of the thread after the one that ran last.
+    /// Where the round-robin over `Thread::ALL` resumes: the index after the thread that ran last.
     next_thread: usize,
 }
 
@@ -71,7 +71,7 @@ impl Server {
         }
         while let Some((destination, payload)) = node.poll_send() {
             match destination {
-                // A response. The id of its connection is the request id.
+                // A response to an incoming request. The node sees each request as its own connection, whose id is the request id.
                 Destination::Answer { connection, .. } => {
                     self.requests.respond(connection.0, &payload, &mut step);
                 }

@@ -12,7 +12,7 @@ use records::{NodeId, Uuid};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DynamicVoter {
     pub id: NodeId,
-    /// The host for connections from other nodes, without brackets.
+    /// The advertised host. An IPv6 address has no brackets.
     pub host: String,
     /// Port of the first controller listener.
     pub port: u16,

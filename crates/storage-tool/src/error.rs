@@ -42,7 +42,7 @@ pub enum ValidationError {
     InitialControllers(#[from] DynamicVotersError),
     #[error("unknown metadata.version {found}: expected {expected}")]
     UnknownVersion {
-        /// The requested version, with its option or key.
+        /// The requested version, and the option or configuration key that requested it.
         found: String,
         expected: String,
     },
@@ -65,7 +65,7 @@ pub enum ValidationError {
         "--feature metadata.version and {other} both name a metadata.version: keep one of them"
     )]
     ConflictingVersions {
-        /// The other option or key.
+        /// `--release-version` or `inter.broker.protocol.version`.
         other: &'static str,
     },
     #[error("--feature {found}: expected NAME=LEVEL with a number of 16 bits")]
@@ -123,7 +123,7 @@ pub enum ValidationError {
         /// The kind of id, for the message: `cluster` or `node`.
         owner: &'static str,
     },
-    /// The directory id in a `meta.properties` is not valid, or belongs to another directory.
+    /// The directory id in a `meta.properties` is a reserved UUID, or another directory has the same id.
     #[error("{file}: directory.id {found} {problem}")]
     DirectoryId {
         file: String,
@@ -172,7 +172,7 @@ pub(crate) const STATIC_QUORUM_HINT: &str = "static voters need 0: leave --featu
     quorum dynamic by removing controller.quorum.voters and adding --standalone, --initial-controllers or \
     --no-initial-controllers";
 
-/// Builds the `NoQuorumFlag` message. It says that the controller must `verb` its first voters.
+/// Builds the message of [`ValidationError::NoQuorumFlag`], with `verb` inserted in "this controller must … its first voters".
 pub(crate) fn no_quorum_flag_message(verb: &str) -> String {
     format!(
         "controller.quorum.voters is not set, so the quorum is dynamic and this controller must {verb} its first \

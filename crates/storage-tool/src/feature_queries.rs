@@ -42,7 +42,7 @@ pub struct VersionMapping {
     /// The requested release version.
     pub release_version: String,
     pub metadata_version: MetadataVersion,
-    /// The other features with their default levels, in the order of the release's feature table.
+    /// The default level of every feature except metadata.version, in the order of the release's feature table.
     pub features: Vec<(&'static str, i16)>,
 }
 

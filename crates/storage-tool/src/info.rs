@@ -62,7 +62,7 @@ pub fn info(config: &ServerConfig, disk: &mut impl Disk) -> Result<DirectoryInfo
     }
     if let Some(meta) = first {
         info.problems
-            .extend(mode_mismatch(config, &meta).map(str::to_owned));
+            .extend(kraft_zookeeper_mismatch(config, &meta).map(str::to_owned));
         info.metadata = Some(to_property_map(&meta));
     }
     Ok(info)
@@ -78,8 +78,7 @@ fn id_mismatch(first_meta: &MetaProperties, meta: &MetaProperties) -> Option<&'s
     }
 }
 
-/// Returns an error message if a configuration for `KRaft` is used with a directory for `ZooKeeper`, or the other way round.
-fn mode_mismatch(config: &ServerConfig, meta: &MetaProperties) -> Option<&'static str> {
+fn kraft_zookeeper_mismatch(config: &ServerConfig, meta: &MetaProperties) -> Option<&'static str> {
     match (config.process_roles.is_empty(), meta.version) {
         (false, MetaPropertiesVersion::V0) => {
             Some("the configuration is for KRaft, but the directories are formatted for ZooKeeper")

@@ -93,7 +93,7 @@ impl FormatPlan {
         files
     }
 
-    /// Whether the legacy file, `bootstrap.checkpoint`, contains the bootstrap records.
+    /// Whether the bootstrap records are written to the legacy file, `bootstrap.checkpoint`.
     pub(crate) fn writes_legacy_file(&self) -> bool {
         match self.bootstrap_file {
             BootstrapFile::LegacyFile => true,
@@ -144,11 +144,12 @@ pub fn plan(
         Safeguard::Present => request.features.as_slice(),
         Safeguard::Missing => &[],
     };
-    let requested = levels::parse_requested(features)?;
+    let requested_levels = levels::parse_requested(features)?;
     let voters = initial_voters(rules, config, &request.quorum, values)?;
-    let requested_version_level = requested.get(METADATA_VERSION).copied();
+    let requested_version_level = requested_levels.get(METADATA_VERSION).copied();
     let version = version::choose(rules, config, named_version, requested_version_level)?;
-    let levels = levels::effective_levels(rules, config, &request.quorum, version, &requested)?;
+    let levels =
+        levels::effective_levels(rules, config, &request.quorum, version, &requested_levels)?;
     check_log_dirs(rules, config, version)?;
     version::check_bootstrap(rules, version)?;
     let mut bootstrap_records = bootstrap_records::from_levels(&levels);
@@ -229,7 +230,7 @@ fn check_log_dirs(
     Ok(())
 }
 
-/// Checks that the bootstrap records fit into one batch. In `bootstrap.checkpoint`, only each individual record must fit.
+/// Checks the batch size limit. A zero checkpoint needs all records in one batch, but `bootstrap.checkpoint` can use several batches.
 fn check_batch_size(
     rules: &Rules,
     is_controller: bool,

@@ -37,8 +37,7 @@ impl ScramMechanism {
         }
     }
 
-    /// The number of the mechanism in a record.
-    fn code(self) -> i8 {
+    fn record_code(self) -> i8 {
         match self {
             ScramMechanism::Sha256 => 1,
             ScramMechanism::Sha512 => 2,
@@ -88,7 +87,7 @@ pub enum ScramError {
         part: &'static str,
         expected: &'static str,
     },
-    /// An unknown part. The error does not contain its name, because it may be the end of a password with a comma.
+    /// An unknown part. Its key is not reported, because it may be the tail of a password that contains a comma.
     #[error(
         "--add-scram: an unknown part: expected name, salt, iterations, password or saltedpassword"
     )]
@@ -165,7 +164,7 @@ impl ScramArgument {
             0,
             UserScramCredentialRecord {
                 name: self.name.clone(),
-                mechanism: self.mechanism.code(),
+                mechanism: self.mechanism.record_code(),
                 salt: Bytes::from(salt),
                 stored_key: Bytes::from(stored_key),
                 server_key: Bytes::from(server_key),
@@ -175,7 +174,7 @@ impl ScramArgument {
         )
     }
 
-    /// Derives the stored key and the server key with the hash function `H`.
+    /// Returns the `(StoredKey, ServerKey)` of RFC 5802 for the hash function `H`.
     fn derive_keys<H: EagerHash>(&self, salt: &[u8]) -> (Vec<u8>, Vec<u8>) {
         let salted_password = match &self.secret {
             Secret::SaltedPassword(bytes) => bytes.clone(),

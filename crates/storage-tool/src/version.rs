@@ -51,7 +51,7 @@ pub(crate) fn choose(
 ) -> Result<&'static MetadataVersionInfo, ValidationError> {
     let table = rules.features;
     let unstable = config.unstable_feature_versions;
-    // In these older releases, `--feature` overrides a named version, and the default is never an unstable version.
+    // With the legacy defaults, `--feature` overrides a named version, and the default is never an unstable version.
     let uses_legacy_defaults = rules.storage.default_release_version
         == DefaultReleaseVersion::InterBrokerProtocolOrProduction;
     let named_version = named_version.filter(|_| !uses_legacy_defaults || feature_level.is_none());
@@ -79,7 +79,7 @@ pub(crate) fn choose(
     Ok(version_info)
 }
 
-/// Checks that the version is not too old for a new cluster.
+/// Checks that a new cluster can be bootstrapped at `version`, which must not be too old.
 pub(crate) fn check_bootstrap(
     rules: &Rules,
     version: &'static MetadataVersionInfo,

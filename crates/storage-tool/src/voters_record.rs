@@ -51,7 +51,7 @@ mod tests {
         assert_eq!(
             actual,
             [(8, "CONTROLLER"), (1, "CONTROLLER")],
-            "of four buckets, 8 is in the first and 1 in the second"
+            "in a hash table of four buckets, id 8 is in bucket 0 and id 1 in bucket 1"
         );
     }
 }

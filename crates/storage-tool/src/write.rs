@@ -82,7 +82,7 @@ impl FormatPlan {
         };
         let last_contained_log_timestamp = values.now_ms();
         let partition_dir = path::join(dir, METADATA_LOG_DIR_NAME);
-        let mut file = RawSnapshotWriter::create(
+        let mut snapshot = RawSnapshotWriter::create(
             disk,
             &partition_dir,
             BOOTSTRAP_SNAPSHOT_ID,
@@ -105,9 +105,9 @@ impl FormatPlan {
         }
         batches.extend(writer.finish(values.now_ms()).expect(PLAN_INVARIANT));
         for batch in batches {
-            file.append(disk, batch.bytes())?;
+            snapshot.append(disk, batch.bytes())?;
         }
-        file.freeze(disk)?;
+        snapshot.freeze(disk)?;
         Ok(())
     }
 }

@@ -116,7 +116,7 @@ impl Disk for CrashingDisk<'_> {
     }
 }
 
-/// Names and sizes of all complete files, without temporary ones.
+/// The path and size of every file except temporary ones.
 fn finished_files(disk: &mut MemDisk) -> Vec<(String, u64)> {
     disk.files()
         .filter(|(path, _)| !matches!(path.rsplit_once('.'), Some((_, "tmp" | "part"))))

@@ -55,7 +55,7 @@ impl Diagnosis {
         self
     }
 
-    /// The expected value.
+    /// Sets the expected value.
     #[must_use]
     pub fn expected(mut self, expected: impl Into<String>) -> Self {
         self.expected = Some(expected.into());

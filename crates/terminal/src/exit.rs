@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-/// The variants are ordered from best to worst, so `max` combines the statuses of several checks.
+/// An exit status. The variants are ordered from best to worst, so `max` combines the statuses of several checks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Exit {
     /// 0: success. Every expectation and invariant held.

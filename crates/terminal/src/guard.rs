@@ -47,11 +47,11 @@ impl<'a> Guard<'a> {
             return Ok(());
         }
         let result = self.inner.write_all(bytes);
-        self.ignore_closed(result)
+        self.suppress_tolerated_error(result)
     }
 
     /// Marks the stream as closed, and returns `Ok`, if `result` is an error that this kind of [`Stream`] tolerates.
-    fn ignore_closed(&mut self, result: io::Result<()>) -> io::Result<()> {
+    fn suppress_tolerated_error(&mut self, result: io::Result<()>) -> io::Result<()> {
         match result {
             Err(error)
                 if self.stream == Stream::Diagnostics
@@ -156,7 +156,7 @@ impl Write for Guard<'_> {
             return Ok(());
         }
         let result = self.inner.flush();
-        self.ignore_closed(result)
+        self.suppress_tolerated_error(result)
     }
 }
 

@@ -25,7 +25,7 @@ pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
             .iter()
             .map(|entry| replay.describe(entry)),
     );
-    lines.extend(state_differences(replay, stop));
+    lines.extend(added_state_lines(replay, stop));
     // Omit the output of a command that advances time, because it only repeats the events.
     let advances_time = matches!(replay.statement(stop).command.value, Command::Timing(_));
     if replay.ends_command(stop) && !advances_time {
@@ -43,7 +43,7 @@ pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
     lines
 }
 
-/// Returns the scenario comments between the previous stop and `stop`. Adjacent comment lines are joined into one paragraph.
+/// Returns the scenario comments between the previous stop and `stop` as paragraphs. A `Source:` line starts a new paragraph.
 fn preceding_comments(replay: &Replay, stop: usize) -> Vec<String> {
     let first_line = stop
         .checked_sub(1)
@@ -68,7 +68,7 @@ fn preceding_comments(replay: &Replay, stop: usize) -> Vec<String> {
 }
 
 /// Returns the lines of the metadata image and of the file listing that are new at `stop`, for each node involved.
-fn state_differences(replay: &Replay, stop: usize) -> Vec<String> {
+fn added_state_lines(replay: &Replay, stop: usize) -> Vec<String> {
     let Some(before) = replay.state_before(stop) else {
         return Vec::new();
     };

@@ -9,7 +9,7 @@ use records::NodeId;
 /// The state of one node, in a few characters: `L3a` is the leader of epoch 3 with an active controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct LaneState {
-    /// The first letter of the Raft role; `None` if the node is down.
+    /// The first letter of the Raft role; `None` if the node is down or has no role yet.
     role: Option<char>,
     epoch: i32,
     is_active: bool,
@@ -46,7 +46,7 @@ impl Lanes {
             for entry in &history.outcome().journal[stop.entries.clone()] {
                 let lane = lanes.iter_mut().find(|(id, _)| Some(*id) == entry.node);
                 let Some((_, states)) = lane else { continue };
-                let last = states.last().map_or(DOWN, |(_, lane)| *lane);
+                let last = states.last().map_or(DOWN, |(_, state)| *state);
                 let next = apply_event(last, &entry.what);
                 if next != last {
                     states.push((stop_index, next));
@@ -77,7 +77,7 @@ impl Lanes {
     }
 }
 
-fn apply_event(lane: LaneState, event: &JournalEvent) -> LaneState {
+fn apply_event(state: LaneState, event: &JournalEvent) -> LaneState {
     let role = |name: &str, epoch| LaneState {
         role: name.chars().next(),
         epoch,
@@ -89,12 +89,12 @@ fn apply_event(lane: LaneState, event: &JournalEvent) -> LaneState {
         JournalEvent::Leads(epoch) => role(raft::Role::Leader.name(), *epoch),
         JournalEvent::Active(..) => LaneState {
             is_active: true,
-            ..lane
+            ..state
         },
         JournalEvent::Renounced(_) => LaneState {
             is_active: false,
-            ..lane
+            ..state
         },
-        _ => lane,
+        _ => state,
     }
 }

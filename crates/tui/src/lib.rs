@@ -78,7 +78,6 @@ fn exit_watchdog(interrupt: Interrupt) {
     std::process::exit(i32::from(Exit::Interrupted.code()));
 }
 
-/// Draws, and waits for the next key, until the user quits or a signal arrives.
 fn event_loop(terminal: &mut DefaultTerminal, stepper: &mut Stepper) -> io::Result<Exit> {
     let interrupt = Interrupt::install();
     thread::spawn(move || exit_watchdog(interrupt));

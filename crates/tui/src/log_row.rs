@@ -30,9 +30,9 @@ impl LogRow {
         snapshots.sort_unstable();
         let node = machine.id();
         if let Some(process) = machine.process()
-            && let Some(process) = process.model()
+            && let Some(modelled_node) = process.model()
         {
-            let (replica, log) = (process.replica(), process.replica().log());
+            let (replica, log) = (modelled_node.replica(), modelled_node.replica().log());
             return LogRow {
                 node,
                 start: log.start_offset(),

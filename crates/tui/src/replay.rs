@@ -69,7 +69,7 @@ impl Replay {
         self.history.stops()
     }
 
-    /// The command during which a stop happened.
+    /// The scenario statement that was executing at `stop`.
     pub(super) fn statement(&self, stop: usize) -> &Statement {
         let index = self.stops()[stop].statement;
         let statement = self.scenario.statements().nth(index);
@@ -101,7 +101,7 @@ impl Replay {
         &self.history.outcome().journal[self.stops()[stop].entries.clone()]
     }
 
-    /// Whether the stop is still listed when network messages are hidden.
+    /// Whether the stop is listed while network messages are hidden. Disk operations are hidden along with them.
     pub(super) fn has_non_network_events(&self, stop: usize) -> bool {
         let entries = self.entries(stop);
         entries.is_empty() || entries.iter().any(|entry| importance(entry) > 0)

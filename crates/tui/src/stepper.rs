@@ -129,7 +129,6 @@ impl Stepper {
         nodes.nth(self.node_index).expect("a scenario has nodes")
     }
 
-    /// Installs `replay`, keeps the node selection in range, and returns the previous replay.
     fn replace_replay(&mut self, replay: Replay) -> Replay {
         let last_index = replay.lanes.nodes().count().saturating_sub(1);
         self.node_index = self.node_index.min(last_index);
@@ -195,7 +194,7 @@ impl Stepper {
         let result = match prompt {
             Prompt::Command => self.execute_command(text),
             Prompt::Line(line) => self.replace_line(line, text),
-            Prompt::Condition => self.run_until(text),
+            Prompt::Condition => self.go_to_condition(text),
             Prompt::File => self.save_as(text),
         };
         match result {
@@ -256,15 +255,15 @@ impl Stepper {
                 .position(|later| later.statement > stop.statement);
             new_command_stop.unwrap_or(stops.len() - 1)
         } else {
-            // The command has become a part of the current stop.
+            // The new command runs within the current stop, so the cursor stays.
             self.cursor.min(stops.len() - 1)
         };
-        let number = LineColumn::from_offset(&self.replay.text, position + newline.len()).line;
-        self.message = format!("line {number} is new: {}", self.replay.redact(&line));
+        let line_number = LineColumn::from_offset(&self.replay.text, position + newline.len()).line;
+        self.message = format!("line {line_number} is new: {}", self.replay.redact(&line));
         Ok(Mode::Main)
     }
 
-    /// Replaces a line. An empty text removes it.
+    /// Replaces the scenario line with the zero-based index `line`. A blank `text` removes it.
     fn replace_line(&mut self, line: usize, text: &str) -> Result<Mode, String> {
         let mut lines: Vec<&str> = self.replay.text.lines().collect();
         if text.trim().is_empty() {
@@ -313,7 +312,7 @@ impl Stepper {
         self.cursor = target.unwrap_or(self.replay.stops().len() - 1);
     }
 
-    fn run_until(&mut self, text: &str) -> Result<Mode, String> {
+    fn go_to_condition(&mut self, text: &str) -> Result<Mode, String> {
         let line = format!("expect {text}");
         let command = parse_command(&line).map_err(|problem| summarize(&problem))?;
         let Some(Assertion::Expect(condition, _)) = command.as_assertion() else {

@@ -49,9 +49,8 @@ fn type_text(stepper: &mut Stepper, letters: &str) {
     }
 }
 
-/// Opens a prompt with the key `letter`, types `text`, and presses Enter.
-fn submit(stepper: &mut Stepper, letter: char, text: &str) {
-    press(stepper, KeyCode::Char(letter));
+fn submit(stepper: &mut Stepper, prompt_key: char, text: &str) {
+    press(stepper, KeyCode::Char(prompt_key));
     type_text(stepper, text);
     press(stepper, KeyCode::Enter);
 }

@@ -30,7 +30,7 @@ fn config(id: i32) -> NodeConfig {
 
 fn start_cluster(release: Release) -> Run {
     let mut world = World::new(1);
-    world.set_wire(Wire::On); // Encode and decode every message; `wire_faults` lists the failures.
+    world.set_wire(Wire::On); // Encode and decode every message. `World::wire_faults` collects any errors.
     add_formatted_voters(&mut world, release, config);
     for id in VOTERS {
         world.start(NodeId(id));
@@ -65,7 +65,7 @@ fn assert_follower_catches_up(release: Release) {
     );
     let leader_end = node(&run, LEADER).unwrap().replica().log_end_offset();
 
-    // One chunk is dropped, and the follower must request it again.
+    // Drop the second snapshot chunk, so that the follower must request it again.
     run.world_mut().network_mut().add_rule(MessageRule {
         direction: None,
         kind: Some("fetch-snapshot-response"),

@@ -90,7 +90,7 @@ fn fail_over(run: &mut Run) {
 }
 
 /// Runs a failover, and returns the state hash and the number of events.
-fn failover_outcome(seed: u64, release: Release) -> (u64, u64) {
+fn failover_fingerprint(seed: u64, release: Release) -> (u64, u64) {
     let mut run = formatted_cluster(seed, release);
     fail_over(&mut run);
     (run.world().hash(), run.world().events())
@@ -99,8 +99,8 @@ fn failover_outcome(seed: u64, release: Release) -> (u64, u64) {
 #[test]
 fn the_same_seed_gives_the_same_hash() {
     for seed in 1..6 {
-        let outcome = || failover_outcome(seed, Release::V4_4_0);
-        assert_eq!(outcome(), outcome(), "seed {seed}");
+        let fingerprint = || failover_fingerprint(seed, Release::V4_4_0);
+        assert_eq!(fingerprint(), fingerprint(), "seed {seed}");
     }
 }
 
@@ -110,7 +110,7 @@ fn hashes_match_the_golden_file() {
     let mut actual = String::new();
     for release in [Release::V3_9_2, Release::V4_1_2, Release::V4_4_0] {
         for seed in 1..4 {
-            let (hash, events) = failover_outcome(seed, release);
+            let (hash, events) = failover_fingerprint(seed, release);
             writeln!(actual, "{release} {seed} {hash:016x} {events}").unwrap();
         }
     }
@@ -228,7 +228,7 @@ fn every_controller_writes_checkpoints_and_starts_from_them() {
     }
 }
 
-/// The log has a gap between two empty segments. Kafka loops forever when it reads this gap.
+/// Two empty segments leave a gap in node 1's log. Kafka loops forever when it reads this gap.
 #[test]
 fn an_endless_loop_is_reported_and_is_not_an_exit() {
     let mut run = formatted_cluster(5, Release::V4_4_0);
@@ -297,7 +297,7 @@ fn an_out_of_order_delivery_changes_the_hash_and_applies_only_once() {
 fn a_manually_scheduled_world_elects_a_leader() {
     let (formatted_run, mut world) = (formatted_cluster(1, Release::V4_4_0), World::manual(1));
     for machine in formatted_run.world().machines() {
-        // Without a network's delays, voters fetch every few microseconds until the first election.
+        // Elect early to limit the number of events: without network delays, voters fetch every few microseconds until then.
         let overrides = [("controller.quorum.election.timeout.ms", "20")];
         world.add(
             config_with(machine.id().0, &overrides),
