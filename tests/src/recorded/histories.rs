@@ -14,7 +14,7 @@ pub struct Spec {
     pub id: String,
     #[serde(default)]
     pub title: String,
-    /// The default release.
+    /// The Kafka release for actions that do not name one.
     #[serde(default = "default_release")]
     pub version: String,
     /// `static`, or the `kafka-storage format` option of a dynamic quorum, such as `standalone`.
@@ -75,7 +75,6 @@ pub struct RecordedAction {
     #[serde(rename = "n")]
     pub number: u64,
     pub action: Action,
-    /// Whether the action succeeded.
     pub ok: bool,
     #[serde(default, rename = "said")]
     pub output: Vec<String>,
@@ -112,7 +111,7 @@ pub enum Operation {
     /// The replication of data records was delayed until the same controller process had become active twice.
     InterruptActivation(InterruptActivation),
     Tool(Tool),
-    /// The directories were saved with a label.
+    /// The controllers' files were saved in [`Outcome::directories`].
     Save(Save),
 }
 
@@ -165,8 +164,9 @@ operations! {
         stop: Nodes,
         /// `term` or `kill9`.
         #[serde(rename = "how")] signal: Option<String>,
+        /// The ids of the nodes that `stop` selected.
         #[serde(default)] stopped: Vec<i32>,
-        /// Whether another leader is then elected.
+        /// Whether the recorder then waits for a leader.
         #[serde(default)] elect: bool,
     }
     /// `{"signal": NODES, "name": …}`
@@ -324,7 +324,7 @@ pub struct Process {
     pub activation: Vec<String>,
 }
 
-/// The random ids and ports of the recorded run, which the results replace with placeholders such as `<dir-1>`.
+/// The random ids and ports of the recorded run. The rest of `result.json` has placeholders, such as `<dir-1>`, in their place.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Placeholders {
     /// Ids and other random values.

@@ -101,7 +101,7 @@ impl Generator {
                     json!({ "entries": self.list_of(3, Self::quota_entry) }),
                 ),
                 _ => {
-                    // A reassignment gives the partitions of one topic different replication factors.
+                    // Reassign a partition, to produce topics whose partitions have different replication factors.
                     let command = self.reassignment_request();
                     self.send_to_controller(node, command);
                     continue;
@@ -253,8 +253,7 @@ impl Generator {
         json!({ "resourceType": resource_type, "resourceName": name, "configs": configs })
     }
 
-    /// Picks an enum code, usually one of `valid`.
-    fn enum_code(&mut self, valid: &[i8]) -> i8 {
+    fn pick_enum_code(&mut self, valid: &[i8]) -> i8 {
         if self.rng.chance(1, 50) {
             self.one_of(&[0, 0, 1, 2, 99, -1])
         } else {
@@ -269,25 +268,25 @@ impl Generator {
             self.one_of(&["*", "10.0.0.1"])
         };
         json!({
-            "resourceType": self.enum_code(&[2, 2, 2, 3, 4, 7]),
+            "resourceType": self.pick_enum_code(&[2, 2, 2, 3, 4, 7]),
             "resourceName": self.pick_biased(&["a", "ab", "b", "*"], &["", "kafka-cluster"]),
-            "resourcePatternType": self.enum_code(&[3, 3, 4]),
+            "resourcePatternType": self.pick_enum_code(&[3, 3, 4]),
             "principal": self.pick_biased(&["User:alice", "User:bob"], &["alice", "", ":", "User:*"]),
             "host": host,
-            "operation": self.enum_code(&[2, 3, 3, 3, 4, 14, 15]),
-            "permissionType": self.enum_code(&[3, 3, 3, 2]),
+            "operation": self.pick_enum_code(&[2, 3, 3, 3, 4, 14, 15]),
+            "permissionType": self.pick_enum_code(&[3, 3, 3, 2]),
         })
     }
 
     fn acl_filter(&mut self) -> Value {
         json!({
-            "resourceTypeFilter": self.enum_code(&[1, 1, 2]),
+            "resourceTypeFilter": self.pick_enum_code(&[1, 1, 2]),
             "resourceNameFilter": self.one_of(&[None, None, Some("a"), Some("abc"), Some("*")]),
-            "patternTypeFilter": self.enum_code(&[1, 1, 2, 2, 3, 4]),
+            "patternTypeFilter": self.pick_enum_code(&[1, 1, 2, 2, 3, 4]),
             "principalFilter": self.one_of(&[None, None, Some("User:alice")]),
             "hostFilter": self.pick_biased(&[None], &[Some("*"), Some("10.0.0.1")]),
-            "operation": self.enum_code(&[1, 1, 1, 1, 3, 2, 15]),
-            "permissionType": self.enum_code(&[1, 1, 1, 3, 2]),
+            "operation": self.pick_enum_code(&[1, 1, 1, 1, 3, 2, 15]),
+            "permissionType": self.pick_enum_code(&[1, 1, 1, 3, 2]),
         })
     }
 

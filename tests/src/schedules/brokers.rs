@@ -215,7 +215,7 @@ impl Generator {
     fn directory_assignment(&mut self) -> Value {
         let broker = self.random_broker();
         let epoch = self.pick_broker_epoch(broker);
-        // Either the log directory id of broker 12 or 11, or an invalid one.
+        // In order: broker 12's log directory, broker 11's, the reserved zero id, and an unknown id.
         let directory = match self.rng.below(4) {
             0 => "AAAAAAAAAAgAAAAAAAAADA",
             1 => "AAAAAAAAAAgAAAAAAAAACw",

@@ -111,7 +111,7 @@ impl Generator {
         self.rng.pick(items).copied()
     }
 
-    /// Picks a random item. Panics if `items` is empty.
+    /// Like `pick`, but panics if `items` is empty.
     pub(super) fn one_of<T: Copy>(&mut self, items: &[T]) -> T {
         let index = self.rng.below(items.len() as u64) as usize;
         items[index]
@@ -170,7 +170,7 @@ impl Generator {
             EventKind::LargeBatches => self.append_large_batch(),
             EventKind::OversizedRecords => self.append_oversized_record(),
             EventKind::RareCommands => self.send_rare_command(),
-            EventKind::Crashes => self.crash_random_node(),
+            EventKind::Crashes => self.crash_or_start_node(),
         }
     }
 
@@ -284,7 +284,7 @@ impl Generator {
             0..30 => self.append(),
             30..36 => self.send_to_leader("resign"),
             36..46 => self.create_snapshot(),
-            46..60 => self.crash_random_node(),
+            46..60 => self.crash_or_start_node(),
             60..70 => self.start_stopped_node(),
             70..80 => self.change_voters(),
             80..90 => self.send_controller_request(),

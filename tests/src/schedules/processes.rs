@@ -7,7 +7,7 @@ use super::Generator;
 use super::request_builder::directory_id;
 
 impl Generator {
-    pub(super) fn crash_random_node(&mut self) {
+    pub(super) fn crash_or_start_node(&mut self) {
         let running = self.view.running_nodes();
         let all = self.profile.all_nodes();
         if running.len() < all.len() && self.rng.chance(1, 2) {
@@ -114,11 +114,11 @@ impl Generator {
         let voters = leaders.first().map(|node| self.view.state(*node).voters);
         let voters = voters.unwrap_or_default();
         let voter_ids: Vec<i32> = voters.split(' ').filter_map(|id| id.parse().ok()).collect();
-        let mut all = self.profile.all_nodes();
+        let mut candidates = self.profile.all_nodes();
         if self.rng.chance(9, 10) {
-            all.retain(|node| voter_ids.contains(node) == is_voter);
+            candidates.retain(|node| voter_ids.contains(node) == is_voter);
         }
-        match self.pick(&all) {
+        match self.pick(&candidates) {
             Some(node) => node,
             None => self.random_node(),
         }

@@ -71,7 +71,7 @@ pub enum EventKind {
 
 impl EventKind {
     /// The kinds of events that a seed chooses from: all except `Admin`. An addition would change the schedule of every seed.
-    pub const ALL: [EventKind; 11] = [
+    pub const DEFAULTS: [EventKind; 11] = [
         EventKind::LateMessages,
         EventKind::Voters,
         EventKind::Snapshots,
@@ -85,13 +85,12 @@ impl EventKind {
         EventKind::Crashes,
     ];
 
-    /// The event kind with this name on the command line.
+    /// Parses the name that the command line uses for an event kind.
     pub fn from_name(name: &str) -> Option<EventKind> {
-        let mut all = EventKind::ALL.into_iter().chain([EventKind::Admin]);
+        let mut all = EventKind::DEFAULTS.into_iter().chain([EventKind::Admin]);
         all.find(|kind| kind.name() == name)
     }
 
-    /// The name on the command line.
     pub fn name(self) -> &'static str {
         match self {
             EventKind::LateMessages => "late",
@@ -221,19 +220,19 @@ impl Profile {
     }
 }
 
-/// One to five kinds of events; sometimes all of them.
+/// One to five kinds of events; sometimes all of `EventKind::DEFAULTS`.
 fn random_event_kinds(rng: &mut Rng) -> Vec<EventKind> {
-    let mut all = EventKind::ALL.to_vec();
+    let mut kinds = EventKind::DEFAULTS.to_vec();
     if rng.chance(1, 20) {
-        return all;
+        return kinds;
     }
-    rng.shuffle(&mut all);
-    all.truncate(1 + rng.below(4) as usize);
+    rng.shuffle(&mut kinds);
+    kinds.truncate(1 + rng.below(4) as usize);
     // Make crashes more frequent than the other kinds.
-    if rng.chance(1, 2) && !all.contains(&EventKind::Crashes) {
-        all.push(EventKind::Crashes);
+    if rng.chance(1, 2) && !kinds.contains(&EventKind::Crashes) {
+        kinds.push(EventKind::Crashes);
     }
-    all
+    kinds
 }
 
 #[cfg(test)]
@@ -243,7 +242,7 @@ mod tests {
     #[test]
     fn seeds_cover_every_event_kind_and_quorum_size() {
         let profiles: Vec<Profile> = (0..300).map(|seed| Profile::from_seed(seed, &[])).collect();
-        for kind in EventKind::ALL {
+        for kind in EventKind::DEFAULTS {
             let count = profiles.iter().filter(|profile| profile.has(kind)).count();
             assert!(count > 30, "{} in {count} of 300", kind.name());
         }

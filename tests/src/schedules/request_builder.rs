@@ -101,7 +101,6 @@ impl RequestBuilder<'_> {
         }
     }
 
-    /// Returns `value`, or sometimes a neighbouring value.
     fn perturb(&mut self, value: i64) -> i64 {
         match self.rng.below(8) {
             0 => value - 1,

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// Removes commands as long as `still_differs` returns true, which is called at most `attempts_left` times.
+/// Removes the commands without which `still_differs` remains true. Tries at most `attempts_left` candidate schedules.
 ///
 /// It first removes half of the schedule at once, and then smaller parts. The first command always stays.
 pub fn shrink(

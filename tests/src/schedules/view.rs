@@ -142,7 +142,7 @@ impl ClusterView {
         matching.map(|state| state.node).collect()
     }
 
-    /// The times until the next poll of each running node in ms, if positive and below one minute.
+    /// The milliseconds until each running node's next poll. Omits delays that are not positive, or are a minute or longer.
     pub(super) fn poll_delays(&self) -> Vec<i64> {
         let up = self.states.values().filter(|state| state.up);
         up.map(|state| state.next_poll_within)

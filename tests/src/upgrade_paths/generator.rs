@@ -9,7 +9,7 @@ use releases::Release;
 use simulator::rehearse::{NodeChanges, RollOrder, StartOrder, Step};
 use simulator::upgrade::{Checkpoints, Path, PathStep, Scope, Start};
 
-/// The releases that are recorded on real servers, one for each minor version.
+/// The releases that are recorded on real servers, one for each minor version from 3.9 on.
 pub const RELEASES: [Release; 6] = [
     Release::V3_9_2,
     Release::V4_0_2,
@@ -22,7 +22,7 @@ pub(super) const CONTROLLERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const MAX_STEPS: usize = 3;
 
 /// Generates one to three steps for three voters, plus one `kill -9`. Half of the paths may contain an unsupported
-/// operation. No fault (`trouble`) is injected, because real servers cannot be crashed at a chosen disk operation.
+/// operation. No other fault (`trouble`) is injected, because real servers cannot be crashed at a chosen disk operation.
 pub fn generate_path(seed: u64) -> Path {
     let mut rng = Rng::from_seed(seed).fork("path of real servers");
     let scope = if rng.chance(1, 2) {

@@ -11,12 +11,12 @@ use simulator::scenario::run::Session;
 use simulator::upgrade::Path;
 
 use super::outcome::PathOutcome;
-use super::spec::path_of;
+use super::spec::parse_path;
 use crate::histories::Recording;
 use crate::histories::header::header;
 use crate::histories::id_placeholders::IdPlaceholders;
 
-/// How long the recorder waited for the real servers.
+/// The limit on the simulated time of a phase: the first start, or one step.
 const PHASE_LIMIT: Time = Time::from_secs(40);
 
 /// Whether rehearsals predict what real servers did.
@@ -67,7 +67,7 @@ impl PathVerdict {
 /// If the recorded actions do not form a path, or the nodes cannot be created.
 pub fn compare_path(recording: &Recording, max_seed: u64) -> Result<PathVerdict, String> {
     let invalid_path = || format!("{}: its actions are no path", recording.id());
-    let (path, phases) = path_of(recording).ok_or_else(invalid_path)?;
+    let (path, phases) = parse_path(recording).ok_or_else(invalid_path)?;
     let (mut plan, id_placeholders) = build_plan(&path, recording)?;
     let mut verdict = PathVerdict {
         path,

@@ -24,7 +24,7 @@ pub struct PathOutcome {
     pub features: BTreeMap<String, String>,
     /// The final voters, in ascending order.
     pub voters: Vec<NodeId>,
-    /// The records that the last leader's log holds, or the longest log if there is no leader.
+    /// The records in the log of the final leader, or in the most up-to-date log if there is no leader.
     pub log: Vec<String>,
 }
 
@@ -35,7 +35,7 @@ struct Voter {
 }
 
 impl PathOutcome {
-    /// The recorded outcome. `phases` has the actions of each step, followed by the final queries.
+    /// The recorded outcome. `phases` has the actions of the first start, of each step, and of the final queries.
     pub fn from_recording(recording: &Recording, phases: &[&[RecordedAction]]) -> Self {
         let (steps, queries) = phases.split_at(phases.len().saturating_sub(1));
         let last_actions = steps.iter().filter_map(|phase| phase.last());
@@ -114,7 +114,7 @@ impl PathOutcome {
         }
         let mut predicted = predicted.clone();
         if self.voters.is_empty() {
-            // The tools got no response: there is no leader, or metadata.version is below 3.7-IV0. The log comparison covers both fields.
+            // The tools got no response: there is no leader, or metadata.version is below 3.7-IV0. The log still shows features and voters.
             predicted.features.clear();
             predicted.voters.clear();
         }

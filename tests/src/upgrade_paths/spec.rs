@@ -162,17 +162,17 @@ fn tool(name: &str, args: &[&str]) -> Value {
 }
 
 /// The path of a recording, and its actions grouped by phase: the first start, each step, and the final queries.
-pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[RecordedAction]>)> {
+pub(super) fn parse_path(recording: &Recording) -> Option<(Path, Vec<&[RecordedAction]>)> {
     let actions = recording.actions();
     let (setup, mut rest) = actions.split_at_checked(2)?;
-    let [Operation::Format(format), Operation::Start(first)] =
+    let [Operation::Format(format), Operation::Start(first_start)] =
         [&setup[0].action.operation, &setup[1].action.operation]
     else {
         return None;
     };
     let (mut steps, mut phases) = (Vec::new(), vec![setup]);
     while rest.len() > FINAL_QUERIES {
-        let (step, length) = step_of(rest)?;
+        let (step, length) = parse_step(rest)?;
         let (phase, later) = rest.split_at(length);
         steps.push(step);
         phases.push(phase);
@@ -194,7 +194,7 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[RecordedActi
         },
         checkpoints: Checkpoints::Hourly,
         start: Start {
-            release: release_of(first)?,
+            release: release_of(first_start)?,
             trouble: None, // No injected fault.
         },
         legs: path_steps(steps),
@@ -203,7 +203,7 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[RecordedActi
 }
 
 /// Parses the step at the start of `actions`. Returns it with the number of actions that it spans, or `None` if no step matches.
-fn step_of(actions: &[RecordedAction]) -> Option<(Step, usize)> {
+fn parse_step(actions: &[RecordedAction]) -> Option<(Step, usize)> {
     let operation_at = |index: usize| actions.get(index).map(|entry| &entry.action.operation);
     Some(match (operation_at(0)?, operation_at(1)) {
         (Operation::Stop(stopped), Some(Operation::Wipe(_))) => {
@@ -217,7 +217,7 @@ fn step_of(actions: &[RecordedAction]) -> Option<(Step, usize)> {
             };
             (step, 2)
         }
-        (Operation::Tool(tool), _) => (requested_step(tool)?, 1),
+        (Operation::Tool(tool), _) => (parse_tool_step(tool)?, 1),
         _ => return None,
     })
 }
@@ -238,7 +238,7 @@ fn parse_metadata_version(name: &str, release: Release) -> Option<MetadataVersio
     Some(table.metadata_version_named(name)?.version)
 }
 
-fn requested_step(tool: &Tool) -> Option<Step> {
+fn parse_tool_step(tool: &Tool) -> Option<Step> {
     let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
     let has_arg = |word: &str| args.contains(&word);
     if has_arg("add-controller") {
@@ -282,7 +282,7 @@ mod tests {
                 outcome: serde_json::from_value(file.clone()).unwrap(),
                 file,
             };
-            let (parsed, phases) = path_of(&recording).unwrap();
+            let (parsed, phases) = parse_path(&recording).unwrap();
             assert_eq!(parsed, path);
             assert_eq!(phases.len(), path.steps().len() + 2);
             let kills = path

@@ -39,7 +39,7 @@ const PGO_WORKLOAD: [&str; 3] = [
     "rehearse --path simulations/upgrades/to-4.4.path",
 ];
 
-/// Builds the program for the `host` target, with an optional rustc `flag`. The script `.ci/page` builds it with the WebAssembly simulator.
+/// Builds the program for the `host` target, with an optional rustc `flag`. Uses `.ci/page`, which embeds the WebAssembly simulator.
 fn build(host: &str, flag: Option<String>) -> Result<(), String> {
     let mut flags = Vec::from_iter(flag);
     flags.extend(cfg!(target_os = "linux").then(|| "-Ctarget-feature=+crt-static".to_owned()));

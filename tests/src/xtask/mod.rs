@@ -50,8 +50,8 @@ pub fn agree() -> ExitCode {
     exit_code(agree::run(&agree::Args::parse()))
 }
 
-fn exit_code(outcome: TaskResult) -> ExitCode {
-    match outcome {
+fn exit_code(result: TaskResult) -> ExitCode {
+    match result {
         Ok(passed) => ExitCode::from(u8::from(!passed)),
         Err(error) => {
             eprintln!("error: {error}");

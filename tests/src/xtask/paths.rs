@@ -128,6 +128,7 @@ pub(super) fn run(args: &Args) -> TaskResult {
     } else {
         report(&verdicts)
     };
+    // A listed difference that no longer occurs is also a failure.
     Ok(verdicts
         .iter()
         .all(|(id, verdict)| verdict.agrees() == known.reason(id).is_none()))

@@ -156,7 +156,7 @@ fn compare_schedules(args: &Args, model: Release, folder: &Path) -> TaskResult {
     for seed in args.seeds.from..args.seeds.to {
         let (mut schedule, mut simulated) =
             Generator::schedule(model, profile(seed, model), seed, args.steps);
-        // Waiting for Kafka's own endless loops would take minutes each.
+        // Stop before a command on which Kafka loops forever, because waiting for it would take minutes.
         if let Some(loop_index) = simulated.iter().position(reports_infinite_loop) {
             truncated += 1;
             schedule.truncate(loop_index);
@@ -188,7 +188,7 @@ fn compare_schedules(args: &Args, model: Release, folder: &Path) -> TaskResult {
             agreed += 1;
             continue;
         };
-        // After a failed format, Kafka's driver keeps some of its nodes, and kraftsim none.
+        // If `init` fails to format the nodes, later responses differ: Kafka's driver keeps some nodes, and kraftsim keeps none.
         if [&responses, &simulated]
             .iter()
             .all(|side| side.first().is_some_and(|init| init["ok"] == false))
