@@ -47,7 +47,7 @@ const RECOVERY_COMMANDS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm
 /// The first seeds of two consecutive ranges are this far apart.
 const SEED_RANGE_STRIDE: u64 = 100_000;
 
-/// A bug to search for, and the release to run. Other known bugs are disabled, so that they cannot cause a failure.
+/// A bug to search for, and the release to run. Most other known bugs are disabled, so that they cannot cause a failure.
 #[derive(Clone, Copy, Debug)]
 pub struct Bug {
     /// The bug's id, as `--with` accepts it.
@@ -107,10 +107,10 @@ impl Bug {
         older.into_iter().chain([self.release]).collect()
     }
 
-    /// Configures random runs of `profile` with the bug `injected` enabled, and the other known bugs disabled.
+    /// Configures random runs of `profile` with the bug `injected` enabled, and most other known bugs disabled.
     pub fn exploration(self, profile: &str, injected: Option<&str>) -> Exploration {
         let releases = self.releases(profile);
-        // Bugs outside the fault model stay as they are, and so do minor (`is_pedantic`) bugs, except in the `limits` profile.
+        // Bugs outside the fault model are never disabled. Minor (`is_pedantic`) bugs are disabled only in the `limits` profile.
         let other_bugs = KNOWN_BUGS
             .iter()
             .filter(|bug| {

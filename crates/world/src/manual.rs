@@ -51,7 +51,7 @@ impl World {
         self.run(index, thread, observer)
     }
 
-    /// Calls `f` with a running process and its disk. `None` if the process is down, paused, or runs Kafka's jars.
+    /// Calls `f` with a running process and its disk. `None` if the process is down, paused, or runs real Kafka instead of the model.
     /// [`Self::take_pending`] returns the messages that the process sends.
     pub fn with_node<T>(
         &mut self,
@@ -81,7 +81,7 @@ impl World {
         }
     }
 
-    /// Whether the process that sent this request, or that expects this response, is still running.
+    /// Whether the requester still waits for a response on this message's connection, that is, the connection is open.
     pub fn is_awaited(&self, pending: &PendingMessage) -> bool {
         self.in_flight.is_open(pending.connection)
     }

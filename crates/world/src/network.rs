@@ -92,7 +92,7 @@ pub struct Traffic {
 pub(crate) struct Link {
     delay: Time,
     state: LinkState,
-    /// The arrival time of the last message. Later messages arrive after it, because a connection preserves order.
+    /// The last message's arrival time, at most `MAX_BLOCKING_TIME` after it was sent. Later messages arrive after it, to preserve order.
     last_arrival: Time,
     /// `None` if the bandwidth is unlimited.
     bytes_per_second: Option<u64>,
@@ -336,7 +336,7 @@ impl Network {
         SendOutcome::Arrives(arrival)
     }
 
-    /// Predicts the latency of a message without sending it; `None` if it would be lost or its connection would break.
+    /// Predicts a message's latency, excluding jitter, without sending it; `None` if it would be lost or its connection would break.
     pub(crate) fn latency(
         &self,
         now: Time,

@@ -19,7 +19,6 @@ use crate::{Direction, LinkState};
 /// The default timeout of a clean shutdown, after which the process is killed.
 pub const STOP_TIMEOUT: Time = Time::from_secs(30);
 
-/// Starting, stopping, pausing and crashing processes.
 impl World {
     /// Starts a process. If startup fails, [`super::Machine::down_reason`] returns the cause.
     pub fn start(&mut self, id: NodeId) {
@@ -220,7 +219,6 @@ impl World {
         self.fail_requests_to(id);
     }
 
-    /// Notifies every node that waits for a response from `id` that the connection was lost.
     fn fail_requests_to(&mut self, id: NodeId) {
         let lost_requests = self.in_flight.on_process_exit(id);
         if let Scheduler::Manual(_) = self.scheduler {
@@ -236,6 +234,7 @@ impl World {
         for (from, to) in [(first, second), (second, first)] {
             let direction = Direction { from, to };
             for request in self.in_flight.close_all(direction) {
+                // The failure needs a new connection, because a closed one delivers nothing to the requester.
                 let connection = self.in_flight.open(direction, request);
                 self.notify_disconnected(to, from, request, connection);
             }
@@ -250,6 +249,7 @@ impl World {
             .any(|(from, to)| self.in_flight.has_requests(Direction { from, to }))
     }
 
+    /// Fails a request that `to` sent to `from`, because its connection was lost.
     pub(super) fn notify_disconnected(
         &mut self,
         from: NodeId,

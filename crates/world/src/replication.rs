@@ -34,8 +34,8 @@ impl World {
             && self.rejection(to_leader, &Destination::Node(to)).is_none()
     }
 
-    /// Whether the follower has a fetch in flight or is about to send the next one. After a lost message, a follower waits for
-    /// its timeout, even if the link works again.
+    /// Whether the follower has fetched within its fetch timeout, and has a fetch in flight or is about to send the next one.
+    /// Unlike [`Self::can_fetch`], this is false while the follower waits for a lost fetch to time out on a repaired link.
     pub fn is_fetching(&self, follower: NodeView<'_>, leader: NodeView<'_>) -> bool {
         let (from, to) = (follower.id(), leader.id());
         let has_pending_failure = |connection| {
@@ -44,7 +44,7 @@ impl World {
             })
         };
         let mut connections = self.in_flight.raft_connections(Direction { from, to });
-        // An expired fetch timeout also wakes the Raft thread. Requiring a recent fetch excludes that case.
+        // A runnable Raft thread is about to fetch only if it did not wake for an expired fetch timeout, so require a recent fetch.
         let timeout = millis(follower.config().server().quorum.fetch_timeout_ms);
         let last_fetch = self
             .machine(to)

@@ -54,7 +54,6 @@ fn is_begin_epoch_response(payload: &Payload) -> bool {
     matches!(payload, Payload::RaftResponse { response, .. } if matches!(response, Response::BeginQuorumEpoch(_)))
 }
 
-/// Running the world: takes the next event from the scheduler and handles it.
 impl World {
     /// Handles the next event and returns the new time; `None` if there is no event, or if scheduling is [manual](Self::manual).
     pub fn step(&mut self) -> Option<Time> {
@@ -188,13 +187,13 @@ impl World {
             .write_u64(now.as_micros() << 16 | u64::from(index) << 4 | thread as u64);
         let id = machine.id;
         let disk = &mut machine.disk;
-        let outcome = process.run(thread, self.scheduler.raft_event(), now, disk, observer);
+        let result = process.run(thread, self.scheduler.raft_event(), now, disk, observer);
         let stopped = process.lifecycle() == Lifecycle::Stopped;
         self.disk_latency = machine.disk.take_latency();
         if self.disk_latency > Time::ZERO {
             machine.busy_until = now + self.disk_latency;
         }
-        match outcome {
+        match result {
             Ok(()) => {
                 if let Some(node) = machine.process() {
                     node.digest(&mut self.digest);
@@ -206,7 +205,7 @@ impl World {
                 }
                 Ok(())
             }
-            // A fatal fault halts the process after a delay. Under manual scheduling, so does a hang, so that the caller can inspect it.
+            // A fatal fault halts the process after a delay. Manual scheduling treats a hang alike, to keep the process inspectable.
             Err(termination)
                 if matches!(termination, Termination::Fault { .. })
                     || matches!(termination, Termination::Hangs { .. })

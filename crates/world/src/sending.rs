@@ -15,7 +15,6 @@ use super::trace::TraceEvent;
 use super::{ADMINISTRATOR, World};
 use crate::{Direction, DnsResult, SendOutcome};
 
-/// Finds the receiver of a message, and sends the message over the network.
 impl World {
     pub(super) fn send_all(&mut self, index: u16) {
         loop {

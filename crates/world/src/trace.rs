@@ -22,7 +22,6 @@ pub enum TraceEvent {
     },
     Arrived {
         from: NodeId,
-        /// The message type as scenario files name it, such as `fetch-request`.
         kind: &'static str,
     },
     /// The process attempted a disk operation, which may have failed.

@@ -30,7 +30,7 @@ struct ModuleImports {
 
 impl ModuleGraph {
     pub(crate) fn from_crate(src: &Path) -> Self {
-        let module = |path: &Path| -> Module {
+        let module_of = |path: &Path| -> Module {
             let path = path.strip_prefix(src).unwrap().with_extension("");
             let parts = path.iter().map(|part| part.to_string_lossy().into_owned());
             parts
@@ -38,9 +38,9 @@ impl ModuleGraph {
                 .collect()
         };
         let paths = files(src, &[".rs"]).into_iter();
-        // A program's `main.rs` would take the place of the library's root.
+        // Skip `main.rs`, which would have the same (empty) module path as `lib.rs`.
         let paths = paths.filter(|path| *path != src.join("main.rs"));
-        let texts: Vec<_> = paths.map(|path| (module(&path), read(&path))).collect();
+        let texts: Vec<_> = paths.map(|path| (module_of(&path), read(&path))).collect();
         Self::from_sources(
             texts
                 .iter()
@@ -137,7 +137,7 @@ fn name_of(module: &Module) -> String {
     }
 }
 
-/// The module that defines the item at `path`, following re-exports. `depth` counts those followed so far.
+/// The module that defines the item at `path`, following re-exports. `depth` is the number of re-exports followed so far.
 fn defining_module(
     sources: &BTreeMap<Module, ModuleImports>,
     path: &Module,

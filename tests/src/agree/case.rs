@@ -79,7 +79,8 @@ pub struct UnpackedCase {
 }
 
 impl UnpackedCase {
-    /// The temporary folder. It holds the log directories before each server run (`phase-N/`), and in `final/` or `formatted/`.
+    /// The temporary folder. It holds the log directories from before each server run (`phase-N/`) and from the end (`final/`), or,
+    /// if the case only formats storage, the formatted directories (`formatted/`).
     pub fn work_dir(&self) -> &Path {
         self.work_dir.path()
     }

@@ -6,7 +6,7 @@ use super::placeholder;
 use crate::recorded::json_diff::{Equivalence, RANDOM_FIELDS, is_empty, is_unordered};
 use crate::recorded::unquoted;
 
-/// The matching rules for recorded cases: a placeholder matches any value, a number can be text, and default values can be missing.
+/// A recorded placeholder matches any value, and a recorded number its text. kraftsim may omit empty fields and add default ones.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct CaseEquivalence;
 

@@ -40,7 +40,6 @@ pub(super) fn check(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()>
     Ok(())
 }
 
-/// Creates a folder for every node, with its configuration and its empty directories.
 fn create_node_folders(recorded_dir: &Path, actual_dir: &Path) -> io::Result<()> {
     for (id, recorded_node) in node_folders(recorded_dir) {
         let folder = actual_dir.join(format!("node-{id}"));
@@ -192,11 +191,12 @@ fn without_timestamps(name: &str, content: &[u8]) -> Vec<u8> {
         return bytes;
     }
     let mut position = 0;
+    // A batch header has 61 bytes. Bytes 8..12 hold the length of the rest of the batch.
     while let Some(batch) = bytes.get_mut(position..).filter(|batch| batch.len() >= 61) {
         batch[17..21].fill(0); // CRC
         batch[27..43].fill(0); // base and maximum timestamp
         if position == 0 && batch.len() >= 81 && batch[73..81].iter().any(|byte| *byte != 0) {
-            batch[73..81].fill(1); // lastContainedLogTimestamp
+            batch[73..81].fill(1); // `lastContainedLogTimestamp`: only whether it is zero is compared
         }
         position += 12 + u32::from_be_bytes([8, 9, 10, 11].map(|index| batch[index])) as usize;
     }

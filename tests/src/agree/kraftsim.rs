@@ -34,7 +34,6 @@ pub struct CommandOutput {
 const STDERR_TAIL_CHARS: usize = 300;
 
 impl Kraftsim {
-    /// Calls `kraftsim::run` in this process, with the default seed.
     pub fn in_process() -> Self {
         Kraftsim {
             invocation: Invocation::InProcess,
@@ -65,10 +64,10 @@ fn run_in_process(args: &[String]) -> (Option<i32>, Vec<u8>, Vec<u8>) {
     let command_line = std::iter::once("kraftsim").chain(args.iter().map(String::as_str));
     let mut console = Console::new(&mut out, &mut err, Style::Plain);
     // A panic fails only the current test case, and must not abort the others.
-    let exit = catch_unwind(AssertUnwindSafe(|| {
+    let result = catch_unwind(AssertUnwindSafe(|| {
         kraftsim::run(command_line, &mut console)
     }));
-    match exit {
+    match result {
         Ok(exit) => (Some(i32::from(exit.code())), out, err),
         Err(panic) => {
             let text = panic.downcast_ref::<String>().cloned();

@@ -169,7 +169,7 @@ impl Comparison<'_> {
     fn compare(&self) -> CheckResult<()> {
         let (expected, actual, number) = (self.expected, self.actual, self.number);
         let has_multiple_nodes = self.strictness() == Strictness::MultipleControllers;
-        // If several nodes can win and the leader differs from Kafka's, the bootstrap sources are compared as a set.
+        // A node's bootstrap source depends on who leads. If the leader differs from Kafka's, compare the sources regardless of node.
         let leader_differs =
             has_multiple_nodes && expected.leader.is_some() && expected.leader != actual.leader;
         for (id, node) in &expected.nodes {
@@ -182,7 +182,7 @@ impl Comparison<'_> {
             }
         }
         if leader_differs {
-            self.compare_sources_as_a_set()?;
+            self.compare_sorted_sources()?;
         }
         let outcome = outcome_name(expected);
         if actual.outcome != outcome {
@@ -239,7 +239,7 @@ impl Comparison<'_> {
         }
     }
 
-    fn compare_sources_as_a_set(&self) -> CheckResult<()> {
+    fn compare_sorted_sources(&self) -> CheckResult<()> {
         let recorded_sources = self.expected.nodes.values();
         let mut recorded_sources: Vec<String> = recorded_sources
             .map(|node| source_kind(node.bootstrap_source.as_deref()))
