@@ -128,7 +128,6 @@ pub fn run_line(line: &str) -> CliOutput {
 #[derive(Default)]
 pub struct Session {
     text: String,
-    /// A temporary path that the transcript replaces with `<work>`.
     masked_path: Option<String>,
 }
 

@@ -1,7 +1,6 @@
 //! Support code for kraftsim's system tests: the comparison with real Kafka, and the command line.
 //!
-//! This crate treats kraftsim as a black box. It runs kraftsim like a user (or calls the same
-//! function in this process) and compares the results.
+//! This crate runs kraftsim through its command line or the public APIs of its crates, and checks the results.
 //!
 //! Modules in reading order: [`repository`] (paths), [`recorded`] (typed recordings of real Kafka), [`agree`] (compares recorded
 //! restarts), [`histories`] (replays cluster histories), [`cli`] (runs command lines), [`kafka_files`] (files written by real Kafka),

@@ -26,7 +26,7 @@ pub fn search_target(bug: &KnownBug) -> Bug {
         .affects
         .iter()
         .rfind(|release| (Release::V3_9_1..=Release::V4_4_0).contains(*release))
-        // The fix of this bug needs a Fetch version that the affected releases lack, so they cannot run without the bug.
+        // Use 4.4.0 for KAFKA-14145: its fix needs a Fetch version that the affected releases lack, so they cannot run without the bug.
         .filter(|_| bug.id != "KAFKA-14145");
     Bug {
         id: bug.id,
@@ -109,7 +109,7 @@ fn row(bug: &KnownBug, searches: &Searches) -> String {
     format!("| {id} | {summary} | {releases} | {scenario} | {search_result} |\n")
 }
 
-/// The published releases with the bug, as ranges, which backported fixes can split. If there is none, the version prefix of `source`.
+/// Formats the affected published releases as ranges. If `bug.affects` is empty, returns `bug.source` up to its first colon.
 fn releases_of(bug: &KnownBug) -> String {
     if bug.affects.is_empty() {
         return bug.source.split(':').next().unwrap_or_default().to_owned();

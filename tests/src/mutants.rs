@@ -11,7 +11,7 @@ use crate::bug_search::{Bug, Hit, Searches, is_tested_by_mutants, seeds_until_fo
 /// The file that records how many seeds random runs needed to detect each mutant.
 pub const RESULTS: &str = "tests/mutant-seeds.jsonl";
 
-/// Whether a mutant takes effect only during a release or feature upgrade. Upgrade paths test such mutants instead of random runs.
+/// Whether a mutant takes effect only during a release or feature upgrade. Such mutants are tested by upgrade paths, not by random runs.
 pub fn needs_upgrade(mutant: Mutant) -> bool {
     mutant == Mutant::UpgradeWithoutMinIsr || mutant.category() == MutantCategory::Upgrades
 }

@@ -137,14 +137,15 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    /// Assigns a placeholder, such as `<dir-1>`, to a node's current directory id.
+    /// Assigns a placeholder, such as `<dir-1>`, to a node's current directory id, unless it already has one.
     pub(super) fn register_directory_id(&mut self, id: NodeId) {
         if let Some(machine) = self.session.world().machine(id) {
             self.id_placeholders.add_machine(machine);
         }
     }
 
-    /// Whether the recorded node `id`, started in action `number`, registered late, or was stopped within two actions without registering.
+    /// Whether the recording shows that node `id`, started in action `number`, either registered late or never registered because one
+    /// of the next two actions stopped it.
     pub(super) fn should_delay_registration(&self, number: u64, id: NodeId) -> bool {
         let later_actions = self.recording.actions().iter();
         let later_actions = later_actions.skip_while(|entry| entry.number <= number);

@@ -14,11 +14,11 @@ pub(super) enum DiffOp {
 
 /// Maximum number of records that are skipped to resynchronize the logs.
 const MAX_SKIPPED: usize = 12;
-/// Number of equal records that are required to resynchronize the logs.
+/// Number of consecutive matching records that are required to resynchronize the logs.
 const RESYNC_MATCHES: usize = 3;
 
 pub(super) fn entries_match(entry: &Entry, other: &Entry) -> bool {
-    entry.record == other.record && entry.epoch == other.epoch
+    entry.record == other.record && entry.epoch_rank == other.epoch_rank
 }
 
 /// Aligns both logs. After a difference, skips as few records as possible until the logs match again.
@@ -47,7 +47,7 @@ pub(super) fn align(recorded: &[Entry], simulated: &[Entry]) -> Vec<DiffOp> {
                     .all(|(entry, other)| entries_match(entry, other))
         };
         let skips = (1..=MAX_SKIPPED)
-            .flat_map(|sum| (0..=sum).map(move |skipped| (skipped, sum - skipped)));
+            .flat_map(|total| (0..=total).map(move |skipped| (skipped, total - skipped)));
         let skip = skips.into_iter().find(|(recorded_skip, simulated_skip)| {
             is_in_sync(
                 recorded_index + recorded_skip,
@@ -96,7 +96,7 @@ mod tests {
         let entry = |(offset, name): (usize, char)| Entry {
             raw_offset: offset as i64,
             offset: offset as i64,
-            epoch: 1,
+            epoch_rank: 1,
             record: json!(name.to_string()),
         };
         names.chars().enumerate().map(entry).collect()

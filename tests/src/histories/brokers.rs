@@ -40,8 +40,8 @@ pub struct BrokerVerdict {
 /// A description of each broker, each partition and `metadata.version`, by name.
 type ClusterSummary = BTreeMap<String, String>;
 
-/// Describes `image`, without the partitions of the `ignored` brokers. Broker epochs are offsets and differ between the logs, so the
-/// summary only notes whether an epoch has changed since `before`.
+/// Describes `image`, without the partitions that have a replica on an `ignored` broker. Broker epochs are offsets and differ
+/// between the logs, so the summary only notes whether an epoch has changed since `before`.
 fn summarize(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> ClusterSummary {
     let set = |ids: &[i32]| ids.iter().copied().collect::<BTreeSet<i32>>();
     let brokers = image.cluster().brokers().map(|broker| {
@@ -106,7 +106,7 @@ pub fn compare_brokers(recording: &Recording) -> Option<BrokerVerdict> {
         kraftsim::recorded::batches(&json.borrow(), path.trim_start_matches("result.json/"))
     };
     let mut verdict = BrokerVerdict::default();
-    let replay_result = Session::begin(&declarations(recording), &mut load).and_then(|session| {
+    let replay_result = Session::begin(&declare_nodes(recording), &mut load).and_then(|session| {
         let mut replay = Replay {
             recording,
             session,
@@ -121,8 +121,7 @@ pub fn compare_brokers(recording: &Recording) -> Option<BrokerVerdict> {
     Some(verdict)
 }
 
-/// The scenario lines that declare and configure the controllers and brokers.
-fn declarations(recording: &Recording) -> String {
+fn declare_nodes(recording: &Recording) -> String {
     let brokers = recording.brokers();
     let mut lines = vec![header(recording), format!("brokers {}", join_ids(&brokers))];
     // From `BASE_CONFIG` in `oracle/kafka_oracle/livedcluster.py`.
@@ -144,7 +143,6 @@ fn declarations(recording: &Recording) -> String {
     lines.join("\n") + "\n"
 }
 
-/// The text ` KEYWORD VALUE` for a scenario command; empty if there is no value.
 fn option_suffix(keyword: &str, value: Option<&str>) -> String {
     value.map_or(String::new(), |value| format!(" {keyword} {value}"))
 }
@@ -173,13 +171,13 @@ impl Replay<'_, '_, '_> {
     fn run(&mut self, verdict: &mut BrokerVerdict) -> StepResult<Option<String>> {
         let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
         let (mut recorded, mut simulated) = (MetadataImage::empty(), MetadataImage::empty());
-        let mut has_paused_node = false;
+        let mut awaits_fencing = false;
         for entry in self.recording.actions() {
             if let Operation::Signal(signal) = &entry.action.operation {
-                has_paused_node = signal.name == "STOP";
+                awaits_fencing = signal.name == "STOP";
             }
             let mut records = entry.records.iter().flat_map(|batch| &batch.records);
-            has_paused_node &= !records.any(is_broker_record);
+            awaits_fencing &= !records.any(is_broker_record);
             let before = recorded.clone();
             for batch in entry.records.iter().filter(|batch| !batch.control) {
                 for record in &self
@@ -190,14 +188,14 @@ impl Replay<'_, '_, '_> {
                     .records
                 {
                     apply_record(&mut recorded, record, &dialect)
-                        .expect("real Kafka has replayed it");
+                        .expect("a record that Kafka committed can be applied");
                 }
             }
             self.patch_broker_epochs(entry);
             let mut difference = self.replay_action(entry, &mut verdict.generated_count)?;
             let expected = summarize(&recorded, &before, &self.reconfigured_brokers);
             // Skip the comparison while a paused broker is not yet fenced: a simulated leader would still add it to an ISR.
-            if difference.is_none() && entry.leader.is_some() && !has_paused_node {
+            if difference.is_none() && entry.leader.is_some() && !awaits_fencing {
                 difference = self.await_state(&expected, &mut simulated)?;
             }
             let violation = self.session.violations().first().map(ToString::to_string);
@@ -383,7 +381,7 @@ impl Replay<'_, '_, '_> {
             join_ids(&nodes)
         ))?;
         for id in self.recording.brokers() {
-            let machine = self.session.world().machine(id).expect("it is declared");
+            let machine = self.session.world().machine(id).expect("broker exists");
             for (path, suffix) in machine.config().server().log_dirs.iter().zip(["", ".2"]) {
                 let file = machine
                     .disk()
@@ -446,7 +444,8 @@ fn changes_partition(record: &Record) -> bool {
     record.kind == "PARTITION_CHANGE_RECORD"
 }
 
-/// The batches that an admin tool caused directly. An election or a reassignment causes only the first batch of partition changes.
+/// The batches that an admin tool caused directly, which the replay injects. Of the batches that contain only partition changes,
+/// the first one is attributed to a leader election or reassignment tool; the simulation must generate the others.
 fn tool_batches(entry: &RecordedAction) -> Vec<&Batch> {
     let Operation::Tool(Tool { tool, .. }) = &entry.action.operation else {
         return Vec::new();

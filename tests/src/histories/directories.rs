@@ -101,17 +101,17 @@ impl Player<'_, '_, '_> {
             let mut recorded = summarize_recorded(files, &self.recorded);
             // The time at which old segments are deleted varies, so only the offsets that both logs still have are compared.
             let start = recorded.log_start.max(simulated.log_start);
-            let is_common_start = |start: i64| start == 0 || matched.contains(&(id, start));
+            let is_comparable_start = |start: i64| start == 0 || matched.contains(&(id, start));
             let has_comparable_segments =
-                is_common_start(recorded.log_start) && is_common_start(simulated.log_start);
-            for files in [&mut recorded, simulated] {
-                files.truncate_before(start);
-                files
+                is_comparable_start(recorded.log_start) && is_comparable_start(simulated.log_start);
+            for summary in [&mut recorded, simulated] {
+                summary.truncate_before(start);
+                summary
                     .checkpoints
                     .retain(|(offset, _)| matched.contains(&(id, *offset)));
                 if !has_comparable_segments {
                     // A fetched snapshot starts a new segment, so different snapshot offsets lead to different segments.
-                    files.segment_offsets.clear();
+                    summary.segment_offsets.clear();
                 }
             }
             for mismatch in mismatches(&recorded.text_by_part(), &simulated.text_by_part()) {
@@ -122,14 +122,14 @@ impl Player<'_, '_, '_> {
     }
 
     fn summarize_disk(&self, disk: &SimDisk) -> DirectorySummary {
-        let mut files = DirectorySummary::default();
+        let mut summary = DirectorySummary::default();
         for file in disk.files_in("/data") {
             let text = String::from_utf8_lossy(&file.content()).into_owned();
             let text = self.id_placeholders.replace_in_text(&text);
             let lines: Vec<String> = text.lines().map(str::to_owned).collect();
-            add_file(&mut files, file.name, &lines, &self.simulated);
+            add_file(&mut summary, file.name, &lines, &self.simulated);
         }
-        files
+        summary
     }
 }
 
@@ -167,15 +167,15 @@ fn summarize_recorded(files: &[SavedFile], log: &Log) -> DirectorySummary {
 
 const NO_LEADER: &str = "an epoch without a leader";
 
-/// Adds the comparable parts of a file. Files that are being deleted, indexes and the marker of a clean shutdown do
-/// not count. Segments are compared by name, and checkpoints by offset and epoch.
-fn add_file(files: &mut DirectorySummary, name: &str, lines: &[String], log: &Log) {
+/// Adds the comparable parts of a file. Files that are being deleted, index files and the clean shutdown marker are
+/// ignored. Segments are compared by name, and checkpoints by offset and epoch.
+fn add_file(summary: &mut DirectorySummary, name: &str, lines: &[String], log: &Log) {
     let file = name.rsplit('/').next().unwrap_or(name);
     let content = match file {
         "quorum-state" => normalize_quorum_state(lines, log),
         "leader-epoch-checkpoint" => {
-            files.epochs = leader_epochs(lines, log);
-            files.log_start = files.epochs.first().map_or(0, |(_, offset)| *offset);
+            summary.epochs = leader_epochs(lines, log);
+            summary.log_start = summary.epochs.first().map_or(0, |(_, offset)| *offset);
             return;
         }
         "partition.metadata" => lines.join(" "),
@@ -183,17 +183,17 @@ fn add_file(files: &mut DirectorySummary, name: &str, lines: &[String], log: &Lo
         "bootstrap.checkpoint" => String::new(),
         _ => {
             if let Some(base) = file.strip_suffix(".log").and_then(|base| base.parse().ok()) {
-                files.segment_offsets.insert(log.normalized_offset(base));
+                summary.segment_offsets.insert(log.normalized_offset(base));
             } else if let Some((offset, epoch)) = parse_snapshot_id(file) {
                 let epoch = epoch_label(log, epoch);
-                files
+                summary
                     .checkpoints
                     .insert((log.normalized_offset(offset), epoch));
             }
             return;
         }
     };
-    files.small_files.insert(file.to_owned(), content);
+    summary.small_files.insert(file.to_owned(), content);
 }
 
 /// Labels an epoch by its position among the epochs of the log, because absolute epoch numbers depend on timing.

@@ -23,8 +23,8 @@ impl Player<'_, '_, '_> {
             return Ok(());
         };
         let effects = log_effects(entry);
-        let index = effects.iter().position(LogEffect::is_election);
-        let (before, after) = effects.split_at(index.unwrap_or(effects.len()));
+        let election_index = effects.iter().position(LogEffect::is_election);
+        let (before, after) = effects.split_at(election_index.unwrap_or(effects.len()));
         self.await_effects(before)?;
         let truncated = entry.truncated.iter();
         let lost_offsets: Vec<i64> = truncated
@@ -38,7 +38,7 @@ impl Player<'_, '_, '_> {
             .node(killed)
             .map(|node| node.replica().log_end_offset());
         if let (Some(first), Some(last)) = (lost_offsets.first(), lost_offsets.last()) {
-            // Only a follower with the longest log can win the next election.
+            // Let all followers catch up first, so that the log of the recorded successor is recent enough to win the election.
             self.await_catch_up()?;
             self.execute(&format!("isolate {killed}"))?;
             self.inject_batches(

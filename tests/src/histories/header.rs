@@ -66,7 +66,7 @@ pub(crate) fn header(recording: &Recording) -> String {
         }
     }
     for id in recording.controllers() {
-        // If the recorded controller was behind a proxy, the simulated controller listens on the proxy's port.
+        // Listen on the port at which peers reached the recorded controller: its proxy's port, if it had a proxy.
         if let Some(port) = port_of(recording, id) {
             let _ = writeln!(text, "set {id} listeners CONTROLLER://127.0.0.1:{port}");
         }
@@ -95,7 +95,6 @@ fn port_of(recording: &Recording, id: NodeId) -> Option<u16> {
     proxy.or_else(|| recording.port(&format!("<port-{id}>")))
 }
 
-/// The `set` command that configures a node for this kind of quorum.
 pub(crate) fn quorum_setting(recording: &Recording, id: NodeId, quorum: Quorum) -> String {
     let address = |id: &NodeId| format!("127.0.0.1:{}", port_of(recording, *id).unwrap_or(0));
     let voters = recording.voters();

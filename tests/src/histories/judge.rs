@@ -34,12 +34,12 @@ pub struct HistoryVerdict {
     pub injected_count: usize,
     /// Number of records that the simulated cluster generated, including controller registrations.
     pub generated_count: usize,
-    /// The numbers of recorded checkpoints that the simulation reproduced: (exactly, or only at a different offset).
+    /// Counts of recorded checkpoints: (reproduced exactly, due by log size but not simulated at the same offset).
     pub checkpoints: (usize, usize),
     pub exits: ExitCounts,
     /// The second replay, with simulated brokers. Its difference is also in `global_differences`.
     pub brokers: Option<BrokerVerdict>,
-    /// The scenario with its output.
+    /// The text of the generated scenario: the replayed commands and their output.
     pub scenario: String,
 }
 
@@ -68,7 +68,7 @@ impl HistoryVerdict {
 pub fn compare_history(recording: &Recording) -> HistoryVerdict {
     let mut verdict = compare_against(recording, recording);
     let mut load = |path: &str| load_batches(recording, path);
-    // Migrate the scenario to the current format, whose stricter checks expose known Kafka bugs, and expect those violations.
+    // Migrate the scenario to the current format. Its stricter checks expose known Kafka bugs, so mark those violations as expected.
     let migrated = migrate_scenario(&verdict.scenario, VERSION, &mut load).and_then(|text| {
         let outcome = run(&parse(&text)?, &Options::default(), &mut load)?;
         let violated = outcome
@@ -92,8 +92,8 @@ pub fn compare_history(recording: &Recording) -> HistoryVerdict {
     verdict
 }
 
-/// Replays `recording`, and compares the simulation with `other`, a recording of the same actions.
-pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdict {
+/// Replays `recording`, and compares the simulation with `oracle`: the same recording, or another one of the same actions.
+pub fn compare_against(recording: &Recording, oracle: &Recording) -> HistoryVerdict {
     let mut load = |path: &str| load_batches(recording, path);
     let session = match Session::begin(&header(recording), &mut load) {
         Ok(session) => session,
@@ -109,7 +109,7 @@ pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdi
     let mut global_differences = Vec::new();
     let mut action_ends = Vec::new();
     let mut saved_dirs = Vec::new();
-    for (entry, expected_action) in recording.actions().iter().zip(other.actions()) {
+    for (entry, expected_action) in recording.actions().iter().zip(oracle.actions()) {
         let number = entry.number;
         let description = &entry.action.description;
         player
@@ -138,17 +138,17 @@ pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdi
     );
     saved_dirs.push(player.capture_directories("final"));
     let checkpoints = player.checkpoints.compare(
-        other,
+        oracle,
         &player.id_placeholders,
         &player.recorded,
         &player.simulated,
     );
     for saved in saved_dirs {
-        global_differences.extend(player.compare_directories(other, saved, &checkpoints.matched));
+        global_differences.extend(player.compare_directories(oracle, saved, &checkpoints.matched));
     }
     global_differences.extend(checkpoints.differences);
     global_differences.extend(processes::differences(
-        &processes::recorded_processes(other),
+        &processes::recorded_processes(oracle),
         &processes::simulated_processes(player.session.journal()),
     ));
     let injected = recording.actions().iter().flat_map(|entry| {
@@ -164,7 +164,7 @@ pub fn compare_against(recording: &Recording, other: &Recording) -> HistoryVerdi
     HistoryVerdict {
         title: recording.spec.title.clone(),
         actions: verdicts,
-        exits: player.exceptions.compare(other, &mut global_differences),
+        exits: player.exceptions.compare(oracle, &mut global_differences),
         global_differences,
         injected_count: injected,
         generated_count: (player.simulated.entries.len() + registrations).saturating_sub(injected),
@@ -271,12 +271,12 @@ fn compare_logs(
     }
     compare_registrations(recorded, simulated, global_differences);
     if reported_drift == 0 && explained_drift == 0 {
-        compare_sizes(recorded, simulated, global_differences);
+        compare_batch_sizes(recorded, simulated, global_differences);
     }
 }
 
 fn describe(entry: &Entry) -> String {
-    format!("{} in epoch no. {}", entry.record, entry.epoch)
+    format!("{} in epoch no. {}", entry.record, entry.epoch_rank)
 }
 
 /// Checks that each controller registered equally often in both logs, with the same endpoints and features.
@@ -300,14 +300,13 @@ fn compare_registrations(recorded: &Log, simulated: &Log, global_differences: &m
             ));
         } else if expected != actual {
             let mut pairs = expected.iter().zip(&actual);
-            let mismatch = pairs.find(|(recorded, other)| recorded != other);
+            let mismatch = pairs.find(|(expected, actual)| expected != actual);
             global_differences.push(format!("controller {id} registers otherwise: {mismatch:?}"));
         }
     }
 }
 
-/// Compares the sizes of the batches that contain no random values.
-fn compare_sizes(recorded: &Log, simulated: &Log, global_differences: &mut Vec<String>) {
+fn compare_batch_sizes(recorded: &Log, simulated: &Log, global_differences: &mut Vec<String>) {
     for (offset, size) in &recorded.sizes {
         match simulated.sizes.get(offset) {
             Some(actual) if actual != size => {

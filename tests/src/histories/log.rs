@@ -19,10 +19,10 @@ pub(crate) const PARTITION: &str = "/data/__cluster_metadata-0";
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Entry {
     pub raw_offset: i64,
-    /// The normalized offset, which does not count retried controller registrations.
+    /// `raw_offset` minus the number of retried controller registrations before it.
     pub offset: i64,
     /// The position of the record's epoch among the epochs of this log, counted from 1.
-    pub epoch: usize,
+    pub epoch_rank: usize,
     /// Type, version and fields, with placeholders instead of ids.
     pub record: Value,
 }
@@ -35,7 +35,7 @@ pub(crate) struct Log {
     pub registrations: BTreeMap<String, Vec<(usize, Record)>>,
     /// The sizes of batches by offset, except batches with registrations and the first batches of epochs.
     pub sizes: BTreeMap<i64, u64>,
-    /// The epochs that begin in this log.
+    /// The numbers of the epochs whose `LeaderChange` record is in this log.
     pub epochs: Vec<i64>,
     /// The incarnation ids of each controller, in the order of their first registration.
     incarnations: BTreeMap<String, Vec<Value>>,
@@ -63,7 +63,7 @@ impl Log {
             self.entries.push(Entry {
                 raw_offset: offset,
                 offset: self.normalized_offset(offset),
-                epoch: self.epochs.len(),
+                epoch_rank: self.epochs.len(),
                 record: normalize(&json!(record)),
             });
         }

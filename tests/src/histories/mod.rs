@@ -6,8 +6,8 @@
 //! records that brokers and admin tools caused are injected from the recording. The simulated cluster generates
 //! all other records, and these are compared.
 //!
-//! Reading order: `recording` (a case, and the parts of an action), `header` (the cluster declaration), `player`
-//! (the simulated cluster and the recording), `actions`, `failures`, `tools` and `features` (the actions as commands),
+//! Reading order: `recording` (a history, and the log effects of its actions), `header` (the cluster declaration), `player`
+//! (drives the simulated cluster), `actions`, `failures`, `tools` and `features` (the actions as commands),
 //! `log`, `align`, `checkpoints`, `snapshot_model`, `directories` and `processes` (the comparisons), `id_placeholders`,
 //! `judge` (the verdict), `table` (the Markdown summary). `brokers` is a second replay, with simulated brokers.
 

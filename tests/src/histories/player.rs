@@ -76,8 +76,8 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         self.differences.push(difference.into());
     }
 
-    /// Runs until `predicate` holds; `condition` says the same in scenario syntax. A copy of the run tries this first: if it times out,
-    /// the real run advances by only two seconds, and the result is `false`.
+    /// Runs until `predicate` holds; `condition` says the same in scenario syntax. The wait is first tried on a clone of the
+    /// simulation. If it times out there, the session advances by only two seconds, and the result is `false`.
     pub(super) fn run_until(
         &mut self,
         condition: &str,
@@ -169,7 +169,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Ok(())
     }
 
-    /// Allows registrations, and waits until the log contains them.
+    /// Stops delaying the registrations of `nodes`, and waits until those that are running have registered.
     pub(super) fn allow_registration(&mut self, nodes: &[NodeId]) -> StepResult<()> {
         if nodes.iter().any(|id| self.delayed_nodes.contains(id)) {
             self.delayed_nodes.retain(|id| !nodes.contains(id));
@@ -190,7 +190,6 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Ok(())
     }
 
-    /// Stops delaying the registration of a node whose process has stopped.
     pub(super) fn cancel_registration_delay(&mut self, id: NodeId) {
         self.delayed_nodes.remove(&id);
     }
@@ -242,7 +241,6 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         }
     }
 
-    /// Checks that the leader's current voters are those of the recorded log.
     pub(super) fn compare_voters(&mut self) {
         let Some(node) = self.session.leader().and_then(|id| self.session.node(id)) else {
             return;

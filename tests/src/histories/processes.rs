@@ -73,7 +73,7 @@ pub(super) fn simulated_processes(journal: &[JournalEntry]) -> Processes {
     processes
 }
 
-/// The exceptions of the simulated processes that exited, by node and 1-based position among the processes of that node.
+/// The Java exception class, if known, of each simulated process that exited with an error, by node and 1-based process number.
 #[derive(Debug, Default)]
 pub(super) struct Exceptions(BTreeMap<(NodeId, usize), Option<&'static str>>);
 

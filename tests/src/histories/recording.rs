@@ -92,8 +92,8 @@ impl Recording {
     }
 }
 
-/// The recorder follows the log of the leader. Batches that were written just before the previous leader stopped are found only
-/// when there is a new leader. This function moves them to the action in which the leader was lost.
+/// Moves the batches that a leader wrote just before it stopped to the action in which it was lost. The recorder reads only the
+/// current leader's log, so it lists these batches under the later action that elects a new leader.
 fn reassign_late_batches(outcome: &mut Outcome) {
     let actions = &mut outcome.actions;
     for index in 1..actions.len() {
@@ -176,7 +176,7 @@ pub(super) fn log_effects(entry: &RecordedAction) -> Vec<LogEffect<'_>> {
     effects
 }
 
-/// Whether an action runs `kafka-features`.
+/// Whether an action runs `kafka-features`, with any subcommand.
 pub(super) fn updates_features(entry: &RecordedAction) -> bool {
     matches!(&entry.action.operation, Operation::Tool(tool) if tool.tool == "features")
 }

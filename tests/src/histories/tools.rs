@@ -357,13 +357,13 @@ fn node_of_config(args: &[&str]) -> Option<i32> {
     rest.split('/').next()?.parse().ok()
 }
 
-/// The text between a label and the next whitespace.
+/// The first word after `label` in `line`.
 pub(crate) fn field<'a>(line: &'a str, label: &str) -> Option<&'a str> {
     let (_, rest) = line.split_once(label)?;
     rest.split_whitespace().next()
 }
 
-/// The name of the response's error code. `AdminResponse::Told` holds the result of a feature query, so it has no error.
+/// The name of the response's error code. `AdminResponse::Told` is the result of a feature query, and counts as `NONE`.
 pub(super) fn simulated_code(admin_response: &AdminResponse) -> String {
     let code = match admin_response {
         AdminResponse::Raft(response) => match response {

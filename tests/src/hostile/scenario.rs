@@ -13,7 +13,7 @@ static CORPUS: LazyLock<(Vec<String>, Vec<String>)> = LazyLock::new(|| {
         let text = std::fs::read_to_string(&path).expect("a scenario can be read");
         let commands = text.lines().map(str::trim);
         let commands = commands.filter(|line| !line.is_empty() && !line.starts_with(['#', '|']));
-        // Skip `write`, which reads a recording, and long durations such as `30s`. Other tests cover them.
+        // Skip `write`, which reads a recording, and lines with long durations (`10s`, `30s`, …). Other tests cover both.
         let fast_commands =
             commands.filter(|line| !line.starts_with("write ") && !line.contains("0s"));
         lines.extend(fast_commands.map(str::to_owned));

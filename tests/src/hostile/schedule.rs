@@ -75,7 +75,7 @@ fn mutate(sampler: &mut Sampler<'_>, value: &mut Value) {
     }
 }
 
-/// Limits the duration of a `run` command, because other tests cover long runs.
+/// Replaces a long `run` duration by 100 ms to keep fuzzing fast. Extreme values (1e9 ms or more) remain as edge cases.
 fn shorten_run(line: &mut Value) {
     for key in ["ms", "step"] {
         if line["cmd"] == "run"

@@ -93,7 +93,7 @@ pub struct Outcome {
 pub struct FormatInvocation {
     pub node: i32,
     pub version: String,
-    /// The formatted folder.
+    /// The name of the folder that the tool formatted; usually `node`.
     #[serde(default, rename = "into")]
     pub folder: String,
     /// The arguments after `format -c … -t …`.
