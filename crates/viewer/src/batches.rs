@@ -50,7 +50,7 @@ enum BatchAttributes {
 #[serde(untagged)]
 pub(crate) enum FilePart {
     Text(String),
-    /// The index of a batch.
+    /// The index of a batch in [`Batches`].
     Batch(usize),
     /// The number of unparsable bytes at the end, negated to distinguish it from an index. The bytes may hold secrets, so they are omitted.
     Trailing(i64),
@@ -181,8 +181,8 @@ impl Batches {
         FilePart::Omitted { omitted: size }
     }
 
-    /// Redacts the batches that fit the budget, and returns the omissions. Small batches have priority, because elections and
-    /// controller activations write small batches.
+    /// Includes the redacted records of the batches that fit the budget, and returns the omissions. The smallest batches go first,
+    /// so that those of elections and controller activations are included.
     pub(crate) fn finish(&mut self) -> BTreeSet<Omission> {
         if let Some(budget) = self.budget {
             let mut by_size: Vec<&mut InternedBatch> = self.list.iter_mut().collect();

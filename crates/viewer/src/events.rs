@@ -72,7 +72,7 @@ impl EventEncoder {
     }
 }
 
-/// The position of the structured attributes in an encoded event. Scripts use them instead of parsing the display text.
+/// The position of the structured attributes in an encoded event. The report's JavaScript reads them instead of parsing the display text.
 const ATTRIBUTES_INDEX: usize = 5;
 
 #[derive(Serialize)]
@@ -86,7 +86,7 @@ enum EventAttributes {
     #[serde(untagged)]
     Commit {
         first: i64,
-        next: i64,
+        next: i64, // The exclusive end offset.
     },
     #[serde(untagged)]
     Activation {

@@ -8,14 +8,14 @@
 use std::cell::RefCell;
 
 thread_local! {
-    static INPUT: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
-    static OUTPUT: RefCell<String> = const { RefCell::new(String::new()) };
+    static REQUEST: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
+    static RESPONSE: RefCell<String> = const { RefCell::new(String::new()) };
 }
 
 /// Allocates memory for a request of `length` bytes, and returns its address.
 #[unsafe(no_mangle)]
 pub extern "C" fn input(length: usize) -> *const u8 {
-    INPUT.with_borrow_mut(|input| {
+    REQUEST.with_borrow_mut(|input| {
         *input = vec![0; length];
         input.as_ptr()
     })
@@ -24,15 +24,15 @@ pub extern "C" fn input(length: usize) -> *const u8 {
 /// Handles the request, and returns the length of the response in bytes.
 #[unsafe(no_mangle)]
 pub extern "C" fn run() -> usize {
-    let request = INPUT.take();
+    let request = REQUEST.take();
     let response = crate::handle_request(&String::from_utf8_lossy(&request));
     let length = response.len();
-    OUTPUT.set(response);
+    RESPONSE.set(response);
     length
 }
 
 /// The address of the response.
 #[unsafe(no_mangle)]
 pub extern "C" fn output() -> *const u8 {
-    OUTPUT.with_borrow(|output| output.as_ptr())
+    RESPONSE.with_borrow(|output| output.as_ptr())
 }

@@ -62,7 +62,7 @@ const PAGE: &str = include_str!("../page/page.html");
 const STYLE: &str = include_str!("../page/page.css");
 /// The compressed WebAssembly module as base64; empty if the build has no module.
 const SIMULATOR: &str = include_str!(concat!(env!("OUT_DIR"), "/simulator"));
-/// The scripts of a report, in dependency order.
+/// In dependency order.
 const SCRIPTS: [&str; 20] = [
     include_str!("../page/basics.js"),
     include_str!("../page/runs.js"),
@@ -111,7 +111,7 @@ pub struct PlaygroundScenario {
     pub text: String,
 }
 
-/// Writes a report that shows `grids` above `runs`. `command_line` is what generated the runs; `None` for scenario files.
+/// Writes a report that shows `grids` above `runs`. `command_line` generated the runs; it is `None` if they come from files.
 pub fn write(
     out: &mut impl Write,
     runs: &[Recording<'_>],

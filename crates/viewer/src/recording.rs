@@ -38,7 +38,7 @@ pub struct Recording<'a> {
 }
 
 impl<'a> Recording<'a> {
-    /// Attaches the report's settings and size limits. The limits are shared by the `run_count` runs that load files.
+    /// Attaches the report's settings and size limits. The limits are divided among the `run_count` runs that load files.
     pub(crate) fn to_report_run(self, report: &Report<'_>, run_count: usize) -> ReportRun<'a> {
         let command_failed = report
             .verdict
@@ -131,7 +131,7 @@ impl Serialize for ReportRun<'_> {
         map.serialize_entry("file", file)?;
         map.serialize_entry("title", &outcome.title)?;
         map.serialize_entry("text", text)?;
-        let has_scenario = !scenario.lines.is_empty() || loaded.is_empty();
+        let has_scenario = !scenario.lines.is_empty() || loaded.is_empty(); // False for a recording of `kraftsim live`.
         let download = if !has_scenario {
             Download::Unavailable(DownloadError::NoScenario)
         } else if loaded.is_empty() {
@@ -189,7 +189,6 @@ impl Serialize for ReportRun<'_> {
 }
 
 impl ReportRun<'_> {
-    /// The entry of the run in the report's list.
     pub(crate) fn summary(&self) -> impl Serialize {
         let outcome = self.recording.outcome;
         Summary {
@@ -316,6 +315,7 @@ fn has_passed(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
 }
 
 /// A state change: the index of the preceding event (-1 if there is none), the node, the kind and its details.
+/// The details of `File` are the path, the length of the unchanged prefix, and the content after that prefix.
 #[derive(Serialize)]
 #[serde(untagged)]
 enum Change<'a> {

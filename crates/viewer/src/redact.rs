@@ -44,11 +44,11 @@ pub(crate) fn redact_batch(batch: &Batch) -> Option<Batch> {
     batch.data_records().ok()?;
     let mut bytes = batch.bytes().to_vec();
     for field in record_fields(batch).iter().flatten() {
-        // The id of a delegation token is its login name, and the input of its HMAC.
+        // The id of a delegation token is masked too: it is the token's login name, and the input of its HMAC.
         if field.is_hidden() || field.name == "tokenId" {
             let value = &mut bytes[field.bytes.clone()];
             let varint_end = value.iter().position(|byte| byte & 0x80 == 0)?;
-            value[varint_end + 1..].fill(MASK);
+            value[varint_end + 1..].fill(MASK); // Keep the length prefix.
         }
     }
     // The original CRC would let a reader verify guesses of a password.

@@ -44,7 +44,7 @@ impl Download {
         embedding: Embedding,
         passed: bool,
     ) -> Self {
-        // `bless` stores the actual output as the expected output. A run that failed on a mismatch keeps its text, to fail again.
+        // `bless` overwrites the expected output with the actual output. Skip it after a mismatch, so that the download fails too.
         let keeps_expected_output =
             (original.has_transcript() || !passed) && !outcome.mismatches.is_empty();
         let to_download = |scenario: &Scenario, text: &str, outcome: &ScenarioOutcome| {
@@ -115,16 +115,16 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
             ScenarioLine::Statement(Statement::new(Command::Declaration(declaration)))
         });
     // Insert the options' declarations after the scenario's leading ones, so that they take precedence.
-    let mut end = 0;
+    let mut insert_at = 0;
     for (index, line) in lines.iter().enumerate() {
         if let ScenarioLine::Statement(statement) = line {
             if !matches!(statement.command.value, Command::Declaration(_)) {
                 break;
             }
-            end = index + 1;
+            insert_at = index + 1;
         }
     }
-    lines.splice(end..end, declarations);
+    lines.splice(insert_at..insert_at, declarations);
     if scenario.has_default(VersionDefault::IgnoredSettingsFail)
         && (options.release.is_some() || !options.bug_overrides().is_empty())
     {

@@ -18,11 +18,11 @@ pub enum AdminRequest {
     Controller(ControllerRequest),
 }
 
-/// The response to an administrator.
+/// The response to an [`AdminRequest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminResponse {
     Raft(Response),
-    /// The controller's response to a feature change.
+    /// The response to [`AdminRequest::UpdateFeatures`]. For the response to [`AdminRequest::Features`], see [`Self::Told`].
     Features(Result<ControllerResponse, RequestError>),
     /// The response to [`AdminRequest::Features`]: the finalized features on the node.
     Told(FinalizedFeatures),

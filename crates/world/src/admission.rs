@@ -70,7 +70,7 @@ impl World {
         };
         let image = LoadedImage::from_node(receiver);
         let metadata = image.as_ref().map(LoadedImage::as_dyn);
-        // Raft treats an authorization failure as fatal and retries after any other error, so one code stands for all the others
+        // Raft treats an authorization failure as fatal and retries after any other error, so all other causes map to one code
         // (`4.0:raft/…/KafkaRaftClient.java`, `handleTopLevelError`).
         Some(
             match preflight::rejection(sender, receiver.config().server(), port, metadata)? {

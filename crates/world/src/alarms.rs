@@ -108,7 +108,7 @@ impl Alarms {
         self.slots[slot(machine, thread)].busy_until > now
     }
 
-    /// Extends the thread's busy period.
+    /// Extends the thread's busy period. An alarm that is already set does not move.
     pub(super) fn delay(&mut self, machine: u16, thread: Thread, duration: Time) {
         self.alarm_mut(machine, thread).busy_until += duration;
     }

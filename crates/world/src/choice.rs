@@ -81,7 +81,7 @@ impl World {
     }
 
     /// Runs one of the [enabled](Self::enabled) events, and returns the new time. The clock never moves backward, so events
-    /// that were scheduled before the chosen one run late.
+    /// that were due before the chosen one run late.
     pub fn apply(&mut self, choice: Choice) -> Result<Time, NotEnabled> {
         let not_enabled = NotEnabled(choice);
         match (choice, &mut self.scheduler) {

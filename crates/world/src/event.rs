@@ -25,7 +25,6 @@ pub(super) enum Event {
 }
 
 impl Event {
-    /// The machine that the event concerns, if there is one.
     pub(super) fn machine(self) -> Option<MachineIndex> {
         match self {
             Event::Arrive { machine, .. }

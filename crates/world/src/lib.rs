@@ -1,7 +1,7 @@
 //! The simulated world: machines with their disks, clocks and processes, the network, and the order of events.
 //!
-//! Reading order: [`World`], [`Machine`], [`SimDisk`] (written data, durable data and faults), [`Network`] (delays, cuts, lost
-//! messages), `process` (starts and exits), `scheduler` (seeded or manual), `schedule` (handles an event), [`Choice`] (events in
+//! Reading order: [`World`], [`Machine`], [`SimDisk`] (written data, durable data and faults), [`Network`] (delays, partitions,
+//! loss), `process` (starts and exits), `scheduler` (seeded or manual), `schedule` (handles an event), [`Choice`] (events in
 //! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `admin_client` (admin
 //! requests), [`TraceEvent`] (recorded messages and disk operations), [`load()`] (copies a real node's directories onto a disk).
 

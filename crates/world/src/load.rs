@@ -10,7 +10,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use crate::disk::SimDisk;
 
-/// Files that no controller uses are copied only up to this size.
+/// A file that no controller uses is skipped if it is larger than this.
 const MAX_UNRELATED_FILE_BYTES: u64 = 1 << 20;
 
 /// A real node's configuration, and a copy of the files that a controller reads.
@@ -71,7 +71,7 @@ pub fn load(
     };
     let dirs = node.config.server().all_directories();
     let notes = &mut node.notes;
-    // An archive need not list a folder itself, and a folder may be unreadable, so the names are collected here.
+    // Collect the unrelated folders in the filter: the result can lack one that is unreadable, or that has no entry in an archive.
     let mut folders = BTreeSet::new();
     let directories = read(&dirs, &mut |dir, entry| match unrelated_folder(entry) {
         Some(folder) => {

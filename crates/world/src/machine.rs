@@ -14,7 +14,7 @@ use releases::Rules;
 
 use crate::SimDisk;
 
-/// Default time of the wall clocks at the beginning of a run, in ms since 1970: 2025-01-01T00:00:00Z.
+/// The default wall-clock time at the start of a run, as a Unix timestamp in ms: 2025-01-01T00:00:00Z. Unrelated to leader epochs.
 pub const EPOCH_MS: i64 = 1_735_689_600_000;
 
 /// Why a machine has no running process.
@@ -49,7 +49,7 @@ impl DownReason {
         matches!(self, DownReason::Ended(Termination::CrashedAtDisk))
     }
 
-    /// Whether Kafka's process would continue in an endless loop.
+    /// Whether the simulator ended the process at a point where real Kafka would loop forever.
     pub fn hangs(&self) -> bool {
         matches!(self, DownReason::Ended(Termination::Hangs { .. }))
     }

@@ -70,10 +70,10 @@ fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
         if !lanes.contains(&index) {
             continue;
         }
-        let lane = replay.lanes.state_after(index, stop).to_string();
+        let state = replay.lanes.state_after(index, stop).to_string();
         let dot = if node == Some(id) { '•' } else { ' ' };
-        let label = format!("{dot}{lane}");
-        spans.push(Span::styled(format!("{label:<LANE_WIDTH$}"), colour(&lane)));
+        let cell = format!("{dot}{state}");
+        spans.push(Span::styled(format!("{cell:<LANE_WIDTH$}"), colour(&state)));
     }
     let text = Span::raw(text);
     spans.push(if replay.has_violation(stop) {
@@ -89,8 +89,8 @@ fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
     }
 }
 
-fn colour(lane: &str) -> Style {
-    match lane.chars().next() {
+fn colour(node_state: &str) -> Style {
+    match node_state.chars().next() {
         Some('L') => Style::new().fg(Color::Green).bold(),
         Some('F') => Style::new(),
         Some('-') => Style::new().dim(),

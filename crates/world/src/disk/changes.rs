@@ -1,7 +1,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// Enough for the paths that one event changes, except at startup and when old segments and snapshots are deleted.
+/// The capacity of the history. One event changes fewer paths, except at startup and when old segments and snapshots are deleted.
 const MAX_CHANGES: usize = 16;
 
 /// A bounded history of changed paths, which lets an observer find changes without listing directories.
@@ -47,7 +47,7 @@ impl Changes {
         }
     }
 
-    /// Records an untracked change, which makes the list incomplete up to this operation.
+    /// Marks the history as incomplete up to and including this operation count, because a change was not recorded in `recent`.
     pub(super) fn invalidate(&mut self, operation_count: u64) {
         self.complete_after = operation_count + 1;
     }

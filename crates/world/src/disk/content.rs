@@ -51,7 +51,7 @@ impl FileContent {
         }
     }
 
-    /// Returns all extents. Leading slices of `shared` buffers are kept; the rest are merged, so later reads need no copy.
+    /// Returns all extents. Leading ones that are slices of `shared` buffers stay as they are; the rest are first merged into one.
     pub(super) fn read_extents(&mut self, shared: &SharedFiles) -> &[Bytes] {
         let shared_count = self
             .extents

@@ -22,7 +22,7 @@ pub(super) struct File {
 pub(super) enum DurableContent {
     /// This many leading bytes of the current content, because data was only appended since the last sync.
     Prefix(u64),
-    /// The content at the last sync. The file has since been truncated to `min_size` bytes.
+    /// The content at the last sync. `min_size` is the smallest size to which the file has been truncated since then.
     Truncated {
         old_content: FileContent,
         min_size: u64,
@@ -62,7 +62,7 @@ impl File {
         self.written.truncate(size);
     }
 
-    /// Whether the file was truncated since the last sync.
+    /// Whether synced bytes were truncated, and the truncation is not durable yet.
     pub(super) fn is_truncated(&self) -> bool {
         matches!(self.durable, DurableContent::Truncated { .. })
     }

@@ -31,11 +31,11 @@ impl SimDisk {
             fired_faults: _,
             degraded_operations: _,
             ineffective_flips: _,
-            operations,
+            operations, // Only its distance to `crash_at_operation` is hashed.
             operation_log: _,
         } = self;
         let mut file_ids: Vec<FileId> = Vec::new();
-        let changes = unsynced_entries
+        let unsynced = unsynced_entries
             .iter()
             .flatten()
             .map(|(path, entry)| (path, *entry));
@@ -48,7 +48,7 @@ impl SimDisk {
             durable_names.len(),
             unsynced_entries.iter().map(Vec::len).collect::<Vec<_>>(),
         ));
-        for (path, entry) in entries.chain(changes) {
+        for (path, entry) in entries.chain(unsynced) {
             let id = match entry {
                 Some(DirEntry::File(id)) => Some(id),
                 _ => None,

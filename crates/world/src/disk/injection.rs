@@ -13,7 +13,7 @@ pub(super) const NO_SPACE: &str = "no space left on device";
 /// partial write.
 fn failure_reason(state: DiskState, operation: Operation) -> Option<&'static str> {
     match (state, operation) {
-        // Creating a directory never fails, because the directories already exist after the first start.
+        // Creating a directory is exempt: after a node's first start, its directories exist and nothing is written.
         (_, Operation::CreateDirectory) => None,
         (DiskState::Full, Operation::Create) => Some(NO_SPACE),
         (DiskState::ReadOnly, operation) if operation.changes_disk() => {
@@ -79,7 +79,7 @@ impl SimDisk {
         let Some(bit) = self.pending_flip.take() else {
             return bytes;
         };
-        // A running node has its log in memory, and its one-byte reads only probe for I/O errors, so a flip has no effect.
+        // A flip in a one-byte read goes unnoticed: a running node has its log in memory, and reads a byte only to probe for I/O errors.
         self.ineffective_flips += u64::from(bytes.len() <= 1);
         let mut bytes = bytes.to_vec();
         let bits = bytes.len() as u64 * 8;

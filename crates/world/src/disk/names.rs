@@ -16,15 +16,14 @@ pub(super) enum DirEntry {
 }
 
 pub(super) fn normalize(path: &str) -> Cow<'_, str> {
-    // This runs for every operation, so a single pass detects the paths that need normalizing.
     let bytes = path.as_bytes();
-    // A fold without short-circuiting can be vectorized.
+    // Look for `//` and `/.`. This runs for every disk operation, and a fold without short-circuiting can be vectorized.
     let pairs = bytes.iter().zip(bytes.get(1..).unwrap_or_default());
-    let has_redundancy = pairs.fold(false, |has_redundancy, (byte, next)| {
-        has_redundancy | ((*byte == b'/') & matches!(next, b'/' | b'.'))
+    let needs_cleaning = pairs.fold(false, |found, (byte, next)| {
+        found | ((*byte == b'/') & matches!(next, b'/' | b'.'))
     });
     let is_normalized =
-        !path.starts_with("./") && !has_redundancy && (path == "/" || !path.ends_with(['/', '.']));
+        !path.starts_with("./") && !needs_cleaning && (path == "/" || !path.ends_with(['/', '.']));
     if is_normalized {
         Cow::Borrowed(path)
     } else {

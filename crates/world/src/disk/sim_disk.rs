@@ -15,8 +15,8 @@ use super::names::{DirEntry, descendants, is_root, is_shareable, normalize, pref
 ///
 /// There are two kinds of crashes. If only the *process* ends, its writes stay, because they are in the page cache.
 /// If the *machine* loses power ([`Self::power_loss`]), only synced data stays, and file names are those at the last
-/// `sync_dir` of their directory. A truncation is durable after the next sync of any file, with all earlier directory changes.
-/// Directories themselves are always durable, because Kafka never syncs a parent of its log directories.
+/// `sync_dir` of their directory. A truncation is durable after the next sync of any kind, along with all directory changes.
+/// A new directory is durable at once. Kafka never syncs a parent of its log directories, so a power loss would otherwise remove them.
 ///
 /// A fault ([`Self::arm`]) fires at a chosen operation. After [`super::FaultEffect::Crash`], every operation fails with
 /// [`DiskError::Crash`] until [`Self::recover`], so that the process unwinds.
@@ -41,7 +41,7 @@ pub struct SimDisk {
     pub(super) ineffective_flips: u64,
     pub(super) operations: u64,
     pub(super) changes: Changes,
-    /// The files that were truncated since the last sync of any file.
+    /// The files that were truncated since the last sync of any file or directory.
     pub(super) truncated: Vec<FileId>,
     /// The operations since the last call of `take_recorded_operations`; `None` unless recording is enabled.
     pub(super) operation_log: Option<Vec<(Operation, Arc<str>)>>,
@@ -88,7 +88,7 @@ impl SimDisk {
         &self.faults
     }
 
-    /// The number of injected bit flips since the last call that had no effect, because they hit a read of at most one byte.
+    /// Returns and resets the number of injected bit flips that had no effect because they hit a read of at most one byte.
     pub fn take_ineffective_flips(&mut self) -> u64 {
         std::mem::take(&mut self.ineffective_flips)
     }
@@ -191,7 +191,6 @@ impl SimDisk {
         }
     }
 
-    /// Records a directory entry change that is not durable yet.
     pub(super) fn record_entry_change(&mut self, change: EntryChange) {
         for (path, _) in &change {
             self.changes.record(path, self.operations, false);
@@ -329,7 +328,7 @@ impl SimDisk {
         self.files.keys().copied().collect()
     }
 
-    /// Links a file at a path, replacing any file that is there.
+    /// Replaces any file that is already at `path`.
     pub(super) fn link(&mut self, path: &Arc<str>, id: FileId) {
         self.file_mut(id).paths.push(path.clone());
         if let Some(DirEntry::File(replaced)) = self.names.insert(path.clone(), DirEntry::File(id))

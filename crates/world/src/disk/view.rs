@@ -10,10 +10,10 @@ use super::file::FileId;
 use super::names::{DirEntry, is_root, normalize};
 use super::sim_disk::SimDisk;
 
-/// A file on the disk, as [`SimDisk::files_in`] finds it.
+/// A read-only view of a file on the disk.
 #[derive(Clone, Copy, Debug)]
 pub struct FileView<'a> {
-    /// The path relative to the searched directory.
+    /// The path relative to the directory passed to [`SimDisk::files_in`]; the full path if the view comes from [`SimDisk::file`].
     pub name: &'a str,
     disk: &'a SimDisk,
     path: &'a str,
