@@ -33,7 +33,7 @@ struct Outcome {
 
 fn simulate_start(config: &str, release: &str, seed: u64) -> (Outcome, Vec<u8>) {
     let kraftsim = Kraftsim::in_process();
-    // `--now` is close to the time of the recording. Later, the log would roll a segment and the controller would survive.
+    // `--now` is close to the time of the recording. At a later date, the log would roll and the controller would survive.
     let args = format!("rehearse --now 2026-11-30 --on {release} --seed {seed} --json -c");
     let mut args: Vec<String> = args.split(' ').map(str::to_owned).collect();
     args.push(config.to_owned());

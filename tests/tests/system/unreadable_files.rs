@@ -1,4 +1,4 @@
-//! Tests that unreadable files are not treated as missing. The output must list them first and must not draw conclusions from them.
+//! Tests that unreadable files are not treated as missing. The output must list them first and claim nothing about their content.
 //! No file may block the program or cause unbounded memory use.
 
 use std::fs;
@@ -184,7 +184,7 @@ fn inspect_lists_unreadable_files_first_and_fails() {
     }
 }
 
-/// Root can read files of mode 000, so root runs the test again as the user `nobody`.
+/// Reruns `test` in a child process as the user `nobody`. Needed when running as root, which can read files of mode 000.
 fn rerun_as_nobody(test: &str) {
     const NOBODY_ID: u32 = 65_534;
     assert_eq!(

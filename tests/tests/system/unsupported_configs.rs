@@ -14,8 +14,7 @@ fn fixture_dir() -> PathBuf {
     root().join("tests/operators/removed-topic-configs")
 }
 
-/// The names of the topics and configs in a checkpoint.
-fn metadata_names_in(checkpoint: &Path) -> BTreeSet<String> {
+fn topic_and_config_names_in(checkpoint: &Path) -> BTreeSet<String> {
     let output = run_cli(&["inspect", "--json", checkpoint.to_str().unwrap()]);
     let name = Regex::new(r#""name": ?"([a-z.]+)""#).unwrap();
     let names = name
@@ -48,7 +47,7 @@ fn metadata_names_after(releases: &[&str]) -> BTreeSet<String> {
         "{output:?}"
     );
     let snapshots = files(&output_dir, &[".checkpoint"]).into_iter();
-    metadata_names_in(
+    topic_and_config_names_in(
         &snapshots
             .filter(|path| !path.ends_with("bootstrap.checkpoint"))
             .max()
@@ -58,7 +57,7 @@ fn metadata_names_after(releases: &[&str]) -> BTreeSet<String> {
 
 #[test]
 fn a_snapshot_has_the_configs_that_real_kafka_keeps() {
-    let real_names = metadata_names_in(&fixture_dir().join("real-4.4.0.checkpoint"));
+    let real_names = topic_and_config_names_in(&fixture_dir().join("real-4.4.0.checkpoint"));
     for releases in [&["4.2.1"][..], &["4.4.0"], &["4.4.0", "3.9.2"]] {
         assert_eq!(metadata_names_after(releases), real_names, "{releases:?}");
     }
@@ -75,10 +74,11 @@ fn a_snapshot_has_the_configs_that_real_kafka_keeps() {
 
 #[test]
 fn every_resource_type_but_brokers_is_filtered() {
-    // `kind` is the config resource type: 4 is a broker, 8 a broker logger, 16 client metrics, and 32 a group.
+    // Config resource types: 4 is a broker, 8 a broker logger, 16 client metrics, and 32 a group.
     let releases = [Release::V4_2_0, Release::V4_2_1, Release::V4_3_0];
-    let is_supported =
-        |kind, name| releases.map(|release| SupportedConfigs::of(release).contains(kind, name));
+    let is_supported = |resource_type, name| {
+        releases.map(|release| SupportedConfigs::of(release).contains(resource_type, name))
+    };
     assert_eq!(is_supported(4, "anything"), [true; 3]);
     assert_eq!(is_supported(8, "anything"), [true, false, false]);
     assert_eq!(is_supported(16, "interval.ms"), [true; 3]);

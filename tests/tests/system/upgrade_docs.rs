@@ -133,7 +133,7 @@ fn the_pages_of_findings_agree_with_their_recorded_runs() {
         recorded_findings.insert(name.to_owned());
     }
     assert_eq!(
-        recorded_findings.len() + 1,
+        recorded_findings.len() + 1, // One page per finding, plus `README.md`.
         files(&root().join("docs/findings"), &[".md"]).len()
     );
 }

@@ -72,7 +72,7 @@ fn an_exported_scenario_has_adjusted_relative_paths() {
     assert!(rerun.out.contains(outcome), "{outcome}\n{rerun:?}");
 }
 
-/// `sweep` and `shrink` would reject this scenario too. The error must name the output path, which is checked first.
+/// `sweep` and `shrink` would also reject `idle.scenario` itself. They check the output path first, so the error must name that path.
 #[test]
 fn an_existing_target_is_refused_before_the_run() {
     let root = Workdir::new();
@@ -135,10 +135,10 @@ fn replay_uses_the_recorded_trace_level_and_reports_release_differences() {
     };
     assert!(messages > default_count && disk > default_count && both > messages.max(disk));
     let file = root.arg("one.scenario");
-    let other = run_cli(&["replay", &file, "--kafka", "4.3.1"]);
-    other.assert_code(0);
+    let on_4_3_1 = run_cli(&["replay", &file, "--kafka", "4.3.1"]);
+    on_4_3_1.assert_code(0);
     let releases = "only the releases differ: 4.3.0 in the first run, 4.3.1 in the second\n";
-    assert!(other.out.ends_with(releases), "{other:?}");
+    assert!(on_4_3_1.out.ends_with(releases), "{on_4_3_1:?}");
 }
 
 #[test]

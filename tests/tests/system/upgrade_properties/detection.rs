@@ -39,7 +39,7 @@ fn any_release_generator() -> Generator {
 fn shrink(checker: &Checker, path: &UpgradePath) -> Verdict {
     checker.shrink(
         checker.verdict(path).unwrap(),
-        tier::sample_or_full(60_000, 15_000_000), // The larger budget is the command line's.
+        tier::sample_or_full(60_000, 15_000_000), // The budget in simulated events. The larger one is `DEFAULT_EVENT_BUDGET`.
         &|| false,
     )
 }
@@ -78,12 +78,12 @@ fn every_upgrade_hazard_is_reported_and_shrinks_to_five_steps() {
             .check(&path)
             .unwrap()
             .hazards();
-        let others = hazards
+        let accepted = hazards
             .iter()
             .map(|hazard| hazard.name)
             .chain(["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"])
             .filter(|other| other != name);
-        let verdict = shrink(&others.fold(Checker::strict(), Checker::accept), &path);
+        let verdict = shrink(&accepted.fold(Checker::strict(), Checker::accept), &path);
         assert!(
             verdict.outcome() == Outcome::Failed && verdict.path.steps().len() <= 5,
             "{name}: {verdict}"
@@ -139,7 +139,7 @@ fn paths_cover_every_release_and_feature() {
 #[test]
 fn a_path_executes_its_steps_and_matches_its_scenario() {
     let mut fired = Vec::new(); // For each scheduled fault, whether it was triggered.
-    // In seed 305, KAFKA-19497 keeps a broker fenced.
+    // Seed 305 covers a path on which KAFKA-19497 keeps a broker fenced.
     for seed in (1..=tier::sample_or_full(60, 1_000)).chain([305]) {
         let path = any_release_generator().generate(seed).unwrap();
         let verdict = Checker::accepting_known_hazards().check(&path).unwrap();

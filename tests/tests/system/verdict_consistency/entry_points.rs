@@ -12,9 +12,9 @@ use simulator::scenario::{Command, Scenario, ScenarioLine, parse};
 use crate::support::Workdir;
 
 /// Maps each invariant id to the name of its check result and the known causes of its violations.
-pub(super) type Results = BTreeMap<String, (String, BTreeSet<Vec<String>>)>;
+pub(super) type CheckResults = BTreeMap<String, (String, BTreeSet<Vec<String>>)>;
 
-pub(super) fn results(checks: &Checks) -> Results {
+pub(super) fn results(checks: &Checks) -> CheckResults {
     let results = checks.results().into_iter().map(|(id, result)| {
         let (name, causes) = match result {
             CheckResult::Passed { .. } => ("passed", BTreeSet::new()),
@@ -33,7 +33,7 @@ pub(super) fn results(checks: &Checks) -> Results {
     results.collect()
 }
 
-pub(super) fn json_results(document: &Value) -> Results {
+pub(super) fn json_results(document: &Value) -> CheckResults {
     let results = document["checks"]
         .as_object()
         .unwrap()
@@ -49,7 +49,7 @@ pub(super) fn json_results(document: &Value) -> Results {
 }
 
 #[track_caller]
-pub(super) fn assert_same(actual: &Results, expected: &Results, context: &str) {
+pub(super) fn assert_same(actual: &CheckResults, expected: &CheckResults, context: &str) {
     let differences: Vec<_> = actual
         .iter()
         .zip(expected)
@@ -61,7 +61,7 @@ pub(super) fn assert_same(actual: &Results, expected: &Results, context: &str) {
     );
 }
 
-/// Runs a shell-quoted command line with `--json`. Returns the exit status and the JSON output (null for invalid input).
+/// Runs a shell-quoted `kraftsim …` command line with `--json`. Returns the exit status and the output (null if it is not JSON).
 pub(super) fn run_json_command(line: &str) -> (u8, Value) {
     let args = shlex::split(line).unwrap();
     let args: Vec<&str> = args[1..]
@@ -104,7 +104,7 @@ impl ScenarioFile {
     pub(super) fn cross_checked_verdict(&self) -> Judgement {
         let text = &self.text;
         let judgement = kraftsim::judge(text).unwrap();
-        let compare = |name: &str, passed: bool, actual: Results| {
+        let compare = |name: &str, passed: bool, actual: CheckResults| {
             let context = format!("{name}\n{text}{judgement}");
             assert_eq!(passed, judgement.passed(), "{context}");
             assert_same(&actual, &results(&judgement.checks()), &context);

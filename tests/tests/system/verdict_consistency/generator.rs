@@ -80,10 +80,10 @@ pub(super) fn scenarios(
         ][..],
     );
     let header = (versions, 1..100_u32, select(node_lists), releases, any::<bool>()).prop_map(
-        |(version, seed, voters, (release, level), is_dynamic)| {
+        |(version, seed, nodes, (release, level), is_dynamic)| {
             let (quorum, option) = if is_dynamic && level != "3.3-IV0" { ("dynamic", " initial-controllers") } else { ("static", "") };
             format!(
-                "{version}\nseed {seed}\nrandom delays\ncontrollers {voters}\nquorum {quorum}\nrelease {release}\n\
+                "{version}\nseed {seed}\nrandom delays\ncontrollers {nodes}\nquorum {quorum}\nrelease {release}\n\
                  format all{option} metadata-version {level}\nstart all\n"
             )
         },

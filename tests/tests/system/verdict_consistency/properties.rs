@@ -19,7 +19,7 @@ use super::generator::{GeneratedScenario, scenarios};
 
 const NODE_LISTS: &[&str] = &["1", "1 2 3", "1\nbrokers 11"];
 
-/// Pairs of final scenario lines for `exhaust`, and whether their assertions pass in a run without faults.
+/// Each entry has the last lines of a scenario for `exhaust`, and whether their assertions pass in a run without faults.
 const SCENARIO_SUFFIXES: [(&str, bool); 4] = [
     ("never epoch at-least 2", true),
     ("expect records RegisterBrokerRecord 0", true),
@@ -90,11 +90,11 @@ fn every_mutant_fails_in_every_entry_point() {
             .median
             .iter()
             .chain(search.single_violations.values());
-        let hit = hits
+        let fastest = hits
             .min_by_key(|hit| hit.millis / hit.seed_count())
             .unwrap();
-        let exploration = mutant_target(mutant).exploration(&hit.profile, Some(mutant.name()));
-        let judgement = cross_check_with_explore(exploration, hit.seed);
+        let exploration = mutant_target(mutant).exploration(&fastest.profile, Some(mutant.name()));
+        let judgement = cross_check_with_explore(exploration, fastest.seed);
         assert!(
             !judgement.passed() && judgement.causes().is_empty(),
             "{}: {judgement}",
@@ -105,7 +105,7 @@ fn every_mutant_fails_in_every_entry_point() {
 
 #[test]
 fn all_entry_points_agree_on_random_runs() {
-    let (mut passed, mut causes) = (0, BTreeSet::new());
+    let (mut passes, mut causes) = (0, BTreeSet::new());
     for (profile, release) in [
         ("bootstrap", Release::V3_9_2),
         ("membership", Release::V4_4_0),
@@ -117,11 +117,11 @@ fn all_entry_points_agree_on_random_runs() {
                 BugOverrides::default(),
             );
             let judgement = cross_check_with_explore(exploration.unwrap(), seed);
-            passed += u32::from(judgement.passed());
+            passes += u32::from(judgement.passed());
             causes.extend(judgement.causes());
         }
     }
-    assert!(passed > 10 && !causes.is_empty(), "{passed} {causes:?}");
+    assert!(passes > 10 && !causes.is_empty(), "{passes} {causes:?}");
 }
 
 #[test]
@@ -251,20 +251,20 @@ fn each_exhaust_path_has_the_same_verdict_as_its_exported_scenario() {
         .enumerate()
     {
         let (suffix, should_pass) = SCENARIO_SUFFIXES[number % SCENARIO_SUFFIXES.len()];
-        let start = format!("{}{suffix}\n", text.split("start all").next().unwrap());
+        let input = format!("{}{suffix}\n", text.split("start all").next().unwrap());
         let crashes = u32::from(number < case_count(10));
-        let file = ScenarioFile::new(&start);
+        let file = ScenarioFile::new(&input);
         let (status, report) = file.run_json(&format!("exhaust --drops 0 --crashes {crashes}"));
         if crashes > 0 {
             assert_eq!(
                 file.run_json("exhaust --drops 0 --crashes 0").0,
                 u8::from(!should_pass),
-                "{start}"
+                "{input}"
             );
         }
         statuses.insert(status);
         if status == 2 {
-            assert!(!kraftsim::judge(&start).unwrap().passed(), "{start}");
+            assert!(!kraftsim::judge(&input).unwrap().passed(), "{input}");
             continue;
         }
         for outcome in report["outcomes"].as_array().unwrap() {
@@ -272,13 +272,13 @@ fn each_exhaust_path_has_the_same_verdict_as_its_exported_scenario() {
             assert_eq!(
                 status,
                 u8::from(!outcome["failures"][0].is_null()),
-                "{start}{outcome}"
+                "{input}{outcome}"
             );
             if report["paths"] == 1 && report["result"] == "violation" {
                 assert_same(
                     &json_results(&report),
                     &json_results(&run["scenarios"][0]),
-                    &start,
+                    &input,
                 );
             }
         }
@@ -312,8 +312,8 @@ fn equivalent_syntax_gives_the_same_verdict() {
 fn sweep_and_exhaust_detect_a_stalled_broker() {
     let mut stall_count = 0;
     for GeneratedScenario { text, .. } in scenarios(case_count(3), &["1\nbrokers 11"], 0) {
-        let start = text.split("run until").next().unwrap();
-        let healthy = format!("{start}run until unfenced 11 within 60s\nrun 3s\n");
+        let setup = text.split("run until").next().unwrap();
+        let healthy = format!("{setup}run until unfenced 11 within 60s\nrun 3s\n");
         let text = healthy.replace(
             "format all",
             "with MUTANT-HEARTBEAT-NOT-REPEATED\nformat all",

@@ -30,7 +30,7 @@ fn phase_difference(real: &Value, simulated: &Value) -> Option<String> {
         .unwrap_or(0) as i16;
     let version = feature_table.metadata_version(records::feature::MetadataVersion(level));
     let fenced_count = nodes.values().filter(|state| *state == "waiting").count();
-    let expected = json!({ "exited": exited, "fenced": fenced_count });
+    let derived_from_real = json!({ "exited": exited, "fenced": fenced_count });
     let actual = [
         ("exited", simulated["exited"].clone()),
         (
@@ -50,7 +50,7 @@ fn phase_difference(real: &Value, simulated: &Value) -> Option<String> {
         ),
     ];
     actual.into_iter().find_map(|(key, actual)| {
-        let recorded_value = expected.get(key).or(real.get(key))?;
+        let recorded_value = derived_from_real.get(key).or(real.get(key))?;
         (*recorded_value != actual).then(|| {
             format!(
                 "{}: {key} is {recorded_value} in Kafka, but {actual} in kraftsim",
@@ -60,7 +60,7 @@ fn phase_difference(real: &Value, simulated: &Value) -> Option<String> {
     })
 }
 
-/// Rehearses the recorded steps. Returns the first difference from `real` for each outcome, or nothing if any outcome matches.
+/// Rehearses the recorded steps. Returns nothing if any simulated outcome matches `real`, and otherwise the first difference of each.
 fn prediction_errors(name: &str, real: &[Value]) -> Vec<String> {
     let steps = real
         .iter()

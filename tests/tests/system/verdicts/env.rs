@@ -14,10 +14,9 @@ pub(super) use crate::support::{files, get_property, list, set_property, strings
 pub(super) const METADATA_LOG_DIR: &str = "__cluster_metadata-0";
 pub(super) const VOTERS_KEY: &str = "controller.quorum.voters";
 
-/// A temporary folder with a cluster's files. `configs` has the path of each node's configuration.
 pub(super) struct TestEnv {
     folder: TempDir,
-    pub configs: Vec<String>,
+    pub configs: Vec<String>, // The path of each node's configuration.
 }
 
 pub(super) fn metadata_dir(config: impl AsRef<Path>) -> PathBuf {
@@ -90,7 +89,7 @@ impl TestEnv {
         env
     }
 
-    /// Adds the configurations in a folder, with their relative paths made absolute.
+    /// Adds the configurations in `folder`, and rewrites their log directories as absolute paths within the temporary folder.
     pub(super) fn add_configs(&mut self, folder: &str) {
         for config in files(&self.path(folder), ".properties") {
             for key in ["log.dirs", "metadata.log.dir"] {
@@ -132,7 +131,6 @@ impl TestEnv {
         self.run_with(line, &self.configs, &[])
     }
 
-    /// Runs a command line, and checks the result with [`assert_output`].
     #[track_caller]
     pub(super) fn check(&self, line: &str, code: u8, parts: &[&str]) {
         assert_output(&self.run(line), code, parts);
@@ -142,7 +140,7 @@ impl TestEnv {
         set_property(&self.configs[index], key, value);
     }
 
-    /// Runs kraftsim with `-c` for each of `configs`. Except for `format`, it also fixes the date and defaults to four seeds.
+    /// Runs kraftsim with `-c` for each of `configs`. Except for `format`, it also passes a fixed `--now` and defaults to four seeds.
     pub(super) fn run_with(
         &self,
         line: &str,
@@ -174,7 +172,7 @@ impl TestEnv {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Runs the commands of a recovery procedure that precede the first node start. `kraftsim` stands in for `kafka-storage.sh`.
+    /// Runs the commands of a recovery procedure that precede the first node start. `kraftsim` replaces `kafka-storage.sh`.
     pub(super) fn apply_procedure(&self, procedure: &Value) {
         for command in list(&procedure["commands"])
             .iter()

@@ -121,8 +121,8 @@ fn a_partition_folder_without_its_topic_or_broker_is_a_loss() {
     let renumbered = TestEnv::from_case("changed-node-id");
     set_property(renumbered.path("data-1/meta.properties"), "node.id", "2");
     fs::remove_file(renumbered.log_path(0).join("quorum-state")).unwrap();
-    // The broker now has id 2, but its directory id is still registered to broker 1.
-    for (env, final_message) in [
+    // In `renumbered`, the broker has id 2, but its directory id is still registered to broker 1.
+    for (env, message_after_deletion) in [
         (wiped, "starts as a new cluster"),
         (renumbered, "broker 1 has such a directory"),
     ] {
@@ -132,7 +132,7 @@ fn a_partition_folder_without_its_topic_or_broker_is_a_loss() {
             &["LOSS", "partition folder orders-0"],
         );
         env.shell("mv data-1/orders-0 data-1/orders-0.1f-delete");
-        env.check("rehearse --on 3.9.2", 0, &[final_message]);
+        env.check("rehearse --on 3.9.2", 0, &[message_after_deletion]);
     }
 }
 
@@ -166,7 +166,7 @@ fn possible_data_loss_is_reported_even_if_the_up_to_date_node_is_elected() {
     );
 }
 
-/// Kafka ignores renamed files, but they still hold user data, so `diagnose` must report them.
+/// Kafka does not load renamed files, but they may hold the only copy of the metadata, so `diagnose` must report them.
 #[test]
 fn renamed_log_files_fail_the_diagnosis() {
     let log = "data-1/__cluster_metadata-0";

@@ -29,12 +29,12 @@ fn entities(log: &Path) -> BTreeSet<String> {
     let checkpoint = files(log, ".checkpoint")
         .pop()
         .filter(|file| offset(file) > 0);
-    let from = checkpoint.as_deref().map_or(0, offset);
+    let checkpoint_end = checkpoint.as_deref().map_or(0, offset);
     let segments = files(log, ".log");
     let log_batches = segments
         .iter()
         .flat_map(|file| batches(file))
-        .filter(|batch| batch.base_offset() >= from);
+        .filter(|batch| batch.base_offset() >= checkpoint_end);
     let (mut image, dialect) = (
         MetadataImage::empty(),
         Dialect::from_rules(&Release::V4_1_2.rules()),
@@ -193,8 +193,8 @@ fn check_seed(seed: u64) -> Vec<String> {
     assert!(!expected.is_empty());
     let second_mistake = rng.chance(1, 3).then(|| rng.below(MISTAKE_KIND_COUNT));
     for kind in std::iter::once(seed % MISTAKE_KIND_COUNT).chain(second_mistake) {
-        let first = rng.below(env.configs.len() as u64) as usize;
-        for (index, config) in env.configs.iter().enumerate().skip(first) {
+        let first_affected = rng.below(env.configs.len() as u64) as usize;
+        for (index, config) in env.configs.iter().enumerate().skip(first_affected) {
             inject_mistake(kind, config, index > 0 || seed.is_multiple_of(5), &mut rng);
         }
     }
@@ -242,15 +242,14 @@ fn check_seed(seed: u64) -> Vec<String> {
     observed_results
 }
 
-/// 60 seeds combine each cluster with each mistake. `KRAFTSIM_MISTAKES` overrides the count. The quick test tier stops once
-/// every required result has occurred.
+/// The default of 60 seeds combines each cluster with each mistake. The environment variable `KRAFTSIM_MISTAKES` sets another count.
 #[test]
 fn a_claim_of_no_loss_is_true() {
     let requested_count = std::env::var("KRAFTSIM_MISTAKES").ok();
     let may_end_early = sample_or_full(requested_count.is_none(), false);
     let count = requested_count.map_or(60, |count| count.parse().unwrap());
     let mut observed_results = BTreeSet::new();
-    // These results must occur, so that the property cannot hold vacuously.
+    // These results must occur, so that the property cannot hold vacuously. The quick test tier stops once they all have.
     let required_results = [
         "intact false, claimed false",
         "intact true, claimed true",

@@ -10,7 +10,7 @@ use super::env::{TestEnv, VOTERS_KEY, assert_output, list, set_property, strings
 // Problem kinds in the JSON report: a removed node is still registered, or a step made the quorum dynamic.
 const STALE_NODE: &str = "leftover-registration";
 const DYNAMIC: &str = "dynamic-quorum";
-const PATH_4_4: &str = "on 4.1.2; roll 4.4.0; release-version 4.4";
+const PATH_4_4: &str = "on 4.1.2; roll 4.4.0; release-version 4.4"; // An upgrade path, in the syntax of `run`.
 
 /// Three controllers that have run on `release`. The seed differs from the rehearsal's, so that restarts get new incarnation ids.
 fn three_controllers(release: &str, format_options: &str) -> TestEnv {
@@ -19,7 +19,7 @@ fn three_controllers(release: &str, format_options: &str) -> TestEnv {
     ))
 }
 
-/// Three controllers of 3.9.2, and brokers 11 (with a replica) and 12 (without). The brokers' configs are not part of the input.
+/// Three controllers of 3.9.2, and brokers 11 (with a replica) and 12 (without). `configs` lists only the controllers.
 fn with_brokers(extra_commands: &str) -> TestEnv {
     let mut env = TestEnv::from_scenario(&format!(
         "seed 1000\ncontrollers 1 2 3\nbrokers 11 12\nrelease 3.9.2\nformat all\nstart all\nrun 15s\ncreate-topic orders on 11\nrun 2s\n{extra_commands}\nrun 3s\ncrash 1 2 3\n"
@@ -44,7 +44,7 @@ fn add_controller(env: &mut TestEnv, id: u8) -> String {
     config
 }
 
-/// Rehearses an upgrade path. `path` is not a file name: it lists steps and options of `rehearse`, separated by semicolons.
+/// Rehearses the upgrade path `path`: a list of steps and options of `rehearse`, separated by semicolons.
 fn run(env: &TestEnv, path: &str) -> CliOutput {
     let file = env.path("a.path");
     fs::write(&file, path.replace("; ", "\n")).unwrap();
