@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use rayon::ThreadPool;
 use rayon::prelude::*;
-use terminal::{Diagnosis, Interrupt, until_interrupted};
+use terminal::{Diagnosis, Interrupt, catch_interrupt};
 
 /// The maximum number of jobs, which exceeds the processor count of any expected machine.
 pub const MAX_JOBS: i64 = 1_024;
@@ -61,7 +61,7 @@ impl Jobs {
         items: Vec<T>,
         run: impl Fn(T) -> R + Sync + Send,
     ) -> Vec<Option<R>> {
-        let run = |item| (!self.interrupted()).then(|| until_interrupted(|| run(item)))?;
+        let run = |item| (!self.interrupted()).then(|| catch_interrupt(|| run(item)))?;
         self.install(|| items.into_par_iter().map(run).collect())
     }
 
@@ -109,7 +109,7 @@ impl Jobs {
                     while let Some(number) = next() {
                         // Forward a panic, so that the other jobs stop instead of computing results that nobody receives.
                         let result =
-                            catch_unwind(AssertUnwindSafe(|| until_interrupted(|| run(number))));
+                            catch_unwind(AssertUnwindSafe(|| catch_interrupt(|| run(number))));
                         let Some(result) = result.transpose() else {
                             return;
                         };
@@ -169,7 +169,7 @@ impl Jobs {
         (0..count).step_by(batch_size).find_map(|from| {
             let batch = from..count.min(from + batch_size);
             let predicate = |index: &usize| {
-                !self.interrupted() && until_interrupted(|| predicate(*index)) == Some(true)
+                !self.interrupted() && catch_interrupt(|| predicate(*index)) == Some(true)
             };
             self.install(|| batch.into_par_iter().find_first(predicate))
         })

@@ -84,7 +84,7 @@ impl DecodedCheckpoint {
         };
         if !self
             .bulk
-            .apply_bulk(&record.record, &mut self.bulk_delta)
+            .add_topic_partition_or_acl(&record.record, &mut self.bulk_delta)
             .ok()?
         {
             self.other_records.push(record);

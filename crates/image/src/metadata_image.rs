@@ -107,7 +107,7 @@ impl MetadataImage {
     }
 
     /// Applies a record that adds a topic, partition or ACL; all releases do so alike. Ignores any other record and returns `false`.
-    pub(crate) fn apply_bulk(
+    pub(crate) fn add_topic_partition_or_acl(
         &mut self,
         record: &MetadataRecord,
         delta: &mut Delta,

@@ -8,7 +8,7 @@ use determinism::unless_stopped;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 /// Calls `run`, and returns `None` if Ctrl-C aborts its simulation. [`Interrupt::install`] must have been called first.
-pub fn until_interrupted<R>(run: impl FnOnce() -> R) -> Option<R> {
+pub fn catch_interrupt<R>(run: impl FnOnce() -> R) -> Option<R> {
     unless_stopped(|| SIGNAL_RECEIVED.load(Ordering::Relaxed), run)
 }
 

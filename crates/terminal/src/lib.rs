@@ -13,4 +13,4 @@ mod interrupt;
 pub use console::{Console, Style};
 pub use diagnosis::{CommandError, Diagnosis};
 pub use exit::Exit;
-pub use interrupt::{Interrupt, progress_bar, until_interrupted};
+pub use interrupt::{Interrupt, catch_interrupt, progress_bar};

@@ -17,7 +17,7 @@ use files::scenarios::{self, ScenarioText};
 use releases::Release;
 use scenario::LineColumn;
 use search::exhaust::{Bounds, Counterexample, ExhaustiveSearch, Reductions, StartError};
-use terminal::{CommandError, Console, Diagnosis, Exit, progress_bar, until_interrupted};
+use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt, progress_bar};
 
 use self::render::{Limit, SearchSummary};
 use super::bench::process::peak_rss_bytes;
@@ -129,7 +129,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Err(problem) => return reject(console, &problem),
     };
     let search_with = |options: &Options| {
-        until_interrupted(|| ExhaustiveSearch::of(&scenario, options, &inputs, args.bounds()))
+        catch_interrupt(|| ExhaustiveSearch::of(&scenario, options, &inputs, args.bounds()))
     };
     let mut search = match search_with(&options) {
         None => return Ok(Exit::Interrupted),

@@ -24,7 +24,7 @@ use search::{
 };
 use serde::Serialize;
 use serde_json::Value;
-use terminal::{CommandError, Console, Diagnosis, Exit, until_interrupted};
+use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt};
 
 pub(crate) use self::shrinker::Shrinker;
 use super::run;
@@ -357,7 +357,7 @@ fn shrink(
     let locate = |problem| LocatedProblem::new(source, problem);
     let options = Options::default();
     let inputs = ScenarioInputs::new(&scenario, &options, &loaded);
-    let Some(judgement) = until_interrupted(|| inputs.judge_up_to_error()) else {
+    let Some(judgement) = catch_interrupt(|| inputs.judge_up_to_error()) else {
         return Ok(None);
     };
     let judgement = judgement.map_err(locate)?;

@@ -21,7 +21,7 @@ use releases::Release;
 use scenario::Scenario;
 use scenario::action::Declaration;
 use search::{Sweep, SweepOutcome, SweepPoint};
-use terminal::{CommandError, Console, Diagnosis, Exit, until_interrupted};
+use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt};
 
 use self::results::{Group, Results};
 use super::outcomes;
@@ -106,7 +106,7 @@ pub(crate) fn run_with(
     };
     let builds = Builds::new(jar_releases.iter().copied().chain(args.kafka));
     let scenario = scenario.with_jars(jar_releases);
-    let sweep = until_interrupted(|| Sweep::with_options(&scenario, &loaded, &options));
+    let sweep = catch_interrupt(|| Sweep::with_options(&scenario, &loaded, &options));
     builds.check()?;
     let sweep = match sweep {
         Some(Ok(sweep)) => sweep,

@@ -10,7 +10,7 @@ use rehearse::{
     Inventory, Plan, Rehearsal, RollbackCheck, RunKey, RunResults, crash_points, first_leader,
     rehearse_against,
 };
-use terminal::{Diagnosis, progress_bar, until_interrupted};
+use terminal::{Diagnosis, catch_interrupt, progress_bar};
 
 use super::args::CopiesArgs;
 
@@ -120,7 +120,7 @@ impl<'a> Runner<'a> {
 
     /// Runs the plan once without an injected crash, and then once for each crash point.
     pub(in crate::command) fn run_crashes(&self, plan: &Plan) -> Option<Runs> {
-        let points = until_interrupted(|| crash_points(plan))?
+        let points = catch_interrupt(|| crash_points(plan))?
             .into_iter()
             .map(Some);
         let seed = plan.seed;
@@ -136,7 +136,7 @@ impl<'a> Runner<'a> {
         self.bar
             .inc_length(keys_by_plan.iter().map(|(_, keys)| keys.len() as u64).sum());
         let (plan, keys) = keys_by_plan.first()?;
-        let first = until_interrupted(|| self.run_once(plan, keys[0], RollbackCheck::Tried))?;
+        let first = catch_interrupt(|| self.run_once(plan, keys[0], RollbackCheck::Tried))?;
         let reduced_seed_count = max_records
             .map(|max| (max / first.written_records.max(1)).max(1))
             .filter(|reduced| *reduced < keys.len() as u64);
