@@ -141,7 +141,7 @@ impl Builds {
     }
 
     /// Prints the `--jars` options that the written scenarios need, because scenario files never contain class paths.
-    pub(crate) fn print_bindings(&self, console: &mut Console) -> io::Result<()> {
+    pub(crate) fn print_rerun_hint(&self, console: &mut Console) -> io::Result<()> {
         if self.is_empty() {
             return Ok(());
         }

@@ -23,6 +23,7 @@ pub use crate::limits::{
 };
 use crate::new_folder::WriteError;
 pub use crate::new_folder::{discard_partial_file as not_completed, write_error as not_written};
+pub use crate::parsed::parse_with_files as with_files;
 pub use crate::recorded::{
     ExpectedType as Expected, external_records as given, resolve_placeholders as filled_in,
 };

@@ -10,9 +10,11 @@ use scenario::{Problem, Scenario, parse};
 use super::loader::Loader;
 use super::problems::LocatedProblem;
 use super::scenarios::ScenarioText;
+#[doc(hidden)]
+pub use crate::compat::with_files;
 
 /// Parses a scenario, and returns it with the files that its `load` commands refer to.
-pub fn with_files(source: &ScenarioText) -> Result<(Scenario, InputFiles), LocatedProblem> {
+pub fn parse_with_files(source: &ScenarioText) -> Result<(Scenario, InputFiles), LocatedProblem> {
     let locate = |problem| LocatedProblem::new(source, problem);
     let scenario = parse(&source.text).map_err(locate)?;
     let files_by_path = load_inputs(&scenario, &source.path).map_err(locate)?;

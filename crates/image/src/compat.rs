@@ -10,6 +10,7 @@ use releases::Rules;
 impl MetadataImage {
     deprecated_aliases! {
         delta_from_nothing => delta_from_empty(&self) -> Delta;
+        before_snapshot => snapshot_base(&self) -> Self;
     }
 }
 

@@ -96,7 +96,7 @@ impl MetadataImage {
     /// Returns the base image onto which a snapshot is loaded. It is empty, except for the values of this image that Kafka's
     /// `finishSnapshot` keeps: the metadata.version, the `ZooKeeper` migration state and the next producer id.
     #[must_use]
-    pub fn before_snapshot(&self) -> Self {
+    pub fn snapshot_base(&self) -> Self {
         let mut next = Self::empty();
         next.features.metadata_version = self.features.metadata_version;
         next.features.zk_migration_state = self.features.zk_migration_state;

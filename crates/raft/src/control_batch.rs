@@ -36,7 +36,6 @@ pub(crate) fn leader_change(
     })
 }
 
-/// The record that finalizes a kraft.version.
 pub(crate) fn kraft_version(level: i16) -> ControlRecord {
     ControlRecord::KRaftVersion(KRaftVersionRecord {
         version: 0,

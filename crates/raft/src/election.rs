@@ -56,7 +56,6 @@ impl EpochElection {
         self.voters_in_state(state).count()
     }
 
-    /// Whether a majority granted the vote.
     pub(crate) fn is_vote_granted(&self) -> bool {
         self.count(VoteState::Granted) >= majority(self.voters.len())
     }

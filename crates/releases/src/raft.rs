@@ -459,6 +459,11 @@ rules! {
     }
 }
 
+impl VotersAfterTruncation {
+    /// The preferred name for [`Self::ReadFromTheCut`].
+    pub const FROM_TRUNCATION_OFFSET: Self = Self::ReadFromTheCut;
+}
+
 impl ElectionBackoff {
     /// The preferred name for [`Self::SoonTheSame`]: once the backoff reaches its maximum, it has no jitter.
     pub const WITHOUT_JITTER: Self = Self::SoonTheSame;

@@ -341,7 +341,6 @@ pub(crate) fn release(input: &mut Input<'_>) -> ParseResult<Release> {
     abort(input, problem.with_suggestion(suggestion))
 }
 
-/// Parses the `NAME=LEVEL` of a feature.
 pub(crate) fn feature_level(input: &mut Input<'_>) -> ParseResult<(String, i16)> {
     let Spanned { value, span } =
         word_of_kind(input, "a feature such as group.version=1", |word| {

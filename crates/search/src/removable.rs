@@ -50,7 +50,6 @@ impl Removable {
     }
 }
 
-/// Whether an action ends a lasting fault.
 pub(super) fn ends_fault(action: &Action) -> bool {
     match action {
         Action::Process(process) => {

@@ -1,6 +1,7 @@
 //! Deprecated aliases, kept for compatibility with earlier releases.
 
 pub use crate::diagnosis::list_unreadable as listed;
+pub use crate::interrupt::catch_interrupt as until_interrupted;
 use crate::{Diagnosis, Style};
 use determinism::deprecated_aliases;
 use disk::tree::SkippedEntry;

@@ -10,6 +10,8 @@ pub mod exit;
 pub mod guard;
 mod interrupt;
 
+#[doc(hidden)]
+pub use compat::until_interrupted;
 pub use console::{Console, Style};
 pub use diagnosis::{CommandError, Diagnosis};
 pub use exit::Exit;

@@ -1,4 +1,4 @@
-//! Normalizes a committed log for a record-by-record comparison, by removing values that vary between runs.
+//! Normalizes a committed log, recorded or simulated, for a record-by-record comparison, by removing values that vary between runs.
 
 use std::collections::BTreeMap;
 
@@ -39,7 +39,7 @@ pub(crate) struct Log {
     pub epochs: Vec<i64>,
     /// The incarnation ids of each controller, in the order of their first registration.
     incarnations: BTreeMap<String, Vec<Value>>,
-    /// The offsets that normalized offsets skip: repeated registrations, and records that the other log lacks.
+    /// The offsets that normalized offsets skip: repeated registrations, and records without a match in the comparison.
     excluded_offsets: Vec<i64>,
 }
 
@@ -102,7 +102,6 @@ impl Log {
         last.is_some_and(|(_, registration)| *registration.field("features") == normalize(features))
     }
 
-    /// Converts a log offset to one that does not count the excluded records.
     pub(crate) fn normalized_offset(&self, offset: i64) -> i64 {
         let earlier_exclusions = self
             .excluded_offsets
@@ -111,7 +110,7 @@ impl Log {
         offset - earlier_exclusions.count() as i64
     }
 
-    /// Excludes the record at `offset`, which the other log lacks, from all normalized offsets.
+    /// Excludes the record at `offset`, which only one of the recorded and simulated logs has, from all normalized offsets.
     pub(crate) fn exclude_offset(&mut self, offset: i64) {
         self.excluded_offsets.push(offset);
     }

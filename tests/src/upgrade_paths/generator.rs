@@ -93,7 +93,6 @@ pub(super) fn path_steps(steps: Vec<Step>) -> Vec<PathStep> {
         .collect()
 }
 
-/// A step that restarts all nodes on `release`.
 pub(super) fn restart_step(release: Release) -> Step {
     let releases = CONTROLLERS.map(|id| (id, release));
     Step::Restart(node_changes(releases.into()), StartOrder::RANDOM)

@@ -27,8 +27,8 @@ pub(super) struct Args {
     #[arg(long = "draw", value_name = "A..B")]
     path_seeds: Option<Seeds>,
     /// Simulate each path with at most N seeds, and with N more in which the first leaders are isolated
-    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..))]
-    timings: u64,
+    #[arg(long = "timings", value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..))]
+    seed_count: u64,
     /// Print docs/generated/agreement-paths.md instead
     #[arg(long)]
     table: bool,
@@ -96,7 +96,7 @@ fn record_and_compare(args: &Args) -> Result<Vec<(String, PathVerdict)>, Box<dyn
     cases.retain(|case| selected_ids.is_empty() || selected_ids.contains(&case.id()));
     let verdicts = cases.par_iter().map(|case| {
         let recording = Recording::read(case.folder()).map_err(|error| error.to_string())?;
-        Ok((case.id(), compare_path(&recording, args.timings)?))
+        Ok((case.id(), compare_path(&recording, args.seed_count)?))
     });
     Ok(verdicts.collect::<Result<_, String>>()?)
 }

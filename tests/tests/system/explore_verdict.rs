@@ -100,7 +100,7 @@ fn every_cause_of_a_failure_must_be_accepted() {
 }
 
 #[test]
-fn a_known_process_exit_is_counted_and_fails_with_accept_none() {
+fn a_known_process_exit_is_counted_and_accept_none_reports_it_as_a_violation() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("exit.scenario").display().to_string();
     let prefix = "--profile membership --kafka 4.3.1 --new-only --seeds";

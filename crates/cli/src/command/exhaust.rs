@@ -11,7 +11,7 @@ use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use determinism::Time;
 use engine::playback::Options;
-use files::parsed::with_files;
+use files::parsed::parse_with_files;
 use files::problems::LocatedProblem;
 use files::scenarios::{self, ScenarioText};
 use releases::Release;
@@ -124,7 +124,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let source = scenarios::find_one(&args.scenario)?;
     let (jobs, started_at) = (Jobs::new(args.jobs)?, Instant::now());
     let options = args.quirks.options(args.kafka)?;
-    let (scenario, inputs) = match with_files(&source) {
+    let (scenario, inputs) = match parse_with_files(&source) {
         Ok(parsed) => parsed,
         Err(problem) => return reject(console, &problem),
     };

@@ -198,7 +198,7 @@ fn write_outputs(
         export::write(plans, runs, dir, &html, console)
     });
     if args.write.is_some() && write_result.is_ok() {
-        builds.print_bindings(console)?;
+        builds.print_rerun_hint(console)?;
     }
     let report_result = args.report.as_deref().map_or(Ok(()), |file| {
         export::write_html_report(plans, runs, file, &html, console)

@@ -13,7 +13,7 @@ use engine::judge::{Checks, Status, describe_causes};
 use engine::playback::Options;
 use files::json::Secrets;
 use files::new_folder::Access;
-use files::parsed::with_files;
+use files::parsed::parse_with_files;
 use files::problems::LocatedProblem;
 use files::scenarios;
 use files::scenarios::{ScenarioText, rebase_paths, write_new};
@@ -352,7 +352,7 @@ fn shrink(
     jobs: &Jobs,
     max_events: u64,
 ) -> Result<Option<ShrinkResult>, LocatedProblem> {
-    let (scenario, loaded) = with_files(source)?;
+    let (scenario, loaded) = parse_with_files(source)?;
     let scenario = scenario.with_jars(jar_releases);
     let locate = |problem| LocatedProblem::new(source, problem);
     let options = Options::default();

@@ -13,7 +13,7 @@ use engine::playback::Options;
 use files::json::Secrets;
 use files::loader::Loader;
 use files::new_folder::{NewFolder, check_different, check_new_folder};
-use files::parsed::with_files;
+use files::parsed::parse_with_files;
 use files::problems::LocatedProblem;
 use files::scenarios;
 use files::scenarios::{ScenarioText, rebase_paths};
@@ -100,7 +100,7 @@ pub(crate) fn run_with(
     check_output_file(args.report.as_deref(), "--report")?;
     let source = scenarios::find_one(&args.scenario)?;
     let (jobs, options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
-    let (scenario, loaded) = match with_files(&source) {
+    let (scenario, loaded) = match parse_with_files(&source) {
         Ok(inputs) => inputs,
         Err(problem) => return reject(console, &problem),
     };
@@ -153,7 +153,7 @@ fn output_results(
         write_failing_scenarios(dir, source, sweep, &results.groups, console)
     });
     if args.write.is_some() && has_failed {
-        builds.print_bindings(console)?;
+        builds.print_rerun_hint(console)?;
     }
     let save_result = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(source, results.jar_releases, sweep, &results.groups)?;

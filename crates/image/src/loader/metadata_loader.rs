@@ -362,7 +362,7 @@ impl Loader {
                 files.and_then(|files| LoadedSnapshot::bulk_load(reader, &files, &self.dialect));
             decoded.unwrap_or_else(|| {
                 let image = match self.safeguards.snapshot_replaces_image {
-                    Safeguard::Present => self.image.before_snapshot(),
+                    Safeguard::Present => self.image.snapshot_base(),
                     Safeguard::Missing => self.image.clone(),
                 };
                 LoadedSnapshot::read(

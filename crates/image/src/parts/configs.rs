@@ -117,7 +117,6 @@ impl ConfigsImage {
         }
     }
 
-    /// Removes all configs of a deleted topic.
     pub(crate) fn remove_topic(&mut self, name: &str, delta: &mut Delta, hash: &mut u64) {
         let resource = (TOPIC, name.into());
         if let Some(configs) = self.resources.remove(&resource) {

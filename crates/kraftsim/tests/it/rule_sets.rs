@@ -386,7 +386,7 @@ fn the_outcome_refers_to_the_latest_format() {
 }
 
 #[test]
-fn a_scenario_written_by_exhaust_fails_without_the_rule_option() {
+fn a_scenario_written_by_exhaust_reproduces_the_failure_without_the_rule_option() {
     let folder = Folder::new(&[(
         "a.scenario",
         &format!("{BOTH_FILES}expect source zero-checkpoint\nfiles 1\n"),

@@ -100,8 +100,8 @@ impl Leader {
             return Ok(empty_response(self, context, Errors::POSITION_OUT_OF_RANGE));
         }
         let max_bytes = u64::try_from(request.max_bytes).unwrap_or(0);
-        // This injected bug ignores the requested position.
-        let position = if mutant!(shared.rules, PieceFromTheStart) {
+        let always_sends_first_chunk = mutant!(shared.rules, PieceFromTheStart);
+        let position = if always_sends_first_chunk {
             0
         } else {
             request.position as u64
@@ -204,7 +204,7 @@ impl Follower {
         shared.fetched_snapshot = Some(id);
         let rule = shared.rules.raft.voters_after_truncation;
         // Discard the voter history of the replaced log, in releases that reread the voters from the truncation offset.
-        if rule == VotersAfterTruncation::ReadFromTheCut {
+        if rule == VotersAfterTruncation::FROM_TRUNCATION_OFFSET {
             shared.partition.truncate_new_entries(0, rule);
         }
         shared.partition.update_state(&mut shared.log, cx.disk)?;

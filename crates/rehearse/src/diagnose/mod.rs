@@ -64,7 +64,7 @@ pub fn findings(world: &World) -> Vec<Finding> {
             .is_some_and(|node| has_running_leader(world, node))
     };
     if world.machines().all(has_leader) {
-        findings.extend(stuck::finding(world));
+        findings.extend(stuck::missing_version_finding(world));
     } else {
         let quorum = Quorum::of(world);
         let machines = world

@@ -15,7 +15,7 @@ use crate::messages::{Candidacy, Placement, UnknownReason};
 use crate::plan::{Edit, Plan};
 use crate::text::truncated_list;
 
-/// Reports electable replicas that lack records. A simulation can miss them, because the winner depends on which broker is fenced first.
+/// Reports electable replicas that lack records. A run can miss them: which replica is elected depends on the order of fencing.
 pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     // An empty procedure stands for electing other replicas first (`ProcedureKind::ElectLeaders`).
     let behind = inventory.partitions.wrongly_electable(&Placement::of(plan));
@@ -52,13 +52,13 @@ pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> 
         let edits = files.into_iter().map(|file| Edit::Remove { node, file });
         Finding::for_node(Cause::DamagedFile, node, &fact).with_edits(title, edits)
     });
-    let padded = inventory.partitions.anomalies.padded.iter();
-    let padded = padded.filter(|(node, file, _)| placement.reads(*node, file));
-    let padded = padded.map(|(node, file, bytes)| {
+    let segments = inventory.partitions.anomalies.invalid_tails.iter();
+    let segments = segments.filter(|(node, file, _)| placement.reads(*node, file));
+    let tail_findings = segments.map(|(node, file, bytes)| {
         let fact = format!("has {bytes} invalid bytes at the end of {file}, so it can exit, or delete the segments after it: back the file up, and remove them with `truncate -s -{bytes}`");
         Finding::for_node(Cause::DamagedFile, *node, &fact)
     });
-    findings.chain(padded).collect()
+    findings.chain(tail_findings).collect()
 }
 
 pub(super) fn damaged_replica(

@@ -9,7 +9,7 @@ use super::quorum::Quorum;
 use super::shared_procedures::missing_version_procedures;
 
 /// Reports an active controller whose log has metadata but no metadata.version (KAFKA-20839).
-pub(super) fn finding(world: &World) -> Option<Finding> {
+pub(super) fn missing_version_finding(world: &World) -> Option<Finding> {
     let leads_without_version = |machine: &&Machine| {
         let node = machine.process();
         node.is_some_and(|node| {

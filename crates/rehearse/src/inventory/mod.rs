@@ -2,7 +2,7 @@
 //!
 //! Reading order: `salvage` (the valid batches of a file, including those after damage), `stored_log` (one metadata log), `history`
 //! (logs that continue each other), `contents` (records replayed into entities), `bootstrap` (records from formatting),
-//! `folders` (topic data), `state` (a log at one offset), `obligation` (what must be verified), `comparison` (kept or lost),
+//! `folders` (topic data), `state` (a log at one offset), `obligation` (what must survive), `comparison` (kept or lost),
 //! `audit` (each phase of a run), `log_end` (records that all logs lack), `live` (copies of running nodes).
 //!
 //! Apart from `replay_hazards`, the inventory does not use the code with which a node opens its log or builds its image, because it
@@ -61,6 +61,7 @@ pub struct Inventory {
     pub(crate) uncommitted: UncommittedBatches,
     /// The nodes that are known to have been stopped, so that their logs cannot be behind merely because they were copied earlier.
     pub(crate) stopped: BTreeSet<NodeId>,
+    /// The parts of the metadata that must survive: logs and images.
     obligations: Vec<Obligation>,
     /// The node and path of a folder that refers to newer records than any metadata log has, if there is one.
     pub(crate) later_records: Option<(NodeId, String)>,
@@ -189,7 +190,6 @@ impl Inventory {
         inventory
     }
 
-    /// Lists the obligations: the logs and images whose survival the runs must verify. Each starts as unknown.
     fn list_obligations(&self, plan: &Plan, voters: &BTreeSet<NodeId>) -> Vec<Obligation> {
         let logs = self
             .sources

@@ -24,7 +24,7 @@ pub(crate) struct FileAnomalies {
     /// Damaged checkpoints and misnamed files, each with its node and its path.
     pub(crate) damaged: Vec<(NodeId, String, Corrupt)>,
     /// Segments with trailing invalid bytes that log recovery does not truncate: node, path, and the number of those bytes.
-    pub(crate) padded: Vec<(NodeId, String, u64)>,
+    pub(crate) invalid_tails: Vec<(NodeId, String, u64)>,
     /// The renamed folders of assigned replicas: node, current path, and original path.
     pub(crate) renamed: Vec<(NodeId, String, String)>,
 }
@@ -217,7 +217,8 @@ impl DirectoryReader<'_> {
         for (file, bytes, is_last) in &segments.excess {
             if !is_last || is_clean {
                 let path = path::join(&path::join(self.dir, name), file);
-                self.anomalies.padded.push((self.node.id(), path, *bytes));
+                let tail = (self.node.id(), path, *bytes);
+                self.anomalies.invalid_tails.push(tail);
             }
         }
     }

@@ -12,8 +12,8 @@ use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use records::metadata::PartitionRecord;
 
+use super::comparison::Comparison;
 use super::first_image::FirstImages;
-use super::obligations::Comparison;
 use super::partition::{Origin, Partition};
 use super::partitions::Partitions;
 use super::placement::Placement;

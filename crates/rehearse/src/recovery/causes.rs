@@ -17,8 +17,7 @@ pub(super) fn collect(
     verdict: &Verdict<'_>,
     baseline: &Trial,
 ) -> (Vec<Finding>, bool) {
-    // `timings` holds the results of all runs.
-    let (plan, inventory, results) = (verdict.plan, &inputs.inventory, verdict.timings);
+    let (plan, inventory, results) = (verdict.plan, &inputs.inventory, verdict.results());
     let exits = inputs.nodes.iter().filter_map(|(id, node)| {
         let exit = node.exit.as_ref()?;
         let fact = format!("exits before Kafka starts: {}", exit.text);
@@ -73,7 +72,7 @@ pub(super) fn sorted_findings(
     let logs_matter = baseline.loses_metadata()
         || verdict.has(|kind| matches!(kind, ProblemKind::MajorityBehind(_)));
     let mut shown = diagnose::deduplicate(findings);
-    if !logs_matter && is_healthy(verdict.timings) {
+    if !logs_matter && is_healthy(verdict.results()) {
         shown.retain(|finding| finding.cause != Cause::LOGS_DIFFER);
     }
     // If nodes exit one after the other, each run reports too few voters on a different node, which is only a consequence.
@@ -117,7 +116,7 @@ fn new_disk_findings(inputs: &Inputs) -> impl Iterator<Item = Finding> {
 }
 
 fn fenced_brokers(verdict: &Verdict<'_>, baseline: &Trial) -> Vec<Finding> {
-    let phases = verdict.timings.phase_outcomes(0);
+    let phases = verdict.results().phase_outcomes(0);
     let fenced = phases
         .filter(|_| baseline.always_has_leader())
         .flat_map(|phase| &phase.audit.brokers.not_serving);

@@ -111,7 +111,7 @@ impl<'a> Diagnosis<'a> {
                 procedure,
                 schedule,
                 trial,
-                obligations,
+                obligations: metadata_checks,
             } = candidate;
             let remaining = verdict
                 .problems
@@ -128,7 +128,7 @@ impl<'a> Diagnosis<'a> {
                 commands: commands(&schedule.plan, &steps),
                 steps,
                 trial: trial.clone(),
-                claim: Claim::of(obligations, &trial.messages, remaining),
+                claim: Claim::of(metadata_checks, &trial.messages, remaining),
                 lost_brokers: inputs
                     .inventory
                     .partitions
@@ -163,7 +163,7 @@ impl<'a> Diagnosis<'a> {
         let mut candidates = Vec::new();
         let is_contradicted = self
             .verdict
-            .has(|kind| matches!(kind, ProblemKind::Fault(_) | ProblemKind::EntryPoint(..)));
+            .has(|kind| matches!(kind, ProblemKind::Fault(_)) || kind.is_start_script_exit());
         if !is_contradicted && self.verdict.status() < Status::Failed {
             let claim = self.verdict.claim();
             let with_leader = format!("{state}: {}", describe_leaders(&self.now));
@@ -185,7 +185,7 @@ impl<'a> Diagnosis<'a> {
                 None => "no problem found".to_owned(),
             };
         };
-        let text = worst.headline(self.verdict.timings);
+        let text = worst.headline(self.verdict.results());
         match worst.kind {
             ProblemKind::NoController if self.now.led_by.is_empty() => {
                 "there is no leader".to_owned()
@@ -210,7 +210,7 @@ impl<'a> Diagnosis<'a> {
 
     /// What Kafka's tools would print for the input nodes, if a run recorded it.
     pub fn tools(&self) -> &[ToolOutput] {
-        let phases = self.verdict.timings.phase_outcomes(0);
+        let phases = self.verdict.results().phase_outcomes(0);
         let mut all = phases.map(|phase| phase.tools.as_slice());
         all.find(|tools| !tools.is_empty()).unwrap_or_default()
     }

@@ -24,6 +24,7 @@ pub(super) struct VerifiedProcedure {
     pub(super) procedure: RecoveryProcedure,
     pub(super) schedule: Schedule,
     pub(super) trial: Trial,
+    /// The parts of the metadata that must survive, each with its worst status in the runs of this procedure.
     pub(super) obligations: Vec<crate::inventory::Obligation>,
 }
 

@@ -59,10 +59,10 @@ impl Claim {
                     _ => continue,
                 },
                 ProblemKind::Interrupted
-                | ProblemKind::EntryPoint(..)
                 | ProblemKind::NoVolume {
                     is_replaced: true, ..
                 } => Uncertainty::NotSimulated,
+                kind if kind.is_start_script_exit() => Uncertainty::NotSimulated,
                 _ => continue,
             };
             obligations.push(Obligation::unknown(ObligationScope::Cluster, uncertainty));

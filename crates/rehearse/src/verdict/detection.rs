@@ -21,7 +21,7 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
     let damage = inputs.inventory.damage().iter();
     let damage =
         damage.filter(|file| !inputs.is_live_copy(file.node) || file.kind != DamageKind::TornTail);
-    let exits = inputs
+    let start_script_exits = inputs
         .nodes
         .iter()
         .filter_map(|(id, node)| Some(ProblemKind::EntryPoint(*id, node.exit.clone()?)));
@@ -43,7 +43,7 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
         .map(ProblemKind::Damage)
         .chain(all_logs_torn(inputs, plan))
         .chain(later_records.map(|(id, folder)| ProblemKind::MissingLogEnd(id, folder)))
-        .chain(exits)
+        .chain(start_script_exits)
         .chain(faults.into_iter().map(ProblemKind::Fault))
         .chain(warnings.into_iter().map(ProblemKind::Irregularity))
         .chain(unconfirmed.cloned().map(ProblemKind::Assumption))

@@ -41,7 +41,7 @@ use crate::{Messages, Plan, RunResults, entity_list};
 #[non_exhaustive]
 pub struct Verdict<'a> {
     pub plan: &'a Plan,
-    /// The results of all runs, grouped by outcome.
+    /// The results of all runs, not durations. Prefer [`Self::results`].
     pub timings: &'a RunResults,
     /// The problems, the most severe first.
     pub problems: Vec<Problem>,
@@ -52,6 +52,7 @@ pub struct Verdict<'a> {
     pub notes: Vec<String>,
     /// The failure threshold: the lowest status that results in exit status 1.
     pub fails_from: Status,
+    /// The parts of the metadata that must survive, each with its worst status in the runs.
     pub(crate) obligations: Vec<Obligation>,
 }
 
@@ -91,6 +92,11 @@ impl<'a> Verdict<'a> {
         verdict
     }
 
+    /// The results of all runs, grouped by outcome.
+    pub fn results(&self) -> &'a RunResults {
+        self.timings
+    }
+
     /// Adds problems that the runs cannot show, such as an interruption.
     pub fn add(&mut self, problems: impl IntoIterator<Item = Problem>) {
         self.problems.extend(problems);
@@ -104,15 +110,15 @@ impl<'a> Verdict<'a> {
         if self.has(|kind| matches!(kind, Kind::Unmet(unmet, _) if *unmet == requirement)) {
             return;
         }
-        // An interruption and an early exit have their own exit statuses, and do not count as a detected loss.
+        // An interruption and an early exit of a start script have their own exit statuses, and do not count as a detected loss.
         let problems = self.problems.iter().filter(|problem| {
             requirement == Requirement::Metadata
-                || !matches!(problem.kind, Kind::Interrupted | Kind::EntryPoint(..))
+                || !(problem.kind == Kind::Interrupted || problem.kind.is_start_script_exit())
         });
         let claim = Claim::of(&self.obligations, &self.messages, problems);
         let claim_failure = claim
             .unmet_reason(requirement)
-            .filter(|_| self.timings.count() > 0 || requirement != Requirement::NoLoss);
+            .filter(|_| self.results().count() > 0 || requirement != Requirement::NoLoss);
         let violates = |problem: &&Problem| match (requirement, &problem.kind) {
             (_, Kind::Assumption(assumption)) => assumption.decides_leader(),
             (_, Kind::Unmet(..)) => false,
@@ -142,7 +148,7 @@ impl<'a> Verdict<'a> {
             (Requirement::Healthy, kind) => kind.status() >= Status::Unhealthy,
         };
         let unmet = self.problems.iter().find(violates).map(|problem| Problem {
-            kind: Kind::Unmet(requirement, problem.headline(self.timings)),
+            kind: Kind::Unmet(requirement, problem.headline(self.results())),
             ..*problem
         });
         self.add(unmet.or(claim_failure.map(|why| Kind::Unmet(requirement, why).into())));
@@ -238,11 +244,12 @@ impl<'a> Verdict<'a> {
 
     /// The first line that `kraftsim rehearse` prints.
     pub fn headline(&self) -> String {
-        let frequency = text::frequency(self.timings.count(), self.timings);
+        let results = self.results();
+        let frequency = text::frequency(results.count(), results);
         let claim = self.claim().text();
         let success = format!("a controller is active at the end{frequency}, and {claim}");
         let worst = self.worst();
-        let mut candidates = match worst.map(|worst| (&worst.kind, worst.headline(self.timings))) {
+        let mut candidates = match worst.map(|worst| (&worst.kind, worst.headline(results))) {
             None => vec![success, claim],
             Some((ProblemKind::UnknownLogs(_), text)) => vec![text],
             Some((kind, text)) if kind.status() == Status::Warning => {
@@ -264,7 +271,7 @@ impl<'a> Verdict<'a> {
             && let Some(change) = self.problems.iter().find(is_side_effect)
         {
             for text in &mut candidates {
-                *text = format!("{text}; {}", change.headline(self.timings));
+                *text = format!("{text}; {}", change.headline(results));
             }
         }
         self.headline_with_assumptions(&candidates)

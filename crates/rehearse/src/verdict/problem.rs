@@ -118,6 +118,11 @@ impl From<ProblemKind> for Problem {
 }
 
 impl ProblemKind {
+    /// Whether the start script of a node, such as its container's entry point, exits before Kafka runs.
+    pub fn is_start_script_exit(&self) -> bool {
+        matches!(self, Self::EntryPoint(..))
+    }
+
     /// The name in JSON, the status, and the sort order among problems with this status (lowest first).
     fn attributes(&self) -> (&'static str, Status, u8) {
         match self {

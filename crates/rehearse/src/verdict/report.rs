@@ -68,6 +68,7 @@ struct UncheckedReport {
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct MetadataReport {
     state: MetadataState,
+    /// The parts of the metadata that must survive, each with its state.
     obligations: Vec<ObligationReport>,
 }
 
@@ -138,7 +139,7 @@ impl Verdict<'_> {
     }
 
     pub(crate) fn report_with_headline(&self, headline: String) -> VerdictReport {
-        let run_results = self.timings;
+        let run_results = self.results();
         let problems = self.problems.iter().filter(|problem| {
             problem.kind.status() > Status::Passed
                 || matches!(problem.kind, ProblemKind::DynamicQuorum { .. })

@@ -40,6 +40,7 @@ impl Unchecked {
     }
 }
 
+/// Lists what the runs do not check. `obligations` are the parts of the metadata that must survive, each with its status.
 pub(super) fn collect(
     inputs: &Inputs,
     obligations: &[Obligation],

@@ -97,7 +97,6 @@ fn roll(input: &mut Input<'_>) -> ParseResult<Timing> {
     })
 }
 
-/// Parses the `end` of a `repeat`.
 pub(crate) fn end(input: &mut Input<'_>) -> ParseResult<()> {
     keyword("end").void().parse_next(input)
 }

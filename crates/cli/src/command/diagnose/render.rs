@@ -100,9 +100,8 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
     let lines = problems
         .into_iter()
         .flat_map(|problem| match &problem.kind {
-            ProblemKind::Fault(_) | ProblemKind::Irregularity(_) | ProblemKind::EntryPoint(..) => {
-                Vec::new()
-            }
+            ProblemKind::Fault(_) | ProblemKind::Irregularity(_) => Vec::new(),
+            kind if kind.is_start_script_exit() => Vec::new(),
             ProblemKind::Violation(_) | ProblemKind::BrokersDown(_) if has_findings => Vec::new(),
             ProblemKind::Violation(violation) => {
                 vec![line(Tone::Bad, escape_unprintable(&violation.message()))]
@@ -193,7 +192,7 @@ fn no_procedure_message(diagnosis: &Diagnosis) -> String {
     } else if let Some(instruction) = missing_logs_message(diagnosis) {
         &format!(": {instruction}")
     } else if has_cause(diagnosis, Cause::Configuration)
-        || verdict.has(|kind| matches!(kind, ProblemKind::EntryPoint(..)))
+        || verdict.has(ProblemKind::is_start_script_exit)
     {
         ": change the configuration as described above, and diagnose again"
     } else if !facts

@@ -65,7 +65,6 @@ pub(in crate::command) fn line(tone: Tone, text: impl Into<String>) -> SummaryLi
     }
 }
 
-/// Removes duplicate lines, and lines that already appear in `above`.
 pub(in crate::command) fn drop_repeated(lines: &mut Vec<SummaryLine>, above: &[SummaryLine]) {
     let mut seen: BTreeSet<String> = above.iter().map(|line| line.text.clone()).collect();
     lines.retain(|line| seen.insert(line.text.clone()));
@@ -73,8 +72,7 @@ pub(in crate::command) fn drop_repeated(lines: &mut Vec<SummaryLine>, above: &[S
 
 impl Summary {
     pub(super) fn new(cluster: &LoadedCluster, verdict: &Verdict, runs: &Runs) -> Self {
-        // `timings` holds the results of all runs.
-        let results = verdict.timings;
+        let results = verdict.results();
         let phases = (0..results.active.len()).map(|index| PhaseSummary::new(verdict, runs, index));
         let mut details = details(verdict);
         let differences = cluster.inputs.inventory().differences().into_iter();
@@ -242,7 +240,7 @@ impl PhaseSummary {
     }
 
     fn new(verdict: &Verdict, runs: &Runs, index: usize) -> Self {
-        let (plan, results) = (verdict.plan, verdict.timings);
+        let (plan, results) = (verdict.plan, verdict.results());
         let step = index.checked_sub(1).map(|step| &plan.steps[step]);
         let example_phases = results.groups().first().map(|group| &group.example.phases);
         let mut lines = Vec::new();

@@ -63,9 +63,9 @@ impl<'a> Archives<'a> {
         state.to_owned()
     }
 
-    fn verdict_without_node(&self, index: usize) -> String {
+    fn verdict_without_one_node(&self, seed: usize) -> String {
         let mut nodes = self.history.nodes();
-        nodes.remove(index % nodes.len());
+        nodes.remove(seed % nodes.len());
         self.verdict(&nodes)
     }
 }
@@ -141,7 +141,7 @@ fn a_healthy_cluster_is_reported_as_kept_only_if_all_nodes_are_collected() {
         let (archives, text) = (Archives::collect(&history), history.lines.join("\n"));
         assert_eq!(archives.verdict(&history.nodes()), "kept", "{text}");
         assert_eq!(
-            archives.verdict_without_node(seed.into()),
+            archives.verdict_without_one_node(seed.into()),
             "unknown",
             "{text}"
         );
@@ -188,7 +188,7 @@ fn a_log_reported_as_kept_loses_no_acknowledged_change() {
             .entry(archives.verdict(&history.nodes()))
             .or_default() += 1;
         assert_ne!(
-            archives.verdict_without_node(seed.into()),
+            archives.verdict_without_one_node(seed.into()),
             "kept",
             "seed {seed}"
         );

@@ -90,7 +90,6 @@ pub(crate) fn json_path(path: &str) -> String {
         .join(".")
 }
 
-/// The name of a field type in the fact tables.
 pub(crate) fn field_type_name(kind: &FieldKind) -> String {
     match kind {
         FieldKind::Bool => "bool".into(),
