@@ -111,6 +111,11 @@ pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, Activa
 }
 
 impl Activation {
+    /// Whether the records must be written in one append.
+    pub fn atomicity(&self) -> Atomicity {
+        self.shape
+    }
+
     pub(crate) fn result(&self) -> ControllerResult {
         ControllerResult {
             records: self.records.clone(),

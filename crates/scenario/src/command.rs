@@ -91,11 +91,14 @@ impl Command {
 
     /// Whether Kafka can reject the command: true for `format`, for commands that start a process, and for requests.
     pub(crate) fn can_be_refused(&self) -> bool {
-        use ClientAction::{MeetBug, StartBroker, StopBroker};
+        use ClientAction::{StartBroker, StopBroker};
         match self.deferred().unwrap_or(self) {
             Command::Action(Action::Client(request)) => {
-                // These only control the simulation; `MeetBug` injects an exception.
-                !matches!(request, StartBroker(..) | StopBroker(_) | MeetBug)
+                // These only control the simulation.
+                !matches!(
+                    *request,
+                    StartBroker(..) | StopBroker(_) | ClientAction::INJECT_EXCEPTION
+                )
             }
             Command::Action(
                 Action::Disk(DiskAction::Format(_)) | Action::Process(ProcessAction::Start(..)),

@@ -229,7 +229,8 @@ fn allow_any_outcome(lines: &mut [ScenarioLine], is_selected: fn(&Command) -> bo
             match &mut statement.command.value {
                 Command::Timing(Timing::Repeat(_, body)) => allow_any_outcome(body, is_selected),
                 command if command.allows_try() && is_selected(command) => {
-                    statement.demand.value = ExpectedOutcome::Any;
+                    let expected_outcome = &mut statement.demand.value;
+                    *expected_outcome = ExpectedOutcome::Any;
                 }
                 _ => {}
             }
@@ -269,7 +270,7 @@ fn print(f: &mut fmt::Formatter<'_>, lines: &[ScenarioLine], depth: usize) -> fm
             ScenarioLine::Blank => writeln!(f)?,
             ScenarioLine::Comment(comment) => writeln!(f, "{indent}#{comment}")?,
             ScenarioLine::Statement(statement) => {
-                let prefix = statement.demand.value.prefix();
+                let prefix = statement.expected_outcome().prefix();
                 write!(f, "{indent}{prefix}{}", statement.command)?;
                 match &statement.comment {
                     Some(comment) => writeln!(f, "  #{comment}")?,

@@ -33,7 +33,9 @@ pub fn parse_command(text: &str) -> Result<Command, Problem> {
     };
     match parse_line(&line)? {
         // Reject a `try` or `refused` prefix: it sets the statement's expected outcome (`demand`), which a `Command` cannot hold.
-        ParsedLine::Statement(statement) if statement.demand.value == ExpectedOutcome::Effect => {
+        ParsedLine::Statement(statement)
+            if statement.expected_outcome() == ExpectedOutcome::Effect =>
+        {
             Ok(statement.command.value)
         }
         _ => Err(Problem::new(0..text.len(), "there is no command here")),

@@ -67,23 +67,25 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
 /// The positions of the faults. `frontier` holds each node's last position that could influence the violation.
 fn fault_positions(journal: &[JournalEntry], frontier: &VectorClock) -> Vec<usize> {
     let mut lossy_links = BTreeSet::new();
-    let mut is_relevant = |pos: usize, entry: &JournalEntry| match (&entry.what, entry.node) {
-        (JournalEvent::Saw(TraceEvent::Lost { to, .. }), Some(from)) => {
-            let matters = |node| frontier.get(node).is_some_and(|frontier| pos <= *frontier);
-            lossy_links.insert((from, *to)) && (matters(&from) || matters(to))
-        }
-        (JournalEvent::Saw(TraceEvent::Sent { to, .. }), Some(from)) => {
-            lossy_links.remove(&(from, *to));
-            false
-        }
-        // `Acted` holds the text of an executed scenario command.
-        (JournalEvent::Acted(command), _) => matches!(
-            parse_command(command),
-            Ok(Command::Action(action)) if is_fault(&action) || ends_fault(&action)
-        ),
-        (JournalEvent::BrokerExited(..), _) => true,
-        _ => matches!(entry.data, EventData::Exit(_)),
-    };
+    let mut is_relevant =
+        |pos: usize, entry: &JournalEntry| match (entry.what.as_trace(), entry.node) {
+            (Some(TraceEvent::Lost { to, .. }), Some(from)) => {
+                let matters = |node| frontier.get(node).is_some_and(|frontier| pos <= *frontier);
+                lossy_links.insert((from, *to)) && (matters(&from) || matters(to))
+            }
+            (Some(TraceEvent::Sent { to, .. }), Some(from)) => {
+                lossy_links.remove(&(from, *to));
+                false
+            }
+            _ => match entry.what.as_command().map(parse_command) {
+                Some(Ok(Command::Action(action))) => is_fault(&action) || ends_fault(&action),
+                Some(_) => false,
+                None => {
+                    matches!(entry.what, JournalEvent::BrokerExited(..))
+                        || matches!(entry.data, EventData::Exit(_))
+                }
+            },
+        };
     let positions = 0..journal.len();
     positions
         .filter(|pos| is_relevant(*pos, &journal[*pos]))

@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use engine::observer::{EventData, JournalEvent, ResponseCode};
 use engine::playback::{InputFiles, Options, Trial};
-use engine::{TrialEnd, run_partially};
+use engine::{ViolationFilter, run_partially};
 use records::NodeId;
 use scenario::action::{Action, ClientAction, Declaration};
 use scenario::condition::Fact;
@@ -98,8 +98,8 @@ pub(super) fn without_time(message: &str) -> &str {
 }
 
 fn run(scenario: &Scenario, max_events: u64, files: &InputFiles) -> Result<Trial, Problem> {
-    let (options, end) = (Options::default(), (TrialEnd::EndOfScenario, max_events));
-    run_partially(scenario, &options, end, &mut file_loader(files))
+    let (options, stop_condition) = (Options::default(), (ViolationFilter::Nothing, max_events));
+    run_partially(scenario, &options, stop_condition, &mut file_loader(files))
 }
 
 fn is_violated(trial: &Trial) -> bool {

@@ -2,7 +2,7 @@
 
 use engine::judge::{Judgement, Status};
 use engine::playback::{InputFiles, Options};
-use engine::{TrialEnd, judge_until_error};
+use engine::{ViolationFilter, judge_until_error};
 use scenario::action::Declaration;
 use scenario::{Command, Problem, Scenario};
 
@@ -36,12 +36,12 @@ impl<'a> ScenarioInputs<'a> {
         Ok(judgement)
     }
 
-    /// Runs the scenario, and returns the known causes of the first violation that matches `end`; `None` if no violation matches.
-    pub fn causes_of(self, end: TrialEnd) -> Option<Vec<&'static str>> {
+    /// Runs the scenario, and returns the known causes of the first violation that matches `filter`; `None` if no violation matches.
+    pub fn causes_of(self, filter: ViolationFilter) -> Option<Vec<&'static str>> {
         let (judgement, events) = self.run_once().ok()?;
         let entry = judgement
             .violations()
-            .find(|entry| end.matches(&entry.violation))?;
+            .find(|entry| filter.matches(&entry.violation))?;
         let original_run = (std::slice::from_ref(&entry.violation), events);
         named_causes(self.scenario, self.options, self.files, original_run).pop()
     }

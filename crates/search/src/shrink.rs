@@ -3,7 +3,7 @@
 use determinism::Time;
 use engine::playback::{InputFiles, Options, Trial};
 use engine::run::Files;
-use engine::{TrialEnd, run_partially};
+use engine::{ViolationFilter, run_partially};
 use invariants::Violation;
 use scenario::{Problem, Scenario, VersionDefault};
 
@@ -80,22 +80,24 @@ pub fn shrink_violation(
     find_first: &FindFirst<'_>,
     event_budget: u64,
 ) -> Result<Option<ShrunkScenario>, Problem> {
-    let end = invariant.map_or(TrialEnd::AnyViolation, |id| TrialEnd::Violation(id, None));
-    shrink_until(scenario, end, files, find_first, event_budget)
+    let filter = invariant.map_or(ViolationFilter::AnyViolation, |id| {
+        ViolationFilter::Violation(id, None)
+    });
+    shrink_until(scenario, filter, files, find_first, event_budget)
 }
 
-/// Like [`shrink`], for the first violation that matches `end`. It fails if the scenario is invalid.
+/// Like [`shrink`], for the first violation that matches `filter`. It fails if the scenario is invalid.
 pub fn shrink_until(
     scenario: &Scenario,
-    end: TrialEnd,
+    filter: ViolationFilter,
     files: &InputFiles,
     find_first: &FindFirst<'_>,
     event_budget: u64,
 ) -> Result<Option<ShrunkScenario>, Problem> {
     let script = Script::of(scenario);
     let run_original = |version| {
-        let trial = run(&script, (end, u64::MAX, version), files)?;
-        Ok::<_, Problem>((FailingRun::of(&trial, end), version))
+        let trial = run(&script, (filter, u64::MAX, version), files)?;
+        Ok::<_, Problem>((FailingRun::of(&trial, filter), version))
     };
     // Prefer version 1 of the scenario language, which tolerates commands without effect, unless that would turn off the `strict`
     // checks. If the violation does not occur there, use the declared version, which also reports unexpected process exits.
@@ -121,7 +123,7 @@ pub fn shrink_until(
         removable: Removable::of(&failure),
         requires_intact_majority: majority_keeps_its_disks(&script),
         failure,
-        end,
+        filter,
         version,
         script,
         failing_run,
@@ -165,10 +167,12 @@ struct FailingRun {
 }
 
 impl FailingRun {
-    fn of(trial: &Trial, end: TrialEnd) -> Option<Self> {
+    fn of(trial: &Trial, filter: ViolationFilter) -> Option<Self> {
         let mut violations = trial.judgement.violations().map(|entry| &entry.violation);
         Some(FailingRun {
-            violation: violations.find(|violation| end.matches(violation))?.clone(),
+            violation: violations
+                .find(|violation| filter.matches(violation))?
+                .clone(),
             events: trial.run.world().events(),
             hash: trial.run.world().hash(),
             commands_succeeded: trial.failures.is_empty(),
@@ -180,14 +184,14 @@ impl FailingRun {
 
 fn run(
     script: &Script,
-    (end, max_events, version): (TrialEnd, u64, u32),
+    (filter, max_events, version): (ViolationFilter, u64, u32),
     files: &InputFiles,
 ) -> Result<Trial, Problem> {
     let (scenario, options) = (script.scenario_in(version), Options::default());
     run_partially(
         &scenario,
         &options,
-        (end, max_events),
+        (filter, max_events),
         &mut file_loader(files),
     )
 }
@@ -201,7 +205,7 @@ pub(super) fn file_loader(files: &InputFiles) -> impl FnMut(&str) -> Result<File
 
 struct Search<'a> {
     failure: Failure,
-    end: TrialEnd,
+    filter: ViolationFilter,
     /// The version of the language in which the candidates run.
     version: u32,
     removable: Removable,
@@ -266,8 +270,8 @@ impl Search<'_> {
         if self.requires_intact_majority && !majority_keeps_its_disks(script) {
             return None;
         }
-        let trial = run(script, (self.end, max_events, self.version), self.files).ok()?;
-        let failing_run = FailingRun::of(&trial, self.end)?;
+        let trial = run(script, (self.filter, max_events, self.version), self.files).ok()?;
+        let failing_run = FailingRun::of(&trial, self.filter)?;
         let is_same = Failure::of(&failing_run.violation) == self.failure
             && failing_run.has_real_node == self.failing_run.has_real_node;
         (is_same && (failing_run.commands_succeeded || !self.failing_run.commands_succeeded))

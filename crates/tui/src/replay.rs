@@ -155,7 +155,7 @@ fn importance(entry: &JournalEntry) -> u8 {
     match (&entry.what, entry.what.importance()) {
         (JournalEvent::Violation(_), _) => 3,
         (_, Importance::Headline) => 2,
-        (JournalEvent::Saw(_), _) => 0, // A network message or a disk operation.
+        (event, _) if event.as_trace().is_some() => 0,
         (_, Importance::Detail) => 1,
     }
 }

@@ -137,8 +137,8 @@ fn attributes(entry: &JournalEntry) -> Option<EventAttributes> {
             in_transaction: decision.in_transaction,
             writes: decision.describe_writes(),
         },
-        (JournalEvent::Acted(command), EventData::Command(CommandKind::Other)) => {
-            EventAttributes::Action(parse_action(command)?)
+        (event, EventData::Command(CommandKind::Other)) if event.as_command().is_some() => {
+            EventAttributes::Action(parse_action(event.as_command()?)?)
         }
         (_, EventData::Exit(Some(reason))) => EventAttributes::Exit(reason.name()),
         (_, EventData::Command(kind) | EventData::Response(kind, _)) => {

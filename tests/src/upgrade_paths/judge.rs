@@ -24,15 +24,15 @@ const PHASE_LIMIT: Time = Time::from_secs(40);
 pub struct PathVerdict {
     pub path: Path,
     pub recorded_outcome: PathOutcome,
-    /// The first timing whose simulated outcome matches the recording, or `None` if none does.
-    pub predicted_by: Option<Timing>,
-    /// The differences from the most similar simulated outcome. Empty if a timing matches.
+    /// The first schedule whose simulated outcome matches the recording, or `None` if none does.
+    pub predicted_by: Option<Schedule>,
+    /// The differences from the most similar simulated outcome. Empty if a schedule matches.
     pub differences: Vec<String>,
 }
 
 /// The inputs that determine the outcome of one rehearsal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Timing {
+pub struct Schedule {
     pub seed: u64,
     pub network: Network,
 }
@@ -44,7 +44,7 @@ pub enum Network {
     IsolatesFirstLeaders,
 }
 
-impl fmt::Display for Timing {
+impl fmt::Display for Schedule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.seed)?;
         match self.network {
@@ -85,7 +85,7 @@ pub fn compare_path(recording: &Recording, max_seed: u64) -> Result<PathVerdict,
             let differences = verdict.recorded_outcome.differences_from(&predicted);
             if differences.is_empty() {
                 verdict.differences.clear();
-                verdict.predicted_by = Some(Timing { seed, network });
+                verdict.predicted_by = Some(Schedule { seed, network });
                 return Ok(verdict);
             }
             if verdict.differences.is_empty() || differences.len() < verdict.differences.len() {

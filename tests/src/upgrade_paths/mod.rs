@@ -10,7 +10,7 @@ mod page;
 mod spec;
 
 pub use generator::{RELEASES, generate_path};
-pub use judge::{Network, PathVerdict, Timing, compare_path};
+pub use judge::{Network, PathVerdict, Schedule, compare_path};
 pub use outcome::PathOutcome;
 pub use page::{describe_path, known_differences, page};
 pub use spec::spec;

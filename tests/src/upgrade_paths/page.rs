@@ -33,12 +33,12 @@ pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> Str
         if let Some(version) = verdict.recorded_outcome.features.get("metadata.version") {
             let _ = write!(outcome, ", {version}");
         }
-        let timing = verdict.predicted_by.map(|timing| timing.to_string());
+        let schedule = verdict.predicted_by.map(|schedule| schedule.to_string());
         let _ = writeln!(
             text,
             "| {id} | {} | {outcome} | {} |",
             describe_path(&verdict.path),
-            timing.as_deref().unwrap_or("none"),
+            schedule.as_deref().unwrap_or("none"),
         );
     }
     let differing = verdicts.iter();

@@ -113,19 +113,21 @@ fn the_causal_trace_includes_the_injected_fault() {
             &mut |_| Err(String::new()),
         );
         let journal = outcome.unwrap().journal;
-        // In the journal, `Acted` is a scenario command, `Saw` a trace event such as a lost message, and `Ended` a process exit.
+        let command = format!("{fault} leader");
         let is_command =
-            |index: &usize| journal[*index].what == JournalEvent::Acted(format!("{fault} leader"));
+            |index: &usize| journal[*index].what.as_command() == Some(command.as_str());
         let causes = cause_of_violation(&journal);
         let command_index = causes.iter().position(is_command).unwrap();
         let effect = causes[command_index + 1..]
             .iter()
             .map(|index| &journal[*index])
             .find(|entry| {
-                matches!(
-                    entry.what,
-                    JournalEvent::Ended(_) | JournalEvent::Saw(simulator::TraceEvent::Lost { .. })
-                )
+                let is_exit = matches!(entry.what, JournalEvent::Ended(_));
+                is_exit
+                    || matches!(
+                        entry.what.as_trace(),
+                        Some(simulator::TraceEvent::Lost { .. })
+                    )
             });
         let effect = effect.unwrap();
         assert_eq!(effect.what.kind(), effect_kind);

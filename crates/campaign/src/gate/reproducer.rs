@@ -3,7 +3,7 @@
 
 use engine::judge::{AcceptedBugs, Judgement};
 use engine::playback::Options;
-use engine::{TrialEnd, judge_until_error};
+use engine::{ViolationFilter, judge_until_error};
 use invariants::{Skip, signature};
 use node::ExitReason;
 use releases::Release;
@@ -69,7 +69,7 @@ impl<'a> Reproducer<'a> {
             let original = outcome.scenario_with_all_violations();
             let shrunk = shrink_until(
                 &original,
-                TrialEnd::at_signature(violation),
+                ViolationFilter::at_signature(violation),
                 &InputFiles::new(),
                 &find_first,
                 event_budget,

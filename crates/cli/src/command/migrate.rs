@@ -220,12 +220,13 @@ fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
     let changed = commands(new).filter(|statement| {
         // `demand` is the outcome that the command expects, as set by a `try` or `refused` prefix.
         old_commands.next().is_none_or(|old| {
-            old.demand.value != statement.demand.value
+            old.expected_outcome() != statement.expected_outcome()
                 || old.command.to_string() != statement.command.to_string()
         })
     });
     let lines = changed.map(|statement| {
-        let span = statement.demand.span.start..statement.command.span.end;
+        let outcome_prefix = &statement.demand;
+        let span = outcome_prefix.span.start..statement.command.span.end;
         let line = LineColumn::from_offset(&text, span.start).line;
         format!("check line {line}: {}", escape_unprintable(&text[span]))
     });

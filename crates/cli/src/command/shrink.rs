@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
-use engine::TrialEnd;
+use engine::ViolationFilter;
 use engine::describe::{counted, escape_unprintable};
 use engine::judge::{Checks, Status, describe_causes};
 use engine::playback::Options;
@@ -395,7 +395,11 @@ fn shrink(
     };
     let bugs = target.causes.clone().unwrap_or_default();
     let shrunk = shrinker
-        .run(&scenario, &loaded, (TrialEnd::at(&target.violation), &bugs))
+        .run(
+            &scenario,
+            &loaded,
+            (ViolationFilter::at(&target.violation), &bugs),
+        )
         .map_err(locate)?;
     Ok(shrunk.map(|shrunk| ShrinkResult::from_violation(&shrunk, bugs, checks)))
 }

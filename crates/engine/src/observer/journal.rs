@@ -87,6 +87,14 @@ pub enum Importance {
 }
 
 impl JournalEvent {
+    /// The text of the scenario command, if this event records one.
+    pub fn as_command(&self) -> Option<&str> {
+        match self {
+            JournalEvent::Acted(command) => Some(command),
+            _ => None,
+        }
+    }
+
     /// The message or disk operation, if this is a trace event.
     pub fn as_trace(&self) -> Option<&TraceEvent> {
         match self {

@@ -7,7 +7,7 @@ use scenario::condition::{Fact, Polarity};
 use scenario::{Condition, Span};
 
 use super::scenario_agent::ScenarioAgent;
-use super::trial_end::TrialEnd;
+use super::violation_filter::ViolationFilter;
 use crate::run::Run;
 
 impl ScenarioAgent {
@@ -33,10 +33,10 @@ impl ScenarioAgent {
         }
     }
 
-    /// Whether the run has a violation that matches `end`, the condition on which a trial run stops.
-    pub(super) fn meets_stop_condition(&self, end: TrialEnd, run: &Run) -> bool {
+    /// Whether the run has a violation that matches `filter`, which stops a trial run.
+    pub(super) fn meets_stop_condition(&self, filter: ViolationFilter, run: &Run) -> bool {
         self.violations(run)
-            .any(|(violation, _)| end.matches(violation))
+            .any(|(violation, _)| filter.matches(violation))
     }
 
     /// The violations so far, each with `true` if it fails the scenario.

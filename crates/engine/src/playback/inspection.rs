@@ -177,9 +177,10 @@ fn callbacks(run: &Run, id: NodeId, node_count: usize) -> Vec<String> {
 
 fn timeline(run: &Run, uses_v2_wording: bool) -> Vec<String> {
     let mut table = Table::with_first_column_right_aligned();
-    // A run for an HTML report also records commands (`Acted`) and trace events (`Saw`), but must print the same output.
-    let is_report_only =
-        |entry: &&JournalEntry| matches!(entry.what, JournalEvent::Acted(_) | JournalEvent::Saw(_));
+    // A run for an HTML report also records commands and trace events, but must print the same output.
+    let is_report_only = |entry: &&JournalEntry| {
+        entry.what.as_command().is_some() || entry.what.as_trace().is_some()
+    };
     let journal = run.observer().journal();
     for entry in journal.iter().filter(|entry| !is_report_only(entry)) {
         if let Some(line) = entry.transcript_line(uses_v2_wording) {

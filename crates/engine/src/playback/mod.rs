@@ -40,9 +40,9 @@ mod table;
 mod tests;
 mod timing;
 pub mod trial;
-pub(crate) mod trial_end;
 #[cfg(test)]
 mod version_tests;
+pub(crate) mod violation_filter;
 mod write;
 
 pub use convert::{Refusals, convert_scenario};

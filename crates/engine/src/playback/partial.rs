@@ -5,7 +5,7 @@ use scenario::check::check;
 use scenario::{Problem, Scenario};
 
 use super::executor::{Executor, LoadFiles, Options};
-use super::trial_end::TrialEnd;
+use super::violation_filter::ViolationFilter;
 use crate::judge::Judgement;
 use crate::run::Run;
 
@@ -22,21 +22,21 @@ pub struct Trial {
     pub judgement: Judgement,
 }
 
-/// Runs a scenario until the stop condition `end` is met. Fails if that takes more than `max_events` events.
+/// Runs a scenario until a violation matches `filter`. Fails if that takes more than `max_events` events.
 pub fn run_partially(
     scenario: &Scenario,
     options: &Options,
-    (end, max_events): (TrialEnd, u64),
+    (filter, max_events): (ViolationFilter, u64),
     load: &mut LoadFiles<'_>,
 ) -> Result<Trial, Problem> {
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
-    executor.agent.trial = Some((end, max_events));
+    executor.agent.trial = Some((filter, max_events));
     let mut start_times = Vec::new();
     for statement in scenario.statements() {
         start_times.push(executor.run.now());
         let result = executor.execute(statement);
-        if executor.agent.meets_stop_condition(end, &executor.run) {
+        if executor.agent.meets_stop_condition(filter, &executor.run) {
             break;
         }
         result?;

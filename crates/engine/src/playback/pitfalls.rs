@@ -25,7 +25,7 @@ pub(super) fn ignored_setting_warnings(scenario: &Scenario, run: &Run) -> Vec<Pr
     let statements = scenario.all_statements();
     let requires_effect = |problem: &Problem| {
         statements.iter().any(|statement| {
-            let expected_outcome = statement.demand.value;
+            let expected_outcome = statement.expected_outcome();
             statement.command.span == problem.span && expected_outcome == ExpectedOutcome::Effect
         })
     };

@@ -90,10 +90,10 @@ impl Recorder {
     pub(super) fn observe(&mut self, run: &Run, point: SavePoint) {
         let journal = run.observer().journal();
         let new_entries = &journal[self.journal_len.min(journal.len())..];
-        // Only commands (`Acted` entries) cut network links, so the links are examined only after one.
+        // Only commands cut network links, so the links are examined only after one.
         let has_command = new_entries
             .iter()
-            .any(|entry| matches!(entry.what, JournalEvent::Acted(_)));
+            .any(|entry| entry.what.as_command().is_some());
         for machine in run.machines() {
             let node = machine.id();
             let state = self.nodes.entry(node).or_default();

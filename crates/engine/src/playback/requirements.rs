@@ -102,7 +102,7 @@ impl Requirements {
         self.current = statement.command.span.clone();
         self.requests
             .extend(statement.command.value.is_request().then_some(position));
-        let expected_outcome = statement.demand.value;
+        let expected_outcome = statement.expected_outcome();
         match expected_outcome {
             ExpectedOutcome::Effect => self.by_position.remove(&position),
             other => self.by_position.insert(position, other),

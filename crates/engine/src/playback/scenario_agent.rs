@@ -14,7 +14,7 @@ use super::pitfalls::weak_assertion_warning;
 use super::recorder::Recorder;
 use super::requirements::Requirements;
 use super::saver::{SavePoint, StateSaver};
-use super::trial_end::TrialEnd;
+use super::violation_filter::ViolationFilter;
 use crate::describe::escape_unprintable;
 use crate::judge::{ExpectedFailures, Policy};
 use crate::observer::{CommandKind, Importance};
@@ -67,7 +67,7 @@ pub(super) struct ScenarioAgent {
     printed_entries: usize,
     action_count: u64,
     /// Set for a trial (a run that stops at a violation): its stop condition and its maximum number of events.
-    pub(super) trial: Option<(TrialEnd, u64)>,
+    pub(super) trial: Option<(ViolationFilter, u64)>,
     /// Saves states of the run for replay, if enabled.
     pub(super) saver: Option<Box<StateSaver<ScenarioAgent>>>,
     /// Records the changes of files and metadata for an HTML report, if enabled.
@@ -101,8 +101,8 @@ impl Agent for ScenarioAgent {
 
     /// Enforces the event limits, checks the `never` assertions, and executes the `after step` and `when` commands that are due.
     fn touched(&mut self, run: &mut Run, _node: Option<NodeId>) -> Result<(), Problem> {
-        if let Some((end, max_events)) = self.trial
-            && (self.meets_stop_condition(end, run) || run.world().events() > max_events)
+        if let Some((filter, max_events)) = self.trial
+            && (self.meets_stop_condition(filter, run) || run.world().events() > max_events)
         {
             return Err(Problem::new(0..0, "the trial has ended"));
         }

@@ -8,7 +8,7 @@ use super::continued::PendingChecks;
 use super::executor::{Executor, LoadFiles, Options};
 pub use super::partial::Trial;
 use super::partial::run_partially;
-use super::trial_end::TrialEnd;
+use super::violation_filter::ViolationFilter;
 use crate::judge::AddedFaults;
 use crate::run::Run;
 
@@ -26,8 +26,10 @@ pub fn trial(
     (invariant, max_events): (Option<&'static str>, u64),
     load: &mut LoadFiles<'_>,
 ) -> Result<Trial, Problem> {
-    let end = invariant.map_or(TrialEnd::AnyViolation, |id| TrialEnd::Violation(id, None));
-    run_partially(scenario, options, (end, max_events), load)
+    let filter = invariant.map_or(ViolationFilter::AnyViolation, |id| {
+        ViolationFilter::Violation(id, None)
+    });
+    run_partially(scenario, options, (filter, max_events), load)
 }
 
 /// Runs a scenario up to the first command that cannot be executed. Returns the run and whether it completed; `None` if the

@@ -97,19 +97,19 @@ message! {
         /// Unused by Raft.
         error_message: Option<String> = ignorable "errorMessage", since 2, default Some(String::new());
         /// The topic of the metadata log; empty if there is a top-level error.
-        topics: Vec<DescribeQuorumResponseTopic> = "topics", since 0;
+        topics: Vec<DescribeQuorumResponseTopicData> = "topics", since 0;
         nodes: Vec<DescribedNodeData> = "nodes", since 2;
     }
 
     /// The topic of the metadata log.
-    pub struct DescribeQuorumResponseTopic {
+    pub struct DescribeQuorumResponseTopicData {
         /// `__cluster_metadata`.
         name: Arc<str> = "topicName", since 0;
-        partitions: Vec<DescribeQuorumResponsePartition> = "partitions", since 0;
+        partitions: Vec<DescribeQuorumResponsePartitionData> = "partitions", since 0;
     }
 
-    /// The partition of a [`DescribeQuorumResponse`].
-    pub struct DescribeQuorumResponsePartition {
+    /// The wire form of the partition of a [`DescribeQuorumResponse`].
+    pub struct DescribeQuorumResponsePartitionData {
         /// Always 0.
         index: i32 = "partitionIndex", since 0;
         error_code: Errors = "errorCode", since 0;
@@ -149,10 +149,10 @@ impl Rpc for DescribeQuorumResponse {
         let topics = self
             .partition
             .iter()
-            .map(|partition| DescribeQuorumResponseTopic {
+            .map(|partition| DescribeQuorumResponseTopicData {
                 name: metadata_topic(),
                 partitions: vec![partition.to_data(version)],
-                ..DescribeQuorumResponseTopic::default()
+                ..DescribeQuorumResponseTopicData::default()
             });
         // Before v2, the schema has no `nodes` field, so a non-empty list would fail to encode.
         let nodes = self
@@ -193,12 +193,12 @@ impl Rpc for DescribeQuorumResponse {
 }
 
 impl DescribeQuorumPartitionResponse {
-    fn to_data(&self, version: i16) -> DescribeQuorumResponsePartition {
+    fn to_data(&self, version: i16) -> DescribeQuorumResponsePartitionData {
         let to_wire = |states: &[ReplicaStateInfo]| {
             let states = states.iter().map(|state| state.to_data(version));
             states.collect()
         };
-        DescribeQuorumResponsePartition {
+        DescribeQuorumResponsePartitionData {
             index: METADATA_PARTITION,
             error_code: self.error_code,
             leader_id: self.leader_id,
@@ -206,11 +206,11 @@ impl DescribeQuorumPartitionResponse {
             high_watermark: self.high_watermark,
             current_voters: to_wire(&self.current_voters),
             observers: to_wire(&self.observers),
-            ..DescribeQuorumResponsePartition::default()
+            ..DescribeQuorumResponsePartitionData::default()
         }
     }
 
-    fn from_data(data: &DescribeQuorumResponsePartition) -> Self {
+    fn from_data(data: &DescribeQuorumResponsePartitionData) -> Self {
         let from_wire = |states: &[ReplicaStateData]| {
             let states = states.iter().map(ReplicaStateInfo::from_data);
             states.collect()

@@ -10,7 +10,7 @@ use records::{OffsetAndEpoch, Uuid};
 use super::errors::Errors;
 use super::fetch_data::{
     EpochEndOffsetData, FetchEndpointData, FetchPartition, FetchRequestData, FetchResponseData,
-    FetchResponsePartition, FetchResponseTopic, FetchSnapshotIdData, FetchTopic,
+    FetchResponsePartitionData, FetchResponseTopicData, FetchSnapshotIdData, FetchTopic,
 };
 use super::node::NodeEndpoint;
 use super::rpc::{
@@ -175,12 +175,15 @@ impl Rpc for FetchResponse {
     type Data = FetchResponseData;
 
     fn to_data(&self, version: i16) -> FetchResponseData {
-        let topics = self.partition.iter().map(|partition| FetchResponseTopic {
-            name: metadata_topic(),
-            id: Uuid::METADATA_TOPIC_ID,
-            partitions: vec![partition.to_data(version)],
-            ..FetchResponseTopic::default()
-        });
+        let topics = self
+            .partition
+            .iter()
+            .map(|partition| FetchResponseTopicData {
+                name: metadata_topic(),
+                id: Uuid::METADATA_TOPIC_ID,
+                partitions: vec![partition.to_data(version)],
+                ..FetchResponseTopicData::default()
+            });
         let leader = self.node_endpoint.iter();
         let endpoints = leader.filter(|_| version >= FIRST_VERSION_WITH_ENDPOINTS);
         let endpoints = endpoints.map(|endpoint| FetchEndpointData {
@@ -230,14 +233,14 @@ impl Rpc for FetchResponse {
 }
 
 impl FetchPartitionResponse {
-    fn to_data(&self, version: i16) -> FetchResponsePartition {
-        let mut data = FetchResponsePartition {
+    fn to_data(&self, version: i16) -> FetchResponsePartitionData {
+        let mut data = FetchResponsePartitionData {
             index: METADATA_PARTITION,
             error_code: self.error_code,
             high_watermark: self.high_watermark,
             log_start_offset: self.log_start_offset,
             records: Some(concat_batches(&self.records, &self.cut)),
-            ..FetchResponsePartition::default()
+            ..FetchResponsePartitionData::default()
         };
         if version < FIRST_VERSION_WITH_EPOCHS {
             return data;
@@ -255,7 +258,7 @@ impl FetchPartitionResponse {
         data
     }
 
-    fn from_data(data: FetchResponsePartition) -> Result<Self, ContentError> {
+    fn from_data(data: FetchResponsePartitionData) -> Result<Self, ContentError> {
         let (diverging, snapshot) = (&data.diverging_epoch, &data.snapshot_id);
         let bytes = data.records.unwrap_or_default();
         let records = read_complete_batches(&bytes)?;

@@ -73,21 +73,21 @@ message! {
         error_code: Errors = ignorable "errorCode", since 7;
         session_id: i32 = "sessionId", since 7;
         /// The topic of the metadata log; empty if there is a top-level error.
-        responses: Vec<FetchResponseTopic> = "responses", since 0;
+        responses: Vec<FetchResponseTopicData> = "responses", since 0;
         /// Endpoint of the leader; empty if unknown.
         node_endpoints: Vec<FetchEndpointData> = "nodeEndpoints", since 16, tag 0;
     }
 
     /// The topic of the metadata log.
-    pub struct FetchResponseTopic {
+    pub struct FetchResponseTopicData {
         /// `__cluster_metadata`.
         name: Arc<str> = ignorable "topic", since 0 until 12;
         id: Uuid = ignorable "topicId", since 13;
-        partitions: Vec<FetchResponsePartition> = "partitions", since 0;
+        partitions: Vec<FetchResponsePartitionData> = "partitions", since 0;
     }
 
-    /// The partition of a [`super::FetchResponse`].
-    pub struct FetchResponsePartition {
+    /// The wire form of the partition of a [`super::FetchResponse`].
+    pub struct FetchResponsePartitionData {
         /// Always 0.
         index: i32 = "partitionIndex", since 0;
         error_code: Errors = "errorCode", since 0;

@@ -78,20 +78,20 @@ message! {
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 0;
         error_code: Errors = "errorCode", since 0;
         /// The topic of the metadata log; empty if there is a top-level error.
-        topics: Vec<FetchSnapshotResponseTopic> = "topics", since 0;
+        topics: Vec<FetchSnapshotResponseTopicData> = "topics", since 0;
         /// Endpoint of the leader; empty if unknown.
         node_endpoints: Vec<NodeEndpointData> = "nodeEndpoints", since 1, tag 0;
     }
 
     /// The topic of the metadata log.
-    pub struct FetchSnapshotResponseTopic {
+    pub struct FetchSnapshotResponseTopicData {
         /// `__cluster_metadata`.
         name: Arc<str> = "name", since 0;
-        partitions: Vec<FetchSnapshotResponsePartition> = "partitions", since 0;
+        partitions: Vec<FetchSnapshotResponsePartitionData> = "partitions", since 0;
     }
 
-    /// The partition of a [`FetchSnapshotResponse`].
-    pub struct FetchSnapshotResponsePartition {
+    /// The wire form of the partition of a [`FetchSnapshotResponse`].
+    pub struct FetchSnapshotResponsePartitionData {
         /// Always 0.
         index: i32 = "index", since 0;
         error_code: Errors = "errorCode", since 0;
@@ -118,10 +118,10 @@ impl Rpc for FetchSnapshotResponse {
         let topics = self
             .partition
             .iter()
-            .map(|partition| FetchSnapshotResponseTopic {
+            .map(|partition| FetchSnapshotResponseTopicData {
                 name: metadata_topic(),
                 partitions: vec![partition.to_data()],
-                ..FetchSnapshotResponseTopic::default()
+                ..FetchSnapshotResponseTopicData::default()
             });
         FetchSnapshotResponseData {
             error_code: self.error_code,
@@ -149,8 +149,8 @@ impl Rpc for FetchSnapshotResponse {
 }
 
 impl FetchSnapshotPartitionResponse {
-    fn to_data(&self) -> FetchSnapshotResponsePartition {
-        FetchSnapshotResponsePartition {
+    fn to_data(&self) -> FetchSnapshotResponsePartitionData {
+        FetchSnapshotResponsePartitionData {
             index: METADATA_PARTITION,
             error_code: self.error_code,
             snapshot_id: self.snapshot_id.to_field(),
@@ -162,11 +162,11 @@ impl FetchSnapshotPartitionResponse {
             size: self.size,
             position: self.position,
             unaligned_records: self.unaligned_records.clone(),
-            ..FetchSnapshotResponsePartition::default()
+            ..FetchSnapshotResponsePartitionData::default()
         }
     }
 
-    fn from_data(data: FetchSnapshotResponsePartition) -> Self {
+    fn from_data(data: FetchSnapshotResponsePartitionData) -> Self {
         FetchSnapshotPartitionResponse {
             error_code: data.error_code,
             snapshot_id: OffsetAndEpoch::from_field(data.snapshot_id),

@@ -140,10 +140,10 @@ impl Rpc for EndQuorumEpochRequest {
 
 response! {
     /// Response to `BEGIN_QUORUM_EPOCH` and `END_QUORUM_EPOCH`.
-    pub struct QuorumEpochResponse in QuorumEpochResponseData, QuorumEpochResponseTopic;
+    pub struct QuorumEpochResponse in QuorumEpochResponseData, QuorumEpochResponseTopicData;
 
     /// The partition of a [`QuorumEpochResponse`].
-    pub struct QuorumEpochPartitionResponse in QuorumEpochResponsePartition {
+    pub struct QuorumEpochPartitionResponse in QuorumEpochResponsePartitionData {
         error_code: Errors = "errorCode", since 0;
         /// Leader known to the responder; −1 if unknown.
         leader_id: i32 = "leaderId", since 0;

@@ -31,10 +31,10 @@ rpc! {
 
 response! {
     /// Response to [`VoteRequest`].
-    pub struct VoteResponse in VoteResponseData, VoteResponseTopic;
+    pub struct VoteResponse in VoteResponseData, VoteResponseTopicData;
 
     /// The partition of a [`VoteResponse`].
-    pub struct VotePartitionResponse in VoteResponsePartition {
+    pub struct VotePartitionResponse in VoteResponsePartitionData {
         error_code: Errors = "errorCode", since 0;
         /// Leader known to the responder; −1 if unknown.
         leader_id: i32 = "leaderId", since 0;

@@ -147,7 +147,8 @@ pub(super) fn before_start<'a>(
     config_override: impl Fn(NodeId) -> Option<&'a NodeConfig>,
 ) -> (Vec<Finding>, Option<Assumption>) {
     let config = |id| config_override(id).or_else(|| Some(quorum.world.machine(id)?.config()));
-    let (mut findings, mut assumed, mut decides_leader) = (Vec::new(), BTreeSet::new(), false);
+    let (mut findings, mut assumed, mut is_needed_for_quorum) =
+        (Vec::new(), BTreeSet::new(), false);
     let newest = quorum.newest_log().map(|facts| facts.node);
     // In a dynamic quorum only the newest log matters, because the other nodes learn the current voters from the leader.
     for facts in quorum
@@ -179,14 +180,14 @@ pub(super) fn before_start<'a>(
                 findings.push(wrong_address_finding(quorum, facts, &voters, voter));
             } else if check_voter(voter) != AddressCheck::Verified && quorum.facts.len() > 1 {
                 assumed.insert((voter.0, voter.1.to_string()));
-                decides_leader |= lacks_verified_majority;
+                is_needed_for_quorum |= lacks_verified_majority;
             }
         }
     }
     let addresses: Vec<_> = assumed.into_iter().collect();
     let assumption = (!addresses.is_empty()).then_some(Assumption::VoterAddresses {
         addresses,
-        decides_leader,
+        decides_leader: is_needed_for_quorum,
     });
     (findings, assumption)
 }

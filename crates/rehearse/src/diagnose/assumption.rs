@@ -65,8 +65,13 @@ impl Assumption {
         }]
     }
 
-    /// Whether no leader can be elected if the assumption is wrong.
+    /// An alias for [`Self::is_needed_for_quorum`].
     pub fn decides_leader(&self) -> bool {
+        self.is_needed_for_quorum()
+    }
+
+    /// Whether no leader can be elected if the assumption is wrong.
+    pub fn is_needed_for_quorum(&self) -> bool {
         match self {
             Self::VoterAddresses { decides_leader, .. }
             | Self::Deployment { decides_leader, .. } => *decides_leader,
@@ -95,11 +100,8 @@ impl fmt::Display for Assumption {
             addresses.iter().map(entry).collect::<Vec<_>>().join(", ")
         };
         match self {
-            Self::VoterAddresses {
-                addresses,
-                decides_leader,
-            } => {
-                let otherwise = if *decides_leader {
+            Self::VoterAddresses { addresses, .. } => {
+                let otherwise = if self.is_needed_for_quorum() {
                     " (there is no leader otherwise)"
                 } else {
                     ""

@@ -18,12 +18,16 @@ use crate::plan::Edit;
 pub(super) fn findings(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding> {
     let findings = all.iter().filter_map(|from| {
         let mut others = all.iter().filter(|to| to.node_id != from.node_id);
-        let fact = others.find_map(|to| {
+        let description = others.find_map(|to| {
             controller_rejection(from, to)
                 .or_else(|| fetch_failure(from, to, isolated))
                 .or_else(|| port_conflict(from, to, isolated))
         })?;
-        Some(Finding::for_node(Cause::Configuration, from.node_id, &fact))
+        Some(Finding::for_node(
+            Cause::Configuration,
+            from.node_id,
+            &description,
+        ))
     });
     findings
         .chain(
@@ -65,7 +69,7 @@ fn advertised_loopback(
     all.iter().find(|other| {
         other.node_id != id && other.has_role(ProcessRole::Controller) && is_on_other_host(other)
     })?;
-    let fact = format!(
+    let description = format!(
         "advertises {name}://{host}, so its followers connect to themselves when it leads: advertise its host name from controller.quorum.voters"
     );
     let address = voter.to_string();
@@ -76,7 +80,7 @@ fn advertised_loopback(
         )
     });
     Some(
-        Finding::for_node(Cause::Configuration, id, &fact)
+        Finding::for_node(Cause::Configuration, id, &description)
             .with_headline("a controller advertises a loopback address to other hosts".to_owned())
             .with_procedures(procedure),
     )
@@ -165,9 +169,9 @@ pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding>
             && controllers().count() > 1
             && !listed.iter().any(matches_a_controller)
     });
-    let fact = "has no given controller in controller.quorum.bootstrap.servers, and may not find a new leader";
+    let description = "has no given controller in controller.quorum.bootstrap.servers, and may not find a new leader";
     servers
-        .map(|server| Finding::for_node(Cause::OtherAddress, server.node_id, fact))
+        .map(|server| Finding::for_node(Cause::OtherAddress, server.node_id, description))
         .collect()
 }
 

@@ -164,7 +164,7 @@ impl Inputs {
         self.confirmed_assumptions.push(name.to_owned());
         self.check
             .faults
-            .retain(|fault| !fault.is_dismissed_by(name));
+            .retain(|finding| !finding.is_dismissed_by(name));
     }
 
     fn is_dismissed(&self, finding: &Finding) -> bool {
@@ -173,7 +173,7 @@ impl Inputs {
             .any(|name| finding.is_dismissed_by(name))
     }
 
-    /// A finding about controllers that are not voters. `None` if the input has other faults, or the operator confirmed the observers.
+    /// A finding about controllers that are not voters. `None` if the input has other errors (`check.faults`), or the operator confirmed the observers.
     pub(crate) fn observers_finding(
         &self,
         plan: &Plan,
@@ -219,9 +219,9 @@ impl Inputs {
         let isolated = self.nodes_with(|node| node.is_container && node.assumed.is_empty());
         check.add_connections(plan, self.plans[0].nodes.len(), &isolated);
         let unknown_hosts = self.nodes.values().flat_map(|node| &node.unknown_hosts);
-        check
-            .faults
-            .extend(host_names::finding(unknown_hosts).filter(|fault| !self.is_dismissed(fault)));
+        check.faults.extend(
+            host_names::finding(unknown_hosts).filter(|finding| !self.is_dismissed(finding)),
+        );
         let parts: BTreeSet<&str> = self
             .nodes
             .values()
@@ -236,10 +236,10 @@ impl Inputs {
                 .filter(|server| server.has_role(ProcessRole::Controller));
             let (unverified, verified): (Vec<_>, Vec<_>) =
                 controllers.partition(|server| uncertain.contains(&server.node_id));
-            let decides_leader = !unverified.is_empty() && verified.len() <= unverified.len();
+            let is_needed_for_quorum = !unverified.is_empty() && verified.len() <= unverified.len();
             check.assumptions.push(Assumption::Deployment {
                 what,
-                decides_leader,
+                decides_leader: is_needed_for_quorum,
             });
         }
         // For mismatched cluster ids, advise setting the variable: each new container is formatted again, so edited files would not last.

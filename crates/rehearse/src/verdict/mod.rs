@@ -120,7 +120,7 @@ impl<'a> Verdict<'a> {
             .unmet_reason(requirement)
             .filter(|_| self.results().count() > 0 || requirement != Requirement::NoLoss);
         let violates = |problem: &&Problem| match (requirement, &problem.kind) {
-            (_, Kind::Assumption(assumption)) => assumption.decides_leader(),
+            (_, Kind::Assumption(assumption)) => assumption.is_needed_for_quorum(),
             (_, Kind::Unmet(..)) => false,
             // The runs may not show the effect of a wrong address or a damaged file.
             (_, Kind::Fault(finding))

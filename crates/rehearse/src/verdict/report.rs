@@ -44,7 +44,8 @@ pub(crate) struct MessagesReport {
 struct AssumptionReport {
     kind: &'static str,
     text: String,
-    decides_leader: bool,
+    #[serde(rename = "decides_leader")]
+    is_needed_for_quorum: bool,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -163,7 +164,7 @@ impl Verdict<'_> {
         let assumptions = self.assumptions().map(|assumption| AssumptionReport {
             kind: assumption.name(),
             text: assumption.to_string(),
-            decides_leader: assumption.decides_leader(),
+            is_needed_for_quorum: assumption.is_needed_for_quorum(),
         });
         let not_checked = self.not_checked.iter().map(|part| UncheckedReport {
             kind: part.name(),

@@ -87,6 +87,13 @@ pub struct Statement {
     pub demand: Spanned<ExpectedOutcome>,
 }
 
+impl Statement {
+    /// The outcome that the `try` or `refused` prefix, or its absence, expects.
+    pub fn expected_outcome(&self) -> ExpectedOutcome {
+        self.demand.value
+    }
+}
+
 /// The expected outcome of a statement's command.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]

@@ -63,10 +63,10 @@ fn a_torn_power_loss_can_keep_any_prefix() {
         assert_eq!(files, replay.files_below("/d"));
         let (name, content) = files[0].clone();
         assert!(b"onetwo".starts_with(&content) && content.len() >= 3);
-        assert!(name == "b" || files.len() == 1, "c is newer than b");
+        assert!(name == "b" || files.len() == 1, "c needs the rename");
         outcomes.insert((name, content.len(), files.len()));
         torn.power_loss();
-        assert_eq!(torn.files_below("/d"), files, "all that stayed is durable");
+        assert_eq!(torn.files_below("/d"), files, "surviving data is durable");
     }
     assert_eq!(outcomes.len(), 4 * 3);
 }

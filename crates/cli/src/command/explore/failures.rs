@@ -196,9 +196,9 @@ fn shrink_failure(
     });
     let shrunk = violation.and_then(|violation| {
         let stop_at = if args.has_jars() {
-            engine::TrialEnd::at_signature(violation)
+            engine::ViolationFilter::at_signature(violation)
         } else {
-            engine::TrialEnd::at(violation)
+            engine::ViolationFilter::at(violation)
         };
         let shrunk = shrinker.run(&replay.scenario, &InputFiles::new(), (stop_at, &bugs));
         shrunk.ok()

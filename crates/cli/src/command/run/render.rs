@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use engine::describe::{counted, escape_unprintable, shell};
 use engine::judge::{Checks, Status, describe_causes};
-use engine::observer::{ActivationRow, JournalEvent};
+use engine::observer::ActivationRow;
 use engine::playback::Mismatch;
 use files::problems::render;
 use files::scenarios::ScenarioText;
@@ -406,7 +406,7 @@ fn print_seed_warnings(console: &mut Console, report: &RunReport) -> Result<(), 
     Ok(())
 }
 
-/// Prints the last events that led to the first violation, preceded by the latest scenario commands (`Acted`) from earlier in the chain.
+/// Prints the last events that led to the first violation, preceded by the latest scenario commands from earlier in the chain.
 fn print_causal_chain(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let lines = report.cause_lines();
     let tail_start = lines.len().saturating_sub(MAX_CAUSAL_EVENTS);
@@ -414,7 +414,7 @@ fn print_causal_chain(console: &mut Console, report: &RunReport) -> Result<(), C
         let events = counted(report.outcome.events, "event");
         writeln!(console.out, "  what led to it, out of {events}:")?;
     }
-    let is_command = |i: &usize| matches!(report.causal_chain[*i].what, JournalEvent::Acted(_));
+    let is_command = |i: &usize| report.causal_chain[*i].what.as_command().is_some();
     let commands: Vec<usize> = (0..tail_start)
         .rev()
         .filter(is_command)

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use campaign::jobs::Jobs;
-use engine::TrialEnd;
+use engine::ViolationFilter;
 use engine::playback::Options;
 use scenario::{Problem, Scenario};
 use search::{
@@ -46,7 +46,7 @@ impl Shrinker<'_> {
         &self,
         scenario: &Scenario,
         loaded: &InputFiles,
-        (target, bugs): (TrialEnd, &[&str]),
+        (target, bugs): (ViolationFilter, &[&str]),
     ) -> Result<Option<ShrunkScenario>, Problem> {
         let shrunk = self.with_progress(|find_first| {
             shrink_until(scenario, target, loaded, find_first, self.max_events)

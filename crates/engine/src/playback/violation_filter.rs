@@ -1,46 +1,46 @@
-//! The stop condition of a trial, which is a run that ends at its first matching violation.
+//! A filter for violations. A trial is a run that stops at the first violation that matches its filter.
 
 use determinism::Digest;
 use invariants::{Violation, signature};
 use node::ExitReason;
 
-/// The violation that ends a trial, even if the scenario expects it.
+/// Selects violations, including those that the scenario expects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum TrialEnd {
+pub enum ViolationFilter {
     AnyViolation,
     /// A violation of this invariant. If a reason is given, the violation must be an exit for that reason.
     Violation(&'static str, Option<ExitReason>),
-    /// No violation ends the trial.
-    EndOfScenario,
+    /// Matches nothing, so a trial runs to the end of the scenario.
+    Nothing,
     /// A violation of this invariant whose [`signature`] has this digest.
     Signature(&'static str, u64),
 }
 
-impl TrialEnd {
-    /// Stops at a violation with the same invariant and exit reason as `violation`.
+impl ViolationFilter {
+    /// Matches a violation with the same invariant and exit reason as `violation`.
     pub fn at(violation: &Violation) -> Self {
-        TrialEnd::Violation(violation.id, violation.breach.exit_reason())
+        ViolationFilter::Violation(violation.id, violation.breach.exit_reason())
     }
 
     /// Like [`Self::at`], but the violation must also have the same [`signature`].
     pub fn at_signature(violation: &Violation) -> Self {
         let mut digest = Digest::new();
         digest.write_bytes(signature(violation).as_bytes());
-        TrialEnd::Signature(violation.id, digest.value())
+        ViolationFilter::Signature(violation.id, digest.value())
     }
 
-    /// Whether this violation ends the trial.
+    /// Whether the filter selects this violation.
     pub fn matches(self, violation: &Violation) -> bool {
         match self {
-            TrialEnd::AnyViolation => true,
-            TrialEnd::Violation(id, exit) => {
+            ViolationFilter::AnyViolation => true,
+            ViolationFilter::Violation(id, exit) => {
                 id == violation.id && (exit.is_none() || exit == violation.breach.exit_reason())
             }
-            TrialEnd::Signature(id, _) => {
+            ViolationFilter::Signature(id, _) => {
                 id == violation.id && self == Self::at_signature(violation)
             }
-            TrialEnd::EndOfScenario => false,
+            ViolationFilter::Nothing => false,
         }
     }
 }
