@@ -125,9 +125,9 @@ skips! {
     StrandedNode, "LIVE-3/stranded-node", ["LIVE-3"],
         "LIVE-3 does not wait for a node that knows no voter, or lacks a feature level.";
     VoterChange, "LIVE-1/voter-change", ["LIVE-1"],
-        "LIVE-1 does not wait for a change of the voters if a node may never find the leader, or for a new address up to 4.0.";
+        "LIVE-1 skips a voter change if a node may be unable to find the leader. On Kafka 4.0 and older, it also skips address updates.";
     Promptness, "LIVE-4/not-promised", ["LIVE-4"],
-        "LIVE-4 needs the high watermark in fetches, or three voters for a handover.";
+        "LIVE-4 checks commits only if fetch requests carry the high watermark, and handovers only with at least three voters.";
     StableLeader, "LDR-3/no-pre-vote", ["LDR-3"],
         "LDR-3 needs pre-vote on every node.";
     Liveness, "LIVE-1/outside-fault-model", ["LIVE-1", "LDR-3", "LIVE-2", "LIVE-3", "LIVE-4"],

@@ -137,7 +137,8 @@ impl Reports {
 
 fn is_unhashed(exit: &Exit) -> bool {
     is_unhashed_exit(exit.reason, &exit.preconditions)
-        // Damage makes an exit unhashed, except `Election` and `Content`: outside `unhashed_nodes`, only an ignored fsync causes those.
+        // An exit after disk damage is left out of the run hash, unless an ignored fsync caused the damage. `Election` and `Content`
+        // imply that cause here, because nodes whose files were altered in another way are already in `unhashed_nodes`.
         || exit.damage.iter().any(|damage| !matches!(damage, Damage::Election | Damage::Content))
         || exit.reason == ExitReason::BrokerRegistration
         || (exit.reason == ExitReason::LevelTooOld && exit.has_too_new_level)

@@ -301,7 +301,7 @@ fn a_converted_scenario_has_the_same_run_and_passes() {
         let expected_outcomes: Vec<_> = scenario
             .statements()
             .skip(2)
-            .map(|statement| statement.expected_outcome())
+            .map(scenario::Statement::expected_outcome)
             .collect();
         // `start all` is refused for only one of its nodes, so it gets `try`.
         assert_eq!(
