@@ -24,7 +24,8 @@ fn invalid_arguments() {
     session.run(&["rehearse", "-c", "x", "--on", "4.9"]);
     session.run(&["man", "rehears"]);
     session.run(&["matrix", "--json", "--csv"]);
-    assert_snapshot("mistakes", session.finish());
+    // Only a build with the WebAssembly simulator lists `playground`.
+    assert_snapshot("mistakes", session.finish().replace("playground, ", ""));
 }
 
 #[test]
