@@ -23,6 +23,16 @@ impl Workdir {
         self.command(arguments).output().unwrap()
     }
 
+    pub(crate) fn shell(&self, script: &str) {
+        let mut shell = Command::new("sh");
+        let output = shell
+            .args(["-ec", script])
+            .current_dir(self.path())
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{script}: {output:?}");
+    }
+
     #[track_caller]
     pub(crate) fn run_ok(&self, arguments: &str) -> Output {
         let output = self.run(arguments);

@@ -136,12 +136,15 @@ fn leftover_log_procedure(inventory: &Inventory, log: &StoredLog) -> Option<Reco
     let configured = inventory
         .logs_in_use()
         .find(|other| other.node == log.node)?;
-    let why = format!("the log in {} holds all of it", configured.dir);
-    (configured.end >= log.end
-        && crate::inventory::Relation::of(configured, log)
-            .fork
-            .is_none())
-    .then(|| move_away(log.node, &log.folder(), &why))
+    let relation = crate::inventory::Relation::of(configured, log);
+    let comparison = if relation.is_prefix() {
+        "holds all of it"
+    } else {
+        "is at least as long, but may lack some of its records"
+    };
+    let why = format!("the log in {} {comparison}", configured.dir);
+    (configured.end >= log.end && relation.fork.is_none())
+        .then(|| move_away(log.node, &log.folder(), &why))
 }
 
 fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Vec<Finding> {

@@ -13,7 +13,7 @@ mod recorded;
 mod replicas;
 
 use std::fs;
-use std::process::{Command, Output};
+use std::process::Output;
 
 use serde_json::Value;
 
@@ -113,11 +113,6 @@ impl Incident {
     }
 
     fn shell(&self, script: &str) {
-        let output = Command::new("sh")
-            .args(["-ec", script])
-            .current_dir(self.0.path())
-            .output()
-            .unwrap();
-        assert!(output.status.success(), "{script}: {output:?}");
+        self.0.shell(script);
     }
 }
