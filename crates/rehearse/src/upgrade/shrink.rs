@@ -3,7 +3,7 @@ use std::collections::BTreeSet;
 use records::NodeId;
 
 use super::path::{Checkpoints, Path};
-use crate::{PhaseFault, Step};
+use crate::{PhaseFault, RollOrder, Step};
 
 impl Path {
     /// Repeatedly replaces the path with the first [simpler](Self::simpler) one for which `fails` is true, until none fails.
@@ -76,7 +76,14 @@ impl Path {
             entry.trouble = entry.trouble.take().filter(still_applies);
             if let Step::Restart(changes, _) | Step::Roll(changes, _) = &mut entry.step {
                 changes.releases.retain(|id, _| remaining.contains(id));
+                changes.configs.retain(|id, _| remaining.contains(id));
+            }
+            if let Step::Roll(_, RollOrder::Given(order)) = &mut entry.step {
+                order.retain(|id| remaining.contains(id));
             }
         }
+        self.steps_mut().retain(
+            |entry| !matches!(&entry.step, Step::Roll(_, RollOrder::Given(order)) if order.is_empty()),
+        );
     }
 }

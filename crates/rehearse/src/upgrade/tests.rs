@@ -1,8 +1,9 @@
 use engine::playback::{self, Options};
+use records::NodeId;
 use scenario::parse;
 
 use super::{OutcomeKind, Path, PathStep, Scope, Table, UnsupportedOperation, run};
-use crate::Step;
+use crate::{NodeChanges, RollOrder, Step};
 
 #[test]
 fn an_exported_scenario_replays_with_the_same_hash() {
@@ -31,6 +32,20 @@ fn simpler_paths_are_smaller_and_stay_supported() {
             assert!(text_len(&simpler) <= text_len(&path), "{simpler} of {path}");
         }
     }
+}
+
+#[test]
+fn simpler_paths_do_not_roll_removed_nodes() {
+    let mut path = Path::generate(1, Scope::Supported);
+    (path.voters, path.observers) = (3, 0);
+    let roll = |order: &[NodeId]| PathStep {
+        step: Step::Roll(NodeChanges::default(), RollOrder::Given(order.to_vec())),
+        trouble: None,
+    };
+    let nodes = path.nodes();
+    *path.steps_mut() = vec![roll(&nodes), roll(&nodes[2..])];
+    let simpler = path.simpler().into_iter().find(|path| path.voters == 1);
+    assert_eq!(simpler.unwrap().steps(), [roll(&nodes[..1])]);
 }
 
 #[test]
