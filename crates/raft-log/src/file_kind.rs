@@ -1,5 +1,10 @@
 //! Recognizes the files of a controller's directories by their names or their content.
 
+use bytes::Bytes;
+use records::control::ControlRecord;
+
+use crate::batch::read_batches;
+
 /// The kinds of files in a controller's directories.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FileKind {
@@ -94,12 +99,13 @@ impl FileKind {
 
     /// The kind of a file without a known name, recognized by its first bytes.
     pub fn from_content(content: &[u8]) -> FileKind {
-        // A batch header has 61 bytes. Byte 16 is the magic, and byte 22 has the control bit. A checkpoint begins
-        // with a control batch at offset 0. So does the first segment of a log, which is therefore reported as a checkpoint too.
+        // A batch header has 61 bytes. Byte 16 is the magic, and byte 22 has the control bit. Both a checkpoint and the first
+        // segment of a log begin with a control batch at offset 0, but only a log has a leader change record.
         let is_batch = content.get(16) == Some(&2) && content.len() >= 61;
         if is_batch {
             let is_control = content[22] & 0x20 != 0;
-            return if is_control && content.starts_with(&0_i64.to_be_bytes()) {
+            let is_first = content.starts_with(&0_i64.to_be_bytes());
+            return if is_control && is_first && !starts_with_leader_change(content) {
                 FileKind::Checkpoint
             } else {
                 FileKind::Segment
@@ -122,9 +128,20 @@ impl FileKind {
     }
 }
 
+fn starts_with_leader_change(content: &[u8]) -> bool {
+    // The first batch of a log has a few small records, and the file can be large.
+    let head = Bytes::copy_from_slice(&content[..content.len().min(1 << 16)]);
+    let batch = read_batches("", &head, 0).next().and_then(Result::ok);
+    let records = batch.and_then(|batch| batch.shared_control_records().ok());
+    records.is_some_and(|records| matches!(records[..], [ControlRecord::LeaderChange(_), ..]))
+}
+
 #[cfg(test)]
 mod tests {
+    use records::control::{LeaderChangeMessage, SnapshotHeaderRecord};
+
     use super::*;
+    use crate::batch::BatchBuilder;
 
     #[test]
     fn files_are_recognized_by_name() {
@@ -161,5 +178,14 @@ mod tests {
         assert_eq!(FileKind::from_content(b"node.id=1\n"), FileKind::Properties);
         assert_eq!(FileKind::from_content(b"\x7fELF\xff"), FileKind::Unknown);
         assert_eq!(FileKind::from_content(b""), FileKind::Unknown);
+        let kind_starting_with = |record: ControlRecord| {
+            let mut batch = BatchBuilder::control(0, 1, 0);
+            batch.append_control(&record).unwrap();
+            FileKind::from_content(batch.finish().bytes())
+        };
+        let leader_change = LeaderChangeMessage::default().into();
+        assert_eq!(kind_starting_with(leader_change), FileKind::Segment);
+        let header = SnapshotHeaderRecord::default().into();
+        assert_eq!(kind_starting_with(header), FileKind::Checkpoint);
     }
 }
