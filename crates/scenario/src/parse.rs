@@ -18,6 +18,11 @@ use crate::{Problem, Span, Spanned};
 
 /// Parses a scenario. It stops at the first error.
 pub fn parse(text: &str) -> Result<Scenario, Problem> {
+    // Such a file would be one line, in which the first comment hides all later commands.
+    if let Some(at) = text.trim_end().find('\r').filter(|_| !text.contains('\n')) {
+        let problem = Problem::new(at..at + 1, "the lines of this file end with CR alone");
+        return Err(problem.with_suggestion("save it with LF or CRLF line endings"));
+    }
     check_version(text)?;
     let mut lines = source_lines(text).into_iter().peekable();
     let body = parse_body(&mut lines, &[])?;

@@ -169,6 +169,12 @@ fn an_unknown_bug_is_rejected() {
 }
 
 #[test]
+fn carriage_returns_alone_do_not_end_lines() {
+    let problem = parse("controllers 1 # one\rexpect leader\r").unwrap_err();
+    assert_eq!(problem.span, 19..20);
+}
+
+#[test]
 fn malformed_input_does_not_panic() {
     for text in [
         "\"",
