@@ -2,6 +2,7 @@
 //! (`4.4:…/controller/ControllerResult.java`, `errors/EventHandlerExceptionInfo.java`).
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use records::digest_text::Text as _;
 use records::metadata::VersionedRecord;
@@ -67,7 +68,7 @@ pub(crate) enum WriteFailure {
     /// This node is no longer the Raft leader. The controller renounces leadership, without reporting a fault.
     NotLeader,
     /// A periodic task failed. The controller reports a non-fatal fault, and runs the task again later.
-    TaskFailed(String),
+    TaskFailed(PeriodicTask, Box<WriteFailure>),
     /// An unexpected error. The controller reports a non-fatal fault, and renounces leadership.
     Unexpected(String),
 }
@@ -76,16 +77,17 @@ impl WriteFailure {
     pub(crate) fn causes_failover(&self) -> bool {
         matches!(self, WriteFailure::NotLeader | WriteFailure::Unexpected(_))
     }
+}
 
-    /// Converts any failure to `TaskFailed`, so that it causes no failover. Recorded test output depends on this exact wording.
-    pub(crate) fn into_task_failure(self, task: PeriodicTask) -> Self {
-        let cause = match self {
-            Self::NotController | Self::NotLeader => "NotController".to_owned(),
-            Self::Refused(error) => format!("Refused({error})"),
-            Self::TaskFailed(text) => text,
-            Self::Unexpected(text) => format!("Unexpected({})", text.to_text()),
-        };
-        Self::TaskFailed(format!("{}: {cause}", task.name()))
+/// Describes the failure as the cause of a failed task. Stored transcripts contain this wording.
+impl fmt::Display for WriteFailure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NotController | Self::NotLeader => f.write_str("NotController"),
+            Self::Refused(error) => write!(f, "Refused({error})"),
+            Self::TaskFailed(task, cause) => write!(f, "{}: {cause}", task.name()),
+            Self::Unexpected(text) => write!(f, "Unexpected({})", text.to_text()),
+        }
     }
 }
 
@@ -145,8 +147,10 @@ mod tests {
     use super::{PeriodicTask, WriteFailure};
 
     #[test]
-    fn an_expected_failure_of_a_task_is_wrapped_too() {
-        let failure = WriteFailure::NotLeader.into_task_failure(PeriodicTask::ElectUnclean);
-        assert!(matches!(failure, WriteFailure::TaskFailed(_)));
+    fn a_failed_task_causes_no_failover() {
+        let cause = WriteFailure::NotLeader;
+        assert!(cause.causes_failover());
+        let failure = WriteFailure::TaskFailed(PeriodicTask::ElectUnclean, cause.into());
+        assert!(!failure.causes_failover());
     }
 }

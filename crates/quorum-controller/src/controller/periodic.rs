@@ -69,7 +69,8 @@ impl Controller {
                 if let Some(delay) = delay {
                     self.schedule(task, now + delay);
                 }
-                let (records, _) = outcome.map_err(|failure| failure.into_task_failure(task))?;
+                let (records, _) =
+                    outcome.map_err(|cause| WriteFailure::TaskFailed(task, cause.into()))?;
                 Ok(ControllerResult::splittable(records))
             }
             PeriodicTasks::DeferredEvents => {

@@ -393,7 +393,12 @@ impl Controller {
                 active: raft.leader_and_epoch().leader,
             },
             WriteFailure::Refused(error) => error.clone(),
-            WriteFailure::TaskFailed(text) | WriteFailure::Unexpected(text) => {
+            WriteFailure::TaskFailed(..) => {
+                // No client waits for a task, and its failure causes no failover.
+                self.record_non_fatal_fault(event.name(), failure.to_string());
+                return Ok(());
+            }
+            WriteFailure::Unexpected(text) => {
                 self.record_non_fatal_fault(event.name(), text.clone());
                 RequestError::Unknown(text.clone())
             }
