@@ -24,8 +24,10 @@ fn invalid_arguments() {
     session.run(&["rehearse", "-c", "x", "--on", "4.9"]);
     session.run(&["man", "rehears"]);
     session.run(&["matrix", "--json", "--csv"]);
-    // Only a build with the WebAssembly simulator lists `playground`.
-    assert_snapshot("mistakes", session.finish().replace("playground, ", ""));
+    let output = session.finish();
+    let has_simulator = option_env!("KRAFTSIM_PAGE_SIMULATOR").is_some();
+    assert_eq!(output.contains("playground, "), has_simulator);
+    assert_snapshot("mistakes", output.replace("playground, ", ""));
 }
 
 #[test]
