@@ -22,8 +22,8 @@ pub struct CrashOverlaps {
 }
 
 impl CrashOverlaps {
-    /// The step in which the machine's process crashed at a disk operation; `None` if it did not. The first call records the step.
-    fn crash_step(&mut self, machine: &Machine) -> Option<u64> {
+    /// If the machine's process has crashed at a disk operation, records the step in which that was first seen, and returns it.
+    fn record_crash(&mut self, machine: &Machine) -> Option<u64> {
         machine
             .down_reason()
             .filter(|reason| reason.crashed_at_disk())?;
@@ -36,7 +36,7 @@ impl CrashOverlaps {
     }
 
     pub(super) fn on_command(&mut self, machine: &Machine, now: Time) {
-        if let Some(step) = self.crash_step(machine) {
+        if let Some(step) = self.record_crash(machine) {
             self.blocked_commands.insert((machine.id(), now), step);
         }
     }
@@ -46,9 +46,8 @@ impl CrashOverlaps {
     }
 
     pub(super) fn on_event(&mut self, machine: &Machine, now: Time) {
-        if self.crash_step(machine).is_some()
-            && self.stopping.remove(&(machine.id(), machine.starts()))
-        {
+        let has_crashed = self.record_crash(machine).is_some();
+        if has_crashed && self.stopping.remove(&(machine.id(), machine.starts())) {
             self.in_shutdown.insert((machine.id(), now));
         }
     }

@@ -91,7 +91,7 @@ impl Clients {
         (request, delay)
     }
 
-    /// Picks a recently requested topic, which may not exist. `None` before the first topic is requested.
+    /// Picks one of the four topics requested before the latest, or the only one. It may not exist. `None` before the first request.
     fn pick_topic(&mut self) -> Option<Spanned<String>> {
         let first = self.topic_count.saturating_sub(5);
         let number = self.rng.range(first + 1, self.topic_count.max(first + 1));

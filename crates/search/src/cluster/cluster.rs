@@ -88,10 +88,7 @@ impl Cluster {
         invariant: Option<&str>,
     ) -> Option<Time> {
         let (condition, start) = (condition.into(), self.run.now());
-        let result = self
-            .run
-            .wait(&condition, timeout, invariant, &mut self.director);
-        let is_met = result.is_ok_and(|result| result.is_ok());
+        let is_met = self.wait_unrecorded(&condition, timeout, invariant);
         let command = Timing::RunUntil(condition, timeout, else_clause(invariant));
         self.director.record(command.into());
         is_met.then(|| self.run.now().since(start))
@@ -100,8 +97,7 @@ impl Cluster {
     /// Waits until a condition holds, and returns whether it does. A timeout is not a failure, neither here nor in the recorded script.
     pub(crate) fn try_wait(&mut self, condition: impl Into<Condition>, timeout: Time) -> bool {
         let (condition, start) = (condition.into(), self.run.now());
-        let result = self.run.wait(&condition, timeout, None, &mut self.director);
-        let is_met = matches!(result, Ok(Ok(())));
+        let is_met = self.wait_unrecorded(&condition, timeout, None);
         let command = if is_met {
             Timing::RunUntil(condition, timeout, None)
         } else {
@@ -109,6 +105,16 @@ impl Cluster {
         };
         self.director.record(command.into());
         is_met
+    }
+
+    fn wait_unrecorded(
+        &mut self,
+        until: &Condition,
+        timeout: Time,
+        invariant: Option<&str>,
+    ) -> bool {
+        let result = self.run.wait(until, timeout, invariant, &mut self.director);
+        matches!(result, Ok(Ok(())))
     }
 
     /// Advances time by `duration`. If the condition stops holding meanwhile, `invariant` is violated.
