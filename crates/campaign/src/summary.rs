@@ -56,6 +56,7 @@ pub struct Summary {
     /// The number of seeds with each accepted known cause.
     #[serde(default)]
     pub excused: Counts<String>,
+    /// The number of seeds that skipped each check.
     #[serde(default)]
     pub skipped: Counts<String>,
     #[serde(default)]

@@ -61,6 +61,7 @@ pub enum Via {
 }
 
 impl Via {
+    /// Not a symbolic link.
     pub const DIRECT: Self = Self::Name;
 }
 

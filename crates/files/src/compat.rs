@@ -25,7 +25,7 @@ use crate::new_folder::WriteError;
 pub use crate::new_folder::{discard_partial_file as not_completed, write_error as not_written};
 pub use crate::parsed::parse_with_files as with_files;
 pub use crate::recorded::{
-    ExpectedType as Expected, external_records as given, resolve_placeholders as filled_in,
+    ExpectedType as Expected, replayable_records as given, resolve_placeholders as filled_in,
 };
 pub use crate::scenarios::find_one as one;
 pub use crate::system_draws::SystemEntropy as SystemDraws;

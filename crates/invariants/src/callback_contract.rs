@@ -15,7 +15,7 @@ impl<const K: u8> Checker for CallbackContract<K> {
     };
     const STATEMENT: &str = match K {
         1 => {
-            "Each listener receives at most one snapshot or bootstrap load per jump, and then commits without \
+            "A listener skips offsets only by loading one snapshot or bootstrap file, and then receives commits without \
                 gaps; it learns that it leads an epoch only after it has passed the start offset of this epoch."
         }
         2 => {

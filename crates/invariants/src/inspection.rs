@@ -97,7 +97,7 @@ pub struct Exit {
     /// Whether the committed log or the node's files have a feature level that is too new for the node's release.
     pub has_too_new_level: bool,
     /// Whether the quorum was unavailable so recently that the process had no time to retry.
-    pub had_outage: bool,
+    pub had_recent_outage: bool,
     pub preconditions: BTreeSet<Precondition>,
 }
 

@@ -20,10 +20,10 @@ pub(super) struct Partitions {
     /// Whether the run has used a release that elects the last known leader at its registration, while it is still fenced.
     elects_fenced: bool,
     /// Whether the run has used a release in which a broker keeps its leaderships when it re-registers while unfenced.
-    keeps_leaders: bool,
+    reregistration_keeps_leadership: bool,
     /// The brokers that re-registered while unfenced on such a release. They count as unfenced while their new registration is fenced.
     replaced_brokers: BTreeSet<i32>,
-    /// The number of states that were accepted only because of `elects_fenced` or `keeps_leaders`.
+    /// The number of states that were accepted only because of `elects_fenced` or `reregistration_keeps_leadership`.
     pub(super) tolerated_states: usize,
     last_image: Option<(i64, MetadataImage)>,
 }
@@ -43,7 +43,8 @@ impl Checker for Partitions {
         {
             let rules = &view.rules.replication;
             self.elects_fenced |= rules.last_known_leader == LastKnownLeader::EvenIfFenced;
-            self.keeps_leaders |= rules.new_incarnation == NewIncarnation::UncleanWithElrRecords;
+            self.reregistration_keeps_leadership |=
+                rules.new_incarnation == NewIncarnation::UncleanWithElrRecords;
         }
         match *event {
             Observed::BrokerStarted { .. } => self.has_brokers = true,
@@ -88,8 +89,9 @@ impl Partitions {
                 .broker(NodeId(id))
                 .map(|broker| broker.broker_epoch)
         };
-        let is_replaced =
-            |id: &&i32| self.keeps_leaders && epoch(before, **id) < epoch(after, **id);
+        let is_replaced = |id: &&i32| {
+            self.reregistration_keeps_leadership && epoch(before, **id) < epoch(after, **id)
+        };
         self.replaced_brokers
             .extend(unfenced_before.iter().filter(is_replaced));
         self.replaced_brokers

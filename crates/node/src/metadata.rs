@@ -84,7 +84,7 @@ impl PublishedFeatures {
 }
 
 impl Metadata {
-    pub(crate) fn next_registration_at(&self) -> Option<Time> {
+    pub(crate) fn registration_thread_next_at(&self) -> Option<Time> {
         let broker = self.broker.as_deref().and_then(Broker::next_at);
         let registrar = self.registrar.as_ref().and_then(Registrar::next_at);
         registrar.into_iter().chain(broker).min()

@@ -138,7 +138,7 @@ impl Node {
                 let next_at = controller.and_then(Controller::next_event_at);
                 next_at.unwrap_or(Time::MAX)
             }
-            Thread::Registration => self.metadata_next_at(Metadata::next_registration_at),
+            Thread::Registration => self.metadata_next_at(Metadata::registration_thread_next_at),
             Thread::Snapshots => self.metadata_next_at(|metadata| metadata.snapshots.next_at()),
         }
     }

@@ -12,6 +12,10 @@ pub enum Step {
     Omitted,
 }
 
+impl Step {
+    pub const PERFORMED: Self = Self::Done;
+}
+
 /// Why a file could not be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
@@ -81,7 +85,7 @@ pub fn replace(
     content: &Bytes,
     cleanup: TempFileCleanup,
 ) -> Result<(), DiskError> {
-    replace_with_optional_sync(disk, path, content, cleanup, Step::Done)
+    replace_with_optional_sync(disk, path, content, cleanup, Step::PERFORMED)
 }
 
 /// Like [`replace`], but can skip the sync of the new file, which may then be empty after a power loss (KAFKA-16541).
@@ -95,7 +99,7 @@ pub(crate) fn replace_with_optional_sync(
     let temporary = format!("{path}.tmp");
     disk.create(&temporary)?;
     disk.append(&temporary, content)?;
-    if sync == Step::Done {
+    if sync == Step::PERFORMED {
         disk.sync(&temporary)?;
     }
     match rename_over(disk, &temporary, path) {

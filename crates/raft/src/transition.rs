@@ -77,6 +77,7 @@ impl Replica {
         let fetch_timeout_ms = i64::from(self.shared.config.fetch_timeout_ms);
         let update_voter_period_ms = match self.shared.rules.raft.update_voter {
             UpdateVoter::WhenOutOfDate => fetch_timeout_ms * 3,
+            // With kraft.version 0, these releases also send the update once to every leader.
             UpdateVoter::AlsoToEveryLeader => fetch_timeout_ms,
         };
         State::Follower(Follower {
@@ -299,7 +300,7 @@ impl Replica {
         self.check_voter("Candidate")?;
         let attempts = match (&self.role, self.shared.rules.raft.pre_vote) {
             (State::Prospective(state), _) => state.attempts,
-            (_, PreVote::Asked) => {
+            (_, PreVote::ENABLED) => {
                 return Err(self.transition_error("Candidate", "without a pre-vote"));
             }
             (State::Leader(_), PreVote::Absent) => {

@@ -41,7 +41,7 @@ impl StepAudit {
     pub(crate) fn after_step(&mut self, cluster: &mut Cluster, is_last_step: bool) {
         cluster.audit();
         if is_last_step && cluster.run.active().is_some() {
-            // Cover the config changes of enabling eligible leader replicas, which few paths do. Older controllers reject the request.
+            // Few paths enable eligible leader replicas, so enable them here to cover the config changes. Older controllers reject it.
             self.upgrade_brokers(cluster);
             let [feature, level] = ["eligible.leader.replicas.version", "1"]
                 .map(|word| Spanned::unspanned(word.to_owned()));

@@ -321,6 +321,10 @@ behaviours! {
     }
 }
 
+impl PreVote {
+    pub const ENABLED: Self = Self::Asked;
+}
+
 rules! {
     /// Rules of raft.
     RaftRules, "raft" {

@@ -212,7 +212,8 @@ fn a_failed_registration_is_excused_only_by_an_outage_or_a_wrong_cluster_id() {
         assert_eq!(justifications(&summary), [justification], "{commands}");
         let last_skip = summary.skipped.iter().rfind(|skip| **skip != Skip::Spin);
         assert_eq!(last_skip.copied(), skip, "{commands}");
-        assert_eq!(summary.exits.len(), usize::from(justification.is_none()));
+        let exit_violations = &summary.exits;
+        assert_eq!(exit_violations.len(), usize::from(justification.is_none()));
     }
 }
 
@@ -275,13 +276,14 @@ fn a_voter_may_repeat_its_vote_after_its_log_has_grown() {
     let recipe = Recipe {
         voters: vec![5],
         faults_for_ms: (90_000, 180_000),
-        longest_pause_ms: 20_000,
+        longest_pause_ms: 20_000, // Between two faults.
         clients: true,
         faults: ["crash", "stop", "isolation"]
             .map(|kind| (kind.to_owned(), 1))
             .into(),
         most_observers: 0,
         quorum: None,
+        // No extra snapshots, disk faults, faults timed to elections, or admin changes.
         small_checkpoints: 0,
         disk_mishaps: 0,
         at_activations: false,

@@ -28,7 +28,6 @@ mod cause;
 #[doc(hidden)]
 pub mod cluster;
 mod compat;
-mod delta_bugs;
 #[cfg(test)]
 mod evidence_tests;
 pub mod exhaust;
@@ -38,6 +37,7 @@ mod failure;
 mod fewer_nodes;
 mod judge;
 mod known_bugs;
+mod metadata_delta_bugs;
 mod removable;
 mod script;
 mod shrink;
@@ -52,11 +52,11 @@ pub use attribution::{
     Evidence, Rerunnable, attribute, bugs_that_exit_first, causes, is_independent_of_mutants,
 };
 pub use cause::cause_of_violation;
-pub use delta_bugs::DELTA_BUGS;
 pub use engine::playback::InputFiles;
 pub use expectation::{ShrunkExpectation, shrink_expectation};
 pub use failure::Failure;
 pub use known_bugs::{causes_of_violation, known_bugs, known_causes, named_causes, triage};
+pub use metadata_delta_bugs::METADATA_DELTA_BUGS;
 pub use shrink::{
     DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, find_sequentially, shrink, shrink_violation,
 };

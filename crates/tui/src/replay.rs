@@ -102,7 +102,7 @@ impl Replay {
     }
 
     /// Whether the stop is listed while network messages are hidden. Disk operations are hidden along with them.
-    pub(super) fn has_non_network_events(&self, stop: usize) -> bool {
+    pub(super) fn is_shown_without_trace(&self, stop: usize) -> bool {
         let entries = self.entries(stop);
         entries.is_empty() || entries.iter().any(|entry| importance(entry) > 0)
     }

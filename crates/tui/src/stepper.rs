@@ -92,7 +92,7 @@ impl Stepper {
     }
 
     pub(super) fn is_visible(&self, stop: usize) -> bool {
-        self.shows_network_messages || self.replay.has_non_network_events(stop)
+        self.shows_network_messages || self.replay.is_shown_without_trace(stop)
     }
 
     pub(super) fn later_stops(&self) -> impl Iterator<Item = usize> {

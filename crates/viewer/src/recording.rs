@@ -263,7 +263,7 @@ fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Resul
 
 fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
     let mut judgement = run.outcome.judgement.clone();
-    // Attributing violations to known bugs takes several reruns, which is too slow with real directories.
+    // Attributing violations to known bugs takes several reruns, which is too slow if the scenario loads files.
     if run.loaded.is_empty() {
         let inputs = ScenarioInputs::new(run.scenario, run.options, run.loaded);
         for status in [judge::Status::Failed, judge::Status::Expected] {

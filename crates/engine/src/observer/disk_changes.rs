@@ -24,7 +24,7 @@ pub(super) struct DiskChanges {
     damage: BTreeMap<NodeId, BTreeSet<Damage>>,
     /// The original content and damage of each disk that changed since its last process ran. A later command can undo the change.
     originals: BTreeMap<NodeId, (SimDisk, BTreeSet<Damage>)>,
-    /// The stopped nodes whose disks a command touched, and whose observed state has not been reset since.
+    /// The stopped nodes whose disks a command touched, even if no byte changed, and whose observed state has not been reset since.
     pub(super) touched_nodes: BTreeSet<NodeId>,
     /// The stopped nodes whose disks have changed.
     pub(super) changed_nodes: BTreeSet<NodeId>,

@@ -96,7 +96,7 @@ impl Results {
             has_too_new_level: broker
                 .rules()
                 .is_some_and(|rules| has_unsupported_level(&levels, rules)),
-            had_outage: self.had_recent_outage(now, broker.id()),
+            had_recent_outage: self.had_recent_outage(now, broker.id()),
             preconditions: BTreeSet::new(),
         }
     }
@@ -150,7 +150,7 @@ impl MachineObserver<'_> {
             has_too_new_level: levels
                 .iter()
                 .any(|levels| has_unsupported_level(levels, rules)),
-            had_outage: self.results.had_recent_outage(self.now, self.id),
+            had_recent_outage: self.results.had_recent_outage(self.now, self.id),
             preconditions: self.preconditions(state, &levels),
         };
         self.results.record_exit(self.now, self.id, &exit);

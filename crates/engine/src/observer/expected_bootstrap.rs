@@ -88,10 +88,11 @@ fn allowed_bootstraps(machine: &Machine) -> Vec<ExpectedBootstrap> {
     let zero_checkpoint_records = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
     let legacy_file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     let has_legacy = machine.disk().peek(&legacy_file).is_some();
-    let has_precedence = !has_legacy || rules.bootstrap.both_files != BothFiles::LegacyFile;
+    let zero_checkpoint_has_precedence =
+        !has_legacy || rules.bootstrap.both_files != BothFiles::LegacyFile;
     // Without a legacy file, expect the zero checkpoint if the unmodified release reads it, even if a rule override turns that off.
     let uses_zero_checkpoint = !zero_checkpoint_records.is_empty()
-        && has_precedence
+        && zero_checkpoint_has_precedence
         && (reads_zero_checkpoint(rules)
             || !has_legacy && reads_zero_checkpoint(&rules.release.rules()));
     let mut sources = Vec::new();

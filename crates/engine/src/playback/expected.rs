@@ -33,7 +33,7 @@ impl ScenarioAgent {
         }
     }
 
-    /// Whether the run has a violation that matches `filter`, which stops a trial run.
+    /// Whether the run has a violation that matches `filter`. A trial run stops at such a violation.
     pub(super) fn meets_stop_condition(&self, filter: ViolationFilter, run: &Run) -> bool {
         self.violations(run)
             .any(|(violation, _)| filter.matches(violation))

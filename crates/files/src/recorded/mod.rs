@@ -32,7 +32,7 @@ pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
             continue;
         }
         let mut bytes = Vec::new();
-        for template in external_records(batch) {
+        for template in replayable_records(batch) {
             let resolved_json = resolve_placeholders(template, &document["volatile"]);
             let frame =
                 record(&resolved_json).map_err(|error| format!("offset {offset}: {error}"))?;
@@ -51,7 +51,7 @@ pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
 }
 
 /// The records of a batch, except controller registrations, which every controller writes itself.
-pub fn external_records(batch: &Value) -> impl Iterator<Item = &Value> {
+pub fn replayable_records(batch: &Value) -> impl Iterator<Item = &Value> {
     let records = batch["records"].as_array().into_iter().flatten();
     records.filter(|record| record["type"] != CONTROLLER_REGISTRATION_TYPE)
 }

@@ -33,7 +33,7 @@ pub(crate) fn justification(exit: &Exit) -> Option<ExitJustification> {
         _ if exit.damage.iter().any(|damage| can_cause(*damage, exit)) => {
             Some(ExitJustification::DiskFault)
         }
-        ExitReason::BrokerRegistration if exit.had_outage => Some(ExitJustification::Outage),
+        ExitReason::BrokerRegistration if exit.had_recent_outage => Some(ExitJustification::Outage),
         _ => None,
     }
 }
@@ -120,7 +120,7 @@ mod tests {
             is_refused_start: false,
             damage: [].into(),
             has_too_new_level: false,
-            had_outage: false,
+            had_recent_outage: false,
             preconditions: [].into(),
         }
     }

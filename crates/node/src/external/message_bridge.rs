@@ -370,7 +370,7 @@ impl MessageBridge {
         Ok(())
     }
 
-    pub(super) fn next_registration_at(&self) -> Time {
+    pub(super) fn registration_thread_next_at(&self) -> Time {
         self.registration.next_at().unwrap_or(Time::MAX)
     }
 

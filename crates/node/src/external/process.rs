@@ -294,7 +294,7 @@ impl Process for ExternalNode {
         let due = self.reported.state.next_at[thread as usize];
         match thread {
             _ if !self.inputs[thread as usize].is_empty() => Time::ZERO,
-            Thread::Registration => due.min(self.bridge.next_registration_at()),
+            Thread::Registration => due.min(self.bridge.registration_thread_next_at()),
             _ => due,
         }
     }

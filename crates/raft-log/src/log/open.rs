@@ -165,7 +165,7 @@ impl MetadataLog {
             let valid_bytes = segment.size();
             let lost_bytes = reader.remaining().len() as u64;
             // Truncate the invalid tail, unless an injected bug disables this step.
-            if self.config.steps.cut_torn_ends == Step::Done {
+            if self.config.steps.cut_torn_ends == Step::PERFORMED {
                 disk.truncate(&path, valid_bytes)?;
             }
             self.recovery.push(RecoveryStep::TruncatedSegment {
@@ -202,7 +202,7 @@ impl MetadataLog {
     }
 
     fn reconcile_epochs(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
-        if self.config.steps.complete_epochs == Step::Done {
+        if self.config.steps.complete_epochs == Step::PERFORMED {
             self.rebuild_missing_epochs();
         }
         let _ = self.epochs.truncate_from_end(self.end_offset);
@@ -275,7 +275,7 @@ impl MetadataLog {
             }
         }
         let (start_offset, latest) = (self.start_offset, self.snapshots.last().copied());
-        if self.config.steps.require_first_snapshot == Step::Done
+        if self.config.steps.require_first_snapshot == Step::PERFORMED
             && start_offset > 0
             && latest.is_none_or(|id| id.offset < start_offset)
         {

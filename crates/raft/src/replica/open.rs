@@ -172,7 +172,7 @@ fn safety_steps(rules: &Rules) -> SafetySteps {
         if is_omitted {
             Step::Omitted
         } else {
-            Step::Done
+            Step::PERFORMED
         }
     };
     let step = |rule: Safeguard| omit_if(!rule.is_present());

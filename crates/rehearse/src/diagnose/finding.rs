@@ -184,6 +184,10 @@ impl RecoveryProcedure {
         &self.words
     }
 
+    pub(super) fn initial_release(&self) -> Option<Release> {
+        self.first
+    }
+
     pub(super) fn only_if(mut self, condition: impl Into<String>) -> Self {
         self.only_if = Some(condition.into());
         self

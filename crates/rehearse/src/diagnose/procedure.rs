@@ -28,6 +28,7 @@ pub enum ProcedureKind {
     /// `kafka-storage format --ignore-formatted`
     FormatMissing,
     RewriteMetaProperties,
+    /// Moves a damaged or leftover file out of the log directory.
     MoveAside,
     CopyLog,
     /// Raises a feature level, which may be irreversible.
@@ -92,8 +93,9 @@ impl RecoveryProcedure {
             .edits
             .iter()
             .any(|edit| matches!(edit, Edit::Move { .. }));
+        let has_precondition = self.only_if.is_some();
         let edits = self.edits.iter().map(|edit| match edit {
-            Edit::Set { key, .. } if key == VOTERS && self.only_if.is_some() => Kind::ShrinkQuorum,
+            Edit::Set { key, .. } if key == VOTERS && has_precondition => Kind::ShrinkQuorum,
             Edit::Set { .. } => Kind::ChangeConfig,
             Edit::KeepStopped(_) => Kind::ShrinkQuorum,
             Edit::StartLast(_) => Kind::StartLater,
@@ -112,8 +114,7 @@ impl RecoveryProcedure {
             .iter()
             .any(|step| matches!(step, Step::UpdateFeature { .. }));
         let others = [
-            // `first` overrides the release of the first start.
-            self.first.map(|_| Kind::ChangeRelease),
+            self.initial_release().map(|_| Kind::ChangeRelease),
             raises_feature.then_some(Kind::RaiseFeature),
             self.created.first().map(|_| Kind::RecreateVoters),
         ];
@@ -128,11 +129,13 @@ impl RecoveryProcedure {
         let plan = self.applied_to(plan);
         let all = plan.node_ids();
         let edited = self.edits.iter().flat_map(Edit::nodes);
-        let ids = all.filter(|_| self.first.is_some()).chain(edited);
+        let ids = all
+            .filter(|_| self.initial_release().is_some())
+            .chain(edited);
         ids.map(|id| plan.renumbered(id)).collect()
     }
 
-    /// Whether a node takes part in the first election with the log that it has now.
+    /// Whether a node takes part in the first election with the log that it has now, or with less of it.
     pub fn votes_with_current_log(&self, id: NodeId) -> bool {
         let mut node_edits = self.edits.iter().filter(|edit| edit.nodes().contains(&id));
         node_edits.all(|edit| match edit {

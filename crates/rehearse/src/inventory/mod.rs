@@ -157,7 +157,7 @@ impl Inventory {
             expected.extend(contents.expected(history.forked_at, plan.clock_ms));
         }
         partitions.unlisted = folders::unlisted(&folders, &partitions);
-        partitions.lacks_metadata = obligation::lacks_voter(plan, &voters);
+        partitions.is_voter_missing = obligation::lacks_voter(plan, &voters);
         partitions.absent_brokers = registered_brokers(&expected);
         for node in &plan.nodes {
             partitions.absent_brokers.remove(&node.id());

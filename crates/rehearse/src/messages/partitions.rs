@@ -59,7 +59,7 @@ pub(crate) struct Partitions {
     /// The node and name of each folder whose partition is unknown to the metadata, and was not deleted either.
     pub(crate) unlisted: Vec<(NodeId, String)>,
     /// Whether a voter is missing from the input. Its log may have partitions or leaders that the other logs lack.
-    pub(crate) lacks_metadata: bool,
+    pub(crate) is_voter_missing: bool,
     /// Whether the directories were copied while the cluster was running.
     is_live: bool,
 }
@@ -109,13 +109,13 @@ impl Partitions {
             .iter()
             .filter_map(|(node, _)| Some((mismatched_disk_owner(node)?, node.id())));
         let misplaced: BTreeMap<NodeId, NodeId> = owners.collect();
-        let original_id = |id| misplaced.get(&id).copied().unwrap_or(id);
+        let holder_of = |id| misplaced.get(&id).copied().unwrap_or(id);
         // A broker fetches its own registration before it serves, so a log that ends earlier suggests a restored disk.
         let epochs = metadata
             .broker_epochs
             .iter()
-            .map(|(id, epoch)| (original_id(*id), *epoch));
-        let older = epochs.filter(|(id, epoch)| {
+            .map(|(id, epoch)| (holder_of(*id), *epoch));
+        let outdated_logs = epochs.filter(|(id, epoch)| {
             let end = metadata.log_ends.get(id);
             end.is_some_and(|end| (1..=*epoch).contains(end))
         });
@@ -133,7 +133,7 @@ impl Partitions {
             not_copied: without_partitions
                 .filter(|_| with_partitions.is_empty())
                 .collect(),
-            with_outdated_log: older.map(|(id, _)| id).collect(),
+            with_outdated_log: outdated_logs.map(|(id, _)| id).collect(),
             shutdowns,
             all: by_name.into_values().collect(),
             anomalies,
@@ -152,21 +152,22 @@ impl Partitions {
     }
 
     fn mark_restored(&mut self) {
-        let (mut distrusted, mut older) = (self.with_outdated_log.clone(), BTreeSet::new());
+        let (mut distrusted, mut possibly_restored) =
+            (self.with_outdated_log.clone(), BTreeSet::new());
         for partition in &self.all {
             for node in partition.lagging_nodes() {
                 if partition.is_electable(node) {
                     distrusted.insert(node);
                 } else if self.shutdown(node) != Shutdown::Clean {
                     // A clean shutdown marker with the latest broker epoch would show that the broker was stopped early, not restored.
-                    older.insert(node);
+                    possibly_restored.insert(node);
                 }
             }
         }
         for partition in &mut self.all {
             partition.mark_in_sync(&distrusted);
         }
-        self.restored = &distrusted | &older;
+        self.restored = &distrusted | &possibly_restored;
     }
 
     pub(super) fn shutdown(&self, node: NodeId) -> Shutdown {
@@ -176,8 +177,8 @@ impl Partitions {
             .unwrap_or(Shutdown::Unclean)
     }
 
-    /// Assumes a clean shutdown, and writes its marker, for each broker in an ELR that has neither a marker nor lock files. The
-    /// messages that depend on this assumption are reported as unknown.
+    /// Assumes a clean shutdown, and writes its marker, for each broker in an ELR that has neither a marker nor lock files.
+    /// If the survival of a partition's records depends on this assumption, it is reported as unknown.
     pub(crate) fn assume_clean_shutdowns(&self, plan: &mut Plan) {
         for node in &mut plan.nodes {
             let id = node.id();
@@ -356,7 +357,7 @@ impl Partitions {
         names
     }
 
-    /// The folders of replicas with a hole whose records another replica has: node and path.
+    /// The folders of replicas with an offset gap that another replica can fill: node and path.
     pub(crate) fn replicas_with_holes(&self) -> Vec<(NodeId, String)> {
         let folders = self.all.iter().flat_map(|partition| {
             let has_copy = move |hole| partition.on_disk.iter().any(|other| other.log.holds(&hole));

@@ -34,7 +34,7 @@ pub(super) fn remove_unverifiable(
             lossy.contains(name)
         });
     }
-    if partitions.lacks_metadata {
+    if partitions.is_voter_missing {
         // A voter is not in the input. Newly formatted voters could outvote it, although it may have the only copy of a committed record.
         let is_broker_only = |id: &NodeId| {
             let node = inputs.plans[0].node(*id);

@@ -36,7 +36,7 @@ impl Path {
         (state, unsupported)
     }
 
-    /// Every unsupported operation on the path, with the number of its phase.
+    /// Every unsupported operation on the path, with the number of its phase (0 is the initial start).
     pub(super) fn unsupported_operations(&self) -> Vec<(usize, UnsupportedOperation)> {
         let mut state = ExpectedState::formatted(self);
         let first = state.start(self.start.release);

@@ -118,7 +118,7 @@ impl Inputs {
             let planned_nodes = || plans[0].nodes.iter();
             let mut voters =
                 planned_nodes().flat_map(|node| NodeFacts::of_planned(node).voter_ids());
-            Arc::make_mut(&mut inventory.partitions).lacks_metadata |=
+            Arc::make_mut(&mut inventory.partitions).is_voter_missing |=
                 voters.any(|id| planned_nodes().all(|node| node.id() != id));
         }
         for plan in &mut plans {

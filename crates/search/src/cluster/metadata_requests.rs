@@ -75,8 +75,8 @@ impl<'a> MetadataRequests<'a> {
     pub(crate) const KINDS: u64 = 16;
     /// The request kind that creates or deletes a topic.
     pub(crate) const TOPIC: u64 = 3;
-    /// The kinds of requests that admin clients send, as opposed to brokers.
-    pub(crate) const ADMIN_KINDS: [u64; 7] = [3, 4, 10, 11, 12, 13, 14];
+    /// The kinds for a cluster that has broker processes: topics, new partitions, configs, ACLs, quotas, credentials and producer ids.
+    pub(crate) const KINDS_WITH_BROKER_PROCESSES: [u64; 7] = [3, 4, 10, 11, 12, 13, 14];
     pub(crate) const PLAIN_HEARTBEAT: u64 = Self::KINDS - 1;
 
     pub(crate) fn generate(&mut self, kind: u64) -> ClientAction {

@@ -17,7 +17,7 @@ use super::{
 use crate::cluster::{
     Administration, Cluster, ClusterShape, FaultPlan, FaultTiming, Faults, Supervision,
 };
-use crate::delta_bugs;
+use crate::metadata_delta_bugs;
 
 /// The maximum time between the first and the last process start.
 const START_SPREAD_MS: u64 = 3_000;
@@ -134,21 +134,21 @@ impl Exploration {
     /// Runs one seed. The same seed always gives the same outcome.
     pub fn run_seed(&self, seed: u64) -> SeedOutcome {
         let mut outcome = self.run(seed);
-        if !outcome.script.iter().any(delta_bugs::is_deletion) {
+        if !outcome.script.iter().any(metadata_delta_bugs::is_deletion) {
             // Only deleting a topic or a SCRAM user triggers the `MetadataDelta` bugs, so drop the lines that disable them.
             outcome
                 .script
-                .retain(|command| !delta_bugs::is_removal(command));
-        } else if !self.disabled_delta_bugs().is_empty() {
+                .retain(|command| !metadata_delta_bugs::is_removal(command));
+        } else if !self.disabled_metadata_delta_bugs().is_empty() {
             outcome.skip(invariants::Skip::DeltaBugs);
         }
         outcome
     }
 
-    fn disabled_delta_bugs(&self) -> Vec<String> {
+    fn disabled_metadata_delta_bugs(&self) -> Vec<String> {
         match self.source {
             RunSource::Profile(Profile::Limits) => Vec::new(),
-            _ => delta_bugs::bugs_to_disable(&self.rules, &self.bugs),
+            _ => metadata_delta_bugs::bugs_to_disable(&self.rules, &self.bugs),
         }
     }
 
@@ -244,7 +244,7 @@ impl Exploration {
     ) -> ClusterShape {
         let overrides = (self.selection.quorum.or(quorum), self.selection.voters);
         let mut bugs = self.bugs.clone();
-        bugs.without.extend(self.disabled_delta_bugs());
+        bugs.without.extend(self.disabled_metadata_delta_bugs());
         let mut shape = ClusterShape::random(seed, voter_counts, (&self.rules, &bugs), overrides);
         shape.horizon = self.horizon;
         shape.world_seed = seed.wrapping_add(self.schedule.unwrap_or(0) << 32);

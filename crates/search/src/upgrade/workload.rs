@@ -79,7 +79,7 @@ pub(super) fn random_request(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
     let kind = if run.spec().brokers.is_empty() {
         rng.below(MetadataRequests::KINDS)
     } else {
-        *rng.pick(&MetadataRequests::ADMIN_KINDS)?
+        *rng.pick(&MetadataRequests::KINDS_WITH_BROKER_PROCESSES)?
     };
     Some(MetadataRequests { rng, image }.generate(kind))
 }

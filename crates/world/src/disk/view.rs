@@ -95,7 +95,7 @@ impl SimDisk {
         Some(file.written.read_at(at, u64::MAX))
     }
 
-    /// Returns the file at `path` if appends to it and syncs of it are the only changes after [operation](Self::operations)
+    /// Returns the file at `path` if the disk's only changes are appends and syncs of that file after [operation](Self::operations)
     /// count `since`. Returns `None` if there were no changes, other changes, or if the history is incomplete.
     pub fn only_appended_to(&self, path: &str, since: u64) -> Option<FileView<'_>> {
         let mut changes = self.changes.since(since)?.peekable();

@@ -37,11 +37,11 @@ impl ExploreArgs {
         }
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
         let injected = self.override_args().injected_bugs().iter().copied();
-        // `DELTA_BUGS` lists known bugs that are off by default, except in upgrade paths and the `limits` profile.
-        let enables_delta_bugs =
+        // `METADATA_DELTA_BUGS` lists known bugs that are off by default, except in upgrade paths and the `limits` profile.
+        let includes_all_bugs =
             self.runs_upgrade_paths() || self.profile == ProfileKind::Faults(Profile::Limits);
         injected
-            .filter(|id| enables_delta_bugs || !search::DELTA_BUGS.contains(id))
+            .filter(|id| includes_all_bugs || !search::METADATA_DELTA_BUGS.contains(id))
             .filter(|id| KnownBug::named(id).is_ok_and(is_in_all))
             .collect()
     }

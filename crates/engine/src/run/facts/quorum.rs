@@ -56,6 +56,7 @@ impl Run {
         let is_ready = self.processes().any(|node| {
             let committed = || {
                 let Some(controller) = node.model().and_then(node::Node::controller) else {
+                    // The controller of a real Kafka process cannot be inspected.
                     return Some(node.image());
                 };
                 let offsets = controller.offsets();

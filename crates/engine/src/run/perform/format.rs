@@ -76,7 +76,7 @@ impl Run {
             };
             self.report_disk_change(id, before, change);
             if let Some(version) = formatted_version.filter(|_| is_controller) {
-                self.report_format(id, format, version, &rules);
+                self.report_formatted_disk(id, format, version, &rules);
             }
             if is_controller {
                 self.check_format(id, format, &rules, result_to_check);

@@ -61,7 +61,7 @@ impl Run {
         self.observer.inspect(now, id, &inspection);
     }
 
-    pub(super) fn report_format(
+    pub(super) fn report_formatted_disk(
         &mut self,
         id: NodeId,
         format: &Format,

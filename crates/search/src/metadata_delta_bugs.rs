@@ -1,4 +1,4 @@
-//! Handles the *delta bugs*: known bugs that depend on which records share a `MetadataDelta`. Most runs with clients would trigger one,
+//! Handles the known bugs that depend on which records share a `MetadataDelta`. Most runs with clients would trigger one,
 //! so every fault profile except `limits` disables them by default.
 
 use engine::run::BugOverrides;
@@ -7,7 +7,7 @@ use scenario::action::{ClientAction, Declaration, MetadataRequest};
 use scenario::{Action, Command};
 
 /// The known bugs that are disabled in every fault profile except `limits`, unless the user requests them.
-pub const DELTA_BUGS: [&str; 3] = [
+pub const METADATA_DELTA_BUGS: [&str; 3] = [
     "CONFIG-OF-A-DELETED-TOPIC",
     "LOST-SCRAM-USERS",
     "KAFKA-19497",
@@ -21,7 +21,7 @@ pub(crate) fn bugs_to_disable(rules: &[Rules], bugs: &BugOverrides) -> Vec<Strin
         let is_injected = bugs.with.iter().any(|bug| Rules::known_bug(bug) == Ok(id));
         !has_jars && !is_injected && active_bugs.any(|bug| bug.id == *id)
     };
-    DELTA_BUGS
+    METADATA_DELTA_BUGS
         .into_iter()
         .filter(should_disable)
         .map(str::to_owned)
@@ -44,5 +44,5 @@ pub(crate) fn is_deletion(command: &Command) -> bool {
 
 /// Whether the command is a `without` line that disables a delta bug. A scenario with such a line cannot run on real Kafka jars.
 pub(crate) fn is_removal(command: &Command) -> bool {
-    matches!(command, Command::Declaration(Declaration::Without(id)) if DELTA_BUGS.contains(&id.value.as_str()))
+    matches!(command, Command::Declaration(Declaration::Without(id)) if METADATA_DELTA_BUGS.contains(&id.value.as_str()))
 }
