@@ -180,20 +180,14 @@ fn violation_json(violation: &Violation, known_bugs: Option<&[&str]>) -> Value {
 #[cfg(test)]
 mod tests {
     use records::control::LeaderChangeMessage;
-    use records::metadata::{FeatureLevelRecord, UserScramCredentialRecord};
+    use records::metadata::{UserScramCredentialRecord, feature_record};
     use serde_json::json;
 
     use super::*;
 
     #[test]
     fn a_record_uses_kafka_type_and_field_names() {
-        let name = "metadata.version".to_owned();
-        let level = FeatureLevelRecord {
-            name,
-            feature_level: 21,
-            ..Default::default()
-        };
-        let printed = record(&VersionedRecord::new(0, level), Secrets::Shown);
+        let printed = record(&feature_record("metadata.version", 21), Secrets::Shown);
         let expected = json!({
             "type": "FEATURE_LEVEL_RECORD",
             "version": 0,

@@ -9,7 +9,7 @@ use records::metadata::{ConfigRecord, VersionedRecord};
 use releases::Release;
 
 use crate::admin_model::{Request, Response, Server};
-use crate::testing::{data, feature_level, metadata_version, voters};
+use crate::testing::{data, metadata_version, voters};
 use crate::{Invariants, Observation, Observed, Symptom};
 
 /// Feeds observations to all invariants, including the strict ones. Its methods return the symptom of the first LIN-2 violation.
@@ -58,7 +58,7 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
             is_upgrade: true,
             is_dry_run: false,
         };
-        let level = feature_level("eligible.leader.replicas.version", 1);
+        let level = image::feature_record("eligible.leader.replicas.version", 1);
         let written = [written, &[level]].concat();
         harness.observe(
             1,

@@ -10,7 +10,7 @@ use records::metadata::{
 
 use super::logs::Logs;
 use super::observation::AdminChange;
-pub(super) use super::test_images::{feature_level, metadata_version, replay};
+pub(super) use super::test_images::{metadata_version, replay};
 use super::{Checker, Context, Coverage, Observation, Observed};
 
 pub(super) fn begin() -> VersionedRecord {

@@ -174,9 +174,7 @@ impl VersionsAllowed {
 #[cfg(test)]
 mod tests {
     use super::{Coverage, Observed, VersionsAllowed};
-    use crate::testing::{
-        Harness, abort, begin, data, feature_level, metadata_version, no_op, voters,
-    };
+    use crate::testing::{Harness, abort, begin, data, metadata_version, no_op, voters};
 
     #[test]
     fn a_record_that_needs_a_newer_metadata_version_is_rejected() {
@@ -196,7 +194,7 @@ mod tests {
     #[test]
     fn an_abort_reverts_the_feature_levels() {
         let (mut checker, mut coverage) = (VersionsAllowed::default(), Coverage::default());
-        for record in [begin(), feature_level("group.version", 9), abort()] {
+        for record in [begin(), image::feature_record("group.version", 9), abort()] {
             checker.check_record(0, &record, &mut coverage).unwrap();
         }
         assert!(checker.levels.is_empty());

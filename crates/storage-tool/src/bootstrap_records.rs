@@ -1,7 +1,7 @@
 //! Builds the feature level records with which a new cluster is bootstrapped.
 
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
-use records::metadata::{FeatureLevelRecord, VersionedRecord};
+use records::metadata::{VersionedRecord, feature_record};
 
 use crate::levels::Levels;
 
@@ -15,17 +15,8 @@ pub(crate) fn from_levels(levels: &Levels) -> Vec<VersionedRecord> {
     version
         .into_iter()
         .chain(others)
-        .map(|(name, level)| feature_level(name, *level))
+        .map(|(name, level)| feature_record(name, *level))
         .collect()
-}
-
-fn feature_level(name: &str, level: i16) -> VersionedRecord {
-    let record = FeatureLevelRecord {
-        name: name.to_owned(),
-        feature_level: level,
-        ..FeatureLevelRecord::default()
-    };
-    VersionedRecord::new(0, record)
 }
 
 #[cfg(test)]
@@ -44,8 +35,8 @@ mod tests {
         assert_eq!(
             from_levels(&levels),
             [
-                feature_level("metadata.version", 21),
-                feature_level("group.version", 1)
+                feature_record("metadata.version", 21),
+                feature_record("group.version", 1)
             ]
         );
     }

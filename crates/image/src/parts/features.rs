@@ -12,6 +12,8 @@ use releases::mutant;
 
 use crate::{ApplyError, Dialect, entry_hash};
 
+pub use records::metadata::feature_record;
+
 /// The finalized level of every feature, and before Kafka 4.0 the state of the migration from `ZooKeeper`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FeaturesImage {
@@ -130,16 +132,6 @@ impl FeaturesImage {
             out.push(feature_record(name, *level));
         }
     }
-}
-
-/// The record that finalizes a feature level.
-pub fn feature_record(name: &str, level: i16) -> VersionedRecord {
-    let record = FeatureLevelRecord {
-        name: name.to_owned(),
-        feature_level: level,
-        ..Default::default()
-    };
-    VersionedRecord::new(0, record)
 }
 
 /// The metadata.version with this level; an error if it is not in the release's `features`.

@@ -83,7 +83,7 @@ impl RecordView {
 
 #[cfg(test)]
 mod tests {
-    use records::metadata::{FeatureLevelRecord, VersionedRecord};
+    use records::metadata::feature_record;
 
     use super::*;
     use crate::batch::BatchBuilder;
@@ -92,15 +92,8 @@ mod tests {
     fn the_fields_and_the_values_fill_the_batch() {
         let mut builder = BatchBuilder::data(7, 3, 1_700_000_000_000);
         for feature_level in [21, 22] {
-            let name = "metadata.version".to_owned();
-            let record = FeatureLevelRecord {
-                name,
-                feature_level,
-                ..Default::default()
-            };
-            builder
-                .append_data(&VersionedRecord::new(0, record))
-                .unwrap();
+            let record = feature_record("metadata.version", feature_level);
+            builder.append_data(&record).unwrap();
         }
         let batch = builder.finish();
         let header = batch.header_fields();

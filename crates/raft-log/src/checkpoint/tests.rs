@@ -2,22 +2,14 @@ use bytes::Bytes;
 use disk::{Disk, MemDisk};
 use records::OffsetAndEpoch;
 use records::control::{ControlRecord, KRaftVersionRecord};
-use records::metadata::{FeatureLevelRecord, NoOpRecord, VersionedRecord};
+use records::metadata::{NoOpRecord, VersionedRecord, feature_record};
 
 use super::*;
 use crate::Damage;
 use crate::batch::{Batch, BatchBuilder, MAX_BATCH_SIZE_BYTES};
 
 pub(crate) fn metadata_version(level: i16) -> VersionedRecord {
-    let name = "metadata.version".to_owned();
-    VersionedRecord::new(
-        0,
-        FeatureLevelRecord {
-            name,
-            feature_level: level,
-            ..Default::default()
-        },
-    )
+    feature_record("metadata.version", level)
 }
 
 /// A checkpoint with one data record. With `KRaftRecords::Absent`, it has 249 bytes, and its batches begin at bytes 0, 83 and 174.

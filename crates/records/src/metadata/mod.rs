@@ -32,5 +32,5 @@ pub use security::{
 pub use topic::{
     ClearElrRecord, PartitionChangeRecord, PartitionRecord, RemoveTopicRecord, TopicRecord,
 };
-pub use versioned_record::{RECORD_BUFFER_CAPACITY, RecordBody, VersionedRecord};
+pub use versioned_record::{RECORD_BUFFER_CAPACITY, RecordBody, VersionedRecord, feature_record};
 pub use versions::{record_version_for, valid_versions};

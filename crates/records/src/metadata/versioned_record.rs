@@ -1,6 +1,6 @@
 //! [`VersionedRecord`]: a record with the version of its schema.
 
-use super::{MetadataRecord, RecordKind};
+use super::{FeatureLevelRecord, MetadataRecord, RecordKind};
 use crate::visit::Visitor;
 use crate::wire::{Described, FieldTrace, Layout, Path, Reader, write_uvarint};
 use crate::{DecodeError, EncodeError};
@@ -116,4 +116,14 @@ impl VersionedRecord {
     pub fn accept(&self, visitor: &mut dyn Visitor) {
         self.record.accept(self.version, visitor);
     }
+}
+
+/// The record that finalizes a feature level.
+pub fn feature_record(name: &str, level: i16) -> VersionedRecord {
+    let record = FeatureLevelRecord {
+        name: name.to_owned(),
+        feature_level: level,
+        ..Default::default()
+    };
+    VersionedRecord::new(0, record)
 }
