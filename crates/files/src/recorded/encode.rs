@@ -5,6 +5,7 @@ use std::fmt;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use records::metadata::RecordKind;
+use records::wire::write_uvarint;
 use records::{FieldKind, FieldSchema, StructSchema, Uuid};
 use serde_json::Value;
 
@@ -203,12 +204,4 @@ fn write_value(
         FieldKind::Struct(schema) => write_struct(schema, value, version, out)?,
     }
     Ok(())
-}
-
-fn write_uvarint(out: &mut Vec<u8>, mut value: u32) {
-    while value >= 0x80 {
-        out.push(value as u8 | 0x80);
-        value >>= 7;
-    }
-    out.push(value as u8);
 }

@@ -39,4 +39,4 @@ pub use schema::{Exposure, FieldKind, FieldSchema, StructSchema};
 pub use tagged_fields::{TaggedField, TaggedFields, TaggedWriter, read_tagged, write_tagged};
 pub use trace::FieldTrace;
 pub use wire_type::{Described, EachStruct, Element, NullableWire, Wire};
-pub(crate) use writer::write_uvarint;
+pub use writer::write_uvarint;

@@ -3,7 +3,8 @@
 use super::Encoding;
 use crate::error::EncodeError;
 
-pub(crate) fn write_uvarint(out: &mut Vec<u8>, mut value: u32) {
+/// Appends `value` as an unsigned varint.
+pub fn write_uvarint(out: &mut Vec<u8>, mut value: u32) {
     while value >= 0x80 {
         out.push(value as u8 | 0x80);
         value >>= 7;
