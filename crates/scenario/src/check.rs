@@ -220,23 +220,7 @@ impl Checker {
             }
             _ => {}
         }
-        let is_header_only = matches!(
-            declaration,
-            Declaration::Controllers(_)
-                | Declaration::Observers(_)
-                | Declaration::Brokers(_)
-                | Declaration::Seed(_)
-                | Declaration::FormatSeed(_)
-                | Declaration::Quorum(_)
-                | Declaration::Clock(_)
-                | Declaration::RandomDelays
-                | Declaration::SmallAppends(_)
-                | Declaration::Wire(_)
-                | Declaration::ConnectionErrors
-                | Declaration::Strict
-                | Declaration::Pedantic
-                | Declaration::Version(_)
-        );
+        let is_header_only = declaration.is_header_only();
         let kind = std::mem::discriminant(declaration);
         let must_be_unique = is_header_only && !matches!(declaration, Declaration::Observers(_));
         if (must_be_unique || matches!(declaration, Declaration::Title(_)))

@@ -77,20 +77,12 @@ impl<'l, 's> Session<'l, 's> {
 
     fn execute_statement(&mut self, statement: &Statement) -> Result<(), Problem> {
         // These declarations cannot be applied, because the cluster was already created from the header.
-        if let Command::Declaration(
-            Declaration::Observers(_)
-            | Declaration::Brokers(_)
-            | Declaration::Clock(_)
-            | Declaration::SmallAppends(_)
-            | Declaration::Wire(_)
-            | Declaration::ConnectionErrors
-            | Declaration::Strict
-            | Declaration::Pedantic
-            | Declaration::Seed(_)
-            | Declaration::FormatSeed(_)
-            | Declaration::Quorum(_)
-            | Declaration::RandomDelays,
-        ) = statement.command.value
+        if let Command::Declaration(declaration) = &statement.command.value
+            && declaration.is_header_only()
+            && !matches!(
+                declaration,
+                Declaration::Controllers(_) | Declaration::Version(_)
+            )
         {
             let problem = Problem::new(
                 statement.command.span.clone(),

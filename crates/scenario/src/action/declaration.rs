@@ -60,6 +60,30 @@ pub enum Declaration {
     Version(u32),
 }
 
+impl Declaration {
+    /// Whether this must precede the first command that does something.
+    #[doc(hidden)]
+    pub fn is_header_only(&self) -> bool {
+        matches!(
+            self,
+            Declaration::Controllers(_)
+                | Declaration::Observers(_)
+                | Declaration::Brokers(_)
+                | Declaration::Seed(_)
+                | Declaration::FormatSeed(_)
+                | Declaration::Quorum(_)
+                | Declaration::Clock(_)
+                | Declaration::RandomDelays
+                | Declaration::SmallAppends(_)
+                | Declaration::Wire(_)
+                | Declaration::ConnectionErrors
+                | Declaration::Strict
+                | Declaration::Pedantic
+                | Declaration::Version(_)
+        )
+    }
+}
+
 /// How nodes discover the voter set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum QuorumKind {
