@@ -136,6 +136,12 @@ impl<'a> NodeView<'a> {
         }
     }
 
+    /// Whether the metadata loader has caught up. Just after the controller becomes active, it is still behind.
+    #[doc(hidden)]
+    pub fn has_loaded(self) -> bool {
+        self.loader().is_some_and(|loader| !loader.is_catching_up)
+    }
+
     /// The modelled process; `None` if it is external.
     #[inline]
     pub fn model(self) -> Option<&'a Node> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::run::Run;
-use node::{ExitReason, NodeView};
+use node::ExitReason;
 use quorum_controller::request::ResourceKind;
 use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
@@ -100,7 +100,7 @@ impl<'a> Auditor<'a> {
         let former_leaders = processes.filter(|node| node.is_active());
         let last_leader = || former_leaders.max_by_key(|node| node.epoch());
         let leader = run.active_process().or_else(last_leader);
-        let Some(leader) = leader.filter(|leader| has_loaded(*leader)) else {
+        let Some(leader) = leader.filter(|leader| leader.has_loaded()) else {
             return Audit::default();
         };
         // Only the first leader is compared with the input logs. Later phases compare the logs before and after the phase.
@@ -207,11 +207,6 @@ fn min_isr_broker(entity: &Entity) -> Option<&str> {
         }
         _ => None,
     }
-}
-
-/// Whether the metadata loader has caught up. Just after the controller becomes active, it is still behind.
-fn has_loaded(node: NodeView<'_>) -> bool {
-    node.loader().is_some_and(|loader| !loader.is_catching_up)
 }
 
 /// The records of the logs in `before` that the leader now lacks or, without a leader, that their own node has truncated.

@@ -5,7 +5,7 @@ use scenario::condition::{Count, PartitionState};
 use world::Machine;
 
 use super::truth::NO_ACTIVE;
-use super::{Reason, Truth, check_count, has_loaded};
+use super::{Reason, Truth, check_count};
 use crate::run::{PartitionStates, Run};
 
 impl Run {
@@ -62,7 +62,7 @@ impl Run {
         reason: &mut Reason<'_>,
     ) -> Truth {
         let loaded = self.active_process().ok_or(NO_ACTIVE).and_then(|node| {
-            has_loaded(node).then_some(node).ok_or(Truth::Unknown(
+            node.has_loaded().then_some(node).ok_or(Truth::Unknown(
                 "the active controller has not loaded the metadata yet",
             ))
         });

@@ -392,10 +392,6 @@ fn check_count(
     value.map_or_else(|unknown| unknown, |value| expected.matches(value).into())
 }
 
-fn has_loaded(node: NodeView<'_>) -> bool {
-    node.loader().is_some_and(|loader| !loader.is_catching_up)
-}
-
 fn is_running(machine: &Machine, reason: &mut Reason<'_>) -> bool {
     let down = machine.down_reason();
     reason.describe(|| down.map_or_else(String::new, ToString::to_string));
@@ -426,7 +422,7 @@ fn check_registered(
     let Some(node) = machine.process() else {
         reason.set("it is down");
         let cluster = active
-            .filter(|node| has_loaded(*node))
+            .filter(|node| node.has_loaded())
             .map(|node| node.image().cluster());
         let is_gone = cluster.is_some_and(|cluster| {
             cluster.controller(machine.id()).is_none() && cluster.broker(machine.id()).is_none()
