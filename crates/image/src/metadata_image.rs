@@ -139,8 +139,12 @@ impl MetadataImage {
             MetadataRecord::Partition(r) => self.topics.add_partition(r, delta, hash)?,
             MetadataRecord::Config(r) => self.configs.apply(r, dialect, delta, hash),
             MetadataRecord::PartitionChange(r) => self.topics.change_partition(r, delta, hash)?,
-            MetadataRecord::FenceBroker(r) => self.cluster.fence(r, delta, hash)?,
-            MetadataRecord::UnfenceBroker(r) => self.cluster.unfence(r, delta, hash)?,
+            MetadataRecord::FenceBroker(r) => {
+                self.cluster.set_fenced(r.id, r.epoch, true, delta, hash)?;
+            }
+            MetadataRecord::UnfenceBroker(r) => {
+                self.cluster.set_fenced(r.id, r.epoch, false, delta, hash)?;
+            }
             MetadataRecord::RemoveTopic(r) => {
                 let name = self.topics.remove_topic(r, delta, hash)?;
                 if !mutant!(dialect.mutants, ConfigOfDeletedTopicStays) {

@@ -7,9 +7,8 @@ use determinism::java::{HashTable, hash_string};
 use imbl::OrdMap;
 use records::feature::Capability;
 use records::metadata::{
-    BrokerRegistrationChangeRecord, FenceBrokerRecord, RecordKind, RegisterBrokerRecord,
-    RegisterControllerRecord, UnfenceBrokerRecord, UnregisterBrokerRecord,
-    UnregisterControllerRecord, VersionedRecord,
+    BrokerRegistrationChangeRecord, RecordKind, RegisterBrokerRecord, RegisterControllerRecord,
+    UnregisterBrokerRecord, UnregisterControllerRecord, VersionedRecord,
 };
 use records::{NodeId, TaggedFields};
 use releases::loader::UnnamedListeners;
@@ -133,27 +132,17 @@ impl ClusterImage {
         remove(&mut self.controllers, &id, hash, HASHED_CONTROLLER_VERSION);
     }
 
-    pub(crate) fn fence(
+    pub(crate) fn set_fenced(
         &mut self,
-        record: &FenceBrokerRecord,
+        id: i32,
+        epoch: i64,
+        fenced: bool,
         delta: &mut Delta,
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
-        let id = NodeId(record.id);
-        self.update(id, record.epoch, "fence", delta, hash, |broker| {
-            broker.fenced = true;
-        })
-    }
-
-    pub(crate) fn unfence(
-        &mut self,
-        record: &UnfenceBrokerRecord,
-        delta: &mut Delta,
-        hash: &mut u64,
-    ) -> Result<(), ApplyError> {
-        let id = NodeId(record.id);
-        self.update(id, record.epoch, "unfence", delta, hash, |broker| {
-            broker.fenced = false;
+        let action = if fenced { "fence" } else { "unfence" };
+        self.update(NodeId(id), epoch, action, delta, hash, |broker| {
+            broker.fenced = fenced;
         })
     }
 
