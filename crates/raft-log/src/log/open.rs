@@ -87,14 +87,11 @@ impl MetadataLog {
     }
 
     fn load_segments(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), OpenError> {
-        let mut base_offsets = Vec::new();
-        for name in self
-            .file_names(disk)?
-            .into_iter()
+        let names = self.file_names(disk)?.into_iter();
+        let mut base_offsets = names
             .filter(|name| is_segment_file(name))
-        {
-            base_offsets.push(offset_in_name(&name).ok_or(OpenError::SegmentName { name })?);
-        }
+            .map(|name| offset_in_name(&name).ok_or(OpenError::SegmentName { name }))
+            .collect::<Result<Vec<_>, _>>()?;
         base_offsets.sort_unstable();
         let mut was_truncated = false;
         for base_offset in base_offsets {
