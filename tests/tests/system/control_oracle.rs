@@ -44,74 +44,51 @@ fn tags() -> impl Strategy<Value = TaggedFields> {
     })
 }
 
-fn leader_change() -> impl Strategy<Value = LeaderChangeMessage> {
-    let voter = |version: i16| {
-        (any::<i32>(), uuid(), tags()).prop_map(
-            move |(voter_id, directory, unknown_tagged_fields)| {
-                let voter_directory_id = if version == 0 { Uuid::ZERO } else { directory };
-                LeaderChangeVoter {
-                    voter_id,
-                    voter_directory_id,
-                    unknown_tagged_fields,
-                }
-            },
-        )
-    };
-    (0..=1_i16).prop_flat_map(move |version| {
-        let voters = vec(voter(version), 0..4);
-        let granting_voters = vec(voter(version), 0..4);
-        (any::<i32>(), voters, granting_voters, tags()).prop_map(
-            move |(leader_id, voters, granting_voters, unknown_tagged_fields)| {
-                LeaderChangeMessage {
-                    version,
-                    leader_id,
-                    voters,
-                    granting_voters,
-                    unknown_tagged_fields,
-                }
-            },
-        )
-    })
+prop_compose! {
+    fn leader_change_voter(version: i16)(voter_id in any::<i32>(), directory in uuid(), tags in tags()) -> LeaderChangeVoter {
+        let voter_directory_id = if version == 0 { Uuid::ZERO } else { directory };
+        LeaderChangeVoter { voter_id, voter_directory_id, unknown_tagged_fields: tags }
+    }
 }
 
-fn voter() -> impl Strategy<Value = Voter> {
-    let endpoint = ("[A-Z]{1,9}", ".{0,12}", any::<u16>(), tags()).prop_map(
-        |(name, host, port, unknown_tagged_fields)| VoterEndpoint {
-            name,
-            host,
-            port,
-            unknown_tagged_fields,
-        },
-    );
-    let feature = (any::<i16>(), any::<i16>(), tags()).prop_map(
-        |(min_supported_version, max_supported_version, unknown_tagged_fields)| {
-            KRaftVersionFeature {
-                min_supported_version,
-                max_supported_version,
-                unknown_tagged_fields,
-            }
-        },
-    );
-    (any::<i32>(), uuid(), vec(endpoint, 0..4), feature, tags()).prop_map(
-        |(
-            voter_id,
-            voter_directory_id,
-            endpoints,
-            kraft_version_feature,
-            unknown_tagged_fields,
-        )| Voter {
-            voter_id,
-            voter_directory_id,
-            endpoints,
-            kraft_version_feature,
-            unknown_tagged_fields,
-        },
-    )
+prop_compose! {
+    fn leader_change(version: i16)(
+        leader_id in any::<i32>(),
+        voters in vec(leader_change_voter(version), 0..4),
+        granting_voters in vec(leader_change_voter(version), 0..4),
+        unknown_tagged_fields in tags(),
+    ) -> LeaderChangeMessage {
+        LeaderChangeMessage { version, leader_id, voters, granting_voters, unknown_tagged_fields }
+    }
+}
+
+prop_compose! {
+    fn endpoint()(name in "[A-Z]{1,9}", host in ".{0,12}", port in any::<u16>(), tags in tags()) -> VoterEndpoint {
+        VoterEndpoint { name, host, port, unknown_tagged_fields: tags }
+    }
+}
+
+prop_compose! {
+    fn feature()(min in any::<i16>(), max in any::<i16>(), tags in tags()) -> KRaftVersionFeature {
+        KRaftVersionFeature { min_supported_version: min, max_supported_version: max, unknown_tagged_fields: tags }
+    }
+}
+
+prop_compose! {
+    fn voter()(
+        voter_id in any::<i32>(),
+        voter_directory_id in uuid(),
+        endpoints in vec(endpoint(), 0..4),
+        kraft_version_feature in feature(),
+        unknown_tagged_fields in tags(),
+    ) -> Voter {
+        Voter { voter_id, voter_directory_id, endpoints, kraft_version_feature, unknown_tagged_fields }
+    }
 }
 
 proptest! {
     #[test]
-    fn leader_changes_agree(ours in leader_change()) {
+    fn leader_changes_agree(ours in (0..=1_i16).prop_flat_map(leader_change)) {
         let decoded: theirs::LeaderChangeMessage = round_trip(ours.clone(), ours.version);
         prop_assert_eq!((decoded.version, decoded.leader_id.0), (ours.version, ours.leader_id));
         for (theirs, ours) in [(&decoded.voters, &ours.voters), (&decoded.granting_voters, &ours.granting_voters)] {

@@ -52,38 +52,19 @@ fn declaration() -> Gen<Declaration> {
     .boxed()
 }
 
-fn format() -> Gen<Format> {
-    let voters = select(vec![
-        FormatVoters::Standalone,
-        FormatVoters::InitialControllers,
-        FormatVoters::NoInitialControllers,
-    ]);
-    let reformat_policy = select(vec![ReformatPolicy::Again, ReformatPolicy::IgnoreFormatted]);
-    (
-        nodes(),
-        option::of(release()),
-        option::of(voters),
-        option::of(any_text()),
-        option::of(metadata_version()),
-        vec(feature(), 0..3),
-        vec(any_text(), 0..3),
-        option::of(reformat_policy),
-    )
-        .prop_map(
-            |(nodes, release, voters, cluster_id, metadata_version, features, scram, formatted)| {
-                Format {
-                    nodes,
-                    release,
-                    voters,
-                    cluster_id,
-                    metadata_version,
-                    features,
-                    scram,
-                    formatted,
-                }
-            },
-        )
-        .boxed()
+prop_compose! {
+    fn format()(
+        nodes in nodes(),
+        release in option::of(release()),
+        voters in option::of(select(vec![FormatVoters::Standalone, FormatVoters::InitialControllers, FormatVoters::NoInitialControllers])),
+        cluster_id in option::of(any_text()),
+        metadata_version in option::of(metadata_version()),
+        features in vec(feature(), 0..3),
+        scram in vec(any_text(), 0..3),
+        formatted in option::of(select(vec![ReformatPolicy::Again, ReformatPolicy::IgnoreFormatted])),
+    ) -> Format {
+        Format { nodes, release, voters, cluster_id, metadata_version, features, scram, formatted }
+    }
 }
 
 fn disk() -> Gen<DiskAction> {
