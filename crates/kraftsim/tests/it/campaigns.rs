@@ -18,10 +18,7 @@ fn a_terminated_shard_can_be_resumed() {
         assert!(child.try_wait().unwrap().is_none());
         std::thread::yield_now();
     }
-    Command::new("sh")
-        .args(["-c", &format!("kill {}", child.id())])
-        .status()
-        .unwrap();
+    dir.shell(&format!("kill {}", child.id()));
     assert_eq!(child.wait().unwrap().code(), Some(130));
     let merge = || dir.run("merge shard --json");
     assert!(String::from_utf8_lossy(&merge().stderr).contains("unfinished"));
