@@ -72,10 +72,7 @@ impl RaftClient for CrashedReplica {
     }
 
     fn leader_and_epoch(&self) -> LeaderAndEpoch {
-        self.mark_thrown(LeaderAndEpoch {
-            leader: None,
-            epoch: 0,
-        })
+        self.mark_thrown(LeaderAndEpoch::UNKNOWN)
     }
 
     fn prepare_append(

@@ -232,13 +232,11 @@ mod tests {
         formatted: &[VersionedRecord],
         written: &[VersionedRecord],
     ) -> ObservedActivation {
+        let source = SourceKind::LegacyFile;
         ObservedActivation {
             epoch: 1,
-            source: SourceKind::LegacyFile,
-            expected: vec![ExpectedBootstrap {
-                source: SourceKind::LegacyFile,
-                records: formatted.to_vec(),
-            }],
+            source,
+            expected: vec![ExpectedBootstrap::new(source, formatted.to_vec())],
             formatted: formatted.to_vec(),
             written: written.to_vec(),
             end_offset: 9,

@@ -86,10 +86,7 @@ impl Reader {
 
     fn leader_and_epoch(&mut self) -> Option<LeaderAndEpoch> {
         let leader = non_negative(self.int()?).map(NodeId);
-        Some(LeaderAndEpoch {
-            leader,
-            epoch: self.int()?,
-        })
+        Some(LeaderAndEpoch::new(leader, self.int()?))
     }
 
     fn snapshot_id(&mut self) -> Option<OffsetAndEpoch> {

@@ -13,10 +13,7 @@ pub struct LeaderAndEpoch {
 
 impl LeaderAndEpoch {
     /// No leader and epoch 0: the initial state of a replica and of a listener.
-    pub const UNKNOWN: LeaderAndEpoch = LeaderAndEpoch {
-        leader: None,
-        epoch: 0,
-    };
+    pub const UNKNOWN: LeaderAndEpoch = LeaderAndEpoch::new(None, 0);
 
     /// Creates the pair. `leader` is `None` if the leader is unknown.
     pub const fn new(leader: Option<NodeId>, epoch: i32) -> Self {

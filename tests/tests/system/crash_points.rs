@@ -69,10 +69,7 @@ fn snapshot(
     progress: &mut Progress,
     epoch: i32,
 ) -> StepResult {
-    let id = OffsetAndEpoch {
-        offset: log.high_watermark(),
-        epoch,
-    };
+    let id = OffsetAndEpoch::new(log.high_watermark(), epoch);
     let raw_writer = log
         .create_new_snapshot(disk, id, 9)?
         .ok_or("the snapshot already exists")?;

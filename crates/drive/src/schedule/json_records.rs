@@ -84,10 +84,7 @@ mod tests {
                 continue;
             };
             for version in lowest..=highest {
-                let record = VersionedRecord {
-                    version,
-                    record: kind.default_record(),
-                };
+                let record = VersionedRecord::new(version, kind.default_record());
                 let value = as_json(&record, Secrets::Shown);
                 assert_eq!(read_record(&value, &rules), Ok(record), "{value}");
             }

@@ -43,10 +43,7 @@ impl StoredVoters {
         self.fallback.get_or_insert_with(|| {
             let stored = latest_snapshot(machine).and_then(|id| snapshot_voters(machine, id));
             let configured = machine.started_config().server().quorum_voters.iter();
-            let configured = configured.map(|(id, _)| ReplicaKey {
-                id: *id,
-                directory_id: None,
-            });
+            let configured = configured.map(|(id, _)| ReplicaKey::of_node(*id));
             stored.map_or_else(|| configured.collect(), |record| keys(&record))
         })
     }

@@ -181,10 +181,7 @@ impl MetadataLog {
 
     /// The end of the log: end offset, and epoch of the last record.
     pub fn end(&self) -> Result<OffsetAndEpoch, NoLastEpoch> {
-        Ok(OffsetAndEpoch {
-            offset: self.end_offset,
-            epoch: self.last_epoch()?,
-        })
+        Ok(OffsetAndEpoch::new(self.end_offset, self.last_epoch()?))
     }
 
     /// The largest epoch that is not above `epoch`, with its end offset. If that epoch ended before the start of the

@@ -230,10 +230,7 @@ fn truncated_records_are_rejected() {
 #[test]
 fn default_records_round_trip() {
     for (kind, version) in kinds_and_versions() {
-        let record = VersionedRecord {
-            version,
-            record: kind.default_record(),
-        };
+        let record = VersionedRecord::new(version, kind.default_record());
         let mut bytes = Vec::new();
         record.encode(&mut bytes).expect("defaults fit any version");
         assert_eq!(

@@ -254,15 +254,12 @@ fn split_trailing_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Co
     };
     let mut lines = scenario.lines.clone();
     let last = lines.split_off(lines.len() - lines.iter().rev().take_while(is_trailing).count());
-    let expectations =
-        scenario::document::statements(&last).filter_map(|statement| {
-            match statement.command.value.as_assertion() {
-                Some(Assertion::Expect(condition, _)) => Some(Spanned {
-                    value: condition.clone(),
-                    span: statement.command.span.clone(),
-                }),
-                _ => None,
-            }
-        });
+    let commands = scenario::document::statements(&last).map(|statement| &statement.command);
+    let expectations = commands.filter_map(|Spanned { value, span }| match value.as_assertion() {
+        Some(Assertion::Expect(condition, _)) => {
+            Some(Spanned::new(condition.clone(), span.clone()))
+        }
+        _ => None,
+    });
     (Scenario { lines }, expectations.collect())
 }
