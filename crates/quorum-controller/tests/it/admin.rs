@@ -13,8 +13,7 @@ use crate::support::active_env;
 fn run_request(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
     let mut env = active_env(Release::V4_4_0, 21);
     let old_record_count = env.raft.records().len();
-    env.submit(request);
-    env.run().unwrap();
+    env.process(request);
     env.commit_all().unwrap();
     let response = env.controller.poll_reply().unwrap().outcome.unwrap();
     (

@@ -61,8 +61,7 @@ fn activation_runs_before_queued_requests() {
 #[test]
 fn a_response_waits_for_the_commit() {
     let mut env = active_env(Release::V4_4_0, 33);
-    let id = env.submit(registration());
-    env.run().unwrap();
+    let id = env.process(registration());
     assert_eq!(env.controller.poll_reply(), None);
     env.commit_all().unwrap();
     let reply = env.controller.poll_reply().unwrap();
@@ -82,8 +81,7 @@ fn a_response_waits_for_the_commit() {
 #[test]
 fn registration_requires_a_supporting_metadata_version() {
     let mut env = active_env(Release::V4_4_0, 14);
-    env.submit(registration());
-    env.run().unwrap();
+    env.process(registration());
     let outcome = env.controller.poll_reply().unwrap().outcome;
     assert!(
         matches!(outcome, Err(RequestError::UnsupportedVersion { .. })),
@@ -91,8 +89,7 @@ fn registration_requires_a_supporting_metadata_version() {
     );
     assert!(env.controller.is_active() && env.controller.faults().is_empty());
     let mut env = active_env(Release::V3_9_2, 21);
-    env.submit(registration());
-    env.run().unwrap();
+    env.process(registration());
     let (_, record) = env.raft.records().pop().unwrap();
     let MetadataRecord::RegisterController(record) = record.record else {
         panic!("{record:?}")
@@ -104,8 +101,7 @@ fn registration_requires_a_supporting_metadata_version() {
 fn a_standby_redirects_to_the_active_controller() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
     env.become_follower(2).unwrap();
-    env.submit(registration());
-    env.run().unwrap();
+    env.process(registration());
     let outcome = env.controller.poll_reply().unwrap().outcome;
     assert_eq!(
         outcome,
@@ -119,8 +115,7 @@ fn a_standby_redirects_to_the_active_controller() {
 fn renouncing_fails_pending_requests_and_reverts_the_state() {
     let mut env = active_env(Release::V4_4_0, 33);
     let committed = env.controller.image().clone();
-    env.submit(registration());
-    env.run().unwrap();
+    env.process(registration());
     assert_ne!(*env.controller.image(), committed);
     env.become_follower(2).unwrap();
     assert_eq!(env.raft.resigned_epochs, [1]);
@@ -351,8 +346,7 @@ fn release_3_9_writes_no_op_records_only_if_supported() {
 fn a_failed_append_is_a_fault_and_a_failover() {
     let mut env = active_env(Release::V4_4_0, 33);
     env.raft.next_append_error = Some(AppendError::TooManyBatches { waiting: 10 });
-    env.submit(registration());
-    env.run().unwrap();
+    env.process(registration());
     assert!(matches!(
         env.controller.poll_reply().unwrap().outcome,
         Err(RequestError::Unknown(_))
@@ -367,8 +361,7 @@ fn a_failed_append_is_a_fault_and_a_failover() {
     );
     let mut env = active_env(Release::V4_4_0, 33);
     env.raft.next_append_error = Some(AppendError::NotLeader { epoch: 1 });
-    env.submit(registration());
-    env.run().unwrap();
+    env.process(registration());
     assert!(
         env.controller.faults().is_empty(),
         "losing leadership is no fault"

@@ -27,8 +27,7 @@ fn update(
         })
         .collect();
     let request = ControllerRequest::UpdateFeatures(UpdateFeatures { updates, execution });
-    env.submit(request);
-    env.run().unwrap();
+    env.process(request);
     env.commit_all().unwrap();
     env.controller
         .poll_reply()

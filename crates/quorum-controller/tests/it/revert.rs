@@ -85,8 +85,7 @@ proptest! {
             for step in &steps {
                 match *step {
                     Step::Write(n) => {
-                        env.submit(registration(n));
-                        env.run().unwrap();
+                        env.process(registration(n));
                     }
                     Step::Commit => {
                         env.commit(1).unwrap();

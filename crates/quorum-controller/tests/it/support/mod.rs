@@ -269,6 +269,13 @@ impl TestEnv {
         result.expect("only heartbeats are refused before they are queued")
     }
 
+    /// Submits a request and processes the due events, without committing anything.
+    pub(crate) fn process(&mut self, request: ControllerRequest) -> RequestId {
+        let id = self.submit(request);
+        self.run().unwrap();
+        id
+    }
+
     pub(crate) fn deliver(&mut self, event: Event) {
         self.controller.handle_listener_event(self.now, event);
     }
