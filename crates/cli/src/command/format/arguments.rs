@@ -289,28 +289,16 @@ enum OptionMatch {
 
 /// Finds the option that `flag` matches, either exactly or as a prefix. Fails if the prefix is ambiguous.
 fn match_option(flag: &str) -> Result<OptionMatch, String> {
-    let names =
-        |option: &'static ToolOption| [option.long.to_owned(), format!("-{}", option.short)];
-    if ["--help", "-h"].contains(&flag) {
-        return Ok(OptionMatch::Help);
+    let options = OPTIONS.iter().flat_map(|option| {
+        [option.long.to_owned(), format!("-{}", option.short)]
+            .map(|name| (name, OptionMatch::Option(option)))
+    });
+    let help = ["--help", "-h"].map(|name| (name.to_owned(), OptionMatch::Help));
+    let mut candidates: Vec<_> = options.chain(help).collect();
+    candidates.retain(|(name, _)| name.starts_with(flag));
+    if let Some(exact) = candidates.iter().position(|(name, _)| name == flag) {
+        return Ok(candidates.remove(exact).1);
     }
-    if let Some(option) = OPTIONS
-        .iter()
-        .find(|option| names(option).iter().any(|name| name == flag))
-    {
-        return Ok(OptionMatch::Option(option));
-    }
-    let mut candidates = Vec::new();
-    for option in &OPTIONS {
-        let matching = names(option)
-            .into_iter()
-            .filter(|name| name.starts_with(flag));
-        candidates.extend(matching.map(|name| (name, OptionMatch::Option(option))));
-    }
-    let help = ["--help", "-h"]
-        .into_iter()
-        .filter(|name| name.starts_with(flag));
-    candidates.extend(help.map(|name| (name.to_owned(), OptionMatch::Help)));
     match candidates.len() {
         0 => Ok(OptionMatch::Unknown),
         1 => Ok(candidates.remove(0).1),
