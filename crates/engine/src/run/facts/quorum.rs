@@ -101,10 +101,7 @@ impl Run {
         offset: i64,
         reason: &mut Reason<'_>,
     ) -> Truth {
-        let ids = nodes
-            .0
-            .iter()
-            .flat_map(|selector| self.select(selector.value));
+        let ids = self.select_all(nodes).into_iter();
         let mut running = ids.filter_map(|id| self.process(id));
         reason.describe(|| {
             format!("none of them is active and commits anything beyond offset {offset}")
