@@ -79,17 +79,18 @@ fn field_mismatch(
     actual: &Map<String, Value>,
 ) -> Option<Mismatch> {
     let field_path = |field: &str| format!("{path}.{field}");
+    let mismatch_at = |field: &str, expected: &Value, actual: &Value| Mismatch {
+        path: field_path(field),
+        expected: expected.clone(),
+        actual: actual.clone(),
+    };
     let mut fields = expected
         .iter()
         .filter(|(field, _)| equivalence.is_compared(path, expected, field));
     let mismatch = fields.find_map(|(field, value)| match actual.get(field) {
         Some(actual_value) => first_mismatch(equivalence, &field_path(field), value, actual_value),
         None if equivalence.may_be_missing(value) => None,
-        None => Some(Mismatch {
-            path: field_path(field),
-            expected: value.clone(),
-            actual: Value::Null,
-        }),
+        None => Some(mismatch_at(field, value, &Value::Null)),
     });
     mismatch.or_else(|| {
         let mut added = actual.iter().filter(|(field, _)| {
@@ -97,11 +98,7 @@ fn field_mismatch(
         });
         let (field, actual_value) =
             added.find(|(_, actual_value)| !equivalence.may_be_added(actual_value))?;
-        Some(Mismatch {
-            path: field_path(field),
-            expected: Value::Null,
-            actual: actual_value.clone(),
-        })
+        Some(mismatch_at(field, &Value::Null, actual_value))
     })
 }
 
