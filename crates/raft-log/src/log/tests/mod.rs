@@ -109,6 +109,10 @@ impl Fixture {
         self.disk.read(&format!("{DIR}/{name}")).unwrap()
     }
 
+    fn remove_file(&mut self, name: &str) {
+        self.disk.remove(&format!("{DIR}/{name}")).unwrap();
+    }
+
     fn write_file(&mut self, name: &str, content: &[u8]) {
         let path = format!("{DIR}/{name}");
         self.disk.create(&path).unwrap();

@@ -120,10 +120,7 @@ fn a_missing_or_stale_epoch_file_is_rebuilt() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(1, 1);
     fixture.append(3, 1);
-    fixture
-        .disk
-        .remove("data/__cluster_metadata-0/leader-epoch-checkpoint")
-        .unwrap();
+    fixture.remove_file("leader-epoch-checkpoint");
     fixture.reopen();
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "0\n2\n1 0\n3 1\n");
     fixture.write_file("leader-epoch-checkpoint", b"0\n3\n1 0\n3 1\n5 2\n");
@@ -215,10 +212,7 @@ fn a_log_behind_its_checkpoint_is_fully_truncated() {
 fn a_log_that_starts_above_zero_needs_a_checkpoint() {
     let mut fixture = Fixture::new(SMALL_SEGMENTS);
     fixture.append_batches(1, 5);
-    fixture
-        .disk
-        .remove(&format!("{DIR}/00000000000000000000.log"))
-        .unwrap();
+    fixture.remove_file("00000000000000000000.log");
     fixture.write_snapshot(id(2, 1), 0);
     let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
     assert_eq!(
