@@ -95,6 +95,10 @@ impl MetadataVersionFirst {
             }
     }
 
+    fn has_pending_version(&self) -> bool {
+        matches!(&self.transaction, Some(transaction) if transaction.has_version)
+    }
+
     /// Checks the activation of a node as soon as its own high watermark has passed it.
     fn check_activation(
         &mut self,
@@ -113,10 +117,7 @@ impl MetadataVersionFirst {
         }
         // The `Committed` events for this high watermark have not been delivered yet, so look ahead in the log.
         let unobserved = batches_from(logs.committed(), self.next_offset);
-        let has_pending_version = self
-            .transaction
-            .as_ref()
-            .is_some_and(|transaction| transaction.has_version);
+        let has_pending_version = self.has_pending_version();
         let has_unobserved_version = unobserved
             .iter()
             .any(|batch| sets_version(batch) || has_pending_version && ends_transaction(batch));
@@ -153,11 +154,7 @@ impl MetadataVersionFirst {
                 return transaction.breach.map_or(Ok(()), Err);
             }
             other => {
-                let has_version = self.has_version_on(node)
-                    || self
-                        .transaction
-                        .as_ref()
-                        .is_some_and(|transaction| transaction.has_version);
+                let has_version = self.has_version_on(node) || self.has_pending_version();
                 let is_version_record = sets_metadata_version(record);
                 let breach = (!has_version && !is_version_record).then(|| {
                     let record = other.kind().name();
