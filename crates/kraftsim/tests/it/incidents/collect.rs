@@ -34,12 +34,13 @@ fn collect_after(script: &str) -> Incident {
 }
 
 fn archive_contains(incident: &Incident, id: i32, text: &str) -> bool {
-    let file = incident.0.join(&format!("host-{id}.tar.gz"));
-    let mut bytes = Vec::new();
-    flate2::read::GzDecoder::new(fs::File::open(file).unwrap())
-        .read_to_end(&mut bytes)
-        .unwrap();
-    String::from_utf8_lossy(&bytes).contains(text)
+    let archive = fs::read(incident.0.join(&format!("host-{id}.tar.gz"))).unwrap();
+    String::from_utf8_lossy(&gunzip(&archive).unwrap()).contains(text)
+}
+
+fn gunzip(archive: &[u8]) -> Option<Vec<u8>> {
+    let (mut decoder, mut bytes) = (flate2::read::GzDecoder::new(archive), Vec::new());
+    decoder.read_to_end(&mut bytes).ok().map(|_| bytes)
 }
 
 /// Collects node `id` to stdout, and returns the manifest of that archive.
@@ -205,7 +206,12 @@ fn a_damaged_truncated_or_newer_archive_is_refused() {
     {
         let mut flipped = bytes.clone();
         flipped[position] ^= 0xff;
-        for damaged in [&bytes[..position], &flipped] {
+        // A changed back-reference can point to equal bytes, which leaves the content intact.
+        let is_damaged = |archive: &&[u8]| gunzip(archive) != gunzip(&bytes);
+        for damaged in [&bytes[..position], &flipped]
+            .into_iter()
+            .filter(is_damaged)
+        {
             fs::write(folder.join("bad.tar.gz"), damaged).unwrap();
             assert_refused("damaged or incomplete");
         }
