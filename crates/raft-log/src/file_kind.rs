@@ -84,6 +84,17 @@ impl FileKind {
         }
     }
 
+    /// The original name of a renamed segment such as `00000000000000000000.log.bak`. Kafka's own suffixes, such as `.swap`, do not count.
+    pub fn original_segment_name(name: &str) -> Option<&str> {
+        let offset = name.split_once(".log")?.0;
+        let is_renamed = Self::from_name(name) == FileKind::Unknown
+            && offset.parse::<u64>().is_ok()
+            && ![".deleted", ".swap", ".cleaned"]
+                .iter()
+                .any(|suffix| name.ends_with(suffix));
+        is_renamed.then(|| &name[..offset.len() + ".log".len()])
+    }
+
     /// Whether a segment, index or producer snapshot lacks the offset in its file name. Kafka cannot load such a
     /// partition (`offsetFromFileName` in `4.4:storage/…/log/LogFileUtils.java`).
     pub fn is_misnamed(name: &str) -> bool {

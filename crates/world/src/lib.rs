@@ -34,7 +34,7 @@ mod world;
 
 pub use administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
 pub use choice::{Choice, EnabledEvent, NotEnabled};
-pub use load::{EntryFilter, LoadedNode, ScannedDirectory, is_metadata_log, load};
+pub use load::{EntryFilter, LoadedNode, ScannedDirectory, UNREAD_MARKER, is_metadata_log, load};
 pub use machine::{DownReason, EPOCH_MS, Machine};
 pub use network::{Direction, DnsResult, LinkState, MessageRule, Network, SendOutcome, Traffic};
 pub use pending_message::PendingMessage;

@@ -1,10 +1,10 @@
 //! [`InputNode`]: a user's node, loaded onto a simulated disk.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use config::ServerConfig;
-use disk::Via;
 use disk::tree::Budget;
+use disk::{EntryKind, Via};
 use records::NodeId;
 use releases::Rules;
 use terminal::Diagnosis;
@@ -24,6 +24,7 @@ use super::segments::SegmentCollector;
 use super::setting::Setting;
 use super::{entry_point, formats, validation};
 use crate::segment_end::UnreadableReason;
+use crate::unread_copies;
 
 #[doc(hidden)]
 pub use crate::compat::Subject;
@@ -63,11 +64,11 @@ impl InputNode {
         budget: &mut Budget,
         clock_ms: i64,
     ) -> Self {
-        let dirs = config.all_directories();
+        let (dirs, all_dirs) = (config.all_directories(), directories.paths());
         let (mut segment_collector, mut has_links) = (SegmentCollector::default(), false);
         let is_broker = config.has_role(config::ProcessRole::Broker);
         let (mut unmodelled_paths, mut has_lock_file) = (Vec::new(), false);
-        let mut index_stems = Vec::new();
+        let (mut index_stems, mut unread_markers) = (Vec::new(), BTreeSet::new());
         let mut loaded = load(config, |_, select| {
             let contents = directories.read(budget, &mut |dir, entry| {
                 segment_collector.add(dir, entry);
@@ -77,6 +78,12 @@ impl InputNode {
                 if world::is_metadata_log(disk::path::parent(entry.path)) {
                     let stem = entry.path.strip_suffix(".index");
                     index_stems.extend(stem.map(|stem| disk::path::join(dir, stem)));
+                }
+                if let Some(marker) =
+                    unread_copies::marker(entry.path, entry.kind == EntryKind::Directory)
+                    && !unread_copies::is_in_nested_log_dir(dir, entry.path, &all_dirs)
+                {
+                    unread_markers.insert(disk::path::join(dir, &marker));
                 }
                 has_lock_file |= entry.path == ".lock";
                 has_links |= entry.via == Via::Link;
@@ -96,6 +103,7 @@ impl InputNode {
         for stem in index_stems {
             add_empty_file(format!("{stem}.index"));
         }
+        unread_markers.into_iter().for_each(&mut add_empty_file);
         let summaries = segment_collector.summaries(directories);
         // Create placeholders for misnamed files, so that a recovery procedure can move them on the simulated disk.
         for (folder, offsets) in &summaries.known {
@@ -116,7 +124,7 @@ impl InputNode {
             found: initial_files,
             has_links,
             has_lock_file,
-            other_directories: directories.paths().split_off(dirs.len()),
+            other_directories: all_dirs[dirs.len()..].to_vec(),
             not_checked,
             notes: source.notes.clone(),
             exit,

@@ -15,7 +15,7 @@ use super::finding::{Finding, RecoveryProcedure};
 use super::logs::{copy_log, log_difference_findings, restore_log};
 use super::quorum::Quorum;
 use super::shared_procedures::{move_away, newest_release};
-use crate::inventory::{DamageKind, Inventory, StoredLog, original_segment_name};
+use crate::inventory::{DamageKind, Inventory, Relation, StoredLog};
 use crate::plan::{Edit, Plan, PlannedNode};
 use crate::plan_runner::PlanRunner;
 
@@ -47,7 +47,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
         findings.extend(corrupt_files(inventory, machine, log));
         if log.name != METADATA_LOG_DIR_NAME {
             findings.extend(renamed_log(inventory, machine, log));
-        } else if !log.is_configured {
+        } else if !log.is_configured && !is_redundant_backup(inventory, machine, log) {
             let fact = format!(
                 "has a metadata log in {}, but looks for it in {}",
                 log.dir,
@@ -63,6 +63,18 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
         }
     }
     findings
+}
+
+/// Whether `log` is in a folder that is not a log directory, such as `backup`, and the node's configured log has all of its records.
+fn is_redundant_backup(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> bool {
+    let dirs = machine.config().server().all_directories();
+    let is_log_dir = log.cluster_id.is_some() || dirs.iter().any(|dir| path::clean(dir) == log.dir);
+    !is_log_dir
+        && inventory.logs_in_use().any(|configured| {
+            configured.node == log.node
+                && configured.end >= log.end.max(1)
+                && Relation::of(configured, log).is_prefix()
+        })
 }
 
 /// Reports a renamed metadata log, unless it looks like a backup: the node's configured log is at least as long and not known to diverge.
@@ -136,7 +148,7 @@ fn leftover_log_procedure(inventory: &Inventory, log: &StoredLog) -> Option<Reco
     let configured = inventory
         .logs_in_use()
         .find(|other| other.node == log.node)?;
-    let relation = crate::inventory::Relation::of(configured, log);
+    let relation = Relation::of(configured, log);
     let comparison = if relation.is_prefix() {
         "holds all of it"
     } else {
@@ -166,14 +178,15 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> V
         let move_aside = is_dispensable.then(|| move_away(log.node, &damage.file, why));
         let source = newest_intact.filter(|_| kind != FileKind::Legacy);
         let replacements = source.map(|from| [copy_log(from.node, &[log.node]), resync(machine)]);
-        let rename_back = original_segment_name(path::file_name(&damage.file)).map(|name| {
-            let (node, from) = (log.node, damage.file.clone());
-            let to = path::join(&log.folder(), name);
-            RecoveryProcedure::new(
-                format!("rename {from} of node {node} to {name}"),
-                vec![Edit::Move { node, from, to }],
-            )
-        });
+        let rename_back =
+            FileKind::original_segment_name(path::file_name(&damage.file)).map(|name| {
+                let (node, from) = (log.node, damage.file.clone());
+                let to = path::join(&log.folder(), name);
+                RecoveryProcedure::new(
+                    format!("rename {from} of node {node} to {name}"),
+                    vec![Edit::Move { node, from, to }],
+                )
+            });
         Finding::new(Cause::DamagedFile, damage.to_string())
             .with_node_and_tag(Some(log.node), "")
             .with_evidence(Some(FileLocation::whole_file(damage.file.clone())))

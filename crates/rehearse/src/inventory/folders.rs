@@ -39,12 +39,13 @@ pub(super) fn list(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
             let metadata = disk
                 .peek(&file)
                 .and_then(|bytes| PartitionMetadata::parse(&file, &bytes).ok());
-            Some(Folder {
+            let topic_id = metadata.map(|metadata| metadata.topic_id);
+            (topic_id != Some(Uuid::METADATA_TOPIC_ID)).then_some(Folder {
                 node: node.id(),
                 dir: dir.clone(),
                 topic: topic.to_owned(),
                 partition: partition.parse().ok()?,
-                topic_id: metadata.map(|metadata| metadata.topic_id),
+                topic_id,
             })
         }));
     }

@@ -24,6 +24,7 @@ pub(crate) mod replay_hazards;
 mod salvage;
 mod state;
 mod stored_log;
+mod unread_copies;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -45,7 +46,7 @@ pub use self::live::{Skew, catch_up};
 pub(crate) use self::obligation::{Obligation, ObligationScope};
 pub(crate) use self::relation::Relation;
 pub use self::salvage::{DamageKind, FileDamage};
-pub(super) use self::stored_log::{StoredLog, original_segment_name};
+pub(super) use self::stored_log::StoredLog;
 use super::messages::{CopySummaries, Metadata, Partitions, Segments};
 use super::plan::{Plan, PlannedNode};
 
@@ -215,7 +216,25 @@ impl Inventory {
         let empty = self
             .is_new_cluster()
             .then(|| Obligation::unknown(ObligationScope::Cluster, Uncertainty::NoContent));
-        input_obligations.chain(absent).chain(empty).collect()
+        let in_logs = self
+            .sources
+            .iter()
+            .map(|log| (log.node, log.unread_copies.iter().cloned().collect()));
+        let on_disks = plan
+            .nodes
+            .iter()
+            .map(|node| (node.id(), unread_copies::of(node)));
+        let unread = on_disks.chain(in_logs).flat_map(|(node, paths)| {
+            let scopes = paths
+                .into_iter()
+                .map(move |path| ObligationScope::UnreadCopy { node, path });
+            scopes.map(|scope| Obligation::unknown(scope, Uncertainty::UnreadCopy))
+        });
+        input_obligations
+            .chain(absent)
+            .chain(unread)
+            .chain(empty)
+            .collect()
     }
 
     /// Each obligation with its worst status in these runs.
@@ -227,7 +246,9 @@ impl Inventory {
                     Some(log_status(run, index, &self.sources[index]))
                 }
                 ObligationScope::Image => Some(image_status(run)),
-                ObligationScope::Absent(_) | ObligationScope::Cluster => None,
+                ObligationScope::Absent(_)
+                | ObligationScope::UnreadCopy { .. }
+                | ObligationScope::Cluster => None,
             });
             if let Some(worst) = statuses.max() {
                 obligation.status = worst;

@@ -52,6 +52,8 @@ pub(crate) struct StoredLog {
     /// `bootstrap.checkpoint`, and the snapshot file at offset 0, which also holds bootstrap records.
     pub(super) bootstrap: Vec<Snapshot>,
     pub(crate) damage: Vec<FileDamage>,
+    /// The paths of the renamed segments and snapshots that may have records which this log lacks.
+    pub(super) unread_copies: Vec<String>,
     pub(super) cache: Arc<Cache>,
 }
 
@@ -77,17 +79,6 @@ pub(super) fn files_by_offset(
     let mut files: Vec<_> = files.collect();
     files.sort_by_key(|(offset, ..)| *offset);
     files
-}
-
-/// The original name of a renamed segment such as `00000000000000000000.log.bak`. Suffixes that Kafka itself adds are ignored.
-pub(crate) fn original_segment_name(name: &str) -> Option<&str> {
-    let offset = name.split_once(".log")?.0;
-    let is_renamed = FileKind::from_name(name) == FileKind::Unknown
-        && offset.parse::<u64>().is_ok()
-        && ![".deleted", ".swap", ".cleaned"]
-            .iter()
-            .any(|suffix| name.ends_with(suffix));
-    is_renamed.then(|| &name[..offset.len() + ".log".len()])
 }
 
 impl StoredLog {
@@ -119,6 +110,9 @@ impl StoredLog {
         let log_end = log.end;
         log.read_snapshots(disk, &folder);
         log.read_renamed_segments(disk, &folder, log_end);
+        let files = disk.files_in(&folder);
+        let unread = files.filter(|file| log.may_lack_content_of(file.name, || file.content()));
+        log.unread_copies = unread.map(|file| path::join(&folder, file.name)).collect();
         log.check_offset_range(disk, &folder, segments.first().map(|(base, ..)| *base));
         if let Some((base, _, bytes)) = segments.last() {
             let last_index = files_by_offset(disk, &folder, ".index").pop();
@@ -255,7 +249,7 @@ impl StoredLog {
     fn read_renamed_segments(&mut self, disk: &SimDisk, folder: &str, mut log_end: i64) {
         for file in disk
             .files_in(folder)
-            .filter(|file| original_segment_name(file.name).is_some())
+            .filter(|file| FileKind::original_segment_name(file.name).is_some())
         {
             let (name, bytes) = (path::join(folder, file.name), file.content());
             let new_batches = || {
@@ -280,6 +274,34 @@ impl StoredLog {
             );
             self.add_damage(&name, DamageKind::Corrupt, reason);
         }
+    }
+
+    /// Whether a file of the log's folder is a renamed segment or snapshot, and nothing shows that the log has its records.
+    fn may_lack_content_of(&self, name: &str, content: impl FnOnce() -> Bytes) -> bool {
+        let Some(offset) = name.get(..20).and_then(|digits| digits.parse::<i64>().ok()) else {
+            return false;
+        };
+        if FileKind::from_name(name) != FileKind::Unknown
+            || name.contains("index")
+            || name.contains(".snapshot")
+        {
+            return false;
+        }
+        if let Some((stem, _)) = name.split_once(".checkpoint") {
+            let epoch = stem.get(21..).and_then(|digits| digits.parse().ok());
+            let is_contradicted = self
+                .epoch_at(offset - 1)
+                .is_some_and(|own| Some(own) != epoch);
+            return offset > self.end || is_contradicted;
+        }
+        let is_in_log = |batch: Batch| {
+            let own = self.batches.get(&batch.base_offset()).map(batch_hash);
+            own == Some(batch_hash(&batch))
+                || is_no_op(&batch)
+                || batch.next_offset() <= self.start()
+        };
+        FileKind::original_segment_name(name).is_none()
+            || !batches_and_gaps(name, &content()).all(|batch| batch.is_ok_and(is_in_log))
     }
 
     /// `no_op` caches the records of the last no-op batch, so that identical batches need no decoding.

@@ -11,7 +11,7 @@ use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
 use records::{NodeId, Uuid};
 
 use super::copies::CopySummaries;
-use super::log::Log;
+use super::log::{Log, UNKNOWN};
 use super::partition::{Folder, Partition, ReplicaFiles};
 use super::placement::has_tiered_storage;
 use super::shutdown::CLEAN_SHUTDOWN_FILE;
@@ -81,15 +81,19 @@ pub(super) fn read_directory(
                     directory.add_replica(partition, folder, Folder::Present);
                 }
                 // The folder belongs to an earlier topic of this name.
-                Some(_) => {}
+                Some(_) => continue,
             }
+            directory.add_unread_copies(partition, folder);
         } else if let Some(partition) =
             topic_id.and_then(|topic| original_partition(partitions, (id, folder, topic), &seen))
         {
             let [from, to] = [folder, &partition.name()].map(|name| path::join(dir, name));
             directory.anomalies.renamed.push((id, from, to));
             directory.add_replica(partition, folder, Folder::Renamed);
+            directory.add_unread_copies(partition, folder);
             seen.insert(partition.name());
+        } else if let Some(topic_id) = topic_id.filter(|_| !is_renamed_by_kafka(folder)) {
+            directory.add_copy(partitions, folder, topic_id);
         }
     }
     let listed = directory.checkpoints[HIGH_WATERMARKS].keys();
@@ -113,17 +117,28 @@ fn original_partition<'a>(
     (node, folder, topic_id): (NodeId, &str, Uuid),
     seen: &BTreeSet<String>,
 ) -> Option<&'a mut Partition> {
-    if ["-delete", "-future", "-stray"]
+    let partition = partition_named_in(partitions, folder, topic_id)?;
+    let is_missing =
+        !seen.contains(&partition.name()) && partition.record.replicas.contains(&node.0);
+    (is_missing && !is_renamed_by_kafka(folder)).then_some(partition)
+}
+
+fn is_renamed_by_kafka(folder: &str) -> bool {
+    ["-delete", "-future", "-stray"]
         .iter()
         .any(|suffix| folder.ends_with(suffix))
-    {
-        return None;
-    }
+}
+
+/// The partition of the topic whose name is part of the folder's name, as `orders-0` is of `orders-0.bak`.
+fn partition_named_in<'a>(
+    partitions: &'a mut BTreeMap<String, Partition>,
+    folder: &str,
+    topic_id: Uuid,
+) -> Option<&'a mut Partition> {
     let named = partitions.iter_mut().filter(|(name, partition)| {
         partition.record.topic_id == topic_id && folder.contains(name.as_str())
     });
-    let (name, partition) = named.max_by_key(|(name, _)| name.len())?;
-    (!seen.contains(name) && partition.record.replicas.contains(&node.0)).then_some(partition)
+    Some(named.max_by_key(|(name, _)| name.len())?.1)
 }
 
 impl DirectoryReader<'_> {
@@ -175,14 +190,43 @@ impl DirectoryReader<'_> {
                 self.anomalies.renamed.push((id, from, to));
                 self.add_replica(partition, folder, Folder::Renamed);
             } else {
-                // No broker loads a stray folder, so its damage is not reported.
-                let file = path::join(&path::join(self.dir, folder), leader_epochs::FILE_NAME);
-                let bytes = self.node.disk.peek(&file);
-                let epochs = bytes.and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
-                partition
-                    .strays
-                    .push((id, Log::new(epochs, self.segments(folder), 0, 0)));
+                self.add_stray(partition, folder);
             }
+        }
+    }
+
+    /// Adds a folder that no broker loads, and whose damage is therefore not reported.
+    fn add_stray(&self, partition: &mut Partition, folder: &str) {
+        let file = path::join(&path::join(self.dir, folder), leader_epochs::FILE_NAME);
+        let bytes = self.node.disk.peek(&file);
+        let epochs = bytes.and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
+        let log = Log::new(epochs, self.segments(folder), 0, 0);
+        partition.strays.push((self.node.id(), log));
+        self.add_unread_copies(partition, folder);
+    }
+
+    /// Adds an operator's copy of a partition folder. If its name does not identify the partition, it could be any of the topic's.
+    fn add_copy(&self, partitions: &mut BTreeMap<String, Partition>, folder: &str, topic_id: Uuid) {
+        if let Some(partition) = partition_named_in(partitions, folder, topic_id) {
+            return self.add_stray(partition, folder);
+        }
+        for partition in partitions
+            .values_mut()
+            .filter(|partition| partition.record.topic_id == topic_id)
+        {
+            partition.strays.push((self.node.id(), UNKNOWN.clone()));
+        }
+    }
+
+    fn add_unread_copies(&self, partition: &mut Partition, folder: &str) {
+        let folder = path::join(self.dir, folder);
+        if self
+            .node
+            .disk
+            .files_in(&folder)
+            .any(|file| file.name.ends_with(world::UNREAD_MARKER))
+        {
+            partition.strays.push((self.node.id(), UNKNOWN.clone()));
         }
     }
 

@@ -15,7 +15,7 @@ pub(super) struct Partition {
     pub(super) is_compacted: bool,
     pub(super) is_tiered: bool,
     pub(super) on_disk: Vec<ReplicaFiles>,
-    /// The node and the log of each `-stray` folder of the partition.
+    /// The node and the log of each `-stray` folder of the partition, and of each copy that an operator has left in a log directory.
     pub(super) strays: Vec<(NodeId, Log)>,
 }
 

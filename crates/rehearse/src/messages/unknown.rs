@@ -86,7 +86,7 @@ impl fmt::Display for UnknownReason {
             Self::ReplicaBehind => "timing decides whether a replica that lacks records is elected",
             Self::OtherRecords => "replicas have different records at the same offset and leader epoch",
             Self::NewerThanMetadata => "the replica has a later leader epoch than the given metadata",
-            Self::StrayFolder => "a -stray folder may hold records that the leader lacks",
+            Self::StrayFolder => "a -stray folder, or a copy that the broker does not load, may hold records that the leader lacks",
             Self::DeletedInGap => "the topic is gone, and no given metadata log shows whether it was deleted",
             Self::RestoredDisks => "all replicas are on disks that may be older than the cluster",
             Self::RetentionChanges => "a step changes the retention",

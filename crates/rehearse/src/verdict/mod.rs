@@ -66,7 +66,7 @@ impl<'a> Verdict<'a> {
         let unverified_logs = obligations.iter().filter(|log| {
             matches!(
                 log.uncertainty(),
-                Some(Uncertainty::Gap | Uncertainty::NoOrigin)
+                Some(Uncertainty::Gap | Uncertainty::NoOrigin | Uncertainty::UnreadCopy)
             )
         });
         let log_owners: Vec<_> = unverified_logs.filter_map(Obligation::node).collect();

@@ -87,7 +87,8 @@ impl MetadataReport {
     pub(crate) fn of(claim: &Claim) -> Self {
         let obligations = claim.obligations.iter().map(|obligation| {
             let (kind, path) = match &obligation.scope {
-                ObligationScope::Log { folder, .. } => ("log", Some(folder.clone())),
+                ObligationScope::Log { folder, .. }
+                | ObligationScope::UnreadCopy { path: folder, .. } => ("log", Some(folder.clone())),
                 ObligationScope::Absent(_) => ("log", None),
                 ObligationScope::Image => ("image", None),
                 ObligationScope::Cluster => ("cluster", None),

@@ -8,7 +8,7 @@ use invariants::Skip;
 use records::NodeId;
 
 use super::inputs::Inputs;
-use crate::inventory::{LogStatus, Obligation, Uncertainty};
+use crate::inventory::{LogStatus, Obligation, ObligationScope, Uncertainty};
 use crate::text::truncated_list;
 use crate::{Messages, RunResults, Step, UnknownReason, entity_list, join_ids};
 
@@ -71,6 +71,12 @@ pub(super) fn collect(
         }
     }
     for obligation in obligations {
+        if let ObligationScope::UnreadCopy { node, path } = &obligation.scope {
+            let description = format!(
+                "{path}, which Kafka does not read: move it out of the log directory if it is not needed"
+            );
+            add("unread-copy", description, Some(*node));
+        }
         let (name, description) = match &obligation.status {
             LogStatus::Unknown(Uncertainty::VoterNotGiven, _) => (
                 "voters-not-given",

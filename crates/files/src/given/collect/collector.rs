@@ -249,6 +249,9 @@ impl<'a> Writer<'a> {
         for scan in scans {
             directory.has_links |= scan.has_links;
             directory.has_segments |= scan.has_segments;
+            directory
+                .listed
+                .extend(scan.unread_markers.into_iter().map(|marker| (marker, 0)));
             let folder = scan.folder;
             self.replica_count += usize::from(folder.log.is_some());
             if let Some(Log::Unknown(reason)) = folder.log {

@@ -1,6 +1,6 @@
 //! Summarizes a partition folder while a broker may be changing it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::{fs, io};
 
@@ -10,6 +10,7 @@ use crate::given::collect_format::{Folder, Log};
 use crate::given::segments::PartitionFiles;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::segment_end::UnreadableReason;
+use crate::unread_copies;
 
 pub(super) const MAX_READ_ATTEMPTS: usize = 5;
 const SMALL_FILES: [&str; 2] = ["leader-epoch-checkpoint", "partition.metadata"];
@@ -19,6 +20,7 @@ pub(super) struct Scan {
     pub(super) folder: Folder,
     pub(super) has_links: bool,
     pub(super) has_segments: bool,
+    pub(super) unread_markers: BTreeSet<String>,
 }
 
 /// A folder's file names and the content of its `SMALL_FILES`. An append changes them only if it rolls a segment or starts a leader epoch.
@@ -26,6 +28,7 @@ pub(super) struct Scan {
 struct Listing {
     /// The names, each with whether it is a regular file.
     names: Vec<(String, bool)>,
+    subfolders: Vec<String>,
     small_files: BTreeMap<String, String>,
     has_links: bool,
     has_unreadable_file: bool,
@@ -58,7 +61,13 @@ fn scan_with(
             .iter()
             .all(|summary| summary.as_ref().is_ok_and(|log| log.torn_end.is_none()));
         let is_stable = !may_change || list().is_ok_and(|after| after == listing);
+        let files = listing.names.iter().map(|(file, _)| (file, false));
+        let entries = files.chain(listing.subfolders.iter().map(|folder| (folder, true)));
+        let markers = entries.filter_map(|(entry, is_directory)| {
+            unread_copies::marker(&format!("{name}/{entry}"), is_directory)
+        });
         let scan = Scan {
+            unread_markers: markers.collect(),
             folder: Folder {
                 name: name.to_owned(),
                 files: listing.small_files,
@@ -97,7 +106,9 @@ impl Listing {
                     Err(_) => listing.has_unreadable_file = true,
                 }
             }
-            if !kind.is_dir() {
+            if kind.is_dir() {
+                listing.subfolders.push(name);
+            } else {
                 listing.names.push((name, kind.is_file()));
             }
         }

@@ -11,6 +11,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use super::folder::MAX_READ_ATTEMPTS;
 use crate::limits::MAX_CONFIG_BYTES;
+use crate::unread_copies;
 
 const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 
@@ -75,17 +76,22 @@ impl OpenFiles {
             };
             let mut files = OpenFiles::default();
             // The entries are sorted by name, so `quorum-state` is opened after the segments, and its epoch is never older than theirs.
-            for entry in entries.iter().filter(|entry| {
-                entry.kind != EntryKind::Directory
-                    || FileKind::from_name(&entry.name) != FileKind::Unknown
-            }) {
+            for entry in &entries {
                 use FileKind::{Index, Lock, Properties, Unknown};
-                let is_copied = !matches!(
+                let (kind, path) = (
                     FileKind::from_name(&entry.name),
-                    Index | Lock | Properties | Unknown
+                    path::join(folder, &entry.name),
                 );
+                if entry.kind == EntryKind::Directory && kind == Unknown {
+                    files
+                        .listed
+                        .extend(unread_copies::marker(&path, true).map(|marker| (marker, 0)));
+                    continue;
+                }
+                let is_copied = !matches!(kind, Index | Lock | Properties | Unknown)
+                    || FileKind::original_segment_name(&entry.name).is_some();
                 files.has_links |= entry.via == Via::Link;
-                files.add(dir, path::join(folder, &entry.name), entry.kind, is_copied);
+                files.add(dir, path, entry.kind, is_copied);
             }
             let is_stable = list().is_ok_and(|after| names(after).eq(names(entries)));
             if is_stable && (files.unreadable.is_empty() || attempt == MAX_READ_ATTEMPTS) {

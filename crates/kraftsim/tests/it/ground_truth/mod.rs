@@ -2,6 +2,7 @@
 //! histories, in which every acknowledged change is known.
 #![cfg(feature = "cli")]
 
+pub(crate) mod copies;
 mod history;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -276,28 +277,6 @@ fn a_gap_between_logs_is_a_warning_that_lists_the_differences() {
         assert_contains(headline, "a loss cannot be ruled out");
     }
     assert_eq!(archives.verdict(&[1, 2, 3]), "unknown");
-}
-
-#[test]
-fn a_leftover_log_is_called_redundant_only_if_the_files_show_it() {
-    let history = diverged_logs(Kind::User, 1, LogOverlap::EndsBeforeTheOthers, 2);
-    let folder = Archives::collect(&history).folder;
-    folder.shell(
-        "cd kept/past/node-1; mkdir extra; grep -v directory.id data/meta.properties >extra/meta.properties
-         echo metadata.log.dir=$PWD/data >>server.properties; echo log.dirs=$PWD/data,$PWD/extra >>server.properties",
-    );
-    let nodes = "-c kept/past/node-1/server.properties -c kept/past/node-2/server.properties";
-    for (source, is_redundant) in [(1, true), (3, false)] {
-        folder.shell(&format!(
-            "cd kept/past; rm -rf node-1/extra/__*; cp -r node-{source}/data/__* node-1/extra"
-        ));
-        let output = folder.run(&format!(
-            "diagnose {nodes} --on 4.4.0 --now 2025-01-02 --seeds 1"
-        ));
-        let text = String::from_utf8(output.stdout).unwrap();
-        assert_contains(&text, "extra/__cluster_metadata-0 of node 1 away");
-        assert_eq!(text.contains("holds all of it"), is_redundant, "{text}");
-    }
 }
 
 #[test]

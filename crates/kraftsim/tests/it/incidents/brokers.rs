@@ -90,6 +90,37 @@ fn the_only_copy_of_a_partition_is_renamed_back() {
 }
 
 #[test]
+fn a_longer_copy_of_a_partition_is_never_reported_as_kept() {
+    // Every replica is restored to an empty log, and only the copy has the records.
+    let restore = "cp -r data-1/orders-0 full; for dir in data-*; do [ -d $dir/orders-0 ] || continue
+        rm $dir/orders-0/0*; : >$dir/orders-0/00000000000000000000.log; sed -i 's/^orders 0 .*/orders 0 0/' $dir/*-checkpoint
+        printf '0\\n1\\n0 0\\n' >$dir/orders-0/leader-epoch-checkpoint; done";
+    let is_kept = |way: &str| {
+        let incident = cluster_after(&format!(
+            "{restore}; from=$PWD/full log=orders-0; cd data-1; {way}"
+        ));
+        let archives = [1, 2, 3].map(|id| {
+            incident
+                .0
+                .run_ok(&format!("collect -c {id}.properties -o {id}.tar.gz"));
+            format!("{id}.tar.gz")
+        });
+        let collected = incident
+            .0
+            .run(&format!("diagnose {} {OPTIONS}", archives.join(" ")));
+        [
+            incident.text(&format!("diagnose {OPTIONS}")).into_bytes(),
+            collected.stdout,
+        ]
+        .map(|text| String::from_utf8_lossy(&text).contains("nothing is lost"))
+    };
+    assert_eq!(is_kept(":"), [true; 2]);
+    for way in crate::ground_truth::copies::ways_to_copy(false) {
+        assert_eq!(is_kept(&way), [false; 2], "{way}");
+    }
+}
+
+#[test]
 fn a_partition_only_on_a_restored_disk_is_unchecked() {
     let document = Incident::new("seed-018").json(&format!("diagnose {OPTIONS}"));
     let messages = &document["ways_out"][0]["then"]["messages"];

@@ -1,0 +1,94 @@
+//! Tests the verdict for copies of a metadata log that an operator has left in a log directory.
+
+use serde_json::Value;
+
+use super::history::{FREQUENT_SNAPSHOTS, History, Kind};
+use super::{Archives, LogOverlap, diverged_logs};
+use crate::workdir::{Workdir, assert_contains};
+
+/// Shell commands that copy the log folder `$from`, or some of its files, to where Kafka does not read them. `$log` is the log in use.
+pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
+    let folders = [
+        "$log.bak",
+        "old$log",
+        "saved",
+        "$log/$log",
+        "$log/old",
+        "backup/$log",
+    ];
+    let mut ways = folders
+        .map(|to| format!("mkdir -p {to}; cp -r $from/. {to}"))
+        .to_vec();
+    let names = ["$log/$name.bak", "$log/$name~", "$log/old/$name"];
+    for kind in ["log"]
+        .into_iter()
+        .chain(has_snapshots.then_some("checkpoint"))
+    {
+        let places = names
+            .into_iter()
+            .chain(has_snapshots.then_some("saved/$name"));
+        ways.extend(places.map(|to| format!("for file in $from/0*.{kind}; do name=${{file##*/}}; mkdir -p $(dirname {to}); cp $file {to}; done")));
+    }
+    ways
+}
+
+/// The diagnoses of the directories and of their archives, after `way` has copied `from` into the log directory of node 1.
+fn diagnose_copy(folder: &Workdir, from: &str, way: &str) -> [Value; 2] {
+    folder.shell(&format!(
+        "from=$PWD/{from} log=__cluster_metadata-0; rm -rf 1.tar.gz kept/past/node-1/data; cp -r data kept/past/node-1; cd kept/past/node-1/data; {way}"
+    ));
+    folder.run_ok("collect -c kept/past/node-1/server.properties -o 1.tar.gz");
+    ["-c kept/past/node-1/server.properties", "1.tar.gz"].map(|node| {
+        let output = folder.run(&format!(
+            "diagnose {node} 2.tar.gz 3.tar.gz --on 4.4.0 --now 2025-01-02 --seeds 1 --json"
+        ));
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{way}: {output:?}"))
+    })
+}
+
+#[test]
+fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
+    let mut history = History::new(0, FREQUENT_SNAPSHOTS, "format all");
+    let backup = history.back_up();
+    history.start();
+    (0..15).for_each(|_| history.change(Kind::User));
+    let newer = Archives::collect(&history).folder;
+    history.add("kill all");
+    history.restore_all(backup);
+    let folder = Archives::collect(&history).folder;
+    folder.shell(&format!(
+        "cp -r kept/past/node-1/data .; cp -r {} newer",
+        newer.arg("kept/past/node-1/data")
+    ));
+    for way in ways_to_copy(true) {
+        for document in diagnose_copy(&folder, "newer/__cluster_metadata-0", &way) {
+            assert_ne!(document["verdict"]["metadata"]["state"], "kept", "{way}");
+        }
+        for document in diagnose_copy(&folder, "data/__cluster_metadata-0", &way) {
+            assert_eq!(document["verdict"]["exit_status"], 0, "{way}: {document}");
+            assert_eq!(document["ways_out"], Value::Array(Vec::new()), "{way}");
+        }
+    }
+}
+
+#[test]
+fn a_leftover_log_is_called_redundant_only_if_the_files_show_it() {
+    let history = diverged_logs(Kind::User, 1, LogOverlap::EndsBeforeTheOthers, 2);
+    let folder = Archives::collect(&history).folder;
+    folder.shell(
+        "cd kept/past/node-1; mkdir extra; grep -v directory.id data/meta.properties >extra/meta.properties
+         echo metadata.log.dir=$PWD/data >>server.properties; echo log.dirs=$PWD/data,$PWD/extra >>server.properties",
+    );
+    let nodes = "-c kept/past/node-1/server.properties -c kept/past/node-2/server.properties";
+    for (source, is_redundant) in [(1, true), (3, false)] {
+        folder.shell(&format!(
+            "cd kept/past; rm -rf node-1/extra/__*; cp -r node-{source}/data/__* node-1/extra"
+        ));
+        let output = folder.run(&format!(
+            "diagnose {nodes} --on 4.4.0 --now 2025-01-02 --seeds 1"
+        ));
+        let text = String::from_utf8(output.stdout).unwrap();
+        assert_contains(&text, "extra/__cluster_metadata-0 of node 1 away");
+        assert_eq!(text.contains("holds all of it"), is_redundant, "{text}");
+    }
+}
