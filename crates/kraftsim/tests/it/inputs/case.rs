@@ -99,6 +99,12 @@ impl Case {
         normalized_text
     }
 
+    /// Runs a shell script, asserts its exit status, and parses its output as JSON.
+    #[track_caller]
+    pub(super) fn json(&self, script: &str, status: i32) -> Value {
+        serde_json::from_str(&self.expect(script, status, &[])).unwrap()
+    }
+
     #[track_caller]
     pub(super) fn rehearse(&self, options: &str, status: i32, parts: &[&str]) -> String {
         let common = "kraftsim rehearse --on 4.4.0 --seeds 1 --now 2026-12-26 --require active";

@@ -2,6 +2,7 @@
 
 use crate::inputs::case::Case;
 
+const PROJECT: &str = "-c project/compose.yml";
 /// Three controllers, each configured with different Compose syntax, and three services that `rehearse` skips.
 const CLUSTER: &str = "
 x-env: &env
@@ -70,11 +71,7 @@ fn a_single_service_is_rehearsed() {
 #[test]
 fn controllers_are_read_and_skipped_services_are_reported() {
     let case = cluster();
-    case.rehearse(
-        "-c project/compose.yml",
-        2,
-        &["Docker volume project_third", "--data 3="],
-    );
+    case.rehearse(PROJECT, 2, &["Docker volume project_third", "--data 3="]);
     let messages = [
         "services (broker)",
         "process.roles: topics",
@@ -96,13 +93,9 @@ fn the_environment_overrides_dot_env_and_missing_values_are_errors() {
     let case = cluster();
     case.sh("VOTERS=1@one:9093 kraftsim rehearse -c project/compose.yml#one --on 4.4.0 --seeds 1 --require active");
     case.sh("rm project/.env");
-    case.rehearse(
-        "-c project/compose.yml",
-        2,
-        &["${VOTERS}", "project/compose.yml:6"],
-    );
+    case.rehearse(PROJECT, 2, &["${VOTERS}", "project/compose.yml:6"]);
     case.sh("rm project/three.env");
-    case.rehearse("-c project/compose.yml", 2, &["project/three.env"]);
+    case.rehearse(PROJECT, 2, &["project/three.env"]);
 }
 
 #[test]
@@ -118,11 +111,7 @@ fn two_clusters_are_not_rehearsed_as_one() {
             "project/compose.yml",
             CLUSTER.replace("KAFKA_NODE_ID=2", line),
         );
-        case.rehearse(
-            "-c project/compose.yml",
-            2,
-            &["services one and two", message],
-        );
+        case.rehearse(PROJECT, 2, &["services one and two", message]);
     }
 }
 

@@ -1,7 +1,5 @@
 //! Tests that Kafka errors are recognised in server logs and by `kraftsim explain`.
 
-use serde_json::Value;
-
 use crate::inputs::case::Case;
 
 #[test]
@@ -38,8 +36,7 @@ fn an_error_is_explained_by_its_name_code_exception_line_or_cause() {
         "java.lang.RuntimeException: Invalid cluster.id in: /data/meta.properties",
         "other-cluster-id",
     ] {
-        let output = case.sh(&format!("kraftsim explain --json '{query}'"));
-        let error = &serde_json::from_str::<Value>(&output).unwrap()["errors"][0];
+        let error = &case.json(&format!("kraftsim explain --json '{query}'"), 0)["errors"][0];
         assert_eq!(error["code"], 104, "{query}");
         assert_eq!(error["causes"][0], "other-cluster-id", "{query}");
     }
@@ -69,8 +66,7 @@ fn a_known_message_takes_precedence_over_the_exception_class() {
             "other-directory-id",
         ),
     ] {
-        let output = case.sh(&format!("kraftsim explain --json \"{line}\""));
-        let errors = &serde_json::from_str::<Value>(&output).unwrap()["errors"];
+        let errors = &case.json(&format!("kraftsim explain --json \"{line}\""), 0)["errors"];
         assert_eq!(errors.as_array().unwrap().len(), 1, "{line}");
         assert_eq!(errors[0]["causes"][0], cause, "{line}");
     }

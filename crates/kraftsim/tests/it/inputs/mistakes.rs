@@ -2,8 +2,6 @@
 
 use std::fmt::Write as _;
 
-use serde_json::Value;
-
 use crate::inputs::case::Case;
 
 const DIAGNOSE: &str = "kraftsim diagnose --seeds 2";
@@ -14,12 +12,7 @@ const CONFIGS: &str = "-c 1.properties -c 2.properties -c 3.properties";
 fn diagnose(case: &Case, options: &str, status: &str, parts: &[&str]) -> String {
     let exit = i32::from(!["passed", "warning"].contains(&status));
     let text = case.expect(&format!("{DIAGNOSE} {options}"), exit, parts);
-    let json = case.expect(
-        &format!("{DIAGNOSE} {options} --json 2>/dev/null"),
-        exit,
-        &[],
-    );
-    let document: Value = serde_json::from_str(&json).unwrap();
+    let document = case.json(&format!("{DIAGNOSE} {options} --json 2>/dev/null"), exit);
     assert_eq!(document["verdict"]["status"], status, "{text}");
     text
 }

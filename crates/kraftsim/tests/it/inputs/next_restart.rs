@@ -2,13 +2,14 @@
 //! the config of a deleted topic. That violates SNAP-3: a snapshot and the records after it must give the same image as the whole log.
 
 use determinism::Rng;
-use serde_json::Value;
 
 use crate::inputs::case::Case;
 use crate::workdir::list;
 
 const NODES: &str =
     "--seeds 1 -c kept/before/node-1/server.properties -c kept/before/node-11/server.properties";
+const DIAGNOSE_CONTROLLER: &str =
+    "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/before/node-1/server.properties";
 const CREATE_WITH_CONFIG: &str = "create-topic orders config retention.ms 1000";
 const CREATE: &str = "create-topic orders";
 /// Reconfigures the controller to write a snapshot after every batch, and restarts it.
@@ -28,12 +29,16 @@ fn cluster(release: &str, snapshot_bytes: u32, requests: &[&str]) -> Case {
     case
 }
 
+#[track_caller]
+fn rehearse_no_loss(case: &Case, steps: &str, status: i32) {
+    let command = format!("kraftsim rehearse {steps} {NODES} --require no-loss");
+    case.expect(&command, status, &[]);
+}
+
 fn has_warning(case: &Case, release: &str) -> bool {
-    let output = case.sh(&format!(
-        "kraftsim diagnose --on {release} {NODES} --json 2>/dev/null || [ $? = 1 ]"
-    ));
-    let report: Value = output.parse().unwrap();
-    list(&report["findings"])
+    let command =
+        format!("kraftsim diagnose --on {release} {NODES} --json 2>/dev/null || [ $? = 1 ]");
+    list(&case.json(&command, 0)["findings"])
         .iter()
         .any(|finding| finding["cause"] == "unsafe-restart")
 }
@@ -49,11 +54,7 @@ fn a_resurrected_config_fails_only_if_its_topic_was_recreated() {
     ] {
         let case = cluster("4.4.0", 1_000_000, requests);
         assert_eq!(has_warning(&case, "4.4.0"), warns, "{requests:?}");
-        case.expect(
-            &format!("kraftsim rehearse --on 4.4.0 {NODES} --require no-loss"),
-            status,
-            &[],
-        );
+        rehearse_no_loss(&case, "--on 4.4.0", status);
     }
 }
 
@@ -61,11 +62,7 @@ fn a_resurrected_config_fails_only_if_its_topic_was_recreated() {
 fn an_upgrade_can_introduce_the_replay_bug() {
     let case = cluster("3.7.2", 1_000_000, &[CREATE_WITH_CONFIG, DELETE, CREATE]);
     assert!(!has_warning(&case, "3.7.2"));
-    case.expect(
-        &format!("kraftsim rehearse --on 3.7.2 --roll 3.9.2 {NODES} --require no-loss"),
-        1,
-        &[],
-    );
+    rehearse_no_loss(&case, "--on 3.7.2 --roll 3.9.2", 1);
 }
 
 #[test]
@@ -79,7 +76,7 @@ fn an_upgrade_warns_about_a_broker_missing_from_the_input() {
         let command = format!(
             "kraftsim rehearse --on 3.7.2 {steps} --seeds 1 -c kept/before/node-1/server.properties --json 2>/dev/null"
         );
-        case.sh(&command).parse::<Value>().unwrap()["verdict"]["status"].clone()
+        case.json(&command, 0)["verdict"]["status"].clone()
     };
     assert_eq!([status(""), status("--roll 3.9.2")], ["passed", "warning"]);
 }
@@ -113,24 +110,15 @@ fn generated_histories_get_a_warning_exactly_if_a_restart_fails() {
 
 #[test]
 fn stale_snapshot_configs_and_unchecked_brokers_are_reported() {
-    const DIAGNOSE_CONTROLLER: &str =
-        "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/before/node-1/server.properties --json";
-    let case = cluster(
-        "4.4.0",
-        1_000_000,
-        &[
-            CREATE_WITH_CONFIG,
-            DELETE,
-            &format!("{RESTART}\nexpect violation SNAP-3"),
-        ],
-    );
-    case.expect(DIAGNOSE_CONTROLLER, 1, &["\"unsafe-restart\""]);
-    let case = cluster(
-        "4.4.0",
-        1_000_000,
-        &[RESTART, CREATE_WITH_CONFIG, DELETE, CREATE],
-    );
-    case.expect(DIAGNOSE_CONTROLLER, 0, &["\"unsafe-restart\""]);
+    let command = format!("{DIAGNOSE_CONTROLLER} --json");
+    let restart = format!("{RESTART}\nexpect violation SNAP-3");
+    for (requests, status) in [
+        (&[CREATE_WITH_CONFIG, DELETE, restart.as_str()][..], 1),
+        (&[RESTART, CREATE_WITH_CONFIG, DELETE, CREATE], 0),
+    ] {
+        let case = cluster("4.4.0", 1_000_000, requests);
+        case.expect(&command, status, &["\"unsafe-restart\""]);
+    }
 }
 
 #[test]
@@ -138,9 +126,7 @@ fn damage_already_in_a_snapshot_is_reported() {
     let restart = format!("{RESTART}\nexpect violation SNAP-3");
     for (history, _) in REPAIRS {
         let case = cluster("4.4.0", 1_000_000, &[&history[..], &[&restart]].concat());
-        let command =
-            "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/before/node-1/server.properties";
-        case.expect(command, 1, &["already"]);
+        case.expect(DIAGNOSE_CONTROLLER, 1, &["already"]);
         assert!(!has_warning(&cluster("4.4.0", 1, &history), "4.4.0"));
     }
 }

@@ -1,7 +1,5 @@
 //! Tests that a `rehearse` step fails if it has no effect, and that errors in an upgrade path file include the line number.
 
-use serde_json::Value;
-
 use crate::inputs::case::{Case, Report};
 
 const REHEARSE: &str =
@@ -14,8 +12,7 @@ fn static_quorum() -> Case {
 #[track_caller]
 fn assert_effect(case: &Case, steps: &str, has_effect: bool) {
     let command = format!("{REHEARSE} {steps} --require healthy --json 2>/dev/null");
-    let output = case.expect(&command, i32::from(!has_effect), &[]);
-    let report = Report(serde_json::from_str::<Value>(&output).unwrap());
+    let report = Report(case.json(&command, i32::from(!has_effect)));
     assert_eq!(
         report.entries("problems", "no-effect").is_empty(),
         has_effect,
@@ -70,16 +67,10 @@ fn a_configuration_that_no_process_reads_has_no_effect() {
 fn an_accepted_feature_update_fails_if_the_level_is_unchanged() {
     let case = static_quorum();
     for (release, has_effect) in [("4.0.2", false), ("4.1.2", true), ("4.4.0", true)] {
-        assert_effect(
-            &case,
-            &format!("--on 3.9.2 --roll {release} --upgrade-feature kraft.version=1"),
-            has_effect,
-        );
-        assert_effect(
-            &case,
-            &format!("--on 3.9.2 --roll {release} --release-version 4.0"),
-            true,
-        );
+        let roll = format!("--on 3.9.2 --roll {release}");
+        let upgrade = format!("{roll} --upgrade-feature kraft.version=1");
+        assert_effect(&case, &upgrade, has_effect);
+        assert_effect(&case, &format!("{roll} --release-version 4.0"), true);
     }
 }
 
