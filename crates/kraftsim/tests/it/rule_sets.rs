@@ -13,7 +13,7 @@ const BOTH_FILES: &str = "version 2\ncontrollers 1\nformat 1 with 4.3.1 metadata
                        format 1 with 4.4.0 scram alice again\nput old at 1:bootstrap.checkpoint\n";
 const START: &str = "start 1\nrun 3s\n";
 
-/// A working directory with the rule set `my.toml` and a link to the repository's `simulations`.
+/// A working directory with the rule set `my.toml`, two scenarios that a test may replace, and a link to the repository's `simulations`.
 struct Folder(Workdir);
 
 impl Folder {
@@ -21,7 +21,10 @@ impl Folder {
         let folder = Folder(Workdir::new());
         let simulations = repo_root().join("simulations");
         std::os::unix::fs::symlink(simulations, folder.0.join("simulations")).unwrap();
-        for (name, text) in [("my.toml", MY_RULE_SET)].iter().chain(files) {
+        folder.0.write("my.toml", MY_RULE_SET);
+        folder.0.write("state.scenario", BOTH_FILES);
+        folder.0.write("a.scenario", format!("{BOTH_FILES}{START}"));
+        for (name, text) in files {
             let path = folder.0.join(name);
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, text).unwrap();
@@ -56,10 +59,7 @@ fn loses_alice(outcome: &Value) -> bool {
 #[test]
 fn every_way_to_select_a_rule_set_gives_the_same_outcome() {
     let scenario = format!("{BOTH_FILES}start 1 on ../my.toml\nrun 3s\n");
-    let folder = Folder::new(&[
-        ("a.scenario", &format!("{BOTH_FILES}{START}")),
-        ("sub/b.scenario", &scenario),
-    ]);
+    let folder = Folder::new(&[("sub/b.scenario", &scenario)]);
     assert!(!loses_alice(&folder.outcome("run a.scenario")));
     let expected = folder.outcome("run sub/b.scenario");
     assert!(loses_alice(&expected) && expected["bootstrap_source"] == "legacy-file");
@@ -101,11 +101,7 @@ fn a_stale_credential_is_reported_as_replacing_the_formatted_one() {
 #[test]
 fn each_outcome_has_a_command_that_reproduces_it() {
     let three_nodes = "version 2\ncontrollers 1 2 3\nformat 1 2 scram alice\nformat 3 scram bob\nstart all\nrun 5s\n";
-    let folder = Folder::new(&[
-        ("three.scenario", three_nodes),
-        ("a.scenario", &format!("{BOTH_FILES}{START}")),
-        ("state.scenario", BOTH_FILES),
-    ]);
+    let folder = Folder::new(&[("three.scenario", three_nodes)]);
     let schedules =
         folder.run("run three.scenario --seeds 12").1["scenarios"][0]["schedules"].clone();
     let commands = [
@@ -184,10 +180,7 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
 
 #[test]
 fn a_redundant_rule_changes_nothing_and_is_reported() {
-    let folder = Folder::new(&[
-        ("a.scenario", &format!("{BOTH_FILES}{START}")),
-        ("state.scenario", BOTH_FILES),
-    ]);
+    let folder = Folder::new(&[]);
     let redundant_rule = "bootstrap.both_files=ZeroCheckpoint";
     for base in ["3.9.2", "4.3.1"] {
         let [plain, custom] = [String::new(), format!("+{redundant_rule}")].map(|rules| {
@@ -301,10 +294,7 @@ fn a_written_scenario_needs_no_rule_set_file() {
 
 #[test]
 fn every_command_rejects_invalid_rules() {
-    let folder = Folder::new(&[
-        ("a.scenario", &format!("{BOTH_FILES}{START}")),
-        ("bad.toml", &MY_RULE_SET.replace("4.4.0", "4.0.0")),
-    ]);
+    let folder = Folder::new(&[("bad.toml", &MY_RULE_SET.replace("4.4.0", "4.0.0"))]);
     let rehearse = "rehearse --path simulations/upgrades/to-4.4.path";
     for command in [
         "run a.scenario",
