@@ -161,12 +161,7 @@ fn ctrl_c_interrupts_a_running_simulation() {
             .spawn()
             .expect("the program runs");
         std::thread::sleep(Duration::from_secs(1));
-        let pid = child.id().to_string();
-        let kill_status = Command::new("kill").args(["-INT", &pid]).status();
-        assert!(
-            kill_status.expect("`kill` is installed").success(),
-            "cannot signal {command}"
-        );
+        dir.shell(&format!("kill -INT {}", child.id()));
         let started_at = Instant::now();
         let status = child.wait().unwrap();
         assert_eq!(status.code(), Some(130), "{command}");

@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::path::PathBuf;
-use std::process::{Child, Command};
+use std::process::Child;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::{Duration, Instant};
 
@@ -16,15 +16,14 @@ use protocol::transit::request_frame;
 use protocol::wire::Message;
 use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
 use protocol::wire::frame::{Frame, ResponseHeader};
-use tempfile::TempDir;
 
-use crate::workdir::{PROGRAM, assert_contains};
+use crate::workdir::{Workdir, assert_contains};
 
 const TIMEOUT: Duration = Duration::from_mins(2);
 pub(super) const FIRST_SEGMENT: &str = "__cluster_metadata-0/00000000000000000000.log";
 
 pub(super) struct LiveCluster {
-    folder: TempDir,
+    folder: Workdir,
     pub ports: BTreeMap<i32, u16>,
     children: BTreeMap<i32, Child>,
 }
@@ -57,7 +56,7 @@ impl LiveCluster {
     pub(super) fn new(node_count: i32) -> Self {
         let ports = (1..=node_count).map(|node| (node, free_port())).collect();
         let cluster = LiveCluster {
-            folder: tempfile::tempdir().unwrap(),
+            folder: Workdir::new(),
             ports,
             children: BTreeMap::new(),
         };
@@ -82,11 +81,11 @@ impl LiveCluster {
             self.ports[&node],
             voters.join(",")
         );
-        fs::write(self.path(&format!("{node}.properties")), text).unwrap();
+        self.folder.write(&format!("{node}.properties"), text);
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
-        self.folder.path().join(name)
+        self.folder.join(name)
     }
 
     pub(super) fn read_segment(&self, node: i32) -> Vec<u8> {
@@ -95,11 +94,8 @@ impl LiveCluster {
 
     fn spawn(&self, line: &str, output_file: &str) -> Child {
         let output = File::create(self.path(output_file)).unwrap();
-        let mut command = Command::new(PROGRAM);
-        command
-            .current_dir(&self.folder)
-            .args(line.split_whitespace());
-        command
+        self.folder
+            .command(line.trim_end())
             .stdout(output.try_clone().unwrap())
             .stderr(output)
             .spawn()
@@ -117,10 +113,8 @@ impl LiveCluster {
                 .map(drop)
                 .or_else(|| (started_at.elapsed() > TIMEOUT / 2).then(|| child.kill().unwrap()))
         });
-        (
-            child.wait().unwrap().code().unwrap_or(-1),
-            fs::read_to_string(self.path("out")).unwrap(),
-        )
+        let code = child.wait().unwrap().code().unwrap_or(-1);
+        (code, self.folder.read("out"))
     }
 
     /// Runs a command, and asserts its exit status and that its output contains `message`.
@@ -145,16 +139,13 @@ impl LiveCluster {
     }
 
     pub(super) fn output(&self, node: i32) -> String {
-        fs::read_to_string(self.path(&format!("{node}.out"))).unwrap()
+        self.folder.read(&format!("{node}.out"))
     }
 
     /// Sends a signal to a node, and returns its exit code, or `None` if the signal killed it.
     pub(super) fn kill(&mut self, node: i32, signal: &str) -> Option<i32> {
         let mut child = self.children.remove(&node).unwrap();
-        Command::new("sh")
-            .args(["-c", &format!("kill -{signal} {}", child.id())])
-            .status()
-            .unwrap();
+        self.folder.shell(&format!("kill -{signal} {}", child.id()));
         child.wait().unwrap().code()
     }
 
