@@ -107,15 +107,12 @@ mod signals {
     /// Interrupts a command, and returns its JSON output, or `Value::Null` if there is none.
     fn run_and_interrupt(dir: &Workdir, arguments: &str) -> Value {
         // A shard writes its result to a file instead of printing JSON.
-        let json_flag = if arguments.contains("--shard") {
-            ""
-        } else {
-            " --json"
-        };
+        let is_shard = arguments.contains("--shard");
+        let json_flag = if is_shard { "" } else { " --json" };
         let status = run_and_terminate(dir, &format!("{arguments} --jobs 1{json_flag}"), true);
         let stdout = dir.read("stdout");
         assert_eq!(status.code(), Some(130), "{arguments}: {stdout}");
-        if stdout.is_empty() || json_flag.is_empty() {
+        if stdout.is_empty() || is_shard {
             return Value::Null;
         }
         serde_json::from_str(&stdout).expect(arguments)
@@ -123,17 +120,9 @@ mod signals {
 
     #[test]
     fn explore_exits_on_a_signal_with_every_profile() {
-        for profile in Profile::ALL
-            .map(Profile::name)
-            .into_iter()
-            .chain(["upgrade"])
-        {
+        let profiles = Profile::ALL.map(|profile| (profile.name(), " --new-only"));
+        for (profile, new_only) in profiles.into_iter().chain([("upgrade", "")]) {
             let explore = format!("explore --profile {profile} --kafka 4.4.0 --seeds 1..1000000");
-            let new_only = if profile == "upgrade" {
-                ""
-            } else {
-                " --new-only"
-            };
             let summary = run_and_interrupt(&Workdir::new(), &(explore + new_only));
             assert_eq!(summary["interrupted"], true, "{profile}: {summary}");
         }
