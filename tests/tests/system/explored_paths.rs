@@ -9,6 +9,8 @@ use kraftsim_tests::repository::root;
 use serde::Deserialize;
 use serde_json::Value;
 
+use crate::support::{Workdir, files};
+
 const FIXTURES: &str = "tests/fixtures/explored-paths";
 
 #[derive(Deserialize)]
@@ -88,13 +90,13 @@ fn simulated_code<'a>(scenario: &'a str, response: &Response) -> Option<&'a str>
 }
 
 fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
-    let tmp = tempfile::tempdir().unwrap();
-    let file = tmp.path().join("path.scenario");
-    fs::write(&file, with_expectations(scenario, &recording.steps)).unwrap();
+    let tmp = Workdir::new();
+    let text = with_expectations(scenario, &recording.steps);
+    let file = tmp.write("path.scenario", text);
     // Two known bugs are disabled, because they depend on snapshot timing. The recordings also omit configs of deleted topics.
     let output = run_cli(&[
         "run",
-        file.to_str().unwrap(),
+        &file,
         "--json",
         "--without=CONFIG-OF-A-DELETED-TOPIC",
         "--without=LOST-SCRAM-USERS",
@@ -131,23 +133,16 @@ fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
 
 #[test]
 fn paths_agree_with_real_servers() {
-    let mut count = 0;
-    for entry in fs::read_dir(root().join(FIXTURES)).unwrap() {
-        let file = entry.unwrap().path();
-        if file
-            .extension()
-            .is_some_and(|extension| extension == "scenario")
-        {
-            let (scenario, recording) = read_case(&file);
-            let mismatches = differences(&scenario, &recording);
-            assert!(mismatches.is_empty(), "{}: {mismatches:#?}", file.display());
-            let audit_count = scenario.lines().filter(|line| *line == "audit").count();
-            assert_eq!(recording.steps.len(), audit_count, "{}", file.display());
-            assert!(recording.abort_reason.is_none() && recording.exits.is_empty());
-            count += 1;
-        }
+    let scenarios = files(&root().join(FIXTURES), ".scenario");
+    for file in &scenarios {
+        let (scenario, recording) = read_case(file);
+        let mismatches = differences(&scenario, &recording);
+        assert!(mismatches.is_empty(), "{}: {mismatches:#?}", file.display());
+        let audit_count = scenario.lines().filter(|line| *line == "audit").count();
+        assert_eq!(recording.steps.len(), audit_count, "{}", file.display());
+        assert!(recording.abort_reason.is_none() && recording.exits.is_empty());
     }
-    assert!(count >= 10);
+    assert!(scenarios.len() >= 10);
 }
 
 #[test]

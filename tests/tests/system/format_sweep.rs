@@ -14,6 +14,8 @@ use rayon::prelude::*;
 use regex::Regex;
 use serde::Deserialize;
 
+use crate::support::files;
+
 /// A random case with the result of the real tool.
 #[derive(Debug, Deserialize)]
 struct Case {
@@ -172,18 +174,10 @@ fn compare(kinds: &[RefusalKind], release: &str, case: &Case) -> Result<(), Stri
     let sandbox = Sandbox::new(case);
     let before = sandbox.files();
     let mut args = vec!["format".to_owned()];
-    args.extend(
-        case.args
-            .iter()
-            .map(|argument| sandbox.expand_paths(argument)),
-    );
+    let expand = |argument: &String| sandbox.expand_paths(argument);
+    args.extend(case.args.iter().map(expand));
     args.extend(["--kafka".to_owned(), release.to_owned()]);
-    args.extend(
-        case.replay_options
-            .iter()
-            .map(|option| sandbox.expand_paths(option)),
-    );
-    let args: Vec<&str> = args.iter().map(String::as_str).collect();
+    args.extend(case.replay_options.iter().map(expand));
     let output = run_cli(&args);
     let printed = output.out + &output.err;
     if (output.code == 0) != (case.exit == 0) {
@@ -219,11 +213,7 @@ fn compare(kinds: &[RefusalKind], release: &str, case: &Case) -> Result<(), Stri
 fn kraftsim_formats_and_refuses_as_the_releases_do() {
     let kinds = read_kinds();
     let folder = repository::root().join("tests/fixtures/format-sweep");
-    let mut fixtures: Vec<PathBuf> = fs::read_dir(&folder)
-        .unwrap()
-        .map(|entry| entry.unwrap().path())
-        .collect();
-    fixtures.sort();
+    let fixtures = files(&folder, "");
     assert_eq!(fixtures.len(), 6, "one file for each minor version");
     let mut cases = Vec::new();
     for path in &fixtures {

@@ -2,18 +2,18 @@
 //! recorded by `oracle/kafka-oracle preflight`), proposed fixes must work, and valid secure setups must not be reported.
 
 use std::collections::BTreeMap;
-use std::fs;
 
 use config::ServerConfig;
 use config::preflight::{Fix, NotChecked, Problem, not_checked, removed_properties};
 use determinism::{Rng, Time};
-use kraftsim_tests::repository::root;
 use node::NodeConfig;
 use records::NodeId;
 use releases::Release;
 use serde::Deserialize;
 use simulator::World;
 use storage_tool::{FormatRequest, SeededValues};
+
+use crate::support::read_repo_file;
 
 type Properties = BTreeMap<String, String>;
 
@@ -37,7 +37,7 @@ struct KafkaOutcome {
 }
 
 fn cases() -> Vec<Case> {
-    let text = fs::read_to_string(root().join("tests/fixtures/preflight.json")).unwrap();
+    let text = read_repo_file("tests/fixtures/preflight.json");
     let text = (1..=3).fold(text, |text, id| {
         text.replace(&format!("<port-{id}>"), &format!("910{id}"))
     });
@@ -71,11 +71,8 @@ impl Case {
         ));
         properties.extend(self.config.clone());
         properties.extend(self.node_config.get(&id).cloned().unwrap_or_default());
-        ServerConfig::parse(
-            &self.release.parse::<Release>().unwrap().rules(),
-            properties,
-        )
-        .unwrap()
+        let release: Release = self.release.parse().unwrap();
+        ServerConfig::parse(&release.rules(), properties).unwrap()
     }
 
     fn run(&self) -> World {

@@ -10,7 +10,7 @@ use kraftsim_tests::repository::{files, root};
 use regex::{Captures, Regex};
 use serde_json::Value;
 
-use crate::support::split_args;
+use crate::support::{elements, list, read_json, split_args};
 
 /// Unpacks the files of a broken cluster, makes the paths in its configs absolute, and returns a `--config` option for each node.
 fn unpack_cluster(archive: &Path, folder: &Path) -> Vec<String> {
@@ -32,8 +32,7 @@ fn unpack_cluster(archive: &Path, folder: &Path) -> Vec<String> {
 
 /// Lists the start, wait and admin steps of a procedure. Their order decides whether a broker without data can become a leader.
 fn step_sequence(procedure: &Value) -> Vec<String> {
-    let commands = procedure["commands"].as_array().unwrap().iter();
-    let steps = commands
+    let steps = elements(&procedure["commands"])
         .filter(|command| matches!(command["action"].as_str(), Some("start" | "wait" | "admin")));
     steps
         .map(|command| format!("{} {}", command["action"], command["node"]))
@@ -45,7 +44,7 @@ fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
     let mut lossless_flags = Vec::new();
     for path in files(&root().join("tests/recoveries"), &["result.json"]) {
         let name = path.display();
-        let recorded: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+        let recorded = read_json(&path);
         let folder = tempfile::tempdir().unwrap();
         let configs = unpack_cluster(&path.with_file_name("input.tar.gz"), folder.path());
         let [release, now] = ["release", "now"].map(|key| recorded[key].as_str().unwrap());
@@ -57,7 +56,7 @@ fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
         let output = run_cli(&args);
         assert_eq!(output.code, 1, "{name}: {output:?}");
         let report = output.json();
-        let mut procedures = report["procedures"].as_array().unwrap().iter();
+        let mut procedures = elements(&report["procedures"]);
         let procedure =
             procedures.find(|procedure| procedure["kind"] == recorded["procedure"]["kind"]);
         let procedure =
@@ -71,11 +70,7 @@ fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
         let (before, after) = (&recorded["before"], &recorded["after"]);
         let nodes = recorded["nodes"].as_object().unwrap();
         assert!(nodes.values().all(|state| state == "caught-up"), "{name}");
-        assert_eq!(
-            after["brokers"].as_array().unwrap().len(),
-            nodes.len(),
-            "{name}"
-        );
+        assert_eq!(list(&after["brokers"]).len(), nodes.len(), "{name}");
         let is_intact = ["topics", "messages", "acls", "scram_users"]
             .iter()
             .all(|key| before[key] == after[key]);

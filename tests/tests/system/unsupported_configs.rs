@@ -8,7 +8,7 @@ use kraftsim_tests::repository::{files, root};
 use regex::Regex;
 use releases::{Release, SupportedConfigs};
 
-use crate::support::split_args;
+use crate::support::{Workdir, split_args};
 
 fn fixture_dir() -> PathBuf {
     root().join("tests/operators/removed-topic-configs")
@@ -28,12 +28,10 @@ fn topic_and_config_names_in(checkpoint: &Path) -> BTreeSet<String> {
 
 /// Rehearses restarts from 3.9.2 through `releases`, and returns the names in the newest snapshot.
 fn metadata_names_after(releases: &[&str]) -> BTreeSet<String> {
-    let folder = tempfile::tempdir().unwrap();
-    let output_dir = folder.path().join("kept");
-    let (config, data) = (
-        fixture_dir().join("server.properties"),
-        format!("1={}", fixture_dir().join("data").display()),
-    );
+    let folder = Workdir::new();
+    let output_dir = folder.join("kept");
+    let config = fixture_dir().join("server.properties");
+    let data = format!("1={}", fixture_dir().join("data").display());
     let mut args = split_args(
         "rehearse --on 3.9.2",
         &["-c", config.to_str().unwrap(), "--data", &data],
@@ -47,12 +45,8 @@ fn metadata_names_after(releases: &[&str]) -> BTreeSet<String> {
         "{output:?}"
     );
     let snapshots = files(&output_dir, &[".checkpoint"]).into_iter();
-    topic_and_config_names_in(
-        &snapshots
-            .filter(|path| !path.ends_with("bootstrap.checkpoint"))
-            .max()
-            .unwrap(),
-    )
+    let snapshots = snapshots.filter(|path| !path.ends_with("bootstrap.checkpoint"));
+    topic_and_config_names_in(&snapshots.max().unwrap())
 }
 
 #[test]

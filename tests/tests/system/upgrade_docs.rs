@@ -8,12 +8,10 @@ use kraftsim_tests::repository::{files, root};
 use serde_json::Value;
 use simulator::upgrade::FINDINGS;
 
+use crate::support::{read_json, read_repo_file};
+
 /// The number of upgrade paths to test. `.ci/long` tests 1,000 with a release build.
 const PATH_COUNT: u64 = 8;
-
-fn read_doc(name: &str) -> String {
-    fs::read_to_string(root().join("docs").join(name)).unwrap()
-}
 
 /// Returns one cell per `OutcomeKind` from the Markdown table row whose first cell is `name`.
 fn outcome_cells<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
@@ -26,7 +24,7 @@ fn outcome_cells<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
 
 #[test]
 fn documented_outcomes_match_the_library() {
-    let page = read_doc("random-testing.md");
+    let page = read_repo_file("docs/random-testing.md");
     let columns = outcome_cells(&page, "the operator");
     assert_eq!(columns, OutcomeKind::ALL.map(OutcomeKind::label));
     for operation in UnsupportedOperation::ALL {
@@ -98,9 +96,9 @@ fn every_finding_has_a_page_with_a_scenario() {
 fn the_pages_of_findings_agree_with_their_recorded_runs() {
     let mut recorded_findings = BTreeSet::new();
     for path in files(&root().join("tests/reproduced"), &[".json"]) {
-        let run: Value = serde_json::from_str(&fs::read_to_string(&path).unwrap()).unwrap();
+        let run = read_json(&path);
         let [name, release] = ["finding", "release"].map(|key| run[key].as_str().unwrap());
-        let page = fs::read_to_string(root().join(format!("docs/findings/{name}.md"))).unwrap();
+        let page = read_repo_file(&format!("docs/findings/{name}.md"));
         let field = |key: &str| {
             let value = page
                 .lines()
@@ -154,12 +152,10 @@ fn real_kafka_exits_in_the_recordings_of_findings() {
     let recordings = files(&root().join("tests/findings"), &["result.json"]);
     assert!(recordings.len() >= 5, "recordings are missing");
     for path in recordings {
-        let recording = fs::read_to_string(&path).unwrap();
-        let recording: Value = serde_json::from_str(&recording).unwrap();
-        assert!(has_fatal_exit(&recording), "{}", path.display());
+        assert!(has_fatal_exit(&read_json(&path)), "{}", path.display());
         let name = path.parent().unwrap().file_name().unwrap();
         let page = format!("docs/findings/{}.md", name.to_string_lossy());
-        let page = fs::read_to_string(root().join(page)).unwrap();
+        let page = read_repo_file(&page);
         let folder = format!("`tests/findings/{}`", name.to_string_lossy());
         assert!(page.contains(&folder), "{folder}");
     }
