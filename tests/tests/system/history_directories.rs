@@ -239,18 +239,14 @@ fn a_simulated_cluster_starts_on_real_directories() {
         .filter_map(|archive| {
             let case = case_name(archive);
             let recording = Recording::read(archive.parent().unwrap()).unwrap();
-            let directories = read_directories(archive)
+            let directories: Vec<(NodeId, SavedDirectory)> = read_directories(archive)
                 .into_iter()
-                .filter(|((label, _), _)| label == "final");
-            let directories: Vec<(NodeId, SavedDirectory)> = directories
-                .map(|((_, id), saved_dir)| (id, saved_dir))
+                .filter_map(|((label, id), saved_dir)| {
+                    (label == "final").then_some((id, saved_dir))
+                })
                 .collect();
-            let had_leader = recording
-                .actions()
-                .iter()
-                .any(|action| action.leader.is_some());
-            let last = recording.actions().last().unwrap();
-            if !had_leader || last.leader.is_none() {
+            let ended_with_leader = recording.actions().last().unwrap().leader.is_some();
+            if !ended_with_leader {
                 return None; // Real controllers elected no leader on these directories either.
             }
             assert_cluster_resumes(&case, &directories, last_started_release(&recording));
@@ -375,14 +371,9 @@ fn compare_final_files(archive: &Path) -> usize {
             continue;
         }
         let file = |name: &str| {
-            let real_file = real
-                .files
-                .get(&format!("__cluster_metadata-0/{name}"))
-                .cloned();
-            (
-                real_file,
-                machine.disk().peek(&format!("{PARTITION_DIR}/{name}")),
-            )
+            let real_file = real.files.get(&format!("__cluster_metadata-0/{name}"));
+            let simulated_file = machine.disk().peek(&format!("{PARTITION_DIR}/{name}"));
+            (real_file.cloned(), simulated_file)
         };
         let (recorded, simulated) = file("quorum-state");
         assert_eq!(
@@ -390,24 +381,16 @@ fn compare_final_files(archive: &Path) -> usize {
             simulated.as_ref().map(masked_quorum_state),
             "{case}, node {id}"
         );
+        let (recorded, simulated) = file("leader-epoch-checkpoint");
         for (source, epochs, batches) in [
-            (
-                "real Kafka's",
-                file("leader-epoch-checkpoint").0,
-                real.batches(),
-            ),
-            (
-                "ours",
-                file("leader-epoch-checkpoint").1,
-                batches_on(machine.disk()),
-            ),
+            ("real Kafka's", recorded, real.batches()),
+            ("ours", simulated, batches_on(machine.disk())),
         ] {
-            let mut log_epochs: Vec<(i32, i64)> = Vec::new();
-            for batch in &batches {
-                if log_epochs.last().map(|(epoch, _)| *epoch) != Some(batch.leader_epoch()) {
-                    log_epochs.push((batch.leader_epoch(), batch.base_offset()));
-                }
-            }
+            let mut log_epochs: Vec<(i32, i64)> = batches
+                .iter()
+                .map(|batch| (batch.leader_epoch(), batch.base_offset()))
+                .collect();
+            log_epochs.dedup_by_key(|(epoch, _)| *epoch);
             let stored = epochs.map(|bytes| leader_epochs::parse("", &bytes).unwrap());
             let stored = stored.unwrap_or_default().into_iter();
             let stored: Vec<(i32, i64)> = stored
