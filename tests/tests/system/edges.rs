@@ -145,17 +145,13 @@ fn conflicting_release_and_bug_options_are_refused() {
     }
     let conflicting_args = ["--with", "KAFKA-20839", "--without", "20839"];
     let scenario = tmp.write("a.scenario", "controllers 1\n");
+    let explore = "explore --profile bootstrap --seeds 1..3 --kafka 4.4.0";
+    let format = "format -t a3JhZnRzaW0tb3JhY2xlMQ --kafka 4.4.0";
     let commands: [&[&str]; 4] = [
         &["rehearse", "-c", &config, "--on", "4.4.0"],
-        &split_args(
-            "explore --profile bootstrap --seeds 1..3 --kafka 4.4.0",
-            &[],
-        ),
+        &split_args(explore, &[]),
         &["run", &scenario],
-        &split_args(
-            "format -t a3JhZnRzaW0tb3JhY2xlMQ --kafka 4.4.0",
-            &["-c", &config],
-        ),
+        &split_args(format, &["-c", &config]),
     ];
     for command in commands {
         let output = run_cli(&[command, &conflicting_args].concat());
@@ -305,11 +301,10 @@ fn a_closed_pipe_does_not_change_the_exit_status() {
     folder.write("bad.scenario", "controllers\n");
     fs::create_dir(folder.arg("damaged")).unwrap();
     folder.write("damaged/quorum-state", "{");
-    let explore_args = split_args(
-        "explore --no-failures --profile bootstrap --kafka 4.4.0 --seeds",
-        &[],
+    let failing_args = split_args(
+        "explore --no-failures --profile bootstrap --kafka 4.4.0 --seeds 448",
+        &["--with", "KAFKA-20839"],
     );
-    let failing_args = [&explore_args[..], &["448", "--with", "KAFKA-20839"]].concat();
     let commands: [(&[&str], u8); 7] = [
         (&["run", &folder.arg("passed.scenario")], 0),
         (&["run", &folder.arg("failed.scenario")], 1),

@@ -53,8 +53,7 @@ fn the_printed_command_reproduces_a_failing_seed() {
         .lines()
         .find(|line| line.starts_with("  hash "))
         .expect("a failing seed prints its hash");
-    let command_line: Vec<&str> = rerun_args.split(' ').collect();
-    let (exit, rerun_output) = explore(&command_line);
+    let (exit, rerun_output) = explore(&split_args(rerun_args, &[]));
     assert_eq!(exit, Exit::Failed, "{rerun_output}");
     assert!(
         rerun_output.lines().any(|line| line == hash),
@@ -236,15 +235,10 @@ fn output_paths_are_checked_before_the_first_seed() {
     let subpath = tmp.arg("file/below");
     // The range is practically endless, so the test would hang if any seed ran.
     let endless = split_args("--profile tiny --kafka 4.4.0 --seeds 1..1000000000000", &[]);
+    let is_a_file = "--failures needs a folder, but this is a file";
     for (args, phrase) in [
-        (
-            &["--failures", &file][..],
-            "--failures needs a folder, but this is a file",
-        ),
-        (
-            &["--failures", &subpath],
-            "--failures needs a folder, but this is a file",
-        ),
+        (&["--failures", &file][..], is_a_file),
+        (&["--failures", &subpath], is_a_file),
         (
             &["--failures", "/proc/failures"],
             "--failures cannot write into this folder",

@@ -24,8 +24,7 @@ fn inspect(arguments: &[&str]) -> (Exit, String, String) {
 fn json_report(path: &Path) -> Value {
     let (exit, out, err) = inspect(&[&path.display().to_string(), "--json"]);
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
-    let files = report["files"].as_array().expect("files are listed");
-    let damaged = files.iter().any(|file| file["damage"] != json!([]));
+    let damaged = elements(&report["files"]).any(|file| file["damage"] != json!([]));
     let expected = if damaged { Exit::Failed } else { Exit::SUCCESS };
     assert_eq!((exit, err.as_str()), (expected, ""), "{}", path.display());
     report
@@ -68,10 +67,8 @@ fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
             assert_eq!(report["not_read"], json!([]), "{case}");
             let file_reports = report["files"].as_array().expect("files are listed");
             assert!(!file_reports.is_empty(), "{case}");
-            let damaged = file_reports
-                .iter()
-                .filter(|file| file["damage"] != Value::Array(Vec::new()));
-            let damaged: Vec<&Value> = damaged.collect();
+            let is_damaged = |file: &&Value| file["damage"] != json!([]);
+            let damaged: Vec<&Value> = file_reports.iter().filter(is_damaged).collect();
             assert!(
                 damaged.is_empty() || is_damaged_on_purpose(&case),
                 "{case}: {damaged:#?}"
@@ -90,9 +87,7 @@ fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
 fn a_misnamed_checkpoint_is_reported() {
     let removal_note_count = |case: &str| {
         let report = json_report(&golden().join(case).join("input.tar.gz"));
-        let files = report["files"].as_array().expect("files are listed");
-        let notes = files
-            .iter()
+        let notes = elements(&report["files"])
             .flat_map(|file| file["notes"].as_array().into_iter().flatten());
         let notes = notes.filter_map(Value::as_str);
         notes

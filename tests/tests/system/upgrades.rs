@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 use crate::support::{
     Workdir, assert_bad_input, assert_contains, assert_starts_with, files, run_format,
-    run_with_configs, write_file,
+    run_with_configs, split_args, write_file,
 };
 
 /// Unpacks three controllers of a recorded 3.9.2 cluster that also had a broker. Returns the folder and the config paths.
@@ -175,12 +175,8 @@ fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
     let output_dir = tmp.path().join("kept-scenarios");
     let report_path = tmp.path().join("rehearsal.html");
     let (folder, file) = (output_dir.to_str().unwrap(), report_path.to_str().unwrap());
-    let output = rehearse(
-        &configs,
-        &[
-            "--on", "4.0.2", "--json", "--write", folder, "--report", file,
-        ],
-    );
+    let options = split_args("--on 4.0.2 --json", &["--write", folder, "--report", file]);
+    let output = rehearse(&configs, &options);
     let document = output.json();
     let outcomes = document["outcomes"].as_array().unwrap();
     assert!(
@@ -213,12 +209,9 @@ fn nothing_is_written_into_the_directories_that_are_read() {
     let (_tmp, configs) = three_controllers();
     let data = Path::new(&configs[0]).parent().unwrap().join("data");
     assert!(data.is_dir(), "{}", data.display());
+    let inside = data.join("new/deeper").display().to_string();
     for option in ["--write", "--keep", "--report"] {
-        let inside = data.join("new/deeper");
-        let output = rehearse(
-            &configs,
-            &["--on", "3.9.2", option, inside.to_str().unwrap()],
-        );
+        let output = rehearse(&configs, &["--on", "3.9.2", option, &inside]);
         assert_bad_input(&output, option);
         assert_contains(&output.err, "only read");
         assert!(!data.join("new").exists());
