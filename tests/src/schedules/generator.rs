@@ -112,9 +112,9 @@ impl Generator {
     }
 
     /// Like `pick`, but panics if `items` is empty.
-    pub(super) fn one_of<T: Copy>(&mut self, items: &[T]) -> T {
+    pub(super) fn one_of<T: Clone>(&mut self, items: &[T]) -> T {
         let index = self.rng.below(items.len() as u64) as usize;
-        items[index]
+        items[index].clone()
     }
 
     pub(super) fn random_node(&mut self) -> i32 {

@@ -19,12 +19,11 @@ impl Generator {
     }
 
     fn send_synthetic_request(&mut self) {
-        let running_nodes = self.view.running_nodes();
         let leaders = self.view.leaders();
         let candidates = if self.rng.chance(1, 2) && !leaders.is_empty() {
             leaders
         } else {
-            running_nodes
+            self.view.running_nodes()
         };
         let Some(node) = self.pick(&candidates) else {
             return;
@@ -57,8 +56,7 @@ impl Generator {
                 json!({ "api": "VOTE", "kind": "response" }),
                 json!({ "kind": "response", "data": false, "node": node }),
             ];
-            let rule = self.rng.pick(&drop_rules).cloned();
-            command["drop"] = json!([rule]);
+            command["drop"] = json!([self.one_of(&drop_rules)]);
         }
         if self.rng.chance(1, 3) {
             let node = self.pick(&all);
@@ -70,7 +68,7 @@ impl Generator {
                 json!({ "node": node, "min_epoch": 3 }),
                 json!({}),
             ];
-            command["until"] = self.rng.pick(&conditions).cloned().unwrap_or_default();
+            command["until"] = self.one_of(&conditions);
         }
         self.execute(command);
     }
@@ -92,7 +90,7 @@ impl Generator {
             json!({ "cmd": "state", "node": node }),
             json!({ "cmd": "state" }),
         ];
-        let command = self.rng.pick(&commands).cloned().unwrap_or_default();
+        let command = self.one_of(&commands);
         self.execute(command);
     }
 
@@ -123,11 +121,7 @@ impl Generator {
             json!({ "cmd": "init", "nodes": [1] }),
             json!({ "cmd": "no such command" }),
         ];
-        let command = self
-            .rng
-            .pick(&invalid_commands)
-            .cloned()
-            .unwrap_or_default();
+        let command = self.one_of(&invalid_commands);
         self.execute(command);
     }
 

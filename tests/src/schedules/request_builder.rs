@@ -31,22 +31,19 @@ pub(super) fn directory_id(node: i32) -> String {
 
 impl RequestBuilder<'_> {
     pub(super) fn request(&mut self, node: i32) -> Value {
-        let api = *self
-            .rng
-            .pick(&[
-                ApiKey::Vote,
-                ApiKey::Vote,
-                ApiKey::BeginQuorumEpoch,
-                ApiKey::EndQuorumEpoch,
-                ApiKey::Fetch,
-                ApiKey::Fetch,
-                ApiKey::FetchSnapshot,
-                ApiKey::AddRaftVoter,
-                ApiKey::RemoveRaftVoter,
-                ApiKey::UpdateRaftVoter,
-                ApiKey::DescribeQuorum,
-            ])
-            .unwrap_or(&ApiKey::Vote);
+        let api = self.one_of(&[
+            ApiKey::Vote,
+            ApiKey::Vote,
+            ApiKey::BeginQuorumEpoch,
+            ApiKey::EndQuorumEpoch,
+            ApiKey::Fetch,
+            ApiKey::Fetch,
+            ApiKey::FetchSnapshot,
+            ApiKey::AddRaftVoter,
+            ApiKey::RemoveRaftVoter,
+            ApiKey::UpdateRaftVoter,
+            ApiKey::DescribeQuorum,
+        ]);
         // Releases before 3.9 lack the voter change APIs.
         let is_supported = api.latest_version(&self.rules.raft) >= 0;
         let api = if is_supported {
@@ -70,11 +67,13 @@ impl RequestBuilder<'_> {
             ApiKey::AddRaftVoter => self.add_voter(version),
             ApiKey::RemoveRaftVoter => self.remove_voter(),
             ApiKey::UpdateRaftVoter => self.update_voter(node),
-            _ => {
-                json!({ "topics": [{ "topicName": METADATA_TOPIC, "partitions": [{ "partitionIndex": 0 }] }] })
-            }
+            _ => json!({ "topics": Self::topics_field(&json!({ "partitionIndex": 0 })) }),
         };
         json!({ "cmd": "request", "node": node, "api": api.name(), "version": version, "body": body })
+    }
+
+    fn one_of<T: Copy>(&mut self, items: &[T]) -> T {
+        *self.rng.pick(items).expect("there are choices")
     }
 
     fn random_cluster_id(&mut self) -> Value {
@@ -142,14 +141,12 @@ impl RequestBuilder<'_> {
         } else {
             "replica"
         };
-        let (candidate, receiver) = (
-            self.random_node_id(),
-            if self.rng.chance(1, 8) {
-                self.random_node_id()
-            } else {
-                node
-            },
-        );
+        let candidate = self.random_node_id();
+        let receiver = if self.rng.chance(1, 8) {
+            self.random_node_id()
+        } else {
+            node
+        };
         let (log_end, last_epoch) = (self.view.state(node).log_end, self.view.last_epoch(node));
         let mut partition = json!({
             "partitionIndex": 0,
@@ -242,8 +239,8 @@ impl RequestBuilder<'_> {
             topic["topic"] = METADATA_TOPIC.into();
         }
         let mut body = json!({
-            "maxWaitMs": *self.rng.pick(&[0, 100, 500, -1]).unwrap_or(&0), "minBytes": 0,
-            "maxBytes": *self.rng.pick(&[0, 1, 200, 1_000_000]).unwrap_or(&0),
+            "maxWaitMs": self.one_of(&[0, 100, 500, -1]), "minBytes": 0,
+            "maxBytes": self.one_of(&[0, 1, 200, 1_000_000]),
             "isolationLevel": 0, "sessionId": 0, "sessionEpoch": -1, "topics": [topic],
             "forgottenTopicsData": [], "rackId": "",
         });
@@ -271,13 +268,13 @@ impl RequestBuilder<'_> {
             "partition": 0,
             "currentLeaderEpoch": self.random_epoch(node),
             "snapshotId": { "endOffset": self.perturb(offset), "epoch": epoch },
-            "position": *self.rng.pick(&[0, 0, 5, 100, -1, 100_000]).unwrap_or(&0),
+            "position": self.one_of(&[0, 0, 5, 100, -1, 100_000]),
         });
         if version >= 1 && self.rng.chance(3, 4) {
             partition["replicaDirectoryId"] = self.random_directory_id(replica).into();
         }
         let mut body = json!({
-            "replicaId": replica, "maxBytes": *self.rng.pick(&[0, 50, 10_000]).unwrap_or(&0),
+            "replicaId": replica, "maxBytes": self.one_of(&[0, 50, 10_000]),
             "topics": [{ "name": METADATA_TOPIC, "partitions": [partition] }],
         });
         if self.rng.chance(9, 10) {
@@ -289,7 +286,7 @@ impl RequestBuilder<'_> {
     fn add_voter(&mut self, version: i16) -> Value {
         let voter = self.random_node_id();
         let mut body = json!({
-            "clusterId": self.random_cluster_id(), "timeoutMs": *self.rng.pick(&[0, 100, 1000]).unwrap_or(&0),
+            "clusterId": self.random_cluster_id(), "timeoutMs": self.one_of(&[0, 100, 1000]),
             "voterId": voter, "voterDirectoryId": self.random_directory_id(voter), "listeners": self.endpoints(voter),
         });
         if version >= 1 {
@@ -305,10 +302,7 @@ impl RequestBuilder<'_> {
 
     fn update_voter(&mut self, node: i32) -> Value {
         let voter = self.random_node_id();
-        let (min, max) = *self
-            .rng
-            .pick(&[(0, 1), (0, 1), (0, 0), (1, 1), (2, 3)])
-            .unwrap_or(&(0, 1));
+        let (min, max) = self.one_of(&[(0, 1), (0, 1), (0, 0), (1, 1), (2, 3)]);
         json!({
             "clusterId": self.random_cluster_id(), "currentLeaderEpoch": self.random_epoch(node), "voterId": voter,
             "voterDirectoryId": self.random_directory_id(voter), "listeners": self.endpoints(voter),
