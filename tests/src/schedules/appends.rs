@@ -76,16 +76,11 @@ impl Generator {
                 return;
             };
             let value = "z".repeat(OVERSIZED_LEN + self.rng.below(2) as usize - 1);
+            let set_config = |name: &str, key: &str| json!({ "op": "setConfig", "resource": "BROKER", "name": name, "set": { key: value } });
             let command = match self.rng.below(4) {
-                0 => {
-                    json!({ "op": "setConfig", "resource": "BROKER", "name": "", "set": { "log.cleaner.io.buffer.size": value } })
-                }
-                1 => {
-                    json!({ "op": "setConfig", "resource": "BROKER", "name": "11", "set": { "ssl.keystore.location": value } })
-                }
-                2 => {
-                    json!({ "op": "setConfig", "resource": "BROKER", "name": "", "set": { "ssl.cipher.suites": value } })
-                }
+                0 => set_config("", "log.cleaner.io.buffer.size"),
+                1 => set_config("11", "ssl.keystore.location"),
+                2 => set_config("", "ssl.cipher.suites"),
                 _ => json!({ "op": "createTopic", "name": value, "partitions": 1, "replicas": 1 }),
             };
             self.send_to_controller(node, command);

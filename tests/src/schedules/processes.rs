@@ -16,13 +16,14 @@ impl Generator {
         let leaders = self.view.leaders();
         let only_leaders = self.rng.chance(1, 2);
         let candidates = if only_leaders { leaders } else { running };
-        if let Some(node) = self.pick(&candidates) {
-            self.kill(node);
-        }
+        self.kill_one_of(&candidates);
     }
 
-    /// Kills a process. Half of the time it restarts immediately. It may lose the end of its log, or all its data.
-    pub(super) fn kill(&mut self, node: i32) {
+    /// Kills a random candidate. Half of the time it restarts immediately. It may lose the end of its log, or all its data.
+    fn kill_one_of(&mut self, candidates: &[i32]) {
+        let Some(node) = self.pick(candidates) else {
+            return;
+        };
         let restarts = self.rng.chance(1, 2);
         let mut command =
             json!({ "cmd": if restarts { "restart" } else { "crash" }, "node": node });
@@ -118,10 +119,7 @@ impl Generator {
         if self.rng.chance(9, 10) {
             candidates.retain(|node| voter_ids.contains(node) == is_voter);
         }
-        match self.pick(&candidates) {
-            Some(node) => node,
-            None => self.random_node(),
-        }
+        self.pick(&candidates).unwrap_or_else(|| self.random_node())
     }
 
     /// Sends several voter changes in quick succession. A process may crash between them.
@@ -129,16 +127,8 @@ impl Generator {
         for _ in 0..=self.rng.below(3) {
             self.change_voters();
             match self.rng.below(8) {
-                0 => {
-                    if let Some(node) = self.pick(&self.view.leaders()) {
-                        self.kill(node);
-                    }
-                }
-                1 => {
-                    if let Some(node) = self.pick(&self.view.running_nodes()) {
-                        self.kill(node);
-                    }
-                }
+                0 => self.kill_one_of(&self.view.leaders()),
+                1 => self.kill_one_of(&self.view.running_nodes()),
                 2 => self.send_to_leader("resign"),
                 3..6 => {
                     let ms = self.one_of(&[0, 0, 10, 60, 500]);
