@@ -101,13 +101,11 @@ fn reassign_late_batches(outcome: &mut Outcome) {
         if !is_start || actions[index - 1].leader.is_some() {
             continue;
         }
-        let last_with_leader = (0..index)
-            .rev()
-            .find(|index| actions[*index].leader.is_some());
-        let Some(leader_loss_index) = last_with_leader.map(|last_with_leader| last_with_leader + 1)
-        else {
+        let has_leader = |entry: &RecordedAction| entry.leader.is_some();
+        let Some(last_with_leader) = actions[..index].iter().rposition(has_leader) else {
             continue;
         };
+        let leader_loss_index = last_with_leader + 1;
         let saved_epoch = newest_epoch(&outcome.directories, &actions[leader_loss_index..index]);
         let records = &actions[index].records;
         let late_count = records
@@ -151,26 +149,21 @@ pub(super) fn log_effects(entry: &RecordedAction) -> Vec<LogEffect<'_>> {
     let mut effects: Vec<LogEffect<'_>> = Vec::new();
     let is_feature_update = updates_features(entry);
     for batch in &entry.records {
-        let last = batch.end() - 1;
-        match batch.leader() {
-            Some(leader) => effects.push(LogEffect::NewLeader(leader, batch)),
-            None if batch.control => effects.push(LogEffect::Generated(batch)),
-            None => {
+        if let Some(leader) = batch.leader() {
+            effects.push(LogEffect::NewLeader(leader, batch));
+        } else if is_injected(batch, is_feature_update) {
+            let last = batch.end() - 1;
+            if let Some(LogEffect::Injected(_, _, to)) = effects.last_mut() {
+                *to = last;
+            } else {
                 let number = batch.found_in_action.unwrap_or(entry.number);
-                if let Some(LogEffect::Injected(_, _, to)) = effects.last_mut()
-                    && is_injected(batch, is_feature_update)
-                {
-                    *to = last;
-                } else if is_injected(batch, is_feature_update) {
-                    effects.push(LogEffect::Injected(number, batch.offset, last));
-                } else {
-                    effects.push(LogEffect::Generated(batch));
-                    continue;
-                }
-                if !batch.registered_controllers().is_empty() {
-                    effects.push(LogEffect::Generated(batch));
-                }
+                effects.push(LogEffect::Injected(number, batch.offset, last));
             }
+            if !batch.registered_controllers().is_empty() {
+                effects.push(LogEffect::Generated(batch));
+            }
+        } else {
+            effects.push(LogEffect::Generated(batch));
         }
     }
     effects
