@@ -171,6 +171,7 @@ impl Replay<'_, '_, '_> {
     fn run(&mut self, verdict: &mut BrokerVerdict) -> StepResult<Option<String>> {
         let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
         let (mut recorded, mut simulated) = (MetadataImage::empty(), MetadataImage::empty());
+        let placeholders = &self.recording.outcome.placeholders;
         let mut awaits_fencing = false;
         for entry in self.recording.actions() {
             if let Operation::Signal(signal) = &entry.action.operation {
@@ -180,13 +181,7 @@ impl Replay<'_, '_, '_> {
             awaits_fencing &= !records.any(is_broker_record);
             let before = recorded.clone();
             for batch in entry.records.iter().filter(|batch| !batch.control) {
-                for record in &self
-                    .recording
-                    .outcome
-                    .placeholders
-                    .resolve_batch(batch)
-                    .records
-                {
+                for record in &placeholders.resolve_batch(batch).records {
                     apply_record(&mut recorded, record, &dialect)
                         .expect("a record that Kafka committed can be applied");
                 }
@@ -335,10 +330,9 @@ impl Replay<'_, '_, '_> {
                 for id in self.nodes(&action.configure) {
                     self.reconfigured_brokers
                         .extend(action.config.contains_key("log.dirs").then_some(id));
-                    action
-                        .config
-                        .iter()
-                        .try_for_each(|(key, value)| self.execute(&set_line(id, key, value)))?;
+                    for (key, value) in &action.config {
+                        self.execute(&set_line(id, key, value))?;
+                    }
                 }
             }
             Operation::Wait(action) => match action.wait {

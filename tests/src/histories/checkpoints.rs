@@ -60,10 +60,8 @@ impl Checkpoints {
         recorded: &Log,
         simulated: &Log,
     ) -> CheckpointsVerdict {
-        let (expected, actual) = (
-            recorded_checkpoints(recording, recorded),
-            self.simulated_records(id_placeholders, simulated),
-        );
+        let expected = recorded_checkpoints(recording, recorded);
+        let actual = self.simulated_records(id_placeholders, simulated);
         let mut verdict = CheckpointsVerdict::default();
         let mut previous_offsets: BTreeMap<NodeId, i64> = BTreeMap::new();
         for (key, records) in &expected {
@@ -169,24 +167,16 @@ fn first_mismatch(expected: &[Value], actual: &[Value]) -> String {
 
 fn recorded_checkpoints(recording: &Recording, recorded: &Log) -> CheckpointRecords {
     let placeholders = shared_placeholders(recording);
-    let checkpoints = recording
-        .outcome
-        .checkpoints_seen
-        .iter()
-        .filter_map(|checkpoint| {
-            let (offset, epoch) = parse_snapshot_id(&checkpoint.name)?;
+    let mut checkpoints = CheckpointRecords::new();
+    for checkpoint in &recording.outcome.checkpoints_seen {
+        if let Some((offset, epoch)) = parse_snapshot_id(&checkpoint.name) {
             let epoch_rank = recorded.epoch_rank(epoch).unwrap_or(0);
-            let key = (
-                NodeId(checkpoint.node),
-                recorded.normalized_offset(offset),
-                epoch_rank,
-            );
-            Some((
-                key,
-                decoded_records(recording, &checkpoint.content_key, &placeholders),
-            ))
-        });
-    checkpoints.collect()
+            let offset = recorded.normalized_offset(offset);
+            let records = decoded_records(recording, &checkpoint.content_key, &placeholders);
+            checkpoints.insert((NodeId(checkpoint.node), offset, epoch_rank), records);
+        }
+    }
+    checkpoints
 }
 
 /// The records of a checkpoint in a comparable form. Incarnation ids are random, so they are removed. Kafka

@@ -140,15 +140,11 @@ fn mismatches(
 ) -> Vec<String> {
     let names: BTreeSet<&String> = recorded.keys().chain(simulated.keys()).collect();
     let mismatch = |name: &String| match (recorded.get(name), simulated.get(name)) {
-        (Some(recorded), Some(simulated)) if recorded == simulated => None,
-        // Whether there was an election without a winner depends on timing.
-        (Some(recorded), Some(simulated))
-            if recorded.contains(NO_LEADER) || simulated.contains(NO_LEADER) =>
-        {
-            None
-        }
         (Some(recorded), Some(simulated)) => {
-            Some(format!("{name} says {recorded} there, {simulated} here"))
+            // Whether there was an election without a winner depends on timing.
+            let is_leaderless = recorded.contains(NO_LEADER) || simulated.contains(NO_LEADER);
+            (recorded != simulated && !is_leaderless)
+                .then(|| format!("{name} says {recorded} there, {simulated} here"))
         }
         (Some(_), None) => Some(format!("no {name} here")),
         (None, _) => Some(format!("{name} only here")),

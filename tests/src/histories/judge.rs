@@ -217,11 +217,7 @@ fn compare_logs(
     verdicts: &mut [ActionVerdict],
     global_differences: &mut Vec<String>,
 ) {
-    let Player {
-        recorded,
-        simulated,
-        ..
-    } = player;
+    let (recorded, simulated) = (&mut player.recorded, &mut player.simulated);
     let mut report = |index: usize, difference: String| {
         let action = action_ends.iter().position(|end| index < *end);
         match action.and_then(|action| verdicts.get_mut(action)) {

@@ -134,8 +134,7 @@ fn parse_bootstrap(text: &str) -> Option<(u64, String)> {
 pub(super) fn differences(recorded: &Processes, simulated: &Processes) -> Vec<String> {
     let mut differences = Vec::new();
     for (id, expected) in recorded {
-        let empty = Vec::new();
-        let actual = simulated.get(id).unwrap_or(&empty);
+        let actual = simulated.get(id).map_or(&[][..], Vec::as_slice);
         if expected.len() != actual.len() {
             differences.push(format!(
                 "node {id}: {} processes there, {} here",

@@ -81,11 +81,10 @@ impl Player<'_, '_, '_> {
         let rest = pending.split_off(first_later.unwrap_or(pending.len()));
         let printed_effects = std::mem::replace(pending, rest);
         self.await_effects(&printed_effects)?;
-        if !pending.is_empty() {
-            return Ok(());
+        if pending.is_empty() {
+            // The output covers every record of this action, so update the end offsets before comparing.
+            self.collect_committed(&entry.records);
         }
-        // The output covers every record of this action, so update the end offsets before comparing.
-        self.collect_committed(&entry.records);
         Ok(())
     }
 
