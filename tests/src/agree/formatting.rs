@@ -16,10 +16,8 @@ pub(super) fn check(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()>
     if !steps.iter().all(|step| step.edits.is_empty()) {
         return Err(Verdict::Skip("edits between formats".to_owned()));
     }
-    let (recorded_dir, actual_dir) = (
-        case.work_dir().join("formatted"),
-        case.work_dir().join("fresh"),
-    );
+    let recorded_dir = case.work_dir().join("formatted");
+    let actual_dir = case.work_dir().join("fresh");
     let placeholders = PlaceholderValues::collect(&case.outcome.placeholders, &recorded_dir);
     create_node_folders(&recorded_dir, &actual_dir).or_else(|error| fail(error.to_string()))?;
     let step_per_format = steps.iter().flat_map(|step| {

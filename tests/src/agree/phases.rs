@@ -176,7 +176,13 @@ impl Comparison<'_> {
             let Some(simulated) = actual.nodes.get(id) else {
                 return fail(format!("phase {number} node {id}: missing"));
             };
-            self.compare_exit(id, node, simulated)?;
+            if simulated.exited != node.exited {
+                let fatal = node.fatal.as_ref().map(|fatal| &fatal.message);
+                return fail(format!(
+                    "phase {number} node {id}: exited {} ({fatal:?}), got {} ({})",
+                    node.exited, simulated.exited, simulated.exit_reason
+                ));
+            }
             if !leader_differs {
                 self.compare_bootstrap_source(id, node, simulated)?;
             }
@@ -195,17 +201,6 @@ impl Comparison<'_> {
             return fail(format!(
                 "phase {number}: leader {:?}, got {:?}",
                 expected.leader, actual.leader
-            ));
-        }
-        Ok(())
-    }
-
-    fn compare_exit(&self, id: &str, node: &Server, simulated: &RehearsedNode) -> CheckResult<()> {
-        if simulated.exited != node.exited {
-            let fatal = node.fatal.as_ref().map(|fatal| &fatal.message);
-            return fail(format!(
-                "phase {} node {id}: exited {} ({fatal:?}), got {} ({})",
-                self.number, node.exited, simulated.exited, simulated.exit_reason
             ));
         }
         Ok(())

@@ -100,22 +100,21 @@ pub fn page(verdicts: &[(String, Verdict)], differences: &KnownDifferences) -> S
         write_row(&mut page, group, description, *count);
     }
     write_row(&mut page, "all", "", all);
-    let reason = |id: &str| differences.reason(id).unwrap_or("no reason known");
-    write_section(
-        &mut page,
-        "Differences",
-        verdicts,
-        |id, verdict| match verdict {
+    let (mut differing, mut skipped) = (Vec::new(), Vec::new());
+    for (id, verdict) in verdicts {
+        match verdict {
+            Verdict::Agree => {}
             Verdict::Differ(description) => {
-                Some(format!("{}. First difference: `{description}`", reason(id)))
+                let reason = differences.reason(id).unwrap_or("no reason known");
+                differing.push(format!(
+                    "* `{id}`: {reason}. First difference: `{description}`\n"
+                ));
             }
-            _ => None,
-        },
-    );
-    write_section(&mut page, "Skipped", verdicts, |_, verdict| match verdict {
-        Verdict::Skip(skip_reason) => Some(skip_reason.clone()),
-        _ => None,
-    });
+            Verdict::Skip(reason) => skipped.push(format!("* `{id}`: {reason}\n")),
+        }
+    }
+    write_section(&mut page, "Differences", &differing);
+    write_section(&mut page, "Skipped", &skipped);
     page
 }
 
@@ -137,16 +136,7 @@ fn write_row(page: &mut String, group: &str, description: &str, count: VerdictCo
     .expect("writing to a String cannot fail");
 }
 
-fn write_section(
-    page: &mut String,
-    title: &str,
-    verdicts: &[(String, Verdict)],
-    describe: impl Fn(&str, &Verdict) -> Option<String>,
-) {
-    let lines: Vec<String> = verdicts
-        .iter()
-        .filter_map(|(id, verdict)| describe(id, verdict).map(|text| format!("* `{id}`: {text}\n")))
-        .collect();
+fn write_section(page: &mut String, title: &str, lines: &[String]) {
     if !lines.is_empty() {
         write!(page, "\n## {title}\n\n{}", lines.concat())
             .expect("writing to a String cannot fail");
