@@ -40,19 +40,13 @@ impl ModuleGraph {
         let paths = files(src, &[".rs"]).into_iter();
         // Skip `main.rs`, which would have the same (empty) module path as `lib.rs`.
         let paths = paths.filter(|path| *path != src.join("main.rs"));
-        let texts: Vec<_> = paths.map(|path| (module_of(&path), read(&path))).collect();
-        Self::from_sources(
-            texts
-                .iter()
-                .map(|(current, text)| (current.clone(), text.as_str())),
-        )
+        Self::from_sources(paths.map(|path| (module_of(&path), read(&path))))
     }
 
-    fn from_sources<'a>(files: impl IntoIterator<Item = (Module, &'a str)>) -> Self {
+    fn from_sources(files: impl Iterator<Item = (Module, String)>) -> Self {
         let sources: BTreeMap<Module, ModuleImports> = files
-            .into_iter()
             .map(|(current, text)| {
-                let file = syn::parse_file(text);
+                let file = syn::parse_file(&text);
                 let file = file.unwrap_or_else(|error| panic!("{}: {error}", current.join("::")));
                 let imports = ModuleImports::from_file(&current, &file);
                 (current, imports)
@@ -281,7 +275,7 @@ mod tests {
     fn cycles(files: &[(&str, &str)]) -> Vec<Vec<String>> {
         let files = files.iter().map(|(current, text)| {
             let current = current.split("::").filter(|part| !part.is_empty());
-            (current.map(str::to_owned).collect(), *text)
+            (current.map(str::to_owned).collect(), (*text).to_owned())
         });
         ModuleGraph::from_sources(files).cycles()
     }
