@@ -224,6 +224,12 @@ fn replay(dialect: &Dialect, records: &[VersionedRecord]) -> MetadataImage {
     image
 }
 
+/// The image after setting each of these features to its level.
+fn replay_features(dialect: &Dialect, features: &[(&str, i16)]) -> MetadataImage {
+    let to_record = |&(name, level): &(&str, i16)| feature_record(name, level);
+    replay(dialect, &features.iter().map(to_record).collect::<Vec<_>>())
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 192, failure_persistence: None, ..Default::default() })]
 
@@ -273,20 +279,14 @@ proptest! {
 #[test]
 fn different_entries_have_different_hashes() {
     let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
-    let hash = |records: &[VersionedRecord]| replay(&dialect, records).hash();
-    let a = feature_record("transaction.version", 1);
-    let b = feature_record("transaction.version", 2);
-    let c = feature_record("group.version", 1);
-    assert_ne!(
-        hash(std::slice::from_ref(&a)),
-        hash(std::slice::from_ref(&b))
-    );
-    assert_ne!(
-        hash(std::slice::from_ref(&a)),
-        hash(std::slice::from_ref(&c))
-    );
-    assert_eq!(hash(&[a.clone(), c.clone()]), hash(&[c.clone(), a.clone()]));
-    assert_eq!(hash(&[a, b.clone()]), hash(&[b]));
+    let hash = |features: &[(&str, i16)]| replay_features(&dialect, features).hash();
+    let a = ("transaction.version", 1);
+    let b = ("transaction.version", 2);
+    let c = ("group.version", 1);
+    assert_ne!(hash(&[a]), hash(&[b]));
+    assert_ne!(hash(&[a]), hash(&[c]));
+    assert_eq!(hash(&[a, c]), hash(&[c, a]));
+    assert_eq!(hash(&[a, b]), hash(&[b]));
     assert_eq!(hash(&[]), 0);
 }
 
@@ -395,11 +395,7 @@ fn snapshot_feature_order_matches_kafka() {
         ("streams.version", 1),
         ("transaction.version", 2),
     ];
-    let records: Vec<_> = features
-        .iter()
-        .map(|(name, level)| feature_record(name, *level))
-        .collect();
-    let image = replay(&dialect, &records);
+    let image = replay_features(&dialect, &features);
     let order = [
         "metadata.version",
         "group.version",

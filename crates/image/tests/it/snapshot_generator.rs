@@ -28,8 +28,9 @@ fn publication(bytes: u64, alignment: Alignment) -> Publication {
     }
 }
 
-fn aligned_publication(bytes: u64) -> Publication {
-    publication(bytes, Alignment::BatchAligned)
+/// Publishes `bytes` of new records that end at a batch boundary.
+fn publish(generator: &mut SnapshotGenerator, now: Time, bytes: u64) -> SnapshotDecision {
+    generator.on_publication(now, &publication(bytes, Alignment::BatchAligned))
 }
 
 const DUE_BY_BYTES: SnapshotDecision = SnapshotDecision::Schedule(SnapshotReason::Bytes);
@@ -37,47 +38,32 @@ const DUE_BY_BYTES: SnapshotDecision = SnapshotDecision::Schedule(SnapshotReason
 #[test]
 fn bytes_are_counted_since_the_last_snapshot() {
     let mut generator = generator(Release::V4_4_0);
-    assert_eq!(
-        generator.on_publication(Time::ZERO, &aligned_publication(99)),
-        NotDue
-    );
-    assert_eq!(
-        generator.on_publication(Time::ZERO, &aligned_publication(1)),
-        DUE_BY_BYTES
-    );
-    let decision = generator.on_publication(Time::ZERO, &aligned_publication(100));
+    assert_eq!(publish(&mut generator, Time::ZERO, 99), NotDue);
+    assert_eq!(publish(&mut generator, Time::ZERO, 1), DUE_BY_BYTES);
+    let decision = publish(&mut generator, Time::ZERO, 100);
     assert_eq!(
         decision,
         SnapshotDecision::StillWriting(SnapshotReason::Bytes)
     );
     generator.writing_started(Time::ZERO);
     generator.writing_ended();
-    assert_eq!(
-        generator.on_publication(Time::ZERO, &aligned_publication(99)),
-        NotDue
-    );
+    assert_eq!(publish(&mut generator, Time::ZERO, 99), NotDue);
 }
 
 #[test]
 fn the_interval_is_checked_on_each_publication() {
     let mut generator = generator(Release::V4_4_0);
     let due_by_interval = SnapshotDecision::Schedule(SnapshotReason::Interval);
+    assert_eq!(publish(&mut generator, Time::from_secs(59), 1), NotDue);
     assert_eq!(
-        generator.on_publication(Time::from_secs(59), &aligned_publication(1)),
-        NotDue
-    );
-    assert_eq!(
-        generator.on_publication(Time::from_secs(90), &aligned_publication(1)),
+        publish(&mut generator, Time::from_secs(90), 1),
         due_by_interval
     );
     generator.writing_started(Time::from_secs(91));
     generator.writing_ended();
+    assert_eq!(publish(&mut generator, Time::from_secs(150), 1), NotDue);
     assert_eq!(
-        generator.on_publication(Time::from_secs(150), &aligned_publication(1)),
-        NotDue
-    );
-    assert_eq!(
-        generator.on_publication(Time::from_secs(151), &aligned_publication(1)),
+        publish(&mut generator, Time::from_secs(151), 1),
         due_by_interval
     );
 }
@@ -92,12 +78,9 @@ fn only_3_9_resets_counters_at_scheduling() {
         ),
     ] {
         let mut generator = generator(release);
+        assert_eq!(publish(&mut generator, Time::ZERO, 100), DUE_BY_BYTES);
         assert_eq!(
-            generator.on_publication(Time::ZERO, &aligned_publication(100)),
-            DUE_BY_BYTES
-        );
-        assert_eq!(
-            generator.on_publication(Time::ZERO, &aligned_publication(1)),
+            publish(&mut generator, Time::ZERO, 1),
             decision,
             "{release}"
         );
@@ -121,22 +104,19 @@ fn snapshots_require_batch_alignment_since_4_0() {
 #[test]
 fn loading_a_snapshot_resets_the_counters() {
     let mut generator = generator(Release::V4_4_0);
-    generator.on_publication(Time::ZERO, &aligned_publication(99));
+    publish(&mut generator, Time::ZERO, 99);
     let snapshot = Publication {
         manifest: Manifest::Snapshot,
-        ..aligned_publication(0)
+        ..publication(0, Alignment::BatchAligned)
     };
     assert_eq!(generator.on_publication(Time::ZERO, &snapshot), NotDue);
-    assert_eq!(
-        generator.on_publication(Time::ZERO, &aligned_publication(99)),
-        NotDue
-    );
+    assert_eq!(publish(&mut generator, Time::ZERO, 99), NotDue);
 }
 
 #[test]
 fn a_disabled_generator_schedules_nothing() {
     let mut generator = generator(Release::V4_4_0);
     generator.disable();
-    let decision = generator.on_publication(Time::ZERO, &aligned_publication(100));
+    let decision = publish(&mut generator, Time::ZERO, 100);
     assert_eq!(decision, SnapshotDecision::Disabled(SnapshotReason::Bytes));
 }
