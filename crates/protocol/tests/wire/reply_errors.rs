@@ -39,13 +39,12 @@ fn assert_fault(result: Result<impl Debug, WireFault>, text: &str) {
     assert!(fault.contains(text), "{fault}");
 }
 
-fn failure_response(
-    (_, version, message): &(ControllerRequest, i16, ControllerMessage),
+fn round_trip_failure(
+    (request, version, message): &(ControllerRequest, i16, ControllerMessage),
     code: Errors,
-) -> ControllerMessage {
-    message
-        .error_response_for_version(*version, code, "why")
-        .unwrap()
+) -> Result<Outcome, WireFault> {
+    let response = message.error_response_for_version(*version, code, "why");
+    round_trip(request, *version, response.unwrap())
 }
 
 #[test]
@@ -55,7 +54,7 @@ fn error_codes_are_preserved_or_fail_to_decode() {
         let codes = Errors::ALL.iter().copied().chain([Errors(999)]);
         for code in codes.filter(|code| *code != Errors::NONE) {
             let label = format!("{} {version} {code}", request.name());
-            let decoded_code = match round_trip(request, *version, failure_response(&case, code)) {
+            let decoded_code = match round_trip_failure(&case, code) {
                 Ok(Err(error)) => error_code(&error),
                 Ok(Ok(response)) => response.first_error().expect(&label).error.into(),
                 Err(fault) => {
@@ -78,11 +77,7 @@ fn error_codes_are_preserved_or_fail_to_decode() {
 #[test]
 fn any_request_can_fail_as_a_whole() {
     for case in request_cases() {
-        let error = |code| {
-            round_trip(&case.0, case.1, failure_response(&case, code))
-                .unwrap()
-                .unwrap_err()
-        };
+        let error = |code| round_trip_failure(&case, code).unwrap().unwrap_err();
         assert_eq!(
             error(Errors::NOT_CONTROLLER),
             RequestError::NotController { active: None }
@@ -106,11 +101,7 @@ fn a_policy_violation_fails_the_whole_request_if_the_api_has_a_record_limit() {
                 | Req::DeleteAcls(_)
                 | Req::AlterScramCredentials(_)
         );
-        let outcome = round_trip(
-            &case.0,
-            case.1,
-            failure_response(&case, Errors::POLICY_VIOLATION),
-        );
+        let outcome = round_trip_failure(&case, Errors::POLICY_VIOLATION);
         assert_eq!(outcome.unwrap().is_err(), has_limit, "{}", case.0.name());
     }
 }
