@@ -26,6 +26,14 @@ fn activate(release: Release, records: Vec<VersionedRecord>) -> TestEnv {
     env
 }
 
+/// A controller with a bootstrap file at metadata.version `level` becomes active after another leader wrote `log`.
+fn take_over(release: Release, level: i16, log: &[VersionedRecord]) -> TestEnv {
+    let mut env = TestEnv::new(release, vec![version(level)]);
+    env.raft.replicate(1, log);
+    env.become_leader(2).unwrap();
+    env
+}
+
 #[test]
 fn an_empty_log_gets_the_bootstrap_records_in_a_transaction() {
     let env = activate(Release::V4_3_1, vec![version(30)]);
@@ -127,9 +135,7 @@ fn elr_adds_a_cluster_wide_min_isr_since_4_0() {
 #[test]
 fn a_non_empty_log_is_not_bootstrapped() {
     for release in [Release::V4_0_2, Release::V4_1_2, Release::V4_4_0] {
-        let mut env = TestEnv::new(release, vec![version(21)]);
-        env.raft.replicate(1, &[version(21)]);
-        env.become_leader(2).unwrap();
+        let env = take_over(release, 21, &[version(21)]);
         assert_eq!(env.raft.record_names(), ["FeatureLevelRecord"], "{release}");
         assert_eq!(
             env.activation_message(),
@@ -161,9 +167,7 @@ fn an_open_transaction_is_aborted() {
 
 #[test]
 fn a_partial_bootstrap_without_a_metadata_version_is_rewritten_since_4_1() {
-    let mut env = TestEnv::new(Release::V4_3_1, vec![version(30)]);
-    env.raft.replicate(1, &[begin_transaction()]);
-    env.become_leader(2).unwrap();
+    let env = take_over(Release::V4_3_1, 30, &[begin_transaction()]);
     let names = [
         "BeginTransactionRecord",
         "AbortTransactionRecord",
@@ -180,9 +184,7 @@ fn a_partial_bootstrap_without_a_metadata_version_is_rewritten_since_4_1() {
         )
     );
     // Kafka 4.0 treats the log as non-empty, and assumes its newest metadata.version.
-    let mut env = TestEnv::new(Release::V4_0_2, vec![version(25)]);
-    env.raft.replicate(1, &[begin_transaction()]);
-    env.become_leader(2).unwrap();
+    let env = take_over(Release::V4_0_2, 25, &[begin_transaction()]);
     assert_eq!(
         env.raft.record_names(),
         ["BeginTransactionRecord", "AbortTransactionRecord"]
@@ -200,9 +202,7 @@ fn a_partial_bootstrap_without_a_metadata_version_is_rewritten_since_4_1() {
 #[test]
 fn a_partial_bootstrap_transaction_with_a_version_is_only_aborted() {
     for release in [Release::V4_1_2, Release::V4_4_0] {
-        let mut env = TestEnv::new(release, vec![version(27)]);
-        env.raft.replicate(1, &[begin_transaction(), version(27)]);
-        env.become_leader(2).unwrap();
+        let mut env = take_over(release, 27, &[begin_transaction(), version(27)]);
         assert_eq!(
             env.raft.record_names().last(),
             Some(&"AbortTransactionRecord"),
@@ -237,10 +237,7 @@ fn kafka_20839_an_interrupted_first_activation_is_never_repeated() {
         let env = interrupt_activation(&release.rules(), level);
         assert_eq!(env.raft.record_names(), Vec::<&str>::new(), "{release}");
         assert_eq!(env.controller.image().features().metadata_version(), None);
-        assert_eq!(
-            env.controller.metadata_version().map(|version| version.0),
-            assumed_level
-        );
+        assert_eq!(env.metadata_level(), assumed_level);
         let fixed_env =
             interrupt_activation(&release.rules().without("KAFKA-20839").unwrap(), level);
         assert_eq!(
@@ -285,9 +282,7 @@ fn activation_validates_and_advances_the_zk_migration_in_3_9() {
     env.raft.replicate(1, &[version(21), state_record(1)]);
     env.become_leader(2).unwrap();
     assert_eq!(env.raft.record_names().len(), 2, "stays in migration");
-    let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
-    env.raft.replicate(1, &[version(21), state_record(1)]);
-    env.become_leader(2).unwrap();
+    let env = take_over(Release::V3_9_2, 21, &[version(21), state_record(1)]);
     assert_eq!(
         env.controller.image().features().zk_migration_state(),
         3,
@@ -297,10 +292,11 @@ fn activation_validates_and_advances_the_zk_migration_in_3_9() {
 
 #[test]
 fn a_log_without_a_version_is_treated_as_the_oldest_by_3_9() {
-    let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
-    env.raft
-        .replicate(1, &[VersionedRecord::new(0, NoOpRecord::default())]);
-    env.become_leader(2).unwrap();
+    let env = take_over(
+        Release::V3_9_2,
+        21,
+        &[VersionedRecord::new(0, NoOpRecord::default())],
+    );
     assert_eq!(
         env.activation_message(),
         "the log is not empty: no bootstrap records are written; the log names no metadata.version and is read as 3.0-IV1"

@@ -36,10 +36,7 @@ fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
     env.deliver(Event::LoadSnapshot(zero_checkpoint(&records)));
     env.become_leader(1).unwrap();
     assert_eq!(env.raft.record_names(), Vec::<&str>::new());
-    assert_eq!(
-        env.controller.metadata_version().map(|version| version.0),
-        Some(21)
-    );
+    assert_eq!(env.metadata_level(), Some(21));
     // 4.3 ignores them.
     let mut env = TestEnv::new(Release::V4_3_1, vec![version(25)]);
     env.deliver(Event::LoadBootstrap(zero_checkpoint(&records)));

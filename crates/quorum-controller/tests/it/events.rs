@@ -239,10 +239,7 @@ fn a_snapshot_replaces_everything_and_its_exclusive_end_counts_as_committed() {
     assert_eq!(offsets.last_committed_epoch(), 4);
     assert_eq!(offsets.last_stable_offset(), 9);
     assert_eq!(env.controller.image().features().level("group.version"), 0);
-    assert_eq!(
-        env.controller.metadata_version().map(|version| version.0),
-        Some(30)
-    );
+    assert_eq!(env.metadata_level(), Some(30));
 }
 
 #[test]

@@ -54,10 +54,7 @@ fn rejection(outcome: Result<ControllerResponse, RequestError>) -> String {
 fn an_upgrade_is_written_and_takes_effect() {
     let mut env = active_env(Release::V4_4_0, 25);
     assert_eq!(upgrade(&mut env, "metadata.version", 33), UPDATED);
-    assert_eq!(
-        env.controller.metadata_version().map(|version| version.0),
-        Some(33)
-    );
+    assert_eq!(env.metadata_level(), Some(33));
     assert_eq!(upgrade(&mut env, "group.version", 1), UPDATED);
     assert_eq!(env.controller.image().features().level("group.version"), 1);
     let downgrade = [("group.version", 0, UpgradeType::SafeDowngrade)];

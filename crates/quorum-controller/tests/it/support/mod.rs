@@ -314,6 +314,10 @@ impl TestEnv {
         self.run().map(|_| ())
     }
 
+    pub(crate) fn metadata_level(&self) -> Option<i16> {
+        self.controller.metadata_version().map(|version| version.0)
+    }
+
     pub(crate) fn activation_message(&self) -> &str {
         &self
             .controller
