@@ -41,8 +41,8 @@ fn recordings() -> Vec<(String, Value)> {
         .collect()
 }
 
-/// The type and JSON of each record in the first node's first data batch; `None` unless exactly `count` are bootstrap records.
-fn first_data_batch(recording: &Value, count: usize) -> Option<Vec<(String, Value)>> {
+/// The type and JSON of each record in the first node's first data batch.
+fn first_data_batch(recording: &Value) -> Option<Vec<(String, Value)>> {
     let batches = recording["log"]
         .as_object()?
         .values()
@@ -60,12 +60,7 @@ fn first_data_batch(recording: &Value, count: usize) -> Option<Vec<(String, Valu
             record["data"].clone(),
         )
     };
-    let records: Vec<_> = records.iter().map(type_and_data).collect();
-    let bootstrap_records = records
-        .iter()
-        .filter(|(kind, _)| !ADDED_BY_ACTIVATION.contains(&kind.as_str()))
-        .count();
-    (bootstrap_records == count).then_some(records)
+    Some(records.iter().map(type_and_data).collect())
 }
 
 fn parse_source(text: &str) -> BootstrapSource {
@@ -109,7 +104,7 @@ fn activations_match_recordings_of_real_kafka() {
                 .unwrap()
                 .parse()
                 .unwrap();
-            let Some(committed) = first_data_batch(&recording, count) else {
+            let Some(committed) = first_data_batch(&recording) else {
                 continue;
             };
             let bootstrap_records: Option<Vec<VersionedRecord>> = committed
@@ -117,7 +112,7 @@ fn activations_match_recordings_of_real_kafka() {
                 .filter(|(kind, _)| !ADDED_BY_ACTIVATION.contains(&kind.as_str()))
                 .map(|(kind, data)| parse_feature_record(kind, data))
                 .collect();
-            let Some(bootstrap_records) = bootstrap_records else {
+            let Some(bootstrap_records) = bootstrap_records.filter(|all| all.len() == count) else {
                 continue;
             };
             let release: Release = node["version"].as_str().unwrap().parse().unwrap();
