@@ -8,7 +8,7 @@ use records::feature::{
 };
 use records::metadata::{RecordKind, record_version_for};
 
-use crate::common::{Row, fact_table, parse_branch};
+use crate::common::{Row, fact_table, or_dash, parse_branch};
 
 fn number(row: &Row, column: &str) -> i16 {
     row[column]
@@ -19,6 +19,10 @@ fn number(row: &Row, column: &str) -> i16 {
 #[track_caller]
 fn assert_column(row: &Row, column: &str, actual: impl std::fmt::Display) {
     assert_eq!(actual.to_string(), row[column], "{column} in {row:?}");
+}
+
+fn version_name(table: &FeatureTable, version: MetadataVersion) -> &'static str {
+    table.metadata_version(version).expect("a level").name
 }
 
 fn yes_no(yes: bool) -> &'static str {
@@ -119,8 +123,7 @@ fn check_record_versions(table: &FeatureTable, version: MetadataVersion, row: &R
         ("partition_change_rec_ver", RecordKind::PartitionChange),
     ] {
         let written = record_version_for(table.line, kind, version);
-        let written = written.map_or("-".to_owned(), |version| version.to_string());
-        assert_column(row, column, written);
+        assert_column(row, column, or_dash(written));
     }
 }
 
@@ -183,10 +186,8 @@ fn features_match_every_row() {
         let level_id = number(row, "level");
         let level = feature.level(level_id).expect("the feature has the level");
         assert_column(row, "level_name", level.name);
-        let bootstrap_version = table
-            .metadata_version(level.bootstrap_metadata_version)
-            .expect("a level");
-        assert_column(row, "bootstrap_mv", bootstrap_version.name);
+        let bootstrap_version = version_name(table, level.bootstrap_metadata_version);
+        assert_column(row, "bootstrap_mv", bootstrap_version);
         let dependencies: Vec<String> = level
             .dependencies
             .iter()
@@ -244,12 +245,10 @@ fn check_dependency_text(table: &FeatureTable, dependencies: &[(&str, i16)], row
             "{tool_output}"
         ),
         [(METADATA_VERSION, level)] => {
-            let info = table
-                .metadata_version(MetadataVersion(*level))
-                .expect("a level");
+            let name = version_name(table, MetadataVersion(*level));
             assert_eq!(
                 *tool_output,
-                format!("requires: {METADATA_VERSION}={level} ({})", info.name)
+                format!("requires: {METADATA_VERSION}={level} ({name})")
             );
         }
         others => panic!("no tool output is known for {others:?}"),

@@ -8,7 +8,7 @@ use records::metadata::{RecordKind, record_version_for, valid_versions};
 use records::{FieldKind, StructSchema};
 
 use crate::common::{
-    FlatField, Row, fact_table, field_type_name, flatten, json_path, parse_branch,
+    FlatField, Row, fact_table, field_type_name, flatten, json_path, or_dash, parse_branch,
     schema_default_json, table_default_json,
 };
 
@@ -24,12 +24,9 @@ fn check_field(record: &str, field: &FlatField, row: &Row, type_column: &str) {
     assert_eq!(field.path, json_path(&row["field"]), "{record}");
     assert_eq!(field_type_name(&schema.kind), row[type_column], "{label}");
     assert_eq!(format!("{}+", schema.since), row["versions"], "{label}");
-    let nullable = matches!(schema.kind, FieldKind::Nullable(_));
-    assert_eq!(
-        if nullable { &row["versions"] } else { "-" },
-        row["nullable"],
-        "{label}"
-    );
+    let is_nullable = matches!(schema.kind, FieldKind::Nullable(_));
+    let nullable = or_dash(is_nullable.then_some(&row["versions"]));
+    assert_eq!(nullable, row["nullable"], "{label}");
     if row["default"] != "struct" {
         assert_eq!(
             schema_default_json(schema),
@@ -86,25 +83,14 @@ fn metadata_record_schemas_match_every_row() {
                 "no metadata record field is declared ignorable"
             );
             assert_eq!(row["api_key"], kind.api_key().to_string());
-            let tag = field
-                .schema
-                .tag
-                .map_or("-".to_owned(), |tag| tag.to_string());
+            let tag = or_dash(field.schema.tag);
             assert_eq!(tag, row["tag"], "{}.{}", kind.name(), field.path);
-            let tagged = if field.schema.tag.is_some() {
-                &row["versions"]
-            } else {
-                "-"
-            };
+            let tagged = or_dash(field.schema.tag.map(|_| &row["versions"]));
             assert_eq!(tagged, row["tagged"], "{}.{}", kind.name(), field.path);
             for line in ReleaseLine::ALL {
                 let is_present =
                     valid_versions(line, *kind).is_some_and(|(_, high)| field.schema.since <= high);
-                let valid = if is_present {
-                    row["versions"].as_str()
-                } else {
-                    "-"
-                };
+                let valid = or_dash(is_present.then_some(&row["versions"]));
                 assert_eq!(
                     valid,
                     row[&format!("valid_{line}")],

@@ -41,6 +41,11 @@ pub(crate) fn fact_table(file: &str) -> Vec<Row> {
     rows
 }
 
+/// The text of a cell in a fact table, where `-` stands for no value.
+pub(crate) fn or_dash(value: Option<impl std::fmt::Display>) -> String {
+    value.map_or("-".to_owned(), |value| value.to_string())
+}
+
 pub(crate) fn parse_branch(branch: &str) -> ReleaseLine {
     branch.parse().expect("fact tables name known lines")
 }
