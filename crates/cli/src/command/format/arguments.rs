@@ -205,36 +205,28 @@ impl Parser {
         option: &'static ToolOption,
         inline_value: Option<String>,
     ) -> Result<(), String> {
+        let error = |reason: &str| format!("argument {}: {reason}", option.long);
         let earlier = self.parsed.iter().find(|(other, _)| other.is_quorum_option);
         if let Some((other, _)) = earlier.filter(|_| option.is_quorum_option)
             && other.long != option.long
         {
-            return Err(format!(
-                "argument {}: not allowed with argument {}",
-                option.long, other.long
-            ));
+            return Err(error(&format!("not allowed with argument {}", other.long)));
         }
-        let value =
-            match (option.value, inline_value) {
-                (ValueMode::None, None) => None,
-                (ValueMode::None, Some(_)) => {
-                    return Err(format!("argument {}: it takes no value", option.long));
+        let value = match (option.value, inline_value) {
+            (ValueMode::None, Some(_)) => return Err(error("it takes no value")),
+            (ValueMode::Last | ValueMode::All, None) => {
+                if self.remaining.is_empty() || self.is_option_next()? {
+                    return Err(error("expected one argument"));
                 }
-                (ValueMode::Last | ValueMode::All, Some(value)) => Some(value),
-                (ValueMode::Last | ValueMode::All, None) => {
-                    let has_value = !self.remaining.is_empty() && !self.is_option_next()?;
-                    let value = self.remaining.pop_front().filter(|_| has_value);
-                    Some(value.ok_or_else(|| {
-                        format!("argument {}: expected one argument", option.long)
-                    })?)
-                }
-            };
+                self.remaining.pop_front()
+            }
+            (_, value) => value,
+        };
         // Reject a misplaced credential now, because later error messages would print the value.
         let is_credential = |value: &str| value.to_ascii_lowercase().contains("password=");
         if option.long != "--add-scram" && value.as_deref().is_some_and(is_credential) {
-            return Err(format!(
-                "argument {}: its value is a credential, which belongs after --add-scram",
-                option.long
+            return Err(error(
+                "its value is a credential, which belongs after --add-scram",
             ));
         }
         if option.value != ValueMode::All {
