@@ -181,7 +181,10 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         .write
         .as_deref()
         .filter(|_| matches!(write_result, Some(Ok(()))));
-    let repeat_command = file.map(|file| command_to_run(file, &options));
+    let repeat_command = file.map(|file| {
+        let file = engine::describe::shell::path(file);
+        format!("kraftsim run {file}{}", outcomes::flags(&options))
+    });
     render::print(
         console,
         args.output.format(),
@@ -202,11 +205,6 @@ fn start_error(source: &ScenarioText, reason: &StartError) -> Diagnosis {
     Diagnosis::new(reason.to_string())
         .at(source.name.clone())
         .advice(advice)
-}
-
-fn command_to_run(file: &Path, options: &Options) -> String {
-    let file = engine::describe::shell::path(file);
-    format!("kraftsim run {file}{}", outcomes::flags(options))
 }
 
 /// The ids of the rule changes that do not affect the search. `search_without(id)` builds the same search with that change reverted.

@@ -275,13 +275,15 @@ pub(super) fn write_folder(
 ) -> Result<(), Diagnosis> {
     let summary = serde_json::to_string_pretty(summary).expect("all keys are strings");
     let logs = KafkaLogs::capture(shrunk)?.files();
+    let lines = shrunk.cause_lines().into_iter();
+    let events: String = lines.map(|line| line + "\n").collect();
     NewFolder::create_filled(parent, name, |folder| {
         for (name, text) in &logs {
             folder.file(name, text.as_bytes())?;
         }
         folder.file("original.scenario", scenario_text(original).as_bytes())?;
         folder.file(SHRUNK_NAME, scenario_text(shrunk).as_bytes())?;
-        folder.file("events.txt", causal_events_text(shrunk).as_bytes())?;
+        folder.file("events.txt", events.as_bytes())?;
         let html_options = HtmlOptions::new(terminal::Exit::Failed, Vec::new());
         folder.file(
             REPORT_FILE,
@@ -303,11 +305,6 @@ fn scenario_text(report: &RunReport) -> String {
     text.split_inclusive('\n')
         .filter(|line| report.jars.is_empty() || !line.starts_with('|'))
         .collect()
-}
-
-fn causal_events_text(shrunk: &RunReport) -> String {
-    let lines = shrunk.cause_lines().into_iter();
-    lines.map(|line| line + "\n").collect()
 }
 
 /// The content of `failure.json`. Only upgrade paths set `steps`; only fault runs on real jars set `signature` and `likely_causes`.

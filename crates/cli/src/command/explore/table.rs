@@ -101,32 +101,27 @@ fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
     };
     let mut cells = Vec::new();
     for releases in sets {
-        for (voters, quorum) in pairs(&voters, &quorums) {
-            for situation in &situations {
-                let selection = Selection {
-                    situations: vec![*situation],
-                    voters: Some(voters),
-                    quorum: Some(quorum),
-                };
-                cells.push(Cell {
-                    releases: releases.clone(),
-                    voters,
-                    quorum,
-                    situation: *situation,
-                    campaign: args.campaign(&releases.0, &selection)?,
-                    selection,
-                });
+        for &voters in &voters {
+            for &quorum in &quorums {
+                for situation in &situations {
+                    let selection = Selection {
+                        situations: vec![*situation],
+                        voters: Some(voters),
+                        quorum: Some(quorum),
+                    };
+                    cells.push(Cell {
+                        releases: releases.clone(),
+                        voters,
+                        quorum,
+                        situation: *situation,
+                        campaign: args.campaign(&releases.0, &selection)?,
+                        selection,
+                    });
+                }
             }
         }
     }
     Ok(cells)
-}
-
-fn pairs(voters: &[u64], quorums: &[QuorumKind]) -> Vec<(u64, QuorumKind)> {
-    let pairs = voters
-        .iter()
-        .flat_map(|voters| quorums.iter().map(|quorum| (*voters, *quorum)));
-    pairs.collect()
 }
 
 struct Total {

@@ -22,13 +22,6 @@ const CLUSTER_ID: &str = "kraftsim-matrix";
 /// The wall-clock time during formatting. No result depends on it.
 const NOW_MS: i64 = 1_700_000_000_000;
 
-fn quorum_flag(quorum: QuorumKind) -> QuorumFlag {
-    match quorum {
-        QuorumKind::Static => QuorumFlag::None,
-        QuorumKind::Dynamic => QuorumFlag::Standalone,
-    }
-}
-
 fn config_of(rules: &Rules, quorum: QuorumKind) -> Result<ServerConfig, config::ConfigError> {
     let (key, value) = match quorum {
         QuorumKind::Static => ("controller.quorum.voters", "1@localhost:9093"),
@@ -136,7 +129,10 @@ impl Fixture {
         };
         let config = config_of(&rules, quorum).map_err(|error| format_error(error.to_string()))?;
         let request = FormatRequest {
-            quorum: quorum_flag(quorum),
+            quorum: match quorum {
+                QuorumKind::Static => QuorumFlag::None,
+                QuorumKind::Dynamic => QuorumFlag::Standalone,
+            },
             release_version: metadata_version.map(str::to_owned),
             ..FormatRequest::new(CLUSTER_ID)
         };

@@ -107,28 +107,24 @@ pub(super) fn save_final_directories(
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
     create_private_folder(dir, "--keep", console, |folder| {
-        write_final_states(folder, plans, runs)
-    })
-}
-
-fn write_final_states(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagnosis> {
-    for (number, plan, group) in numbered_outcomes(plans, runs) {
-        let last = group.example.phases.last();
-        for (id, node) in last.into_iter().flat_map(|phase| &phase.nodes) {
-            let mut configs = plan.nodes.iter().map(|planned| &planned.config);
-            let config = configs.find(|config| config.node_id() == *id);
-            let config = config.expect("a rehearsal has the plan's nodes").server();
-            let state = FinalNodeState {
-                node: *id,
-                properties: config.lines.clone(),
-                directories: config.all_directories(),
-                disk: node.disk.clone(),
-            };
-            keep::write_node(&state, folder, &format!("ending-{number}/node-{id}"))
-                .map_err(|error| error.to_diagnosis("--keep"))?;
+        for (number, plan, group) in numbered_outcomes(plans, runs) {
+            let last = group.example.phases.last();
+            for (id, node) in last.into_iter().flat_map(|phase| &phase.nodes) {
+                let mut configs = plan.nodes.iter().map(|planned| &planned.config);
+                let config = configs.find(|config| config.node_id() == *id);
+                let config = config.expect("a rehearsal has the plan's nodes").server();
+                let state = FinalNodeState {
+                    node: *id,
+                    properties: config.lines.clone(),
+                    directories: config.all_directories(),
+                    disk: node.disk.clone(),
+                };
+                keep::write_node(&state, folder, &format!("ending-{number}/node-{id}"))
+                    .map_err(|error| error.to_diagnosis("--keep"))?;
+            }
         }
-    }
-    Ok(())
+        Ok(())
+    })
 }
 
 /// Writes `DIR/ending-N.scenario` for each outcome, the input directories below `DIR/found`, and an HTML report.

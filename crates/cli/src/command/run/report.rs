@@ -222,16 +222,11 @@ impl RunReport {
         self.outcome.judgement.policy.denies_warnings && self.warning_count() > 0
     }
 
-    fn passed_with_all_seeds(&self) -> bool {
-        self.seed_runs
-            .as_ref()
-            .is_none_or(|seeds| seeds.failed.is_empty() && !seeds.is_interrupted)
-    }
-
     /// Whether all expectations and invariants hold, and only the printed lines differ from the file.
     pub(crate) fn only_output_differs(&self) -> bool {
+        let seeds = self.seed_runs.as_ref();
         self.outcome.expectations_hold()
-            && self.passed_with_all_seeds()
+            && seeds.is_none_or(|seeds| seeds.failed.is_empty() && !seeds.is_interrupted)
             && !self.has_denied_warnings()
             && !self.outcome.mismatches.is_empty()
     }
