@@ -51,17 +51,14 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let args = &args;
     let cluster = LoadedCluster::read(&args.copies, &args.path.steps, console)?;
     check_options(args, &cluster)?;
-    jars::check_roles(&builds, &cluster.inputs.plans()[0])?;
+    let plans = cluster.inputs.plans();
+    jars::check_roles(&builds, &plans[0])?;
     let _log_guard = args.log.begin();
     let runner = Runner::new(cluster.inputs.inventory(), args.copies.jobs)?;
     let runs = if args.crash_each {
-        runner.run_crashes(&cluster.inputs.plans()[0])
+        runner.run_crashes(&plans[0])
     } else {
-        runner.run_seeds(
-            cluster.inputs.plans(),
-            &args.copies,
-            args.leader.map(NodeId),
-        )
+        runner.run_seeds(plans, &args.copies, args.leader.map(NodeId))
     };
     let is_interrupted = runner.finish();
     let Some(runs) = runs else {
@@ -74,10 +71,9 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
         .map(|rules| rules.release);
     let unused_rules = runs.unused_rules(
         &cluster.inputs,
-        outcomes::changed_rules(releases, cluster.inputs.plans()[0].bug_overrides()),
+        outcomes::changed_rules(releases, plans[0].bug_overrides()),
     );
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
-    let plans = cluster.inputs.plans();
     let verdicts = plans.iter().zip(&runs.per_plan).map(|(plan, results)| {
         let mut verdict = Verdict::of(&cluster.inputs, plan, results);
         verdict.notes.extend(runs.reduced_seeds_note());

@@ -113,10 +113,10 @@ fn options_in(
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
+        let location = format!("{file_name}:{}", at + 1);
         let (name, value) = name_and_value(line, has_steps);
         has_steps |= is_step(name) || SCENARIO_VERBS.contains(&name);
         if !option_names.contains(&name) && !SCENARIO_VERBS.contains(&name) {
-            let location = format!("{file_name}:{}", at + 1);
             let error =
                 Diagnosis::new(format!("`{name}` is not an option of rehearse")).at(location);
             let suggestion = nearest(name, option_names.iter().copied().chain(SCENARIO_VERBS));
@@ -133,10 +133,10 @@ fn options_in(
             continue;
         }
         if has_steps && ignored.is_none() {
-            options.push(format!("--{STEP_LOCATION}={file_name}:{}", at + 1).into());
+            options.push(format!("--{STEP_LOCATION}={location}").into());
         }
         let argv = arguments(&command, name, value, folder);
-        options.extend(argv.map_err(|error| error.at(format!("{file_name}:{}", at + 1)))?);
+        options.extend(argv.map_err(|error| error.at(location))?);
     }
     if has_steps && ignored.is_none() {
         options.push(format!("--{STEP_LOCATION}=").into());
@@ -268,17 +268,10 @@ fn resolve_values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
     if value.is_empty() {
         return Vec::new();
     }
-    if [
-        "on",
-        "kafka",
-        "then",
-        "roll",
-        "roll-brokers",
-        "start",
-        "with",
-    ]
-    .contains(&name)
-    {
+    if matches!(
+        name,
+        "on" | "kafka" | "then" | "roll" | "roll-brokers" | "start" | "with"
+    ) {
         return value
             .split_whitespace()
             .map(|word| resolve_rule_files(word, folder).into())
