@@ -133,15 +133,14 @@ impl ShardFile {
     }
 
     fn is_consistent(&self) -> bool {
-        let (summary, new_failure_count) = (&self.summary, self.summary.new);
-        let is_valid = self.shard.is_valid()
+        let summary = &self.summary;
+        self.shard.is_valid()
             && self.seeds.from < self.seeds.to
-            && self.shard.count <= self.seeds.count();
-        is_valid
+            && self.shard.count <= self.seeds.count()
             && self.summary.ranges().all(|(from, count, _)| {
                 from == self.seed_range().from && (1..=self.seed_range().count()).contains(&count)
             })
-            && new_failure_count <= summary.failed
+            && summary.new <= summary.failed
             && summary.failed <= summary.seed_count()
             && summary.failures.len() as u64
                 == summary.failed.min(files::limits::MAX_FAILURES_KEPT as u64)

@@ -177,12 +177,10 @@ struct Measurement {
 
 /// Runs the command.
 pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let is_requested =
-        |benchmark: &Benchmark| args.workloads.is_empty() || args.workloads.contains(benchmark);
-    for (benchmark, default_runs) in BENCHMARKS
-        .into_iter()
-        .filter(|(benchmark, _)| is_requested(benchmark))
-    {
+    for (benchmark, default_runs) in BENCHMARKS {
+        if !args.workloads.is_empty() && !args.workloads.contains(&benchmark) {
+            continue;
+        }
         let runs = args.runs.unwrap_or(default_runs);
         let voters = if benchmark.takes_voters() {
             args.voters.as_slice()
