@@ -142,22 +142,12 @@ fn a_likely_known_cause_rules_out_a_regression_only_with_evidence() {
         ..SeedResult::default()
     };
     let [_, mut known, mut inherited] = tally([result].iter()).try_into().unwrap();
-    assert_eq!(
-        [
-            known.is_possible_regression(),
-            inherited.is_possible_regression()
-        ],
-        [false, true]
-    );
+    assert!(!known.is_possible_regression());
+    assert!(inherited.is_possible_regression());
     known.search.failed = 2;
     inherited.search.failed_on_other_build = 1;
-    assert_eq!(
-        [
-            known.is_possible_regression(),
-            inherited.is_possible_regression()
-        ],
-        [true, false]
-    );
+    assert!(known.is_possible_regression());
+    assert!(!inherited.is_possible_regression());
 }
 
 #[test]

@@ -115,27 +115,25 @@ mod tests {
         text.parse::<Assignments>().unwrap().0
     }
 
+    const NODES: [NodeId; 2] = [NodeId(1), NodeId(2)];
+
+    fn assign_initial(text: &str) -> Result<BTreeMap<NodeId, Release>, Diagnosis> {
+        assign(&NODES, &BTreeMap::new(), &parse_assignments(text))
+    }
+
     #[test]
     fn the_release_of_a_node_overrides_the_default() {
-        let nodes = [NodeId(1), NodeId(2)];
-        let assigned = assign(
-            &nodes,
-            &BTreeMap::new(),
-            &parse_assignments("2=4.4.0,4.3.1"),
-        )
-        .unwrap();
+        let assigned = assign_initial("2=4.4.0,4.3.1").unwrap();
         assert_eq!(assigned[&NodeId(1)].to_string(), "4.3.1");
         assert_eq!(assigned[&NodeId(2)].to_string(), "4.4.0");
-        let later = assign(&nodes, &assigned, &parse_assignments("1=4.4.0")).unwrap();
+        let later = assign(&NODES, &assigned, &parse_assignments("1=4.4.0")).unwrap();
         assert_eq!(later[&NodeId(1)].to_string(), "4.4.0");
         assert_eq!(later[&NodeId(2)].to_string(), "4.4.0");
     }
 
     #[test]
     fn two_releases_for_one_node_are_an_error() {
-        let nodes = [NodeId(1), NodeId(2)];
-        let is_rejected =
-            |text: &str| assign(&nodes, &BTreeMap::new(), &parse_assignments(text)).is_err();
+        let is_rejected = |text: &str| assign_initial(text).is_err();
         assert!(is_rejected("4.0.2,4.4.0") && is_rejected("4.0.2,1=4.4.0,1=4.3.1"));
         assert!(is_rejected("1=4.4.0,2=4.4.0,1=4.3.1"));
         assert!(!is_rejected("4.0.2,1=4.4.0") && !is_rejected("4.4.0,4.4.0"));
@@ -143,21 +141,16 @@ mod tests {
 
     #[test]
     fn an_unused_default_is_an_error() {
-        let nodes = [NodeId(1), NodeId(2)];
-        let assigned = |text: &str| assign(&nodes, &BTreeMap::new(), &parse_assignments(text));
-        let error = assigned("4.0.2,1=4.4.0,2=4.3.1").unwrap_err().to_string();
+        let error = assign_initial("4.0.2,1=4.4.0,2=4.3.1")
+            .unwrap_err()
+            .to_string();
         assert!(error.contains("4.0.2 is given for all nodes"), "{error}");
-        assert!(assigned("4.0.2,1=4.4.0,2=4.0.2").is_ok());
+        assert!(assign_initial("4.0.2,1=4.4.0,2=4.0.2").is_ok());
     }
 
     #[test]
     fn a_node_without_a_configuration_is_an_error() {
-        let error = assign(
-            &[NodeId(1)],
-            &BTreeMap::new(),
-            &parse_assignments("7=4.4.0"),
-        )
-        .unwrap_err();
+        let error = assign_initial("7=4.4.0").unwrap_err();
         assert!(error.to_string().contains("node 7"), "{error}");
     }
 
