@@ -7,12 +7,6 @@ use super::{CommandRefusal, CommandResult, Drive, RunPlan, StopCondition};
 /// Maximum number of deliveries, drops, polls and clock advances in one run. A run with more is assumed not to terminate.
 const MAX_STEPS: usize = 1_000_000;
 
-#[derive(Default)]
-struct Progress {
-    steps: Vec<String>,
-    condition_met: bool,
-}
-
 impl Drive {
     /// Delivers messages, polls nodes and advances the clock until `plan.ms` has elapsed or the stop condition is met.
     pub(super) fn run(&mut self, plan: &RunPlan) -> Result<CommandResult, CommandRefusal> {
@@ -29,30 +23,31 @@ impl Drive {
             )));
         }
         let end_ms = self.now_ms.saturating_add(plan.ms);
-        let mut progress = Progress::default();
-        loop {
-            self.run_until_idle(plan, &mut progress)?;
-            if progress.condition_met || self.now_ms >= end_ms {
-                break;
+        let mut steps = Vec::new();
+        let condition_met = loop {
+            let condition_met = self.run_until_idle(plan, &mut steps)?;
+            if condition_met || self.now_ms >= end_ms {
+                break condition_met;
             }
             let step_ms = plan.step_ms.min(end_ms - self.now_ms);
             self.advance(step_ms)?;
-            progress.steps.push(format!("advance {step_ms}"));
-        }
+            steps.push(format!("advance {step_ms}"));
+        };
         Ok(CommandResult::Ran {
-            did: progress.steps,
-            reached: plan.until.is_some().then_some(progress.condition_met),
+            did: steps,
+            reached: plan.until.is_some().then_some(condition_met),
         })
     }
 
+    /// Returns whether the stop condition was met.
     fn run_until_idle(
         &mut self,
         plan: &RunPlan,
-        progress: &mut Progress,
-    ) -> Result<(), CommandRefusal> {
+        steps: &mut Vec<String>,
+    ) -> Result<bool, CommandRefusal> {
         let mut is_first_round = true;
         loop {
-            let step_count = progress.steps.len();
+            let step_count = steps.len();
             if step_count > MAX_STEPS {
                 return Err(CommandRefusal::non_terminating(format!(
                     "{step_count} steps of a run, the clock shows {} ms",
@@ -64,10 +59,10 @@ impl Drive {
                 let message = &self.in_flight_messages[&id];
                 if plan.drop.iter().any(|filter| filter.matches(message)) {
                     self.take_in_flight(id)?;
-                    progress.steps.push(format!("drop {id}"));
+                    steps.push(format!("drop {id}"));
                 } else {
                     self.deliver(id, None)?;
-                    progress.steps.push(format!("deliver {id}"));
+                    steps.push(format!("deliver {id}"));
                 }
             }
             for node in self.node_ids() {
@@ -84,16 +79,15 @@ impl Drive {
                     }
                     needs_first_poll = false;
                     self.poll(node)?;
-                    progress.steps.push(format!("poll {node}"));
+                    steps.push(format!("poll {node}"));
                     if plan.until.as_ref().is_some_and(|until| self.is_met(until)) {
-                        progress.condition_met = true;
-                        return Ok(());
+                        return Ok(true);
                     }
                 }
             }
             is_first_round = false;
-            if progress.steps.len() == step_count {
-                return Ok(());
+            if steps.len() == step_count {
+                return Ok(false);
             }
         }
     }
