@@ -68,20 +68,18 @@ impl Requests {
         frame: &Bytes,
         step: &mut Step,
     ) {
-        let (pending, payload) = match route(node, self.mode, frame) {
-            Ok(Route::ToNode(routed)) => *routed,
-            Ok(Route::Respond(response)) => {
-                return step.outputs.push(Output::Respond(request_id, Ok(response)));
+        let response = match route(node, self.mode, frame) {
+            Ok(Route::ToNode(routed)) => {
+                let (pending, payload) = *routed;
+                let version = pending.prefix.version;
+                step.deliver(node, now, (pending.peer, request_id), version, payload);
+                self.pending.insert(request_id, pending);
+                return;
             }
-            Err(rejection) => {
-                return step
-                    .outputs
-                    .push(Output::Respond(request_id, Err(rejection)));
-            }
+            Ok(Route::Respond(response)) => Ok(response),
+            Err(rejection) => Err(rejection),
         };
-        let version = pending.prefix.version;
-        step.deliver(node, now, (pending.peer, request_id), version, payload);
-        self.pending.insert(request_id, pending);
+        step.outputs.push(Output::Respond(request_id, response));
     }
 
     pub(crate) fn respond(&mut self, request_id: u64, payload: &Payload, step: &mut Step) {
@@ -96,13 +94,8 @@ impl Requests {
 fn route(node: &Node, mode: Mode, frame: &Bytes) -> Result<Route, Rejection> {
     let prefix = RequestPrefix::decode(frame)?;
     if prefix.api_key == ApiKey::ApiVersions.code() {
-        return apis::api_versions_response(
-            node,
-            mode,
-            prefix,
-            &mode.normalize(prefix, frame).frame,
-        )
-        .map(Route::Respond);
+        let request = mode.normalize(prefix, frame);
+        return apis::api_versions_response(node, mode, prefix, &request.frame).map(Route::Respond);
     }
     apis::check_served(node.rules(), prefix)?;
     let request = mode.normalize(prefix, frame);
@@ -208,23 +201,17 @@ impl PendingRequest {
         {
             return envelope::encode_response(envelope_prefix, Err(Errors::NOT_CONTROLLER));
         }
-        match payload {
-            Payload::ControllerReply {
-                outcome: Ok(result),
-                ..
-            } => self.encode_response(
-                self.controller_request
-                    .as_ref()
-                    .and_then(|controller_request| controller_request.response(result))
-                    .map(Message::Controller),
-            ),
-            Payload::ControllerReply {
-                outcome: Err(error),
-                ..
-            } => self.error_response(error_code(error), &error.to_string()),
-            _ => {
-                self.encode_response(transit::to_wire_message(payload).map(|(_, message)| message))
+        let Payload::ControllerReply { outcome, .. } = payload else {
+            let message = transit::to_wire_message(payload).map(|(_, message)| message);
+            return self.encode_response(message);
+        };
+        match outcome {
+            Ok(result) => {
+                let request = self.controller_request.as_ref();
+                let response = request.and_then(|request| request.response(result));
+                self.encode_response(response.map(Message::Controller))
             }
+            Err(error) => self.error_response(error_code(error), &error.to_string()),
         }
     }
 
@@ -237,18 +224,10 @@ impl PendingRequest {
             };
             return self.encode_response(Some(Message::ControllerRegistrationResponse(response)));
         }
-        self.encode_response(
-            self.controller_request
-                .as_ref()
-                .and_then(|controller_request| {
-                    controller_request.error_response_for_version(
-                        self.prefix.version,
-                        code,
-                        message,
-                    )
-                })
-                .map(Message::Controller),
-        )
+        let response = self.controller_request.as_ref().and_then(|request| {
+            request.error_response_for_version(self.prefix.version, code, message)
+        });
+        self.encode_response(response.map(Message::Controller))
     }
 
     fn encode_response(&self, message: Option<Message>) -> Result<Bytes, Rejection> {
