@@ -55,21 +55,19 @@ pub(crate) fn describe(
     let request: DescribeClusterRequest = RequestPrefix::request(frame, layout)?;
     let version = node.image().features().metadata_version();
     let features = node.rules().features;
+    let controllers_register = version
+        .is_some_and(|version| features.supports(version, Capability::ControllerRegistration));
     let error_response = |error_code, message: &str| DescribeClusterResponse {
         error_code,
         error_message: Some(message.to_owned()),
         ..DescribeClusterResponse::default()
     };
+    let not_a_broker = |code| error_response(code, "this is a controller, not a broker");
     let response = match request.endpoint_type {
-        _ if !version.is_some_and(|version| {
-            features.supports(version, Capability::ControllerRegistration)
-        }) =>
-        {
-            error_response(
-                Errors::UNSUPPORTED_VERSION,
-                "this controller knows no metadata.version in which controllers register",
-            )
-        }
+        _ if !controllers_register => error_response(
+            Errors::UNSUPPORTED_VERSION,
+            "this controller knows no metadata.version in which controllers register",
+        ),
         CONTROLLER_ENDPOINT if request.include_authorized_operations && mode == Mode::Kafka => {
             DescribeClusterResponse {
                 authorized_operations: ALL_OPERATIONS,
@@ -77,14 +75,8 @@ pub(crate) fn describe(
             }
         }
         CONTROLLER_ENDPOINT => describe_controllers(node),
-        BROKER_ENDPOINT if prefix.version == 0 => error_response(
-            Errors::INVALID_REQUEST,
-            "this is a controller, not a broker",
-        ),
-        BROKER_ENDPOINT => error_response(
-            Errors::MISMATCHED_ENDPOINT_TYPE,
-            "this is a controller, not a broker",
-        ),
+        BROKER_ENDPOINT if prefix.version == 0 => not_a_broker(Errors::INVALID_REQUEST),
+        BROKER_ENDPOINT => not_a_broker(Errors::MISMATCHED_ENDPOINT_TYPE),
         _ => error_response(
             Errors::UNSUPPORTED_ENDPOINT_TYPE,
             "the endpoint type is unknown",
