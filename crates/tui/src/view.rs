@@ -4,7 +4,8 @@ mod events;
 mod logs;
 
 use ratatui::Frame;
-use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::layout::Constraint::{Fill, Length};
+use ratatui::layout::{Layout, Rect};
 use ratatui::style::Stylize as _;
 use ratatui::text::Line;
 use ratatui::widgets::{Clear, Paragraph, Wrap};
@@ -55,8 +56,8 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
 /// Splits an area into parts with these heights, from top to bottom. A part with height 0 fills the remaining space.
 fn split_rows<const N: usize>(area: Rect, heights: [u16; N]) -> [Rect; N] {
     let constraint = |height| match height {
-        0 => Constraint::Fill(1),
-        height => Constraint::Length(height),
+        0 => Fill(1),
+        height => Length(height),
     };
     Layout::vertical(heights.map(constraint)).areas(area)
 }
@@ -77,11 +78,7 @@ fn draw_header(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let left = format!(" {}:{line_number}  {command}", stepper.name);
     frame.render_widget(Line::from(left).reversed(), area);
     let width = (right.chars().count() as u16).min(area.width);
-    let right_area = Rect {
-        x: area.right() - width,
-        width,
-        ..area
-    };
+    let [_, right_area] = Layout::horizontal([Fill(1), Length(width)]).areas(area);
     frame.render_widget(Line::from(right).reversed().bold(), right_area);
 }
 
@@ -139,26 +136,21 @@ fn draw_source(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize
 }
 
 fn draw_footer(frame: &mut Frame, area: Rect, stepper: &Stepper) {
-    let Mode::Prompt(prompt, input) = &stepper.mode else {
-        let keys = match &stepper.mode {
-            Mode::Pager { .. } => " ↑ ↓ scroll  Esc back",
-            Mode::Source { .. } => " Enter goes to this line  e edits it  Esc back",
-            Mode::Main | Mode::Prompt(..) => " ? keys  q quit",
-        };
-        let text = match (stepper.message.as_str(), stepper.repeat_count) {
-            ("", 0) => keys.to_owned(),
-            ("", times) => format!(" {times}"),
-            (message, _) => format!(" {message}"),
-        };
-        frame.render_widget(Line::from(text).bold(), area);
-        return;
+    let keys = match &stepper.mode {
+        Mode::Main => " ? keys  q quit",
+        Mode::Pager { .. } => " ↑ ↓ scroll  Esc back",
+        Mode::Source { .. } => " Enter goes to this line  e edits it  Esc back",
+        Mode::Prompt(prompt, input) => {
+            let [_, last_row] = split_rows(area, [0, 1]);
+            return draw_prompt(frame, last_row, *prompt, input);
+        }
     };
-    let last_row = Rect {
-        y: area.bottom() - 1,
-        height: 1,
-        ..area
+    let text = match (stepper.message.as_str(), stepper.repeat_count) {
+        ("", 0) => keys.to_owned(),
+        ("", times) => format!(" {times}"),
+        (message, _) => format!(" {message}"),
     };
-    draw_prompt(frame, last_row, *prompt, input);
+    frame.render_widget(Line::from(text).bold(), area);
 }
 
 fn draw_prompt(frame: &mut Frame, area: Rect, prompt: Prompt, input: &Input) {
@@ -169,14 +161,9 @@ fn draw_prompt(frame: &mut Frame, area: Rect, prompt: Prompt, input: &Input) {
         Prompt::File => " new file: ",
     };
     let indent = label.len() as u16;
-    let capacity = area.width - indent;
-    let scroll_offset = input.visual_scroll(usize::from(capacity) - 1);
+    let [_, input_area] = Layout::horizontal([Length(indent), Fill(1)]).areas(area);
+    let scroll_offset = input.visual_scroll(usize::from(input_area.width) - 1);
     frame.render_widget(Line::from(label).bold(), area);
-    let input_area = Rect {
-        x: area.x + indent,
-        width: capacity,
-        ..area
-    };
     let text = Paragraph::new(input.value()).scroll((0, scroll_offset as u16));
     frame.render_widget(text, input_area);
     let column = input.visual_cursor().saturating_sub(scroll_offset) as u16;
