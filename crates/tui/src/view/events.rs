@@ -42,10 +42,8 @@ pub(super) fn scroll_window(selected: usize, count: usize, capacity: usize) -> R
 
 fn heading(stepper: &Stepper, lanes: Range<usize>) -> Line<'static> {
     let mut spans = vec![Span::raw(format!("{:<TIME_WIDTH$}", "  time"))];
-    for (index, node) in stepper.replay.lanes.nodes().enumerate() {
-        if !lanes.contains(&index) {
-            continue;
-        }
+    let nodes = stepper.replay.lanes.nodes().enumerate();
+    for (index, node) in nodes.take(lanes.end).skip(lanes.start) {
         let is_selected = index == stepper.node_index;
         let text = if is_selected {
             format!("[{node}]")
@@ -66,10 +64,8 @@ fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
     let time = replay.stops()[stop].at;
     let label = format!("{marker} {time}");
     let mut spans = vec![Span::raw(format!("{label:<TIME_WIDTH$}"))];
-    for (index, id) in replay.lanes.nodes().enumerate() {
-        if !lanes.contains(&index) {
-            continue;
-        }
+    let nodes = replay.lanes.nodes().enumerate();
+    for (index, id) in nodes.take(lanes.end).skip(lanes.start) {
         let state = replay.lanes.state_after(index, stop).to_string();
         let dot = if node == Some(id) { '•' } else { ' ' };
         let cell = format!("{dot}{state}");
