@@ -112,13 +112,14 @@ impl NetworkPolicy {
 mod tests {
     use super::*;
 
+    async fn resolve(policy: NetworkPolicy, host: &str) -> io::Result<Vec<SocketAddr>> {
+        policy.resolve(&Address::new(host, 9)).await
+    }
+
     #[tokio::test]
     async fn only_loopback_is_resolved_without_allow_remote() {
         for host in ["127.0.0.1", "127.9.9.9", "::1", "LocalHost"] {
-            let addresses = NetworkPolicy::Loopback
-                .resolve(&Address::new(host, 9))
-                .await
-                .unwrap();
+            let addresses = resolve(NetworkPolicy::Loopback, host).await.unwrap();
             assert!(
                 !addresses.is_empty() && addresses.iter().all(|address| address.ip().is_loopback()),
                 "{host}"
@@ -132,16 +133,10 @@ mod tests {
             "127.0.0.1.invalid",
             "",
         ] {
-            let error = NetworkPolicy::Loopback
-                .resolve(&Address::new(host, 9))
-                .await
-                .unwrap_err();
+            let error = resolve(NetworkPolicy::Loopback, host).await.unwrap_err();
             assert_eq!(error.kind(), io::ErrorKind::PermissionDenied, "{host}");
         }
-        let allowed = NetworkPolicy::Any
-            .resolve(&Address::new("192.0.2.1", 9))
-            .await
-            .unwrap();
+        let allowed = resolve(NetworkPolicy::Any, "192.0.2.1").await.unwrap();
         assert_eq!(allowed, ["192.0.2.1:9".parse().unwrap()]);
     }
 }

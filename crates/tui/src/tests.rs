@@ -210,9 +210,7 @@ fn an_inserted_command_runs_at_the_current_event() {
 #[test]
 fn only_a_valid_edit_changes_the_scenario() {
     let mut stepper = stepper(SCENARIO);
-    press(&mut stepper, KeyCode::Char('e'));
-    type_text(&mut stepper, " with 4.3.9");
-    press(&mut stepper, KeyCode::Enter);
+    submit(&mut stepper, 'e', " with 4.3.9");
     let status = &stepper.message;
     assert!(status.starts_with("line 4: "), "{status}");
     assert!(matches!(stepper.mode, Mode::Prompt(..)));
