@@ -174,11 +174,8 @@ impl Driver {
                 if deadline <= now {
                     tokio::task::yield_now().await;
                 } else {
-                    sleep_until(
-                        self.started_at
-                            + Duration::from_micros(deadline.min(now + MAX_SLEEP).as_micros()),
-                    )
-                    .await;
+                    let wake_at = deadline.min(now + MAX_SLEEP);
+                    sleep_until(self.started_at + Duration::from_micros(wake_at.as_micros())).await;
                 }
             };
             let event = tokio::select! {

@@ -144,13 +144,8 @@ impl Writer {
         hash: u64,
     ) -> Result<(), LiveError> {
         let (name, id, frame) = input.parts();
-        self.write_line(&(
-            at.as_micros(),
-            name,
-            id,
-            BASE64_STANDARD.encode(frame),
-            hash,
-        ))
+        let frame = BASE64_STANDARD.encode(frame);
+        self.write_line(&(at.as_micros(), name, id, frame, hash))
     }
 
     /// Writes one JSON line without buffering, so that `kill -9` loses no step whose outputs were sent.
@@ -200,16 +195,12 @@ impl<R: BufRead> Reader<R> {
         let first = reader.read_line()?.unwrap_or_default();
         let invalid_start = |_| reader.malformed("not the start of a node");
         let fields: serde_json::Value = serde_json::from_slice(&first).map_err(invalid_start)?;
-        if let Some(version) = fields["kraftsim-live"]
-            .as_u64()
-            .filter(|version| *version > VERSION)
-        {
+        let version = fields["kraftsim-live"].as_u64().unwrap_or(0);
+        if version > VERSION {
             return Err(RecordingError::Version(version));
         }
-        Ok((
-            serde_json::from_value(fields).map_err(invalid_start)?,
-            reader,
-        ))
+        let start = serde_json::from_value(fields).map_err(invalid_start)?;
+        Ok((start, reader))
     }
 
     /// The number of the line that was read last.
@@ -235,11 +226,8 @@ impl<R: BufRead> Reader<R> {
     fn read_line(&mut self) -> Result<Option<Vec<u8>>, RecordingError> {
         let mut line = Vec::new();
         self.line += 1;
-        if (&mut self.input)
-            .take(MAX_LINE_BYTES)
-            .read_until(b'\n', &mut line)? as u64
-            == MAX_LINE_BYTES
-        {
+        let mut input = (&mut self.input).take(MAX_LINE_BYTES);
+        if input.read_until(b'\n', &mut line)? as u64 == MAX_LINE_BYTES {
             return Err(self.malformed("a line that is too long"));
         }
         Ok(line.ends_with(b"\n").then_some(line))
