@@ -11,7 +11,6 @@ use engine::describe::{counted, escape_unprintable};
 use engine::playback::Options;
 use files::json::Secrets;
 use files::limits::MAX_RECORDED_RUN_BYTES;
-use files::problems::LocatedProblem;
 use files::scenarios;
 use releases::Release;
 use scenario::secrets::{is_same_output, output_without_secrets};
@@ -23,7 +22,7 @@ use world::TraceOptions;
 
 use super::run;
 use super::run::document::{Include, document};
-use super::run::report::RunReport;
+use super::run::report::{RunReport, with_text};
 use crate::compat;
 use crate::output::{print_line, reject};
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -123,51 +122,41 @@ pub(crate) fn run_with(
         release: args.kafka,
         ..original.clone().with_bug_overrides(overrides)
     };
-    scenarios::find_one(&args.scenario)?;
+    let source = scenarios::find_one(&args.scenario)?;
     if args.recorded.is_none() && changed == original {
         let message = "nothing is different in the second run";
         let advice = "say what differs with --kafka, --with, --without or --recorded";
         return Err(Diagnosis::new(message).advice(advice).into());
     }
-    let run = |options: &Options| -> Result<RunTrace, ReplayError> {
-        let source = scenarios::find_one(&args.scenario).map_err(ReplayError::Input)?;
-        let report = run::run_scenario_with_secrets(source, options, secrets);
-        report.map(RunTrace::new).map_err(ReplayError::Scenario)
+    let run = |options: &Options| {
+        let source = with_text(&source, &source.text);
+        run::run_scenario_with_secrets(source, options, secrets).map(RunTrace::new)
     };
-    let runs = || {
-        let Some(path) = &args.recorded else {
-            return Ok((run(&original)?, run(&changed)?));
-        };
-        let mut first = read_recording(path).map_err(ReplayError::Input)?;
+    let runs = if let Some(path) = &args.recorded {
+        let mut first = read_recording(path)?;
         if secrets == Secrets::Redacted {
             for event in &mut first.trace {
                 event.message = output_without_secrets(&event.message);
             }
         }
-        let options = Options {
-            detail: first.trace_options(),
-            ..changed.clone()
-        };
-        let second = run(&options)?;
-        if first.scenario != second.scenario {
-            let message =
-                "this is a recording of another scenario, or the scenario was changed since";
-            let error = Diagnosis::new(message).at(path.display().to_string());
-            let advice = "record it again with `kraftsim run --trace --json`";
-            return Err(ReplayError::Input(error.advice(advice)));
-        }
-        Ok((first, second))
+        let detail = first.trace_options();
+        run(&Options { detail, ..changed }).map(|second| (first, second))
+    } else {
+        run(&original).and_then(|first| Ok((first, run(&changed)?)))
     };
-    match runs() {
-        Ok((first, second)) => compare(&first, &second, args.output.format(), console),
-        Err(ReplayError::Scenario(problem)) => reject(console, &problem),
-        Err(ReplayError::Input(problem)) => Err(problem.into()),
+    let (first, second) = match runs {
+        Ok(runs) => runs,
+        Err(problem) => return reject(console, &problem),
+    };
+    if let Some(path) = &args.recorded
+        && first.scenario != second.scenario
+    {
+        let message = "this is a recording of another scenario, or the scenario was changed since";
+        let error = Diagnosis::new(message).at(path.display().to_string());
+        let advice = "record it again with `kraftsim run --trace --json`";
+        return Err(error.advice(advice).into());
     }
-}
-
-enum ReplayError {
-    Scenario(LocatedProblem),
-    Input(Diagnosis),
+    compare(&first, &second, args.output.format(), console)
 }
 
 impl RunTrace {
