@@ -10,8 +10,8 @@ use raft_log::legacy;
 use releases::raft::VoterRecords;
 use releases::{Release, Rules};
 use storage_tool::{
-    AlreadyFormatted, DirectoryKind, FormatError, FormatRequest, QuorumFlag, SeededValues,
-    ValidationError, info, plan,
+    AlreadyFormatted, DirectoryKind, FormatError, FormatPlan, FormatRequest, QuorumFlag,
+    SeededValues, ValidationError, info, plan,
 };
 
 const CONFIG: &str = "process.roles=controller
@@ -46,6 +46,15 @@ fn ignore_formatted() -> FormatRequest {
 
 fn value_source(seed: u64) -> SeededValues {
     SeededValues::new(Rng::from_seed(seed), 1_764_000_000_000)
+}
+
+fn plan_standalone(
+    rules: &Rules,
+    lines: &str,
+    disk: &mut MemDisk,
+) -> Result<FormatPlan, FormatError> {
+    let mut values = value_source(7);
+    plan(rules, &config(lines), &standalone(), disk, &mut values)
 }
 
 fn format(rules: &Rules, disk: &mut impl Disk, request: &FormatRequest) -> Result<(), FormatError> {
@@ -195,14 +204,7 @@ fn only_the_kip_1170_draft_deletes_the_legacy_file() {
 #[test]
 fn each_directory_has_its_own_kind_and_id() {
     let mut disk = MemDisk::new();
-    let plan = plan(
-        &Release::V4_3_1.rules(),
-        &config(CONFIG),
-        &standalone(),
-        &mut disk,
-        &mut value_source(7),
-    )
-    .unwrap();
+    let plan = plan_standalone(&Release::V4_3_1.rules(), CONFIG, &mut disk).unwrap();
     let mut kinds: Vec<_> = plan
         .directories
         .iter()
@@ -266,15 +268,7 @@ fn an_unreadable_directory_is_left_alone_unless_it_is_the_only_one() {
         .unwrap();
     };
     corrupt(&mut disk, "/k/b");
-    let mut value_source = value_source(7);
-    let plan = plan(
-        &rules,
-        &config(CONFIG),
-        &standalone(),
-        &mut disk,
-        &mut value_source,
-    )
-    .unwrap();
+    let plan = plan_standalone(&rules, CONFIG, &mut disk).unwrap();
     assert_eq!(plan.directories.len(), 1);
     assert_eq!(plan.unreadable[0].0, "/k/b");
     corrupt(&mut disk, "/k/a");
@@ -318,16 +312,7 @@ fn info_describes_the_directories() {
 #[test]
 fn standalone_rejects_an_ipv6_listener() {
     let lines = CONFIG.replace("CONTROLLER://localhost:9093", "CONTROLLER://[::1]:9093");
-    let config = config(&lines);
-    let request = standalone();
-    let error = plan(
-        &Release::V4_4_0.rules(),
-        &config,
-        &request,
-        &mut MemDisk::new(),
-        &mut value_source(7),
-    )
-    .unwrap_err();
+    let error = plan_standalone(&Release::V4_4_0.rules(), &lines, &mut MemDisk::new()).unwrap_err();
     assert_eq!(
         error,
         FormatError::Refused(ValidationError::StandaloneAddress {
