@@ -226,7 +226,7 @@ fn replay_outcomes(
                     continue;
                 }
                 Ok(_) => "it depends on input that scenarios leave out, such \
-                 as a password or an empty directory"
+                 as a password, an empty directory, or the order of the nodes (give the controllers first)"
                     .to_owned(),
                 Err(problem) => problem.render(terminal::Style::Plain),
             };
