@@ -174,7 +174,12 @@ fn unrelated_folder<'a>(entry: &Candidate<'a>) -> Option<&'a str> {
         None if entry.kind == EntryKind::Directory => entry.path,
         None => return None,
     };
-    let is_unrelated = !is_metadata_log(folder) && FileKind::from_name(folder) == FileKind::Unknown;
+    // A network file system can add a folder `.snapshot`, whose name looks like that of a producer snapshot.
+    let is_unrelated = !is_metadata_log(folder)
+        && matches!(
+            FileKind::from_name(folder),
+            FileKind::Unknown | FileKind::Producers
+        );
     is_unrelated.then_some(folder)
 }
 
