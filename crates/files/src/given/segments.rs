@@ -151,13 +151,13 @@ impl PartitionFiles {
         if !is_regular {
             return self.misnamed.push(name.to_owned());
         }
+        if FileKind::is_misnamed(name) {
+            return self.misnamed.push(name.to_owned());
+        }
         self.has_index_or_snapshot |= matches!(
             FileKind::from_name(name),
             FileKind::Index | FileKind::Producers
         );
-        if FileKind::is_misnamed(name) {
-            return self.misnamed.push(name.to_owned());
-        }
         match name
             .split_once('.')
             .map(|(offset, extension)| (offset.parse::<i64>(), extension))
