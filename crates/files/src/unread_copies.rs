@@ -27,6 +27,8 @@ pub(crate) fn marker(entry: &str, is_directory: bool) -> Option<String> {
     };
     let copy = match names.next() {
         None => (!is_directory && has_records(folder)).then(|| folder.to_owned()),
+        // fsck renames what it recovers, so any entry may be a log or a segment.
+        Some(_) if folder == "lost+found" => Some(folder.to_owned()),
         Some(name) if is_directory || names.next().is_some() => {
             let is_system_folder = |name: &str| name == "lost+found" || name.starts_with('.');
             let is_copy = is_log_folder(folder) || is_log_folder(name);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use config::meta_properties;
 use disk::path;
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use records::Uuid;
@@ -23,10 +24,14 @@ pub(super) fn of(node: &PlannedNode) -> BTreeSet<String> {
     let copies = node.disk.files_in("").filter_map(|file| {
         let folder = path::parent(file.name);
         if let Some(copy) = file.name.strip_suffix(UNREAD_MARKER) {
-            return (!is_topic(copy) && !is_topic(folder)).then_some(copy);
+            let is_in_topic = is_topic(folder) && !is_metadata_log(path::file_name(copy));
+            return (!is_topic(copy) && !is_in_topic).then_some(copy);
         }
         let is_renamed_log = path::file_name(file.name) == partition_metadata::FILE_NAME
             && !is_metadata_log(path::file_name(folder))
+            && !node
+                .disk
+                .has_entry(&path::join(folder, meta_properties::FILE_NAME))
             && topic_id(folder) == Some(Uuid::METADATA_TOPIC_ID);
         is_renamed_log.then_some(folder)
     });

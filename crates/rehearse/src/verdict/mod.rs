@@ -16,6 +16,7 @@ mod text;
 mod unchecked;
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use engine::describe::nodes;
 
@@ -69,7 +70,8 @@ impl<'a> Verdict<'a> {
                 Some(Uncertainty::Gap | Uncertainty::NoOrigin | Uncertainty::UnreadCopy)
             )
         });
-        let log_owners: Vec<_> = unverified_logs.filter_map(Obligation::node).collect();
+        let log_owners: BTreeSet<_> = unverified_logs.filter_map(Obligation::node).collect();
+        let log_owners = Vec::from_iter(log_owners);
         let mut verdict = Verdict {
             plan,
             timings: results,

@@ -72,9 +72,7 @@ pub(super) fn collect(
     }
     for obligation in obligations {
         if let ObligationScope::UnreadCopy { node, path } = &obligation.scope {
-            let description = format!(
-                "{path}, which Kafka does not read: move it out of the log directory if it is not needed"
-            );
+            let description = format!("{path}, which may hold records that Kafka does not read");
             add("unread-copy", description, Some(*node));
         }
         let (name, description) = match &obligation.status {

@@ -15,6 +15,7 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
         "$log/$log",
         "$log/old",
         "backup/$log",
+        "lost+found/12",
     ];
     let mut ways = folders
         .map(|to| format!("mkdir -p {to}; cp -r $from/. {to}"))
@@ -60,6 +61,13 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
         "cp -r kept/past/node-1/data .; cp -r {} newer",
         newer.arg("kept/past/node-1/data")
     ));
+    let in_partition = "mkdir orders-0; printf 'version: 0\\ntopic_id: a3JhZnRzaW0tb3JhY2xlMQ' >orders-0/partition.metadata; cp -r $from orders-0";
+    let [nested, healthy] = [in_partition, "mkdir .snapshot lost+found"]
+        .map(|way| diagnose_copy(&folder, "newer/__cluster_metadata-0", way));
+    for (document, healthy) in nested.iter().zip(healthy) {
+        assert_contains(&document["verdict"]["metadata"].to_string(), "unread-copy");
+        assert_eq!(healthy["verdict"]["metadata"]["state"], "kept");
+    }
     for way in ways_to_copy(true) {
         for document in diagnose_copy(&folder, "newer/__cluster_metadata-0", &way) {
             assert_ne!(document["verdict"]["metadata"]["state"], "kept", "{way}");
