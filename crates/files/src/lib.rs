@@ -29,7 +29,6 @@ pub mod system_draws;
 pub mod text_file;
 mod to_json;
 mod topic_data;
-mod unread_copies;
 
 pub use to_json::to_json;
 

@@ -3,19 +3,7 @@
 use disk::tree::Candidate;
 use disk::{EntryKind, path};
 use raft_log::FileKind;
-
-/// Whether a folder is named `TOPIC-PARTITION`, possibly followed by `.ID-delete`, `.ID-future` or `.ID-stray`
-/// (`4.4:storage/…/log/LocalLog.java`). The name alone is not proof: `node-1` matches too.
-pub(crate) fn is_partition_name(name: &str) -> bool {
-    let renamed = ["-delete", "-future", "-stray"]
-        .into_iter()
-        .find_map(|suffix| name.strip_suffix(suffix));
-    let name = renamed.map_or(name, |rest| {
-        rest.rsplit_once('.').map_or(rest, |(name, _)| name)
-    });
-    name.rsplit_once('-')
-        .is_some_and(|(_, partition)| partition.parse::<u32>().is_ok())
-}
+pub(crate) use world::unloaded_copies::is_partition_name;
 
 /// Whether kraftsim does not model how a broker handles this top-level entry of a log directory: either a `-future` folder (an
 /// unfinished move between log directories), or a non-directory that has the name of a partition folder.

@@ -30,11 +30,13 @@ mod scheduler;
 mod sending;
 mod slab;
 mod trace;
+#[doc(hidden)]
+pub mod unloaded_copies;
 mod world;
 
 pub use administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
 pub use choice::{Choice, EnabledEvent, NotEnabled};
-pub use load::{EntryFilter, LoadedNode, ScannedDirectory, UNREAD_MARKER, is_metadata_log, load};
+pub use load::{EntryFilter, LoadedNode, ScannedDirectory, is_metadata_log, load};
 pub use machine::{DownReason, EPOCH_MS, Machine};
 pub use network::{Direction, DnsResult, LinkState, MessageRule, Network, SendOutcome, Traffic};
 pub use pending_message::PendingMessage;

@@ -159,9 +159,6 @@ impl LoadedNode {
     }
 }
 
-/// The suffix of an empty file that stands for an entry which may hold records, but was not loaded: `orders-0/orders-0.not-read`.
-pub const UNREAD_MARKER: &str = ".not-read";
-
 /// Whether a folder is the metadata log, or a renamed one such as `__cluster_metadata-0.bak`.
 pub fn is_metadata_log(folder: &str) -> bool {
     folder.starts_with(METADATA_LOG_DIR_NAME)

@@ -33,7 +33,7 @@ impl ScenarioAgent {
         }
     }
 
-    /// Whether the run has a violation that matches `filter`. A trial run stops at such a violation.
+    /// Whether the run has a violation that matches `filter`. A run that only looks for such a violation stops there.
     pub(super) fn meets_stop_condition(&self, filter: ViolationFilter, run: &Run) -> bool {
         self.violations(run)
             .any(|(violation, _)| filter.matches(violation))

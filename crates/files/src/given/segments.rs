@@ -284,3 +284,17 @@ fn location<'a>(directories: &'a Directories, dir: &str) -> Option<(Option<&'a P
         },
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::PartitionFiles;
+
+    #[test]
+    fn an_index_of_the_remote_log_cache_does_not_show_that_segments_were_copied() {
+        let mut files = PartitionFiles::default();
+        files.add("0_a3JhZnRzaW0tb3JhY2xlMQ.index", true);
+        assert!(!files.has_segments());
+        files.add("00000000000000000000.index", true);
+        assert!(files.has_segments());
+    }
+}

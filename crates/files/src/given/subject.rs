@@ -8,6 +8,7 @@ use disk::{EntryKind, Via};
 use records::NodeId;
 use releases::Rules;
 use terminal::Diagnosis;
+use world::unloaded_copies;
 use world::{LoadedNode, load};
 
 use super::collect_archive::CollectArchive;
@@ -24,7 +25,6 @@ use super::segments::SegmentCollector;
 use super::setting::Setting;
 use super::{entry_point, formats, validation};
 use crate::segment_end::UnreadableReason;
-use crate::unread_copies;
 
 #[doc(hidden)]
 pub use crate::compat::Subject;
@@ -68,7 +68,7 @@ impl InputNode {
         let (mut segment_collector, mut has_links) = (SegmentCollector::default(), false);
         let is_broker = config.has_role(config::ProcessRole::Broker);
         let (mut unmodelled_paths, mut has_lock_file) = (Vec::new(), false);
-        let (mut index_stems, mut unread_markers) = (Vec::new(), BTreeSet::new());
+        let (mut index_stems, mut unloaded_markers) = (Vec::new(), BTreeSet::new());
         let mut loaded = load(config, |_, select| {
             let contents = directories.read(budget, &mut |dir, entry| {
                 segment_collector.add(dir, entry);
@@ -80,10 +80,10 @@ impl InputNode {
                     index_stems.extend(stem.map(|stem| disk::path::join(dir, stem)));
                 }
                 if let Some(marker) =
-                    unread_copies::marker(entry.path, entry.kind == EntryKind::Directory)
-                    && !unread_copies::is_in_nested_log_dir(dir, entry.path, &all_dirs)
+                    unloaded_copies::marker(entry.path, entry.kind == EntryKind::Directory)
+                    && !unloaded_copies::is_in_nested_log_dir(dir, entry.path, &all_dirs)
                 {
-                    unread_markers.insert(disk::path::join(dir, &marker));
+                    unloaded_markers.insert(disk::path::join(dir, &marker));
                 }
                 has_lock_file |= entry.path == ".lock";
                 has_links |= entry.via == Via::Link;
@@ -103,7 +103,7 @@ impl InputNode {
         for stem in index_stems {
             add_empty_file(format!("{stem}.index"));
         }
-        unread_markers.into_iter().for_each(&mut add_empty_file);
+        unloaded_markers.into_iter().for_each(&mut add_empty_file);
         let summaries = segment_collector.summaries(directories);
         // Create placeholders for misnamed files, so that a recovery procedure can move them on the simulated disk.
         for (folder, offsets) in &summaries.known {

@@ -24,7 +24,7 @@ pub(crate) mod replay_hazards;
 mod salvage;
 mod state;
 mod stored_log;
-mod unread_copies;
+mod unloaded_copies;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -219,20 +219,25 @@ impl Inventory {
         let in_logs = self
             .sources
             .iter()
-            .map(|log| (log.node, log.unread_copies.iter().cloned().collect()));
-        let on_disks = plan
-            .nodes
-            .iter()
-            .map(|node| (node.id(), unread_copies::of(node)));
-        let unread = on_disks.chain(in_logs).flat_map(|(node, paths)| {
+            .map(|log| (log.node, log.unloaded_copies.iter().cloned().collect()));
+        let on_disks = plan.nodes.iter().map(|node| {
+            let dirs = Vec::from_iter(
+                logs_of(node)
+                    .into_iter()
+                    .map(|(dir, _)| dir)
+                    .collect::<BTreeSet<_>>(),
+            );
+            (node.id(), unloaded_copies::of(node, &dirs))
+        });
+        let copies = on_disks.chain(in_logs).flat_map(|(node, paths)| {
             let scopes = paths
                 .into_iter()
-                .map(move |path| ObligationScope::UnreadCopy { node, path });
-            scopes.map(|scope| Obligation::unknown(scope, Uncertainty::UnreadCopy))
+                .map(move |path| ObligationScope::UnloadedCopy { node, path });
+            scopes.map(|scope| Obligation::unknown(scope, Uncertainty::UnloadedCopy))
         });
         input_obligations
             .chain(absent)
-            .chain(unread)
+            .chain(copies)
             .chain(empty)
             .collect()
     }
@@ -247,7 +252,7 @@ impl Inventory {
                 }
                 ObligationScope::Image => Some(image_status(run)),
                 ObligationScope::Absent(_)
-                | ObligationScope::UnreadCopy { .. }
+                | ObligationScope::UnloadedCopy { .. }
                 | ObligationScope::Cluster => None,
             });
             if let Some(worst) = statuses.max() {

@@ -28,7 +28,7 @@ pub(crate) enum ObligationScope {
     /// The log of a node that is not in the input.
     Absent(NodeId),
     /// A file or folder that may be a copy of a metadata log, or of a part of one.
-    UnreadCopy { node: NodeId, path: String },
+    UnloadedCopy { node: NodeId, path: String },
     /// The entities of all logs and bootstrap files, which the active controller must have loaded.
     Image,
     /// The input or the runs as a whole.
@@ -44,7 +44,7 @@ impl Obligation {
     pub(crate) fn node(&self) -> Option<NodeId> {
         match self.scope {
             ObligationScope::Log { node, .. }
-            | ObligationScope::UnreadCopy { node, .. }
+            | ObligationScope::UnloadedCopy { node, .. }
             | ObligationScope::Absent(node) => Some(node),
             ObligationScope::Image | ObligationScope::Cluster => None,
         }

@@ -53,7 +53,7 @@ pub(crate) struct StoredLog {
     pub(super) bootstrap: Vec<Snapshot>,
     pub(crate) damage: Vec<FileDamage>,
     /// The paths of the renamed segments and snapshots that may have records which this log lacks.
-    pub(super) unread_copies: Vec<String>,
+    pub(super) unloaded_copies: Vec<String>,
     pub(super) cache: Arc<Cache>,
 }
 
@@ -111,8 +111,8 @@ impl StoredLog {
         log.read_snapshots(disk, &folder);
         log.read_renamed_segments(disk, &folder, log_end);
         let files = disk.files_in(&folder);
-        let unread = files.filter(|file| log.may_lack_content_of(file.name, || file.content()));
-        log.unread_copies = unread.map(|file| path::join(&folder, file.name)).collect();
+        let copies = files.filter(|file| log.may_lack_content_of(file.name, || file.content()));
+        log.unloaded_copies = copies.map(|file| path::join(&folder, file.name)).collect();
         log.check_offset_range(disk, &folder, segments.first().map(|(base, ..)| *base));
         if let Some((base, _, bytes)) = segments.last() {
             let last_index = files_by_offset(disk, &folder, ".index").pop();

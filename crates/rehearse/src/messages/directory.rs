@@ -9,6 +9,7 @@ use raft_log::offset_checkpoint::{
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
 use records::{NodeId, Uuid};
+use world::unloaded_copies::marker;
 
 use super::copies::CopySummaries;
 use super::log::{Log, UNKNOWN};
@@ -83,14 +84,14 @@ pub(super) fn read_directory(
                 // The folder belongs to an earlier topic of this name.
                 Some(_) => continue,
             }
-            directory.add_unread_copies(partition, folder);
+            directory.add_unloaded_copies(partition, folder);
         } else if let Some(partition) =
             topic_id.and_then(|topic| original_partition(partitions, (id, folder, topic), &seen))
         {
             let [from, to] = [folder, &partition.name()].map(|name| path::join(dir, name));
             directory.anomalies.renamed.push((id, from, to));
             directory.add_replica(partition, folder, Folder::Renamed);
-            directory.add_unread_copies(partition, folder);
+            directory.add_unloaded_copies(partition, folder);
             seen.insert(partition.name());
         } else if let Some(topic_id) = topic_id.filter(|_| !is_renamed_by_kafka(folder)) {
             directory.add_copy(partitions, folder, topic_id);
@@ -202,7 +203,7 @@ impl DirectoryReader<'_> {
         let epochs = bytes.and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
         let log = Log::new(epochs, self.segments(folder), 0, 0);
         partition.strays.push((self.node.id(), log));
-        self.add_unread_copies(partition, folder);
+        self.add_unloaded_copies(partition, folder);
     }
 
     /// Adds an operator's copy of a partition folder. If its name does not identify the partition, it could be any of the topic's.
@@ -218,14 +219,11 @@ impl DirectoryReader<'_> {
         }
     }
 
-    fn add_unread_copies(&self, partition: &mut Partition, folder: &str) {
-        let folder = path::join(self.dir, folder);
-        if self
-            .node
-            .disk
-            .files_in(&folder)
-            .any(|file| file.name.ends_with(world::UNREAD_MARKER))
-        {
+    fn add_unloaded_copies(&self, partition: &mut Partition, folder: &str) {
+        let folder_path = path::join(self.dir, folder);
+        let files = self.node.disk.files_in(&folder_path);
+        let mut markers = files.filter_map(|file| marker(&path::join(folder, file.name), false));
+        if markers.any(|marker| path::parent(&marker) == folder) {
             partition.strays.push((self.node.id(), UNKNOWN.clone()));
         }
     }

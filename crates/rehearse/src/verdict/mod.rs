@@ -67,7 +67,7 @@ impl<'a> Verdict<'a> {
         let unverified_logs = obligations.iter().filter(|log| {
             matches!(
                 log.uncertainty(),
-                Some(Uncertainty::Gap | Uncertainty::NoOrigin | Uncertainty::UnreadCopy)
+                Some(Uncertainty::Gap | Uncertainty::NoOrigin | Uncertainty::UnloadedCopy)
             )
         });
         let log_owners: BTreeSet<_> = unverified_logs.filter_map(Obligation::node).collect();

@@ -88,7 +88,9 @@ impl MetadataReport {
         let obligations = claim.obligations.iter().map(|obligation| {
             let (kind, path) = match &obligation.scope {
                 ObligationScope::Log { folder, .. }
-                | ObligationScope::UnreadCopy { path: folder, .. } => ("log", Some(folder.clone())),
+                | ObligationScope::UnloadedCopy { path: folder, .. } => {
+                    ("log", Some(folder.clone()))
+                }
                 ObligationScope::Absent(_) => ("log", None),
                 ObligationScope::Image => ("image", None),
                 ObligationScope::Cluster => ("cluster", None),

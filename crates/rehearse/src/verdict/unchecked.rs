@@ -71,9 +71,9 @@ pub(super) fn collect(
         }
     }
     for obligation in obligations {
-        if let ObligationScope::UnreadCopy { node, path } = &obligation.scope {
+        if let ObligationScope::UnloadedCopy { node, path } = &obligation.scope {
             let description = format!("{path}, which may hold records that Kafka does not read");
-            add("unread-copy", description, Some(*node));
+            add("unloaded-copy", description, Some(*node));
         }
         let (name, description) = match &obligation.status {
             LogStatus::Unknown(Uncertainty::VoterNotGiven, _) => (

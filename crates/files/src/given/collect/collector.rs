@@ -251,7 +251,7 @@ impl<'a> Writer<'a> {
             directory.has_segments |= scan.has_segments;
             directory
                 .listed
-                .extend(scan.unread_markers.into_iter().map(|marker| (marker, 0)));
+                .extend(scan.unloaded_markers.into_iter().map(|marker| (marker, 0)));
             let folder = scan.folder;
             self.replica_count += usize::from(folder.log.is_some());
             if let Some(Log::Unknown(reason)) = folder.log {

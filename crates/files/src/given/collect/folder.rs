@@ -5,12 +5,12 @@ use std::path::Path;
 use std::{fs, io};
 
 use disk::regular;
+use world::unloaded_copies;
 
 use crate::given::collect_format::{Folder, Log};
 use crate::given::segments::PartitionFiles;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::segment_end::UnreadableReason;
-use crate::unread_copies;
 
 pub(super) const MAX_READ_ATTEMPTS: usize = 5;
 const SMALL_FILES: [&str; 2] = ["leader-epoch-checkpoint", "partition.metadata"];
@@ -20,7 +20,7 @@ pub(super) struct Scan {
     pub(super) folder: Folder,
     pub(super) has_links: bool,
     pub(super) has_segments: bool,
-    pub(super) unread_markers: BTreeSet<String>,
+    pub(super) unloaded_markers: BTreeSet<String>,
 }
 
 /// A folder's file names and the content of its `SMALL_FILES`. An append changes them only if it rolls a segment or starts a leader epoch.
@@ -64,10 +64,10 @@ fn scan_with(
         let files = listing.names.iter().map(|(file, _)| (file, false));
         let entries = files.chain(listing.subfolders.iter().map(|folder| (folder, true)));
         let markers = entries.filter_map(|(entry, is_directory)| {
-            unread_copies::marker(&format!("{name}/{entry}"), is_directory)
+            unloaded_copies::marker(&format!("{name}/{entry}"), is_directory)
         });
         let scan = Scan {
-            unread_markers: markers.collect(),
+            unloaded_markers: markers.collect(),
             folder: Folder {
                 name: name.to_owned(),
                 files: listing.small_files,

@@ -8,10 +8,10 @@ use disk::regular::{self, MAX_FILE_BYTES, RegularFile};
 use disk::{Disk as _, Entry, EntryKind, StdDisk, Via, path};
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
+use world::unloaded_copies;
 
 use super::folder::MAX_READ_ATTEMPTS;
 use crate::limits::MAX_CONFIG_BYTES;
-use crate::unread_copies;
 
 const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 
@@ -85,7 +85,7 @@ impl OpenFiles {
                 if entry.kind == EntryKind::Directory && kind == Unknown {
                     files
                         .listed
-                        .extend(unread_copies::marker(&path, true).map(|marker| (marker, 0)));
+                        .extend(unloaded_copies::marker(&path, true).map(|marker| (marker, 0)));
                     continue;
                 }
                 let is_copied = !matches!(kind, Index | Lock | Properties | Unknown)

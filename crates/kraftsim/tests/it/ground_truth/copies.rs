@@ -65,7 +65,10 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
     let [nested, healthy] = [in_partition, "mkdir .snapshot lost+found"]
         .map(|way| diagnose_copy(&folder, "newer/__cluster_metadata-0", way));
     for (document, healthy) in nested.iter().zip(healthy) {
-        assert_contains(&document["verdict"]["metadata"].to_string(), "unread-copy");
+        assert_contains(
+            &document["verdict"]["metadata"].to_string(),
+            "unloaded-copy",
+        );
         assert_eq!(healthy["verdict"]["metadata"]["state"], "kept");
     }
     for way in ways_to_copy(true) {

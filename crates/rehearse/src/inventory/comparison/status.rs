@@ -26,7 +26,7 @@ pub(crate) enum Uncertainty {
     /// All input logs are empty, either because the cluster is new or because they were deleted.
     NoContent,
     NoOrigin,
-    UnreadCopy,
+    UnloadedCopy,
     Gap,
     AllLogsTorn,
     UnsafeRestart,
@@ -48,7 +48,7 @@ impl fmt::Display for Uncertainty {
             Self::VoterNotGiven => "a voter is not given",
             Self::NoContent => "no given log has content",
             Self::NoOrigin => "the leader has deleted the given records before the comparison",
-            Self::UnreadCopy => "a copy of log files was not read",
+            Self::UnloadedCopy => "a copy of log files was not read",
             Self::Gap => "a gap prevents the comparison of the logs",
             Self::AllLogsTorn => "no log is complete",
             Self::UnsafeRestart => "a restart can replay the log wrongly",
