@@ -1,10 +1,5 @@
 //! Recognizes the files of a controller's directories by their names or their content.
 
-use bytes::Bytes;
-use records::control::ControlRecord;
-
-use crate::batch::read_batches;
-
 /// The kinds of files in a controller's directories.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FileKind {
@@ -116,7 +111,7 @@ impl FileKind {
         if is_batch {
             let is_control = content[22] & 0x20 != 0;
             let is_first = content.starts_with(&0_i64.to_be_bytes());
-            return if is_control && is_first && !starts_with_leader_change(content) {
+            return if is_control && is_first && !starts_with_leader_change(&content[61..]) {
                 FileKind::Checkpoint
             } else {
                 FileKind::Segment
@@ -139,20 +134,18 @@ impl FileKind {
     }
 }
 
-fn starts_with_leader_change(content: &[u8]) -> bool {
-    // The first batch of a log has a few small records, and the file can be large.
-    let head = Bytes::copy_from_slice(&content[..content.len().min(1 << 16)]);
-    let batch = read_batches("", &head, 0).next().and_then(Result::ok);
-    let records = batch.and_then(|batch| batch.shared_control_records().ok());
-    records.is_some_and(|records| matches!(records[..], [ControlRecord::LeaderChange(_), ..]))
+/// Whether the first of the encoded control records of a batch is a leader change record.
+fn starts_with_leader_change(records: &[u8]) -> bool {
+    // A record begins with its length as a varint. The attributes and both deltas of the first record are 0.
+    let length_size = 1 + records.iter().take_while(|byte| **byte >= 0x80).count();
+    let key = records.get(length_size + 3..).unwrap_or_default();
+    // The key has the length 4 (8 in zigzag encoding), the version 0 and the type 2.
+    key.starts_with(&[8, 0, 0, 0, 2])
 }
 
 #[cfg(test)]
 mod tests {
-    use records::control::{LeaderChangeMessage, SnapshotHeaderRecord};
-
     use super::*;
-    use crate::batch::BatchBuilder;
 
     #[test]
     fn files_are_recognized_by_name() {
@@ -189,14 +182,5 @@ mod tests {
         assert_eq!(FileKind::from_content(b"node.id=1\n"), FileKind::Properties);
         assert_eq!(FileKind::from_content(b"\x7fELF\xff"), FileKind::Unknown);
         assert_eq!(FileKind::from_content(b""), FileKind::Unknown);
-        let kind_starting_with = |record: ControlRecord| {
-            let mut batch = BatchBuilder::control(0, 1, 0);
-            batch.append_control(&record).unwrap();
-            FileKind::from_content(batch.finish().bytes())
-        };
-        let leader_change = LeaderChangeMessage::default().into();
-        assert_eq!(kind_starting_with(leader_change), FileKind::Segment);
-        let header = SnapshotHeaderRecord::default().into();
-        assert_eq!(kind_starting_with(header), FileKind::Checkpoint);
     }
 }

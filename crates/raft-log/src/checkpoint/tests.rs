@@ -1,12 +1,12 @@
 use bytes::Bytes;
 use disk::{Disk, MemDisk};
 use records::OffsetAndEpoch;
-use records::control::{ControlRecord, KRaftVersionRecord};
+use records::control::{ControlRecord, KRaftVersionRecord, LeaderChangeMessage};
 use records::metadata::{NoOpRecord, VersionedRecord, feature_record};
 
 use super::*;
-use crate::Damage;
 use crate::batch::{Batch, BatchBuilder, MAX_BATCH_SIZE_BYTES};
+use crate::{Damage, FileKind};
 
 pub(crate) fn metadata_version(level: i16) -> VersionedRecord {
     feature_record("metadata.version", level)
@@ -22,6 +22,23 @@ fn sample_checkpoint(kraft_records: KRaftRecords) -> Checkpoint {
         .flat_map(|batch| batch.bytes().to_vec())
         .collect();
     Checkpoint::new("zero", BOOTSTRAP_SNAPSHOT_ID, Bytes::from(bytes))
+}
+
+#[test]
+fn a_checkpoint_and_a_first_segment_are_told_apart_by_content() {
+    let checkpoint = sample_checkpoint(KRaftRecords::Absent);
+    assert_eq!(
+        FileKind::from_content(checkpoint.bytes()),
+        FileKind::Checkpoint
+    );
+    let mut batch = BatchBuilder::control(0, 1, 0);
+    batch
+        .append_control(&LeaderChangeMessage::default().into())
+        .unwrap();
+    assert_eq!(
+        FileKind::from_content(batch.finish().bytes()),
+        FileKind::Segment
+    );
 }
 
 #[test]
