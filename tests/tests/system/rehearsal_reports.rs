@@ -282,7 +282,8 @@ fn a_run_that_cannot_be_exported_is_omitted() {
         for text in ["✗ Failed", "cannot be shown as a scenario"] {
             assert_eq!(html.contains(text), !is_exportable, "{text}: {output:?}");
         }
-        assert!(!html.contains("DUMMY"));
+        // A shorter text can occur by chance in the Base64 of the embedded simulator.
+        assert!(!html.contains("DUMMYRIGHT") && !html.contains("DUMMYWRONG"));
     }
 }
 
