@@ -1,5 +1,7 @@
 //! Inspects the directories before any node starts, because Kafka's log recovery removes much of the evidence.
 
+use std::sync::Arc;
+
 use config::{ProcessRole, meta_properties};
 use disk::path;
 use engine::describe::nodes;
@@ -70,11 +72,20 @@ fn is_redundant_backup(inventory: &Inventory, machine: &Machine, log: &StoredLog
     let dirs = machine.config().server().all_directories();
     let is_log_dir = log.cluster_id.is_some() || dirs.iter().any(|dir| path::clean(dir) == log.dir);
     !is_log_dir
-        && inventory.logs_in_use().any(|configured| {
-            configured.node == log.node
-                && configured.end >= log.end.max(1)
-                && Relation::of(configured, log).is_prefix()
-        })
+        && superseding_log(inventory, log)
+            .is_some_and(|(configured, relation)| configured.end > 0 && relation.is_prefix())
+}
+
+/// The configured log of the node of `log`, and their relation. `None` if it is missing, shorter or known to diverge.
+fn superseding_log<'a>(
+    inventory: &'a Inventory,
+    log: &StoredLog,
+) -> Option<(&'a StoredLog, Arc<Relation>)> {
+    let configured = inventory
+        .logs_in_use()
+        .find(|other| other.node == log.node)?;
+    let relation = Relation::of(configured, log);
+    (configured.end >= log.end && relation.fork.is_none()).then_some((configured, relation))
 }
 
 /// Reports a renamed metadata log, unless it looks like a backup: the node's configured log is at least as long and not known to diverge.
@@ -84,7 +95,7 @@ fn renamed_log(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Opt
     let fact = format!("has a metadata log under the name {}", log.name);
     let title = format!("rename {from} of node {node} to {to}");
     let finding = Finding::for_node(Cause::LogElsewhere, node, &fact);
-    let is_backup = leftover_log_procedure(inventory, log).is_some();
+    let is_backup = superseding_log(inventory, log).is_some();
     (!is_backup).then(|| finding.with_edits(title, [Edit::Move { node, from, to }]))
 }
 
@@ -143,20 +154,16 @@ fn find_misplaced_partitions(inventory: &Inventory, node: &PlannedNode) -> Optio
     Some(Finding::for_node(Cause::PartitionsElsewhere, id, &fact).with_edits(title, [edit]))
 }
 
-/// A procedure that moves `log` away, as a leftover copy. `None` if the node's configured log is missing, shorter or known to diverge.
+/// A procedure that moves `log` away, as a leftover copy. `None` unless the node's configured log supersedes it.
 fn leftover_log_procedure(inventory: &Inventory, log: &StoredLog) -> Option<RecoveryProcedure> {
-    let configured = inventory
-        .logs_in_use()
-        .find(|other| other.node == log.node)?;
-    let relation = Relation::of(configured, log);
+    let (configured, relation) = superseding_log(inventory, log)?;
     let comparison = if relation.is_prefix() {
         "holds all of it"
     } else {
         "is at least as long, but may lack some of its records"
     };
     let why = format!("the log in {} {comparison}", configured.dir);
-    (configured.end >= log.end && relation.fork.is_none())
-        .then(|| move_away(log.node, &log.folder(), &why))
+    Some(move_away(log.node, &log.folder(), &why))
 }
 
 fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Vec<Finding> {
