@@ -5,7 +5,8 @@ use determinism::Time;
 use engine::run::BugOverrides;
 use node::NodeConfig;
 use quorum_controller::request::Execution;
-use records::NodeId;
+use raft_log::partition_metadata::{self, PartitionMetadata};
+use records::{NodeId, Uuid};
 use releases::Release;
 use scenario::Spanned;
 use scenario::action::{ClientAction, DiskPoint, Format, UpgradeType};
@@ -212,6 +213,13 @@ impl PlannedNode {
 
     pub(crate) fn server(&self) -> &config::ServerConfig {
         self.config.server()
+    }
+
+    /// The topic id in the `partition.metadata` of a folder; `None` if that file is missing or damaged.
+    pub(crate) fn topic_id_in(&self, folder: &str) -> Option<Uuid> {
+        let file = disk::path::join(folder, partition_metadata::FILE_NAME);
+        let metadata = PartitionMetadata::parse(&file, &self.disk.peek(&file)?).ok()?;
+        Some(metadata.topic_id)
     }
 }
 

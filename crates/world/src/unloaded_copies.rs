@@ -9,64 +9,80 @@ use crate::load::is_metadata_log;
 /// The suffix of an empty file that stands for an unloaded copy on a simulated disk: `orders-0/orders-0.not-loaded`.
 pub const UNLOADED_MARKER: &str = ".not-loaded";
 
-/// Whether a folder is named `TOPIC-PARTITION`, possibly followed by `.ID-delete`, `.ID-future` or `.ID-stray`
-/// (`4.4:storage/…/log/LocalLog.java`). The name alone is not proof: `node-1` matches too.
+/// Whether Kafka itself renamed a partition folder, by appending `.ID-delete`, `.ID-future` or `.ID-stray`
+/// (`4.4:storage/…/log/LocalLog.java`).
+pub fn is_renamed_by_kafka(folder: &str) -> bool {
+    let suffix = folder.rsplit_once('-').map(|(_, suffix)| suffix);
+    matches!(suffix, Some("delete" | "future" | "stray"))
+}
+
+/// Whether a folder is named `TOPIC-PARTITION`, or was until Kafka renamed it. The name alone is not proof: `node-1` matches too.
 pub fn is_partition_name(name: &str) -> bool {
-    let renamed = ["-delete", "-future", "-stray"]
-        .into_iter()
-        .find_map(|suffix| name.strip_suffix(suffix));
-    let name = renamed.map_or(name, |rest| {
-        rest.rsplit_once('.').map_or(rest, |(name, _)| name)
-    });
+    let name = match name.rsplit_once('-') {
+        Some((rest, _)) if is_renamed_by_kafka(name) => {
+            rest.rsplit_once('.').map_or(rest, |(name, _)| name)
+        }
+        _ => name,
+    };
     name.rsplit_once('-')
         .is_some_and(|(_, partition)| partition.parse::<u32>().is_ok())
 }
 
-/// The path of the marker for the unloaded copy that is or contains `entry`, if any. Both paths are relative to the log directory.
+/// The path of the marker for the unloaded copy that is or contains `file`, if any. Both paths are relative to the log directory.
 ///
-/// Files of a metadata log get no marker, because kraftsim reads them whatever their names.
-pub fn marker(entry: &str, is_directory: bool) -> Option<String> {
-    if entry.ends_with(UNLOADED_MARKER) {
-        return Some(entry.to_owned());
+/// Every segment and snapshot is an unloaded copy, at any depth, unless it is in a place from which kraftsim reads it.
+pub fn marker(file: &str) -> Option<String> {
+    if file.ends_with(UNLOADED_MARKER) {
+        return Some(file.to_owned());
     }
-    let mut names = entry.split('/');
-    let folder = names.next()?;
-    let is_log_folder = |name| is_partition_name(name) || is_metadata_log(name);
-    let has_records = |name: &str| {
-        FileKind::original_segment_name(name).is_some()
-            || name.starts_with("0000")
-                && matches!(
-                    FileKind::from_name(name),
-                    FileKind::Segment | FileKind::Checkpoint
-                )
+    let (folder, name) = (path::parent(file), path::file_name(file));
+    let copy = if is_recovered_by_fsck(file) {
+        "lost+found"
+    } else if !may_hold_records(name) {
+        return None;
+    } else if folder.contains('/') {
+        folder
+    } else if is_metadata_log(folder) {
+        // The files that begin with an offset are compared with the log, whatever their suffix.
+        (offset_position(name) != Some(0)).then_some(file)?
+    } else if is_partition_name(folder) {
+        (FileKind::from_name(name) != FileKind::Segment).then_some(file)?
+    } else if folder.is_empty() {
+        file
+    } else {
+        folder
     };
-    let copy = match names.next() {
-        None => (!is_directory && has_records(folder)).then(|| folder.to_owned()),
-        // fsck names a recovered file or folder by its inode number, so it could be a segment or a log.
-        Some(name)
-            if folder == "lost+found" && name.trim_start_matches('#').parse::<u64>().is_ok() =>
-        {
-            Some(folder.to_owned())
-        }
-        Some(name) if is_directory || names.next().is_some() => {
-            let is_hidden = folder.starts_with('.') || name.starts_with('.');
-            let is_copy = is_log_folder(folder) || is_log_folder(name);
-            (is_copy && !is_hidden && name != "lost+found").then(|| path::join(folder, name))
-        }
-        Some(_) if is_metadata_log(folder) => None,
-        Some(name) if is_partition_name(folder) => {
-            FileKind::original_segment_name(name).map(|_| entry.to_owned())
-        }
-        Some(name) => has_records(name).then(|| folder.to_owned()),
-    };
-    Some(copy? + UNLOADED_MARKER)
+    Some(format!("{copy}{UNLOADED_MARKER}"))
 }
 
-/// Whether the top-level folder of `entry` in `dir` is or contains one of `log_dirs`, so that it is read as a log directory of its own.
+/// fsck names a recovered file or folder by its inode number, so it could be a segment or a log.
+fn is_recovered_by_fsck(file: &str) -> bool {
+    let inode = file
+        .strip_prefix("lost+found/")
+        .and_then(|rest| rest.split('/').next());
+    inode.is_some_and(|inode| inode.trim_start_matches('#').parse::<u64>().is_ok())
+}
+
+/// Whether a file is named like a segment or a snapshot, with any prefix or suffix, and is not marked as deleted.
+fn may_hold_records(name: &str) -> bool {
+    let has_extension = name.contains(".log") || name.contains(".checkpoint");
+    (offset_position(name).is_some() && has_extension && !name.ends_with(".deleted"))
+        || FileKind::original_segment_name(name).is_some()
+}
+
+/// Where an offset, which Kafka pads to 20 digits, begins in a file name.
+fn offset_position(name: &str) -> Option<usize> {
+    let mut windows = name.as_bytes().windows(20);
+    windows.position(|window| window.iter().all(u8::is_ascii_digit))
+}
+
+/// Whether `entry` of `dir` is in another of the `log_dirs` below `dir`, and is therefore read as a part of that one.
 pub fn is_in_nested_log_dir(dir: &str, entry: &str, log_dirs: &[String]) -> bool {
-    let folder = path::join(dir, entry.split('/').next().unwrap_or_default());
-    let prefix = path::normalize(&folder) + "/";
-    log_dirs
-        .iter()
-        .any(|dir| (path::normalize(dir) + "/").starts_with(&prefix))
+    let (dir, entry) = (
+        path::normalize(dir),
+        path::normalize(&path::join(dir, entry)),
+    );
+    let others = log_dirs.iter().map(|other| path::normalize(other));
+    let mut nested = others.filter(|other| other.len() > dir.len());
+    nested.any(|other| entry.starts_with(&(other + "/")))
 }

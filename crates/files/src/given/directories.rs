@@ -132,6 +132,20 @@ impl Directories {
         }
     }
 
+    /// `(Some(archive), path in the archive)` or `(None, local path)` for `dir`; `None` if its segment files are not available.
+    pub(super) fn location(&self, dir: &str) -> Option<(Option<&Path>, String)> {
+        match self {
+            Self::Archive(..) => None,
+            Self::Copied(copy, dirs) => {
+                Some(copy.location(dirs.iter().find(|directory| directory.dir == dir)?))
+            }
+            Self::Local(mounts) => match mounts.iter().find(|(path, _)| path == dir)? {
+                (_, Mount::Bind(host_path)) => Some((None, host_path.clone())),
+                _ => None,
+            },
+        }
+    }
+
     /// Charges the sizes of the metadata logs to `budget`, and returns the files that exceed the limits.
     pub(super) fn oversized_files(&self, budget: &mut Budget) -> Vec<SkippedEntry> {
         let files: Vec<(String, u64)> = match self {

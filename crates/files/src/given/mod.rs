@@ -25,6 +25,7 @@ mod segments;
 mod setting;
 mod sharing;
 mod storage;
+mod subfolders;
 pub mod subject;
 mod validation;
 

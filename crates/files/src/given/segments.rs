@@ -9,7 +9,6 @@ use disk::{EntryKind, path};
 use raft_log::{FileKind, SegmentOffsets};
 use world::ScannedDirectory;
 
-use super::container::mounts::Mount;
 use super::directories::Directories;
 use crate::archive;
 use crate::segment_end::{self, SegmentEnd, UnreadableReason};
@@ -105,7 +104,7 @@ impl SegmentCollector {
         }
         let (mut members, mut archive) = (BTreeMap::new(), None);
         for ((dir, folder), files) in &mut self.0 {
-            let Some((archive_path, dir_path)) = location(directories, dir) else {
+            let Some((archive_path, dir_path)) = directories.location(dir) else {
                 continue;
             };
             let dir_path = path::join(&dir_path, folder);
@@ -268,20 +267,6 @@ impl PartitionFiles {
         offsets.misnamed.clone_from(&self.misnamed);
         offsets.misnamed.sort();
         Ok(offsets)
-    }
-}
-
-/// `(Some(archive), path in the archive)` or `(None, local path)` for `dir`; `None` if its segment files are not available.
-fn location<'a>(directories: &'a Directories, dir: &str) -> Option<(Option<&'a Path>, String)> {
-    match directories {
-        Directories::Archive(..) => None,
-        Directories::Copied(copy, located_dirs) => {
-            Some(copy.location(located_dirs.iter().find(|directory| directory.dir == dir)?))
-        }
-        Directories::Local(mounts) => match mounts.iter().find(|(path, _)| path == dir)? {
-            (_, Mount::Bind(dir_path)) => Some((None, dir_path.clone())),
-            _ => None,
-        },
     }
 }
 

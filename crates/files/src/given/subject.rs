@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use config::ServerConfig;
+use disk::Via;
 use disk::tree::Budget;
-use disk::{EntryKind, Via};
 use records::NodeId;
 use releases::Rules;
 use terminal::Diagnosis;
@@ -23,7 +23,7 @@ use super::node_source::{NodeSource, Participation};
 use super::not_checked::UncheckedInput;
 use super::segments::SegmentCollector;
 use super::setting::Setting;
-use super::{entry_point, formats, validation};
+use super::{entry_point, formats, subfolders, validation};
 use crate::segment_end::UnreadableReason;
 
 #[doc(hidden)]
@@ -79,11 +79,10 @@ impl InputNode {
                     let stem = entry.path.strip_suffix(".index");
                     index_stems.extend(stem.map(|stem| disk::path::join(dir, stem)));
                 }
-                if let Some(marker) =
-                    unloaded_copies::marker(entry.path, entry.kind == EntryKind::Directory)
-                    && !unloaded_copies::is_in_nested_log_dir(dir, entry.path, &all_dirs)
-                {
-                    unloaded_markers.insert(disk::path::join(dir, &marker));
+                for marker in subfolders::markers_of_entry(directories, dir, entry) {
+                    if !unloaded_copies::is_in_nested_log_dir(dir, &marker, &all_dirs) {
+                        unloaded_markers.insert(disk::path::join(dir, &marker));
+                    }
                 }
                 has_lock_file |= entry.path == ".lock";
                 has_links |= entry.via == Via::Link;
@@ -103,8 +102,15 @@ impl InputNode {
         for stem in index_stems {
             add_empty_file(format!("{stem}.index"));
         }
-        unloaded_markers.into_iter().for_each(&mut add_empty_file);
         let summaries = segment_collector.summaries(directories);
+        // An unreadable folder may be a copy. `lost+found` is exempt, because usually only root can read it.
+        for folder in summaries.unreadable.keys() {
+            let name = disk::path::file_name(folder);
+            if !unloaded_copies::is_partition_name(name) && name != "lost+found" {
+                unloaded_markers.insert(format!("{folder}{}", unloaded_copies::UNLOADED_MARKER));
+            }
+        }
+        unloaded_markers.into_iter().for_each(&mut add_empty_file);
         // Create placeholders for misnamed files, so that a recovery procedure can move them on the simulated disk.
         for (folder, offsets) in &summaries.known {
             for name in &offsets.misnamed {

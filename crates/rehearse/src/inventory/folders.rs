@@ -3,7 +3,7 @@
 use config::ProcessRole;
 use disk::{Disk, EntryKind, path};
 use image::MetadataImage;
-use raft_log::partition_metadata::{self, PartitionMetadata};
+use raft_log::partition_metadata;
 use records::{NodeId, Uuid};
 use world::{Machine, World, is_metadata_log};
 
@@ -35,11 +35,7 @@ pub(super) fn list(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
             let (topic, partition) = entry.name.rsplit_once('-')?;
             let folder =
                 Some(path::join(dir, &entry.name)).filter(|folder| !dirs.contains(folder))?;
-            let file = path::join(&folder, partition_metadata::FILE_NAME);
-            let metadata = disk
-                .peek(&file)
-                .and_then(|bytes| PartitionMetadata::parse(&file, &bytes).ok());
-            let topic_id = metadata.map(|metadata| metadata.topic_id);
+            let topic_id = node.topic_id_in(&folder);
             (topic_id != Some(Uuid::METADATA_TOPIC_ID)).then_some(Folder {
                 node: node.id(),
                 dir: dir.clone(),
@@ -90,9 +86,7 @@ pub(super) fn renamed_logs(node: &PlannedNode, logs: &[StoredLog]) -> Vec<FileDa
         let folder = path::parent(file.name);
         let is_read = node_logs().any(|log| log.is_configured && log.folder() == folder)
             || !super::stored_log::files_by_offset(&node.disk, folder, ".log").is_empty();
-        !is_read
-            && PartitionMetadata::parse(file.name, &file.content())
-                .is_ok_and(|metadata| metadata.topic_id == Uuid::METADATA_TOPIC_ID)
+        !is_read && node.topic_id_in(folder) == Some(Uuid::METADATA_TOPIC_ID)
     });
     let damage = files.map(|file| FileDamage {
         node: id,

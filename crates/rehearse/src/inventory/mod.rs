@@ -33,6 +33,7 @@ use config::{ProcessRole, meta_properties};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::{NodeId, Uuid};
 use world::is_metadata_log;
+use world::unloaded_copies::UNLOADED_MARKER;
 
 pub use self::audit::Audit;
 pub(super) use self::audit::{Auditor, losses};
@@ -85,7 +86,7 @@ fn logs_of(node: &PlannedNode) -> BTreeSet<(String, String)> {
     let mut logs: BTreeSet<_> = dirs.iter().map(|dir| default_log(dir)).collect();
     for file in node.disk.files_in("") {
         let folder = parent(file.name);
-        if is_metadata_log(file_name(folder)) {
+        if is_metadata_log(file_name(folder)) && !file.name.ends_with(UNLOADED_MARKER) {
             logs.insert((parent(folder).to_owned(), file_name(folder).to_owned()));
         } else if file_name(file.name) == meta_properties::FILE_NAME {
             logs.insert(default_log(folder));
@@ -113,6 +114,7 @@ impl Inventory {
     pub(crate) fn of_copies(plan: &Plan, copies: &CopySummaries) -> Self {
         let (mut sources, mut directories) = (Vec::new(), Vec::new());
         let (mut folders, mut strays, mut renamed) = (Vec::new(), BTreeSet::new(), Vec::new());
+        let mut unloaded = Vec::new();
         for node in &plan.nodes {
             let logs = logs_of(node);
             for (dir, name) in &logs {
@@ -123,6 +125,8 @@ impl Inventory {
             folders.extend(folders::list(node, &dirs));
             strays.extend(folders::node_with_strays(node, &dirs));
             renamed.extend(folders::renamed_logs(node, &sources));
+            let paths = unloaded_copies::of(node, &dirs).into_iter();
+            unloaded.extend(paths.map(|path| (node.id(), path)));
             directories.push((node, dirs));
         }
         let mut servers = plan.servers();
@@ -159,6 +163,7 @@ impl Inventory {
         }
         partitions.unlisted = folders::unlisted(&folders, &partitions);
         partitions.is_voter_missing = obligation::lacks_voter(plan, &voters);
+        partitions.has_unloaded_copy = has_broker && !unloaded.is_empty();
         partitions.absent_brokers = registered_brokers(&expected);
         for node in &plan.nodes {
             partitions.absent_brokers.remove(&node.id());
@@ -178,7 +183,7 @@ impl Inventory {
             registered_directories,
             ..Inventory::default()
         };
-        inventory.obligations = inventory.list_obligations(plan, &voters);
+        inventory.obligations = inventory.list_obligations(plan, &voters, unloaded);
         if inventory.has_complete_log() {
             let batches = inventory.histories[0].batches.values();
             inventory.first_checked_image = replay_hazards::last_correction(batches).unwrap_or(0);
@@ -191,7 +196,12 @@ impl Inventory {
         inventory
     }
 
-    fn list_obligations(&self, plan: &Plan, voters: &BTreeSet<NodeId>) -> Vec<Obligation> {
+    fn list_obligations(
+        &self,
+        plan: &Plan,
+        voters: &BTreeSet<NodeId>,
+        mut unloaded: Vec<(NodeId, String)>,
+    ) -> Vec<Obligation> {
         let logs = self
             .sources
             .iter()
@@ -216,24 +226,18 @@ impl Inventory {
         let empty = self
             .is_new_cluster()
             .then(|| Obligation::unknown(ObligationScope::Cluster, Uncertainty::NoContent));
-        let in_logs = self
-            .sources
-            .iter()
-            .map(|log| (log.node, log.unloaded_copies.iter().cloned().collect()));
-        let on_disks = plan.nodes.iter().map(|node| {
-            let dirs = Vec::from_iter(
-                logs_of(node)
-                    .into_iter()
-                    .map(|(dir, _)| dir)
-                    .collect::<BTreeSet<_>>(),
+        for log in &self.sources {
+            unloaded.extend(
+                log.unloaded_copies
+                    .iter()
+                    .map(|path| (log.node, path.clone())),
             );
-            (node.id(), unloaded_copies::of(node, &dirs))
-        });
-        let copies = on_disks.chain(in_logs).flat_map(|(node, paths)| {
-            let scopes = paths
-                .into_iter()
-                .map(move |path| ObligationScope::UnloadedCopy { node, path });
-            scopes.map(|scope| Obligation::unknown(scope, Uncertainty::UnloadedCopy))
+        }
+        let copies = unloaded.into_iter().map(|(node, path)| {
+            Obligation::unknown(
+                ObligationScope::UnloadedCopy { node, path },
+                Uncertainty::UnloadedCopy,
+            )
         });
         input_obligations
             .chain(absent)

@@ -288,7 +288,8 @@ impl StoredLog {
             return false;
         }
         if let Some((stem, _)) = name.split_once(".checkpoint") {
-            let epoch = stem.get(21..).and_then(|digits| digits.parse().ok());
+            let original = parse_name(&format!("{stem}.checkpoint")).ok().flatten();
+            let epoch = original.map(|snapshot| snapshot.id.epoch);
             let is_contradicted = self
                 .epoch_at(offset - 1)
                 .is_some_and(|own| Some(own) != epoch);

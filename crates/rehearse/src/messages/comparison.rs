@@ -60,7 +60,7 @@ impl Messages {
             unchecked: input.skipped_count + names.len(),
             unknown: unknown.collect(),
             lacks_broker: input.absent_brokers.iter().any(is_absent),
-            is_compared: !input.is_voter_missing,
+            is_compared: !input.is_voter_missing && !input.has_unloaded_copy,
             ..Messages::default()
         };
         for comparison in partitions {

@@ -6,10 +6,9 @@ use disk::{Disk, EntryKind, path};
 use raft_log::offset_checkpoint::{
     self, CLEANER_OFFSETS, HIGH_WATERMARKS, LOG_STARTS, RECOVERY_POINTS,
 };
-use raft_log::partition_metadata::{self, PartitionMetadata};
 use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
 use records::{NodeId, Uuid};
-use world::unloaded_copies::marker;
+use world::unloaded_copies::{is_renamed_by_kafka, marker};
 
 use super::copies::CopySummaries;
 use super::log::{Log, UNKNOWN};
@@ -85,16 +84,8 @@ pub(super) fn read_directory(
                 Some(_) => continue,
             }
             directory.add_unloaded_copies(partition, folder);
-        } else if let Some(partition) =
-            topic_id.and_then(|topic| original_partition(partitions, (id, folder, topic), &seen))
-        {
-            let [from, to] = [folder, &partition.name()].map(|name| path::join(dir, name));
-            directory.anomalies.renamed.push((id, from, to));
-            directory.add_replica(partition, folder, Folder::Renamed);
-            directory.add_unloaded_copies(partition, folder);
-            seen.insert(partition.name());
         } else if let Some(topic_id) = topic_id.filter(|_| !is_renamed_by_kafka(folder)) {
-            directory.add_copy(partitions, folder, topic_id);
+            directory.add_renamed_or_copy(partitions, folder, topic_id, &mut seen);
         }
     }
     let listed = directory.checkpoints[HIGH_WATERMARKS].keys();
@@ -110,24 +101,6 @@ pub(super) fn read_directory(
             directory.add_replica(partition, &name, Folder::Gone);
         }
     }
-}
-
-/// The assigned partition, now without a folder, that this folder was renamed from. `None` if Kafka itself renamed the folder.
-fn original_partition<'a>(
-    partitions: &'a mut BTreeMap<String, Partition>,
-    (node, folder, topic_id): (NodeId, &str, Uuid),
-    seen: &BTreeSet<String>,
-) -> Option<&'a mut Partition> {
-    let partition = partition_named_in(partitions, folder, topic_id)?;
-    let is_missing =
-        !seen.contains(&partition.name()) && partition.record.replicas.contains(&node.0);
-    (is_missing && !is_renamed_by_kafka(folder)).then_some(partition)
-}
-
-fn is_renamed_by_kafka(folder: &str) -> bool {
-    ["-delete", "-future", "-stray"]
-        .iter()
-        .any(|suffix| folder.ends_with(suffix))
 }
 
 /// The partition of the topic whose name is part of the folder's name, as `orders-0` is of `orders-0.bak`.
@@ -158,9 +131,7 @@ impl DirectoryReader<'_> {
     }
 
     fn topic_id(&self, folder: &str) -> Option<Uuid> {
-        let file = path::join(&path::join(self.dir, folder), partition_metadata::FILE_NAME);
-        let metadata = PartitionMetadata::parse("", &self.node.disk.peek(&file)?).ok()?;
-        Some(metadata.topic_id)
+        self.node.topic_id_in(&path::join(self.dir, folder))
     }
 
     fn read_delete_or_stray(
@@ -206,24 +177,40 @@ impl DirectoryReader<'_> {
         self.add_unloaded_copies(partition, folder);
     }
 
-    /// Adds an operator's copy of a partition folder. If its name does not identify the partition, it could be any of the topic's.
-    fn add_copy(&self, partitions: &mut BTreeMap<String, Partition>, folder: &str, topic_id: Uuid) {
-        if let Some(partition) = partition_named_in(partitions, folder, topic_id) {
-            return self.add_stray(partition, folder);
-        }
-        for partition in partitions
-            .values_mut()
-            .filter(|partition| partition.record.topic_id == topic_id)
-        {
-            partition.strays.push((self.node.id(), UNKNOWN.clone()));
+    /// Adds a folder that an operator has named. It is the replica itself if the assigned partition has no other folder, or else a copy.
+    fn add_renamed_or_copy(
+        &mut self,
+        partitions: &mut BTreeMap<String, Partition>,
+        folder: &str,
+        topic_id: Uuid,
+        seen: &mut BTreeSet<String>,
+    ) {
+        let id = self.node.id();
+        let Some(partition) = partition_named_in(partitions, folder, topic_id) else {
+            // The name identifies no partition, so the copy could be of any partition of the topic.
+            for partition in partitions.values_mut() {
+                if partition.record.topic_id == topic_id {
+                    partition.strays.push((id, UNKNOWN.clone()));
+                }
+            }
+            return;
+        };
+        if partition.record.replicas.contains(&id.0) && seen.insert(partition.name()) {
+            let [from, to] = [folder, &partition.name()].map(|name| path::join(self.dir, name));
+            self.anomalies.renamed.push((id, from, to));
+            self.add_replica(partition, folder, Folder::Renamed);
+            self.add_unloaded_copies(partition, folder);
+        } else {
+            self.add_stray(partition, folder);
         }
     }
 
     fn add_unloaded_copies(&self, partition: &mut Partition, folder: &str) {
         let folder_path = path::join(self.dir, folder);
         let files = self.node.disk.files_in(&folder_path);
-        let mut markers = files.filter_map(|file| marker(&path::join(folder, file.name), false));
-        if markers.any(|marker| path::parent(&marker) == folder) {
+        let mut markers = files.filter_map(|file| marker(&path::join(folder, file.name)));
+        // A marker without a slash stands for the folder itself.
+        if markers.any(|marker| marker.contains('/')) {
             partition.strays.push((self.node.id(), UNKNOWN.clone()));
         }
     }

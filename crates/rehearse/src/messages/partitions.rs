@@ -60,6 +60,8 @@ pub(crate) struct Partitions {
     pub(crate) unlisted: Vec<(NodeId, String)>,
     /// Whether a voter is missing from the input. Its log may have partitions or leaders that the other logs lack.
     pub(crate) is_voter_missing: bool,
+    /// Whether a log directory has an unloaded copy of unknown content. It could be of any partition.
+    pub(crate) has_unloaded_copy: bool,
     /// Whether the directories were copied while the cluster was running.
     is_live: bool,
 }

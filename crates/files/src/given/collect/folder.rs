@@ -5,10 +5,11 @@ use std::path::Path;
 use std::{fs, io};
 
 use disk::regular;
-use world::unloaded_copies;
+use world::unloaded_copies::marker;
 
 use crate::given::collect_format::{Folder, Log};
 use crate::given::segments::PartitionFiles;
+use crate::given::subfolders::unloaded_markers;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::segment_end::UnreadableReason;
 
@@ -37,11 +38,11 @@ struct Listing {
 /// Summarizes the partition folder `name`. If `may_change` is set, the scan is retried when the listing changes during it.
 pub(super) fn scan(dir: &str, name: &str, may_change: bool) -> Scan {
     let path = Path::new(dir).join(name);
-    scan_with(&path, name, may_change, || Listing::read(&path))
+    scan_with(dir, name, may_change, || Listing::read(&path))
 }
 
 fn scan_with(
-    path: &Path,
+    dir: &str,
     name: &str,
     may_change: bool,
     mut list: impl FnMut() -> io::Result<Listing>,
@@ -54,20 +55,19 @@ fn scan_with(
             partition_files.add(name, *is_regular);
         }
         partition_files.has_unreadable_file = listing.has_unreadable_file;
-        partition_files.scan_segments(path);
+        partition_files.scan_segments(&Path::new(dir).join(name));
         let summary = partition_files.summary();
         // A batch that is being appended looks torn, so damage is reported only if two scans agree.
         let is_intact = summary
             .iter()
             .all(|summary| summary.as_ref().is_ok_and(|log| log.torn_end.is_none()));
         let is_stable = !may_change || list().is_ok_and(|after| after == listing);
-        let files = listing.names.iter().map(|(file, _)| (file, false));
-        let entries = files.chain(listing.subfolders.iter().map(|folder| (folder, true)));
-        let markers = entries.filter_map(|(entry, is_directory)| {
-            unloaded_copies::marker(&format!("{name}/{entry}"), is_directory)
-        });
+        let (files, folders) = (listing.names.iter(), listing.subfolders.iter());
+        let of_files = files.filter_map(|(file, _)| marker(&format!("{name}/{file}")));
+        let of_folders =
+            folders.flat_map(|folder| unloaded_markers(dir, &format!("{name}/{folder}")));
         let scan = Scan {
-            unloaded_markers: markers.collect(),
+            unloaded_markers: of_files.chain(of_folders).collect(),
             folder: Folder {
                 name: name.to_owned(),
                 files: listing.small_files,
@@ -147,11 +147,13 @@ mod tests {
         change: impl Fn(&Path, usize),
     ) -> Result<(i64, i64, Option<i64>), UnreadableReason> {
         let (temp, mut call_count) = (tempfile::tempdir().unwrap(), 0);
-        write_segment(temp.path(), 0, 200);
-        let scan = scan_with(temp.path(), "orders-0", true, || {
-            let listing = Listing::read(temp.path())?;
+        let path = temp.path().join("orders-0");
+        fs::create_dir(&path).unwrap();
+        write_segment(&path, 0, 200);
+        let scan = scan_with(temp.path().to_str().unwrap(), "orders-0", true, || {
+            let listing = Listing::read(&path)?;
             call_count += 1;
-            change(temp.path(), call_count);
+            change(&path, call_count);
             Ok(listing)
         });
         assert_eq!(scan.folder.name, "orders-0");

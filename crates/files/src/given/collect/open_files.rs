@@ -8,9 +8,9 @@ use disk::regular::{self, MAX_FILE_BYTES, RegularFile};
 use disk::{Disk as _, Entry, EntryKind, StdDisk, Via, path};
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
-use world::unloaded_copies;
 
 use super::folder::MAX_READ_ATTEMPTS;
+use crate::given::subfolders::unloaded_markers;
 use crate::limits::MAX_CONFIG_BYTES;
 
 const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
@@ -83,9 +83,8 @@ impl OpenFiles {
                     path::join(folder, &entry.name),
                 );
                 if entry.kind == EntryKind::Directory && kind == Unknown {
-                    files
-                        .listed
-                        .extend(unloaded_copies::marker(&path, true).map(|marker| (marker, 0)));
+                    let markers = unloaded_markers(dir, &path).into_iter();
+                    files.listed.extend(markers.map(|marker| (marker, 0)));
                     continue;
                 }
                 let is_copied = !matches!(kind, Index | Lock | Properties | Unknown)

@@ -15,12 +15,24 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
         "$log/$log",
         "$log/old",
         "backup/$log",
+        "backup/old",
+        "$log/.old",
+        "a/b/c/d",
         "lost+found/12",
     ];
     let mut ways = folders
         .map(|to| format!("mkdir -p {to}; cp -r $from/. {to}"))
         .to_vec();
-    let names = ["$log/$name.bak", "$log/$name~", "$log/old/$name"];
+    // An empty metadata log makes `backup/one` a log directory of its own, which must not excuse its neighbour.
+    ways.push(
+        "mkdir -p backup/one/__cluster_metadata-0 backup/two; cp -r $from/. backup/two".into(),
+    );
+    let names = [
+        "$log/$name.bak",
+        "$log/$name~",
+        "$log/old-$name~",
+        "$log/old/$name",
+    ];
     for kind in ["log"]
         .into_iter()
         .chain(has_snapshots.then_some("checkpoint"))
@@ -61,8 +73,9 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
         "cp -r kept/past/node-1/data .; cp -r {} newer",
         newer.arg("kept/past/node-1/data")
     ));
-    let in_partition = "mkdir orders-0; printf 'version: 0\\ntopic_id: a3JhZnRzaW0tb3JhY2xlMQ' >orders-0/partition.metadata; cp -r $from orders-0";
-    let [nested, healthy] = [in_partition, "mkdir .snapshot lost+found"]
+    let in_partition = "mkdir orders-0; printf 'version: 0\\ntopic_id: a3JhZnRzaW0tb3JhY2xlMQ' >orders-0/partition.metadata; cp -r $from orders-0/old";
+    let harmless = "mkdir -p .snapshot lost+found $log/empty notes/old; echo 1 >notes/old/server.log; ln -s . current";
+    let [nested, healthy] = [in_partition, harmless]
         .map(|way| diagnose_copy(&folder, "newer/__cluster_metadata-0", way));
     for (document, healthy) in nested.iter().zip(healthy) {
         assert_contains(

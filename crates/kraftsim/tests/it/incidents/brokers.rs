@@ -107,12 +107,10 @@ fn a_longer_copy_of_a_partition_is_never_reported_as_kept() {
         });
         let collected = incident
             .0
-            .run(&format!("diagnose {} {OPTIONS}", archives.join(" ")));
-        [
-            incident.text(&format!("diagnose {OPTIONS}")).into_bytes(),
-            collected.stdout,
-        ]
-        .map(|text| String::from_utf8_lossy(&text).contains("nothing is lost"))
+            .run(&format!("diagnose {} {OPTIONS} --json", archives.join(" ")));
+        let collected: Value = serde_json::from_slice(&collected.stdout).unwrap();
+        [incident.json(&format!("diagnose {OPTIONS}")), collected]
+            .map(|document| document["verdict"]["messages"]["state"].as_str().unwrap() == "kept")
     };
     assert_eq!(is_kept(":"), [true; 2]);
     for way in crate::ground_truth::copies::ways_to_copy(false) {

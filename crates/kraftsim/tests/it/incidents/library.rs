@@ -76,6 +76,25 @@ fn the_library_diagnosis_matches_the_cli_output() {
 }
 
 #[test]
+fn an_unloaded_copy_on_a_callers_disk_is_not_reported_as_kept() {
+    let incident = Incident::new("lost-found-no-procedure");
+    let metadata_state = |script: &str| {
+        incident.shell(script);
+        let mut plan = Plan::new(vec![load_node(incident.0.path(), Release::V4_2_0)]);
+        plan.clock_ms = 1_798_243_200_000;
+        let inputs = Inputs::of_stopped(vec![plan.clone()], BTreeMap::new());
+        let results =
+            Sequential::default().run(1, &|_| rehearse_against(&plan, inputs.inventory()));
+        let results = results.unwrap();
+        let diagnosis = Diagnosis::of(&inputs, &results, &BTreeMap::new(), &Sequential::default());
+        serde_json::json!(diagnosis)["verdict"]["metadata"]["state"].clone()
+    };
+    assert_eq!(metadata_state("rm -r data/lost+found"), "kept");
+    let copy = "cp -r data/__cluster_metadata-0 old; mv old data/__cluster_metadata-0/.old";
+    assert_eq!(metadata_state(copy), "unknown");
+}
+
+#[test]
 fn a_step_that_recreates_a_deleted_topic_makes_the_restart_unsafe() {
     let incident = Incident(Workdir::new());
     // The seed differs from the rehearsal's, because otherwise the recreated topic would get the id of the deleted one.
