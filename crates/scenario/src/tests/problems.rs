@@ -67,6 +67,10 @@ const CASES: &[(&str, &str)] = &[
         "s:2:7: `2147483648` is too large\n  start 2147483648\n        ^^^^^^^^^^ the largest number here is 2147483647",
     ),
     (
+        "set all a b",
+        "s:2:5: `all` is not one of a node number, a property name\n  set all a b\n      ^^^",
+    ),
+    (
         "heal now",
         "s:2:6: `now` is not the end of the line\n  heal now\n       ^^^",
     ),

@@ -9,7 +9,8 @@ use winnow::prelude::*;
 
 use crate::action::{Declaration, QuorumKind};
 use crate::grammar::{
-    Input, ParseResult, after, keyword, node_number, number, one_of, release, text, word_of_kind,
+    Input, ParseResult, after, keyword, node_number, number, one_of, release, text, text_of_kind,
+    word_of_kind,
 };
 use crate::metadata_syntax::word;
 use crate::nodes::node_numbers;
@@ -61,17 +62,22 @@ fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
         keyword("strict").value(Declaration::Strict),
         keyword("pedantic").value(Declaration::Pedantic),
         after("release", release).map(Declaration::Release),
-        after(
-            "set",
-            (opt(node_number), text("a property name"), word("a value")),
-        )
-        .map(|(node, key, value)| Declaration::Set { node, key, value }),
+        after("set", (opt(node_number), property_name, word("a value")))
+            .map(|(node, key, value)| Declaration::Set { node, key, value }),
         after("unset", (opt(node_number), text("a property name")))
             .map(|(node, key)| Declaration::Unset { node, key }),
         after("with", text("a known bug")).map(Declaration::With),
         after("without", text("a known bug")).map(Declaration::Without),
     ))
     .parse_next(input)
+}
+
+/// Parses the key of `set`. Other commands take `all` as their nodes, so `set all KEY VALUE` is a likely mistake.
+fn property_name(input: &mut Input<'_>) -> ParseResult<Spanned<String>> {
+    let has_extra_word = input.len() > 2;
+    text_of_kind(input, "a property name", |name| {
+        (name != "all" || !has_extra_word).then(|| name.to_owned())
+    })
 }
 
 /// Parses `quorum static` or `quorum dynamic`. The word `quorum` alone is a different command, which prints the quorum.
