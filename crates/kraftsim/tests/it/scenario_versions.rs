@@ -79,3 +79,21 @@ fn a_cluster_keeps_a_declared_version_3() {
     assert!(cluster.execute("never running 1 2").is_err());
     assert!(cluster.execute("never running any of 1 2").is_ok());
 }
+
+#[test]
+fn a_note_says_that_the_kafka_option_prevents_an_upgrade() {
+    let folder = Workdir::new();
+    folder.write(
+        "a.scenario",
+        "version 3\nrelease 4.3.1\ncontrollers 1\nformat all\nstart all\nroll to 4.4.0\n",
+    );
+    for (release, has_note) in [("4.3.1", true), ("4.4.0", false)] {
+        let stderr = folder
+            .run(&format!("run a.scenario --kafka {release}"))
+            .stderr;
+        assert_eq!(
+            String::from_utf8_lossy(&stderr).contains("no node is upgraded"),
+            has_note
+        );
+    }
+}
