@@ -36,9 +36,9 @@ pub(super) fn find(dirs: &[String], node: NodeId) -> Vec<String> {
             .map(|disk| (path::join(&disk, name), false));
         for (candidate, is_sibling) in siblings.chain(parallel_dirs) {
             let belongs_to_node = read_meta_properties(&candidate).is_some_and(|other| {
-                // Exclude backups, which have the `directory.id` of a configured directory.
+                // A copy has the `directory.id` of a configured directory. Next to that, it may be what a restore has replaced.
                 has_node_id(&other)
-                    && !matches_configured(&other, "directory.id")
+                    && (is_sibling || !matches_configured(&other, "directory.id"))
                     && (matches_configured(&other, "cluster.id")
                         || is_sibling && configured_meta.is_empty())
             });

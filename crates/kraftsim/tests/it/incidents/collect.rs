@@ -138,13 +138,13 @@ fn a_node_is_reported_as_running_while_its_lock_is_held() {
 }
 
 #[test]
-fn an_unconfigured_log_directory_is_collected_but_a_backup_is_not() {
+fn unconfigured_log_directories_and_copies_next_to_a_configured_one_are_collected() {
     let incident = collect_after(
-        "cp -r data-11 backup; mkdir disk; grep -v directory.id data-11/meta.properties > disk/meta.properties",
+        "cp -r data-11 backup; mkdir disk old; cp -r data-11 old; grep -v directory.id data-11/meta.properties > disk/meta.properties",
     );
     assert_eq!(
         super::strings_at(&manifest(&incident, 11)["directories"], "path"),
-        ["data-11", "disk"]
+        ["data-11", "backup", "disk"]
     );
 }
 
