@@ -215,7 +215,7 @@ fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPo
             ReadPolicy::Openable
         }
         (FileKind::Index, _) => ReadPolicy::Openable, // Only checks that the file can be opened.
-        (FileKind::Unknown, EntryKind::Directory) => ReadPolicy::IGNORE,
+        (FileKind::Unknown | FileKind::Producers, EntryKind::Directory) => ReadPolicy::IGNORE,
         // Kafka examines every file of the metadata log's directory, whatever its name
         // (4.4:storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java).
         (FileKind::Unknown, EntryKind::File { .. }) if in_metadata_log => ReadPolicy::File,

@@ -36,9 +36,7 @@ pub fn marker(file: &str) -> Option<String> {
         return Some(file.to_owned());
     }
     let (folder, name) = (path::parent(file), path::file_name(file));
-    let copy = if is_recovered_by_fsck(file) {
-        "lost+found"
-    } else if !may_hold_records(name) {
+    let copy = if !may_hold_records(file) {
         return None;
     } else if folder.contains('/') {
         folder
@@ -55,25 +53,23 @@ pub fn marker(file: &str) -> Option<String> {
     Some(format!("{copy}{UNLOADED_MARKER}"))
 }
 
-/// fsck names a recovered file or folder by its inode number, so it could be a segment or a log.
-fn is_recovered_by_fsck(file: &str) -> bool {
-    let inode = file
-        .strip_prefix("lost+found/")
-        .and_then(|rest| rest.split('/').next());
-    inode.is_some_and(|inode| inode.trim_start_matches('#').parse::<u64>().is_ok())
-}
-
-/// Whether a file is named like a segment or a snapshot, with any prefix or suffix, and is not marked as deleted.
-fn may_hold_records(name: &str) -> bool {
+/// Whether a file may be a segment or a snapshot that is not marked as deleted. Its name may have any prefix or suffix.
+pub fn may_hold_records(file: &str) -> bool {
+    // fsck names a recovered file or folder by its inode number.
+    let recovered = file
+        .split('/')
+        .skip_while(|name| *name != "lost+found")
+        .nth(1);
+    let name = path::file_name(file);
     let has_extension = name.contains(".log") || name.contains(".checkpoint");
-    (offset_position(name).is_some() && has_extension && !name.ends_with(".deleted"))
-        || FileKind::original_segment_name(name).is_some()
+    recovered.is_some_and(|inode| inode.trim_start_matches('#').parse::<u64>().is_ok())
+        || (offset_position(name).is_some() && has_extension && !name.ends_with(".deleted"))
 }
 
-/// Where an offset, which Kafka pads to 20 digits, begins in a file name.
+/// Where an offset begins in a file name. Kafka pads it to 20 digits, so its first digit is a zero.
 fn offset_position(name: &str) -> Option<usize> {
     let mut windows = name.as_bytes().windows(20);
-    windows.position(|window| window.iter().all(u8::is_ascii_digit))
+    windows.position(|window| window[0] == b'0' && window.iter().all(u8::is_ascii_digit))
 }
 
 /// Whether `entry` of `dir` is in another of the `log_dirs` below `dir`, and is therefore read as a part of that one.

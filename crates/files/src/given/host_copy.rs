@@ -1,6 +1,6 @@
 //! Locates and reads log directories in a copy of a host's files, which is a directory or a tar archive.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -10,9 +10,11 @@ use disk::{DiskError, EntryKind, Operation, ReadOnlyDisk, StdDisk, Via, path};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use terminal::Diagnosis;
+use world::unloaded_copies::{UNLOADED_MARKER, may_hold_records};
 use world::{EntryFilter, ScannedDirectory};
 
 use super::metadata_logs::{self, MetadataLogs};
+use super::subfolders;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::{archive, server_log};
 
@@ -28,6 +30,8 @@ pub(super) struct HostCopy {
     path: String,
     kind: CopyKind,
     logs: MetadataLogs,
+    /// The folders that may hold segments or snapshots, by relative path. Those in log directories may be left out.
+    record_folders: BTreeSet<String>,
 }
 
 #[derive(Debug)]
@@ -69,11 +73,20 @@ impl HostCopy {
             Diagnosis::new(format!("this is not a copy of a host's directories: {why}"))
                 .at(copy_path)
         };
-        let path = copy_path.to_owned();
+        let (path, mut record_folders) = (copy_path.to_owned(), BTreeSet::new());
         if Path::new(copy_path).is_dir() {
             let kind = CopyKind::Directory;
             let logs = metadata_logs::find_all(Path::new(copy_path));
-            return Ok(HostCopy { path, kind, logs });
+            if !logs.contains_key("") {
+                (record_folders, _) =
+                    subfolders::record_folders(copy_path, |dir| !logs.contains_key(dir));
+            }
+            return Ok(HostCopy {
+                path,
+                kind,
+                logs,
+                record_folders,
+            });
         }
         server_log::reject_if_server_log(Path::new(copy_path))?;
         let (file, subdir) = archive::split(Path::new(copy_path)).map_err(invalid_copy)?;
@@ -84,6 +97,9 @@ impl HostCopy {
                 return ReadPolicy::IGNORE;
             };
             record_directories(&mut directories, path, entry.kind);
+            if entry.kind != EntryKind::Directory && may_hold_records(path) {
+                record_folders.insert(path::parent(path).to_owned());
+            }
             if let Some(dir) = metadata_logs::directory_of(path) {
                 logs.insert(dir.to_owned(), None);
                 log_files.extend(metadata_logs::size_if_loaded(path.to_owned(), entry.kind));
@@ -116,7 +132,12 @@ impl HostCopy {
             log_files,
             skipped,
         };
-        Ok(HostCopy { path, kind, logs })
+        Ok(HostCopy {
+            path,
+            kind,
+            logs,
+            record_folders,
+        })
     }
 
     /// Locates the configured directories in the copy, whose root may correspond to any prefix that their paths have in common.
@@ -154,11 +175,6 @@ impl HostCopy {
         located_dirs: &[LocatedDir],
         node: NodeId,
     ) -> Vec<LocatedDir> {
-        let Some(first) = located_dirs.first() else {
-            return Vec::new();
-        };
-        let host_path = path::normalize(&first.dir);
-        let root = host_path.strip_suffix(&first.subpath).unwrap_or_default();
         let others = self.logs.iter().filter(|(subpath, owner)| {
             owner.is_none_or(|owner| owner == node)
                 && located_dirs
@@ -166,11 +182,27 @@ impl HostCopy {
                     .all(|directory| directory.subpath != **subpath)
         });
         let others = others.map(|(subpath, _)| LocatedDir {
-            dir: path::clean(&path::join(root, subpath)),
+            dir: host_path(located_dirs, subpath),
             subpath: subpath.clone(),
             dir_kind: DirKind::LogDirectory,
         });
         others.collect()
+    }
+
+    /// The markers for the folders with segments or snapshots that are in no log directory of any node, by their paths on the host.
+    pub(super) fn unloaded_markers(&self, located_dirs: &[LocatedDir]) -> Vec<String> {
+        let log_dirs = located_dirs
+            .iter()
+            .map(|dir| &dir.subpath)
+            .chain(self.logs.keys());
+        let outside = self.record_folders.iter().filter(|folder| {
+            !log_dirs
+                .clone()
+                .any(|dir| Path::new(folder).starts_with(dir))
+        });
+        outside
+            .map(|folder| host_path(located_dirs, folder) + UNLOADED_MARKER)
+            .collect()
     }
 
     /// The paths and sizes of the files in a directory's metadata log.
@@ -290,6 +322,18 @@ impl HostCopy {
         };
         located_dirs.iter().map(read).collect()
     }
+}
+
+/// Maps a path in the copy to the path on the host, as the first of `located_dirs` shows it.
+fn host_path(located_dirs: &[LocatedDir], subpath: &str) -> String {
+    let root = located_dirs.first().and_then(|first| {
+        Some(
+            path::normalize(&first.dir)
+                .strip_suffix(&first.subpath)?
+                .to_owned(),
+        )
+    });
+    path::clean(&path::join(&root.unwrap_or_default(), subpath))
 }
 
 pub(super) fn missing_directory(path: &str) -> DiskError {

@@ -73,7 +73,7 @@ pub(super) fn size_if_loaded(file: String, kind: EntryKind) -> Option<(String, u
 pub(super) fn directory_of(member: &str) -> Option<&str> {
     let mut folders = [member, path::parent(member)].into_iter();
     let log = folders.find(|folder| path::file_name(folder).starts_with(METADATA_LOG_DIR_NAME))?;
-    Some(path::parent(log))
+    Some(path::parent(log)).filter(|dir| !world::is_metadata_log(path::file_name(dir)))
 }
 
 /// The `node.id` in a `meta.properties`; `None` if it is missing or unparsable.

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use disk::tree::{Budget, Candidate, ReadPolicy, read_tree};
 use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path};
-use world::unloaded_copies::{UNLOADED_MARKER, marker};
+use world::unloaded_copies::{UNLOADED_MARKER, marker, may_hold_records};
 
 use super::directories::Directories;
 
@@ -27,8 +27,8 @@ pub(super) fn markers_of_entry(
     }
 }
 
-/// The markers for the unloaded copies in `subfolder` of the local log directory `dir`. A folder that is not searched, because it is a
-/// link or unreadable, counts as a copy.
+/// The markers for the unloaded copies in `subfolder` of the local log directory `dir`. If it cannot be searched completely, it counts
+/// as a copy itself.
 pub(super) fn unloaded_markers(dir: &str, subfolder: &str) -> BTreeSet<String> {
     let location = path::join(dir, subfolder);
     // With a link such as `current -> .`, the folders of the log directory also appear as subfolders.
@@ -40,19 +40,40 @@ pub(super) fn unloaded_markers(dir: &str, subfolder: &str) -> BTreeSet<String> {
     {
         return BTreeSet::new();
     }
-    let mut markers = BTreeSet::new();
+    let (folders, is_complete) = if Path::new(&location).is_symlink() {
+        (BTreeSet::new(), false)
+    } else {
+        record_folders(&location, |_| true)
+    };
+    let marker = |folder: &str| path::clean(&path::join(subfolder, folder)) + UNLOADED_MARKER;
+    // Usually only root can read `lost+found`.
+    let unsearched = (!is_complete && !subfolder.ends_with("/lost+found")).then_some("");
+    folders
+        .iter()
+        .map(String::as_str)
+        .chain(unsearched)
+        .map(marker)
+        .collect()
+}
+
+/// The folders below `root` that may hold segments or snapshots, and whether the search was complete. It enters only the folders that
+/// `is_searched` accepts, and follows no links.
+pub(super) fn record_folders(
+    root: &str,
+    is_searched: impl Fn(&str) -> bool,
+) -> (BTreeSet<String>, bool) {
+    let mut folders = BTreeSet::new();
     let mut visit = |entry: &Candidate| match (entry.kind, entry.via) {
         (EntryKind::Directory, Via::Link) => ReadPolicy::Refused("a link"),
-        (EntryKind::Directory, _) => ReadPolicy::Whole,
-        _ => {
-            markers.extend(marker(&path::join(subfolder, entry.path)));
+        (EntryKind::Directory, _) if is_searched(entry.path) => ReadPolicy::Whole,
+        (EntryKind::File { .. }, _) if may_hold_records(&path::join(root, entry.path)) => {
+            folders.insert(path::parent(entry.path).to_owned());
             ReadPolicy::IGNORE
         }
+        _ => ReadPolicy::IGNORE,
     };
     let mut disk = ReadOnlyDisk::new(StdDisk::new());
-    let is_searched = !Path::new(&location).is_symlink()
-        && read_tree(&mut disk, &location, &mut Budget::default(), &mut visit)
-            .is_ok_and(|tree| tree.into_complete_files().is_ok());
-    markers.extend((!is_searched).then(|| format!("{subfolder}{UNLOADED_MARKER}")));
-    markers
+    let tree = read_tree(&mut disk, root, &mut Budget::default(), &mut visit);
+    let is_complete = tree.is_ok_and(|tree| tree.into_complete_files().is_ok());
+    (folders, is_complete)
 }

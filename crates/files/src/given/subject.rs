@@ -103,6 +103,9 @@ impl InputNode {
             add_empty_file(format!("{stem}.index"));
         }
         let summaries = segment_collector.summaries(directories);
+        if let Directories::Copied(copy, located_dirs) = directories {
+            unloaded_markers.extend(copy.unloaded_markers(located_dirs));
+        }
         // An unreadable folder may be a copy. `lost+found` is exempt, because usually only root can read it.
         for folder in summaries.unreadable.keys() {
             let name = disk::path::file_name(folder);

@@ -10,9 +10,18 @@ use world::unloaded_copies::{UNLOADED_MARKER, is_in_nested_log_dir, marker};
 
 use crate::plan::PlannedNode;
 
-/// The paths of the unloaded copies in the log directories `dirs`, except copies of topic partitions, which `messages` reports.
+/// The paths of the unloaded copies in and next to the log directories `dirs`, except copies of topic partitions, which `messages` reports.
 pub(super) fn of(node: &PlannedNode, dirs: &[String]) -> BTreeSet<String> {
-    let mut copies = BTreeSet::new();
+    let markers = node
+        .disk
+        .files_in("")
+        .filter_map(|file| file.name.strip_suffix(UNLOADED_MARKER));
+    let outside = markers.filter(|copy| {
+        !dirs
+            .iter()
+            .any(|dir| copy.starts_with(&path::join(dir, "")))
+    });
+    let mut copies: BTreeSet<String> = outside.map(str::to_owned).collect();
     for dir in dirs {
         for file in node.disk.files_in(dir) {
             if let Some(marker) = marker(file.name)

@@ -77,12 +77,12 @@ impl OpenFiles {
             let mut files = OpenFiles::default();
             // The entries are sorted by name, so `quorum-state` is opened after the segments, and its epoch is never older than theirs.
             for entry in &entries {
-                use FileKind::{Index, Lock, Properties, Unknown};
+                use FileKind::{Index, Lock, Producers, Properties, Unknown};
                 let (kind, path) = (
                     FileKind::from_name(&entry.name),
                     path::join(folder, &entry.name),
                 );
-                if entry.kind == EntryKind::Directory && kind == Unknown {
+                if entry.kind == EntryKind::Directory && matches!(kind, Unknown | Producers) {
                     let markers = unloaded_markers(dir, &path).into_iter();
                     files.listed.extend(markers.map(|marker| (marker, 0)));
                     continue;

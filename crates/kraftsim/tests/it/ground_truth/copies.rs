@@ -19,6 +19,7 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
         "$log/.old",
         "a/b/c/d",
         "lost+found/12",
+        "$log/.snapshot",
     ];
     let mut ways = folders
         .map(|to| format!("mkdir -p {to}; cp -r $from/. {to}"))
@@ -27,6 +28,7 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
     ways.push(
         "mkdir -p backup/one/__cluster_metadata-0 backup/two; cp -r $from/. backup/two".into(),
     );
+    ways.push("mkdir $log/lost+found; cat $from/*.log >$log/lost+found/#12".into());
     let names = [
         "$log/$name.bak",
         "$log/$name~",
@@ -45,13 +47,18 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
     ways
 }
 
-/// The diagnoses of the directories and of their archives, after `way` has copied `from` into the log directory of node 1.
-fn diagnose_copy(folder: &Workdir, from: &str, way: &str) -> [Value; 2] {
+/// The diagnoses from each kind of input, after `way` has copied `from` into or next to the log directory of node 1. The last input
+/// is the configuration alone.
+fn diagnose_copy(folder: &Workdir, from: &str, way: &str) -> [Value; 4] {
     folder.shell(&format!(
-        "from=$PWD/{from} log=__cluster_metadata-0; rm -rf 1.tar.gz kept/past/node-1/data; cp -r data kept/past/node-1; cd kept/past/node-1/data; {way}"
+        "from=$PWD/{from} log=__cluster_metadata-0; rm -rf 1.tar.gz kept/past/node-1/data*; cp -r data kept/past/node-1
+         (cd kept/past/node-1/data; {way}); tar cf host.tar -C kept/past/node-1 ."
     ));
-    folder.run_ok("collect -c kept/past/node-1/server.properties -o 1.tar.gz");
-    ["-c kept/past/node-1/server.properties", "1.tar.gz"].map(|node| {
+    let config = "-c kept/past/node-1/server.properties";
+    folder.run_ok(&format!("collect {config} -o 1.tar.gz"));
+    let [directory, tar] =
+        ["kept/past/node-1", "host.tar"].map(|copy| format!("{config} --data 1={copy}"));
+    [directory.as_str(), &tar, "1.tar.gz", config].map(|node| {
         let output = folder.run(&format!(
             "diagnose {node} 2.tar.gz 3.tar.gz --on 4.4.0 --now 2025-01-02 --seeds 1 --json"
         ));
@@ -74,7 +81,8 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
         newer.arg("kept/past/node-1/data")
     ));
     let in_partition = "mkdir orders-0; printf 'version: 0\\ntopic_id: a3JhZnRzaW0tb3JhY2xlMQ' >orders-0/partition.metadata; cp -r $from orders-0/old";
-    let harmless = "mkdir -p .snapshot lost+found $log/empty notes/old; echo 1 >notes/old/server.log; ln -s . current";
+    let harmless =
+        "mkdir -p .snapshot lost+found $log/.snapshot notes/old; echo 1 >notes/old/server.log";
     let [nested, healthy] = [in_partition, harmless]
         .map(|way| diagnose_copy(&folder, "newer/__cluster_metadata-0", way));
     for (document, healthy) in nested.iter().zip(healthy) {
@@ -84,6 +92,21 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
         );
         assert_eq!(healthy["verdict"]["metadata"]["state"], "kept");
     }
+    // The configuration alone does not name what is next to a log directory, and `collect` takes only whole directories from there.
+    for (way, input_count) in [
+        ("cp -r $from/.. ../data2", 3),
+        ("cp -r $from ../data-saved", 2),
+    ] {
+        for document in &diagnose_copy(&folder, "newer/__cluster_metadata-0", way)[..input_count] {
+            assert_ne!(document["verdict"]["metadata"]["state"], "kept", "{way}");
+        }
+    }
+    folder.shell("cd kept/past/node-1; rm -r data-saved; ln -s . data/current");
+    let output = folder.run_ok("diagnose -c kept/past/node-1/server.properties 2.tar.gz 3.tar.gz --on 4.4.0 --now 2025-01-02 --seeds 1 --json");
+    assert_eq!(
+        serde_json::from_slice::<Value>(&output.stdout).unwrap()["verdict"]["metadata"]["state"],
+        "kept"
+    );
     for way in ways_to_copy(true) {
         for document in diagnose_copy(&folder, "newer/__cluster_metadata-0", &way) {
             assert_ne!(document["verdict"]["metadata"]["state"], "kept", "{way}");
