@@ -1,7 +1,7 @@
 //! Repeats each recorded `kafka-storage format` with kraftsim, using the recorded ids, times and salts. Every file must have the same
 //! bytes, including comment lines.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
@@ -25,6 +25,9 @@ use storage_tool::{FormatPlan, FormatRequest, ValueSource, plan};
 
 /// The path of a recorded case's directories on the in-memory disk. Recorded configs call it `@WORK@`.
 const WORK: &str = "/work";
+
+/// File contents by their path on the in-memory disk.
+type Files = BTreeMap<String, Bytes>;
 
 #[test]
 fn every_formatted_directory_is_the_same_byte_for_byte() {
@@ -54,11 +57,8 @@ fn formatted_folder(case: &UnpackedCase) -> Option<std::path::PathBuf> {
     let phases = &case.spec.phases;
     let edits_phase_1 = phases.first().is_some_and(|phase| !phase.before.is_empty());
     let formats = &case.outcome.formats;
-    let has_repeated_format = formats.iter().enumerate().any(|(index, format)| {
-        formats[..index]
-            .iter()
-            .any(|earlier| earlier.node == format.node)
-    });
+    let nodes: BTreeSet<_> = formats.iter().map(|format| format.node).collect();
+    let has_repeated_format = nodes.len() < formats.len();
     let succeeded = formats
         .iter()
         .all(|format| format.exit_code == 0 && format.folder == "node");
@@ -115,14 +115,12 @@ fn compare(case: &UnpackedCase, folder: &Path, id: &str, node: &Path) -> Result<
         ));
     }
 
-    let mut written = Vec::new();
-    read_tree(&mut disk, &format!("{WORK}/node-{id}"), &mut written);
-    let names = |files: &[(String, Bytes)]| -> Vec<String> {
-        files
-            .iter()
-            .map(|(path, _)| path.clone())
-            .filter(|path| !path.ends_with("server.properties"))
-            .collect()
+    let written = read_tree(&mut disk, format!("{WORK}/node-{id}"));
+    let names = |files: &Files| -> Vec<String> {
+        let paths = files
+            .keys()
+            .filter(|path| !path.ends_with("server.properties"));
+        paths.cloned().collect()
     };
     if names(&recorded) != names(&written) {
         return Err(format!(
@@ -132,7 +130,7 @@ fn compare(case: &UnpackedCase, folder: &Path, id: &str, node: &Path) -> Result<
         ));
     }
     for (path, bytes) in &written {
-        let (_, expected) = recorded.iter().find(|(other, _)| other == path).unwrap();
+        let expected = &recorded[path];
         if expected != bytes {
             let index = expected
                 .iter()
@@ -149,21 +147,18 @@ fn compare(case: &UnpackedCase, folder: &Path, id: &str, node: &Path) -> Result<
     Ok(())
 }
 
-/// The files of a node with their paths on the in-memory disk, sorted.
-fn recorded_files(node: &Path, id: &str) -> Vec<(String, Bytes)> {
-    let files = files_below(node).into_iter();
+fn recorded_files(node: &Path, id: &str) -> Files {
+    let mut files = Files::new();
+    for (name, path) in files_below(node) {
+        let bytes = Bytes::from(fs::read(path).unwrap());
+        files.insert(format!("{WORK}/node-{id}/{name}"), bytes);
+    }
     files
-        .map(|(name, path)| {
-            (
-                format!("{WORK}/node-{id}/{name}"),
-                Bytes::from(fs::read(path).unwrap()),
-            )
-        })
-        .collect()
 }
 
-fn read_tree(disk: &mut MemDisk, dir: &str, collected_files: &mut Vec<(String, Bytes)>) {
-    let mut folders = vec![dir.to_owned()];
+fn read_tree(disk: &mut MemDisk, dir: String) -> Files {
+    let mut files = Files::new();
+    let mut folders = vec![dir];
     while let Some(folder) = folders.pop() {
         for entry in disk.list(&folder).unwrap() {
             let path = format!("{folder}/{}", entry.name);
@@ -172,12 +167,12 @@ fn read_tree(disk: &mut MemDisk, dir: &str, collected_files: &mut Vec<(String, B
                 disk::EntryKind::Special(special) => panic!("{path}: {special}"),
                 disk::EntryKind::File { .. } => {
                     let bytes = disk.read(&path).unwrap();
-                    collected_files.push((path, bytes));
+                    files.insert(path, bytes);
                 }
             }
         }
     }
-    collected_files.sort();
+    files
 }
 
 /// Parses the recorded kafka-storage arguments, with their placeholders replaced by `recorded_ids`.
@@ -215,7 +210,7 @@ fn parse_format_request(
 
 /// A source of random values and timestamps that replays the values in the recorded files.
 struct Replay<'a> {
-    recorded: &'a [(String, Bytes)],
+    recorded: &'a Files,
     timestamps: VecDeque<i64>,
     salts: VecDeque<Vec<u8>>,
 }
@@ -223,10 +218,9 @@ struct Replay<'a> {
 impl ValueSource for Replay<'_> {
     fn directory_id(&mut self, directory: &str) -> Uuid {
         let file = format!("{directory}/meta.properties");
-        let (_, bytes) = self
+        let bytes = self
             .recorded
-            .iter()
-            .find(|(path, _)| *path == file)
+            .get(&file)
             .expect("the directory was formatted");
         MetaProperties::parse(&file, bytes)
             .unwrap()
@@ -252,7 +246,7 @@ impl ValueSource for Replay<'_> {
 }
 
 /// The salts of all SCRAM credentials, in order. A salt that was passed as an argument is never read from this queue.
-fn salts(recorded: &[(String, Bytes)]) -> VecDeque<Vec<u8>> {
+fn salts(recorded: &Files) -> VecDeque<Vec<u8>> {
     let checkpoints = recorded
         .iter()
         .filter(|(path, _)| path.ends_with(".checkpoint"));
@@ -276,15 +270,12 @@ fn salts(recorded: &[(String, Bytes)]) -> VecDeque<Vec<u8>> {
 }
 
 /// The timestamps in the recorded files, in the order in which the plan writes them.
-fn timestamps(plan: &FormatPlan, recorded: &[(String, Bytes)]) -> Result<VecDeque<i64>, String> {
+fn timestamps(plan: &FormatPlan, recorded: &Files) -> Result<VecDeque<i64>, String> {
     let mut timestamps = VecDeque::new();
     for directory in &plan.directories {
         for name in plan.files_of(&directory.path) {
             let path = format!("{}/{name}", directory.path);
-            let (_, bytes) = recorded
-                .iter()
-                .find(|(other, _)| *other == path)
-                .ok_or(format!("{path} is missing"))?;
+            let bytes = recorded.get(&path).ok_or(format!("{path} is missing"))?;
             if name == "meta.properties" {
                 timestamps.push_back(parse_date_ms(bytes)?);
                 continue;
