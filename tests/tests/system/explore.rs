@@ -385,13 +385,12 @@ fn a_resumed_run_keeps_earlier_failures() {
 #[test]
 fn a_profile_can_be_a_file() {
     let tmp = Workdir::new();
-    let file = tmp.arg("mine.toml");
     let text =
         "voters = [1]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\nstop = 1\n";
-    std::fs::write(&file, text).expect("the file is writable");
+    let file = tmp.write("mine.toml", text);
     let (exit, printed) = explore(&["--profile", &file, "--kafka", "4.4.0", "--seeds", "1..4"]);
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
-    std::fs::write(&file, text.replace("[1]", "[50]")).expect("the file is writable");
+    tmp.write("mine.toml", text.replace("[1]", "[50]"));
     let (exit, _, printed) = run_captured(&["explore", "--profile", &file, "--kafka", "4.4.0"]);
     assert_eq!(exit, Exit::BadInput);
     assert_contains(&printed, "a number of voters is 50, and must be 1 to 9");

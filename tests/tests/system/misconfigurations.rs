@@ -314,14 +314,12 @@ fn each_kind_of_damage_is_reported() {
     for (history, release, nodes, damage, reason) in cases {
         let (tmp, configs) = unpack_history(history, "final");
         damage(tmp.path());
-        let config_args = configs
-            .iter()
+        let included = configs
+            .into_iter()
             .zip('1'..)
-            .filter(|(_, id)| nodes.contains(*id));
-        let config_args = config_args.flat_map(|(config, _)| ["-c", config]);
-        let base_args = split_args("rehearse --seeds 1 --now 2026-12-17", &["--on", release]);
-        let arguments: Vec<&str> = base_args.into_iter().chain(config_args).collect();
-        let printed = run_cli(&arguments).out;
+            .filter_map(|(config, id)| nodes.contains(id).then_some(config));
+        let args = split_args("rehearse --seeds 1 --now 2026-12-17", &["--on", release]);
+        let printed = run_with_configs(&args, &included.collect::<Vec<_>>()).out;
         assert!(printed.contains(reason), "{history}, {reason}: {printed}");
     }
 }

@@ -8,7 +8,7 @@ use std::path::Path;
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use tar::{Builder, EntryType, Header};
 
-use crate::support::{Workdir, all_paths};
+use crate::support::{Workdir, all_paths, get_property};
 
 /// Writes a tar archive. The member names are set directly, because the `tar` crate rejects unsafe names.
 fn write_archive(path: &Path, members: &[(&str, EntryType, &[u8])]) {
@@ -103,10 +103,7 @@ fn log_dirs_cannot_escape_the_keep_folder() {
         let output = run_and_keep(&folder, "a.scenario", "keep");
         assert_ne!(output.code, 2, "{value}: {output:?}");
         let node_dir = folder.join("keep/a/node-1");
-        let config = fs::read_to_string(node_dir.join("server.properties")).unwrap();
-        let dirs = config
-            .lines()
-            .find_map(|line| line.strip_prefix("log.dirs="));
+        let dirs = get_property(node_dir.join("server.properties"), "log.dirs");
         for dir in dirs.unwrap().split(',') {
             let name = dir
                 .strip_prefix(&format!("{}/", node_dir.display()))

@@ -360,12 +360,9 @@ fn load_rejects_a_directory_with_unreadable_files() {
 
 #[test]
 fn traversal_terminates_on_root_links_and_link_loops() {
-    let folder = tempfile::tempdir().unwrap();
+    let folder = Workdir::new();
     let root = folder.path();
-    write_file(
-        root.join("meta.properties"),
-        "version=1\ncluster.id=x\nnode.id=7\n",
-    );
+    folder.write("meta.properties", "version=1\ncluster.id=x\nnode.id=7\n");
     symlink("/", root.join("everything")).unwrap();
     symlink(".", root.join("itself")).unwrap();
     symlink("..", root.join("above")).unwrap();
@@ -376,7 +373,7 @@ fn traversal_terminates_on_root_links_and_link_loops() {
         assert_contains(&output.out, &format!("{link}: a symbolic link"));
     }
     assert_contains(&output.out, "directories deep");
-    write_file(root.join("a.scenario"), "controllers 1\n");
+    folder.write("a.scenario", "controllers 1\n");
     run_with_timeout(&["run", root.to_str().unwrap()]).assert_err(2, "itself: a symbolic link");
 }
 

@@ -259,12 +259,9 @@ fn voter_addresses_must_match_the_controller_listeners() {
     env.check("diagnose --on 3.9.2 --seeds 1", 1, &["no leader"]);
 
     let mut env = three_hosts();
-    for (config, host) in env.configs.iter().zip([2, 1]) {
-        set_property(
-            config,
-            "listeners",
-            &format!("PLAINTEXT://kafka-{host}:9092,CONTROLLER://kafka-{host}:9093"),
-        );
+    for (index, host) in [(0, 2), (1, 1)] {
+        let listeners = format!("PLAINTEXT://kafka-{host}:9092,CONTROLLER://kafka-{host}:9093");
+        env.set_config(index, "listeners", &listeners);
     }
     // Nodes 1 and 2 have swapped listeners, so each connects to itself when it dials the other.
     env.configs.pop();
