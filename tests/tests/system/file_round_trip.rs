@@ -1,7 +1,5 @@
 //! Decodes and re-encodes every file recorded from real Kafka. The bytes must be identical.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
 use config::meta_properties::MetaProperties;
 use config::properties::Properties;
@@ -26,22 +24,13 @@ fn every_file_round_trips() {
     let files = distinct_files();
     // Skip the kind "discarded": indexes and temporary producer snapshots, which kraftsim does not decode.
     let checked_files = files.par_iter().filter(|file| kind(file) != "discarded");
-    let outcomes: Vec<(&'static str, Option<String>)> = checked_files
-        .map(|file| (kind(file), round_trip_error(file)))
-        .collect();
-    let problems: Vec<&String> = outcomes
-        .iter()
-        .filter_map(|(_, error)| error.as_ref())
-        .collect();
+    let problems: Vec<String> = checked_files.filter_map(round_trip_error).collect();
     assert!(
         problems.is_empty(),
         "{} problems: {problems:#?}",
         problems.len()
     );
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    for (kind, _) in &outcomes {
-        *counts.entry(kind).or_default() += 1;
-    }
+    let count_of = |name: &str| files.iter().filter(|file| kind(file) == name).count();
     // There must be files of each kind, so that the test cannot pass vacuously.
     for (kind, minimum) in [
         ("bootstrap.checkpoint", 100),
@@ -54,13 +43,13 @@ fn every_file_round_trips() {
         ("segment", 200),
         ("server.properties", 10),
     ] {
-        let actual = counts.get(kind).copied().unwrap_or(0);
+        let actual = count_of(kind);
         assert!(
             actual >= minimum,
             "{actual} files of kind {kind}, expected at least {minimum}"
         );
     }
-    assert_eq!(counts.get("unknown"), None);
+    assert_eq!(count_of("unknown"), 0);
 }
 
 fn kind(file: &KafkaFile) -> &'static str {
@@ -84,10 +73,8 @@ fn kind(file: &KafkaFile) -> &'static str {
 
 fn strip_temp_suffix(name: &str) -> &str {
     let suffixes = [".part", ".swap", ".cleaned"];
-    let mut stems = suffixes
-        .iter()
-        .filter_map(|suffix| name.strip_suffix(suffix));
-    stems.next().unwrap_or(name)
+    let stem = suffixes.iter().find_map(|suffix| name.strip_suffix(suffix));
+    stem.unwrap_or(name)
 }
 
 /// Decodes and re-encodes a file. Returns `None` on success, or else a description of the mismatch. For a deliberately damaged
@@ -213,8 +200,7 @@ fn reencode_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
                 .expect("decoded records can be encoded"),
         );
     }
-    if batches.len() > 1 {
-        let last = &batches[batches.len() - 1].1;
+    if let [_, .., (_, last)] = &batches[..] {
         written.extend(
             writer
                 .finish(last.base_timestamp())

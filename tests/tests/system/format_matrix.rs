@@ -197,9 +197,9 @@ fn server_properties(case: &Case, folder: &Path) -> String {
         ("controller", "CONTROLLER://127.0.0.1:19193", 1)
     };
     let quorum = if has_tag("dyn") {
-        "controller.quorum.bootstrap.servers=127.0.0.1:19193".to_owned()
+        "controller.quorum.bootstrap.servers=127.0.0.1:19193"
     } else {
-        "controller.quorum.voters=1@127.0.0.1:19193".to_owned()
+        "controller.quorum.voters=1@127.0.0.1:19193"
     };
     let dirs = if has_tag("combined") {
         format!("{folder}/x,{folder}/y")
@@ -243,19 +243,16 @@ fn describe_files(case: &Case, folder: &Path) -> String {
         file_sizes.insert(name, fs::metadata(&path).unwrap().len());
     }
     let normalize_size = |name: &str, size: u64| {
-        let sizes = case
-            .files
-            .split(';')
-            .filter_map(|item| item.split_once('='));
-        let mut sizes = sizes
-            .filter(|(recorded, _)| *recorded == name)
-            .filter_map(|(_, size)| size.parse::<u64>().ok());
-        match sizes.next() {
-            Some(recorded) if case.name == "static-scram" && recorded.abs_diff(size) <= 2 => {
-                recorded
-            }
-            _ => size,
-        }
+        let mut items = case.files.split(';');
+        items
+            .find_map(|item| {
+                item.strip_prefix(name)?
+                    .strip_prefix('=')?
+                    .parse::<u64>()
+                    .ok()
+            })
+            .filter(|recorded| case.name == "static-scram" && recorded.abs_diff(size) <= 2)
+            .unwrap_or(size)
     };
     let entries: Vec<String> = file_sizes
         .into_iter()

@@ -118,12 +118,10 @@ impl SavedDirectory {
             path.strip_suffix(".checkpoint")
                 .is_some_and(|name| name.contains('-') && path.contains('/'))
         });
-        let newest = checkpoints.last().map(|(path, content)| {
-            read_batches(path, content, 0)
-                .map_while(Result::ok)
-                .collect::<Vec<_>>()
-        });
-        let batches = newest.into_iter().flatten().chain(self.batches());
+        let newest = checkpoints.last().into_iter();
+        let batches = newest
+            .flat_map(|(path, content)| read_batches(path, content, 0).map_while(Result::ok))
+            .chain(self.batches());
         let control = batches.filter(Batch::is_control);
         let records = control.flat_map(|batch| batch.control_records().unwrap_or_default());
         let voters = records.filter_map(|record| match record {
@@ -330,13 +328,9 @@ fn masked_quorum_state(state: &Bytes) -> serde_json::Value {
 /// `leader-epoch-checkpoint` must match the log.
 #[test]
 fn final_files_match_those_of_real_controllers() {
-    let cases = files(&root().join("tests/golden"), &["input.tar.gz"]);
-    let cases = cases
-        .into_iter()
-        .filter(|path| case_name(path).starts_with("f-"));
-    let compared_count: usize = cases
-        .collect::<Vec<_>>()
+    let compared_count: usize = files(&root().join("tests/golden"), &["input.tar.gz"])
         .par_iter()
+        .filter(|path| case_name(path).starts_with("f-"))
         .map(|path| compare_final_files(path))
         .sum();
     assert!(compared_count > 80, "only {compared_count} directories");

@@ -128,15 +128,11 @@ fn secrets_in(html: &str) -> Vec<String> {
             Value::Array(items) => pending_values.extend(items),
             Value::Object(entries) => pending_values.extend(entries.into_values()),
             Value::String(text) => {
-                for bytes in [
-                    BASE64_STANDARD.decode(&text).unwrap_or_default(),
-                    text.into(),
-                ] {
-                    secret_names.extend(
-                        pattern
-                            .captures_iter(&bytes)
-                            .map(|name| String::from_utf8_lossy(&name[1]).into_owned()),
-                    );
+                let decoded = BASE64_STANDARD.decode(&text).unwrap_or_default();
+                for bytes in [decoded, text.into()] {
+                    for name in pattern.captures_iter(&bytes) {
+                        secret_names.insert(String::from_utf8_lossy(&name[1]).into_owned());
+                    }
                 }
             }
             _ => {}
