@@ -158,17 +158,9 @@ struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    fn strictness(&self) -> Strictness {
-        if self.expected.nodes.len() > 1 {
-            Strictness::MultipleControllers
-        } else {
-            Strictness::SingleController
-        }
-    }
-
     fn compare(&self) -> CheckResult<()> {
         let (expected, actual, number) = (self.expected, self.actual, self.number);
-        let has_multiple_nodes = self.strictness() == Strictness::MultipleControllers;
+        let has_multiple_nodes = expected.nodes.len() > 1;
         // A node's bootstrap source depends on who leads. If the leader differs from Kafka's, compare the sources regardless of node.
         let leader_differs =
             has_multiple_nodes && expected.leader.is_some() && expected.leader != actual.leader;
@@ -266,7 +258,11 @@ impl Comparison<'_> {
         logs: &BTreeMap<String, Vec<Segment>>,
         placeholders: &PlaceholderValues,
     ) -> CheckResult<()> {
-        let strictness = self.strictness();
+        let strictness = if self.expected.nodes.len() > 1 {
+            Strictness::MultipleControllers
+        } else {
+            Strictness::SingleController
+        };
         for (id, segments) in logs {
             let Some(node) = self.expected.nodes.get(id) else {
                 continue;
@@ -287,12 +283,11 @@ impl Comparison<'_> {
             if strictness == Strictness::SingleController
                 && node.exited
                 && self.began_activation(id, node)
+                && expected.len().abs_diff(actual.len()) == 1
             {
                 // Whether the activation batch was written before the process exited depends on timing.
-                if expected.len().abs_diff(actual.len()) == 1 {
-                    expected.truncate(actual.len());
-                    actual.truncate(expected.len());
-                }
+                expected.truncate(actual.len());
+                actual.truncate(expected.len());
             }
             let path = format!("log[{id}]");
             if let Some(mismatch) =

@@ -288,16 +288,13 @@ impl Player<'_, '_, '_> {
 
     /// Waits until `nodes` have deleted their first log segment.
     pub(super) fn await_log_cleanup(&mut self, nodes: &[NodeId]) -> StepResult<()> {
+        let first_segment = format!("{PARTITION}/{:020}.log", 0);
         for &id in nodes {
-            let first_segment = format!("{PARTITION}/{:020}.log", 0);
-            self.run_until(
-                &format!("no file {id}:__cluster_metadata-0/{:020}.log", 0),
-                150,
-                move |world| {
-                    let disk = world.machine(id).map(simulator::Machine::disk);
-                    disk.is_some_and(|disk| disk.peek(&first_segment).is_none())
-                },
-            )?;
+            let condition = format!("no file {id}:__cluster_metadata-0/{:020}.log", 0);
+            self.run_until(&condition, 150, |world| {
+                let disk = world.machine(id).map(simulator::Machine::disk);
+                disk.is_some_and(|disk| disk.peek(&first_segment).is_none())
+            })?;
         }
         Ok(())
     }
@@ -327,14 +324,11 @@ impl Player<'_, '_, '_> {
         };
         let end = leader.replica().log_end_offset();
         for id in self.running() {
-            let has_caught_up = self.run_until(
-                &format!("committed at-least {end} on {id}"),
-                30,
-                move |world| {
-                    let node = world.machine(id).and_then(simulator::Machine::node);
-                    node.and_then(|node| node.replica().high_watermark()) >= Some(end)
-                },
-            )?;
+            let condition = format!("committed at-least {end} on {id}");
+            let has_caught_up = self.run_until(&condition, 30, |world| {
+                let node = world.machine(id).and_then(simulator::Machine::node);
+                node.and_then(|node| node.replica().high_watermark()) >= Some(end)
+            })?;
             if !has_caught_up {
                 self.report_difference(format!("node {id} does not catch up"));
             }

@@ -106,7 +106,6 @@ pub fn compare_against(recording: &Recording, oracle: &Recording) -> HistoryVerd
     };
     let mut player = Player::new(recording, session);
     let mut verdicts = Vec::new();
-    let mut global_differences = Vec::new();
     let mut action_ends = Vec::new();
     let mut saved_dirs = Vec::new();
     for (entry, expected_action) in recording.actions().iter().zip(oracle.actions()) {
@@ -129,7 +128,7 @@ pub fn compare_against(recording: &Recording, oracle: &Recording) -> HistoryVerd
             differences: std::mem::take(&mut player.differences),
         });
     }
-    global_differences.extend(expect_violations(&mut player));
+    let mut global_differences = expect_violations(&mut player);
     compare_logs(
         &mut player,
         &action_ends,

@@ -228,12 +228,10 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         let Some((machine, end)) = self.committed_log() else {
             return;
         };
-        let new_batches: Vec<_> = batches_on(machine.disk())
-            .into_iter()
-            .filter(|batch| {
-                batch.base_offset() >= self.end_offsets.simulated && batch.next_offset() <= end
-            })
-            .collect();
+        let mut new_batches = batches_on(machine.disk());
+        new_batches.retain(|batch| {
+            batch.base_offset() >= self.end_offsets.simulated && batch.next_offset() <= end
+        });
         for batch in new_batches {
             self.end_offsets.simulated = batch.next_offset();
             self.simulated

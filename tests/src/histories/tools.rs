@@ -90,8 +90,7 @@ impl Player<'_, '_, '_> {
 
     /// Translates `--controller-id` and `--controller-directory-id`, which may hold placeholders, into a `remove-voter` command.
     fn removal_command(&self, args: &[&str]) -> Option<String> {
-        let id = flag_value(args, "--controller-id")?;
-        let id = match id {
+        let id = match flag_value(args, "--controller-id")? {
             "@LEADER@" => self.session.leader()?.to_string(),
             id => id.to_owned(),
         };
@@ -184,11 +183,8 @@ impl Player<'_, '_, '_> {
             return;
         };
         let printed = |name: &str| {
-            let mut lines = entry
-                .output
-                .iter()
-                .filter_map(|line| line.strip_prefix(name));
-            lines.next().unwrap_or_default().trim().to_owned()
+            let value = entry.output.iter().find_map(|line| line.strip_prefix(name));
+            value.unwrap_or_default().trim().to_owned()
         };
         let replicas = simulated.current_voters.iter().chain(&simulated.observers);
         let mut leader = replicas.filter(|state| state.replica.id.0 == simulated.leader_id);
@@ -291,7 +287,10 @@ impl Player<'_, '_, '_> {
         let rows = entry.output.iter().skip(1).filter_map(|line| {
             let fields: Vec<&str> = line.split('\t').map(str::trim).collect();
             let id = fields.first()?.parse().ok()?;
-            let directory = blank_if_zero_uuid(fields.get(1)?);
+            let directory = match *fields.get(1)? {
+                "AAAAAAAAAAAAAAAAAAAAAA" => String::new(), // The zero UUID.
+                directory => directory.to_owned(),
+            };
             let columns =
                 [2, 3, 6].map(|index| fields.get(index).copied().unwrap_or_default().to_owned());
             controllers
@@ -321,14 +320,6 @@ fn highest_printed_offset(entry: &RecordedAction) -> Option<i64> {
         status.or_else(row)?.parse().ok()
     });
     ends.max()
-}
-
-fn blank_if_zero_uuid(text: &str) -> String {
-    if text == "AAAAAAAAAAAAAAAAAAAAAA" {
-        String::new()
-    } else {
-        text.to_owned()
-    }
 }
 
 fn sorted(rows: impl Iterator<Item = Row>) -> Vec<Row> {
@@ -365,12 +356,10 @@ pub(crate) fn field<'a>(line: &'a str, label: &str) -> Option<&'a str> {
 /// The name of the response's error code. `AdminResponse::Told` is the result of a feature query, and counts as `NONE`.
 pub(super) fn simulated_code(admin_response: &AdminResponse) -> String {
     let code = match admin_response {
-        AdminResponse::Raft(response) => match response {
-            Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed) => {
-                changed.error_code
-            }
-            other => other.top_level_error(),
-        },
+        AdminResponse::Raft(
+            Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed),
+        ) => changed.error_code,
+        AdminResponse::Raft(other) => other.top_level_error(),
         AdminResponse::Features(Ok(ControllerResponse::Features(results))) => {
             let mut failures = results.values().filter_map(|result| result.as_ref().err());
             failures.next().map_or(Errors::NONE, node::error_code)
