@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use campaign::{Counts, Summary, ViolationRecord};
+use campaign::{Counts, FailureGroup, Summary};
 use engine::describe::counted;
 use serde::Serialize;
 use terminal::Console;
@@ -12,78 +12,45 @@ use terminal::console::Tone;
 use super::arguments::ExploreArgs;
 use super::failures::FailureFolder;
 use crate::command::checks::skip_notes;
-use crate::output::{join, print_line, strings};
+use crate::output::{join, print_line};
 
-/// Without `--verbose`, no further entry is printed after this many lines.
+/// Without `--verbose`, no further group of failures is printed after this many lines.
 const MAX_LINES: usize = 20;
 
-/// One group of failures: either an unexplained failure and its consequences, or all failures that share the same known causes.
-struct Entry<'a> {
-    invariant_ids: Vec<&'a str>,
-    seed_count: u64,
-    causes: &'a [String],
-    likely_causes: &'a [String],
-    /// The description of a violation; `None` if its cause is known.
-    example: Option<&'a str>,
-    /// The group's most severe violation; `None` if that is its first violation.
-    worst: Option<&'a ViolationRecord>,
-    rerun_command: String,
-}
-
-impl Entry<'_> {
-    fn lines(&self, console: &Console, args: &ExploreArgs) -> Vec<String> {
-        let seeds = counted(self.seed_count, "seed");
-        let heading = format!("{}, {seeds}", self.invariant_ids.join(", "));
-        let mut topics: Vec<&str> = self.causes.iter().map(String::as_str).collect();
-        if topics.is_empty() {
-            topics.extend(self.invariant_ids.first());
-        }
-        let explain = strings(topics.iter().map(|name| format!("kraftsim explain {name}")));
-        let explain = (!explain.is_empty()).then(|| format!(" ({})", explain.join("; ")));
-        let first_line = format!(
-            "{}: {}{}",
-            console.paint(Tone::Bad, &heading),
-            args.describe_causes(self.causes, self.likely_causes),
-            explain.unwrap_or_default()
-        );
-        let example = self.example.map(invariants::standard_wording);
-        let worst = self.worst.map(|worst| format!("at worst: {worst}"));
-        let rest = example
-            .into_iter()
-            .chain(worst)
-            .chain([self.rerun_command.clone()]);
-        std::iter::once(first_line)
-            .chain(rest.map(|line| format!("  {line}")))
-            .collect()
-    }
-}
-
-fn entries<'a>(
+/// Describes a group of failures: its invariants and causes, a violation if no cause is known, the worst one, and how to rerun it.
+fn group_lines(
+    console: &Console,
     args: &ExploreArgs,
-    summary: &'a Summary,
-    folders: &'a [FailureFolder],
-) -> Vec<Entry<'a>> {
-    let entries = summary.groups().into_iter().enumerate().map(|(at, group)| {
-        let (first, worst) = (&group.failures[0].violation, &group.worst.violation);
-        let mut seen_ids = BTreeSet::new();
-        let ids = group
-            .failures
-            .iter()
-            .map(|failure| failure.violation.id.as_str());
-        Entry {
-            invariant_ids: ids.filter(|id| seen_ids.insert(*id)).collect(),
-            seed_count: group.seeds,
-            causes: &first.known_bugs,
-            likely_causes: &first.likely_causes,
-            example: first.known_bugs.is_empty().then_some(&first.what),
-            worst: (worst != first).then_some(worst),
-            rerun_command: folders
-                .get(at)
-                .and_then(|folder| folder.repeat_command(args))
-                .unwrap_or_else(|| args.repeat_command(group.worst.earliest)),
-        }
-    });
-    entries.collect()
+    group: &FailureGroup<'_>,
+    folder: Option<&FailureFolder>,
+) -> Vec<String> {
+    let (first, worst) = (&group.failures[0].violation, &group.worst.violation);
+    let mut seen_ids = BTreeSet::new();
+    let ids = group.failures.iter().map(|failure| &failure.violation.id);
+    let ids = join(ids.filter(|id| seen_ids.insert(*id)), ", ");
+    let heading = format!("{ids}, {}", counted(group.seeds, "seed"));
+    let topics = match first.known_bugs.as_slice() {
+        [] => std::slice::from_ref(&first.id),
+        causes => causes,
+    };
+    let explain = topics.iter().map(|name| format!("kraftsim explain {name}"));
+    let mut lines = vec![format!(
+        "{}: {} ({})",
+        console.paint(Tone::Bad, &heading),
+        args.describe_causes(&first.known_bugs, &first.likely_causes),
+        join(explain, "; ")
+    )];
+    if first.known_bugs.is_empty() {
+        lines.push(format!("  {}", invariants::standard_wording(&first.what)));
+    }
+    if worst != first {
+        lines.push(format!("  at worst: {worst}"));
+    }
+    let rerun_command = folder
+        .and_then(|folder| folder.repeat_command(args))
+        .unwrap_or_else(|| args.repeat_command(group.worst.earliest));
+    lines.push(format!("  {rerun_command}"));
+    lines
 }
 
 pub(super) fn print(
@@ -92,20 +59,22 @@ pub(super) fn print(
     summary: &Summary,
     folders: &[FailureFolder],
 ) -> io::Result<()> {
-    let mut entries = entries(args, summary, folders).into_iter();
+    let mut groups = summary.groups().into_iter().enumerate();
     let mut printed_lines = 0;
     while (args.verbose || printed_lines < MAX_LINES)
-        && let Some(entry) = entries.next()
+        && let Some((at, group)) = groups.next()
     {
-        for line in entry.lines(console, args) {
+        for line in group_lines(console, args, &group, folders.get(at)) {
             writeln!(console.out, "{line}")?;
             printed_lines += 1;
         }
     }
-    let rest: Vec<Entry<'_>> = entries.collect();
+    let rest: Vec<&[String]> = groups
+        .map(|(_, group)| group.failures[0].violation.known_bugs.as_slice())
+        .collect();
     if !rest.is_empty() {
-        let count = rest.iter().filter(|entry| entry.causes.is_empty()).count();
-        let causes: BTreeSet<_> = rest.iter().flat_map(|entry| entry.causes).collect();
+        let count = rest.iter().filter(|causes| causes.is_empty()).count();
+        let causes: BTreeSet<_> = rest.iter().copied().flatten().collect();
         let unexplained = (count > 0).then(|| format!("{count} with no known cause"));
         writeln!(
             console.out,
