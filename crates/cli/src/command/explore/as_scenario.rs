@@ -1,13 +1,13 @@
 //! Converts the run of one seed to a scenario.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use campaign::Replay;
 use engine::describe::escape_unprintable;
 use engine::playback::Options;
 use files::scenarios::{ScenarioText, write_new};
 use scenario::action::Declaration;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use terminal::{Diagnosis, Exit};
 
 use super::arguments::ExploreArgs;
 use crate::command::run::report::{RunReport, RunStatus};
@@ -48,24 +48,6 @@ pub(super) fn run_and_write_outputs(
         keep::save_directories(std::slice::from_ref(&report), dir)?;
     }
     Ok(report)
-}
-
-pub(super) fn save_html(
-    path: &Path,
-    runs: &[RunReport],
-    html_options: html::HtmlOptions<'_>,
-    console: &mut Console,
-) -> Result<(), CommandError> {
-    if runs.is_empty() {
-        writeln!(console.err, "no seed ran, so --report writes no page")?;
-    } else {
-        let html_options = html::HtmlOptions {
-            command_line: Some(&console.typed),
-            ..html_options
-        };
-        html_options.save(path, runs)?;
-    }
-    Ok(())
 }
 
 pub(super) fn run_as_scenario(args: &ExploreArgs, replay: &Replay) -> Result<RunReport, Diagnosis> {

@@ -77,7 +77,13 @@ pub(super) fn conclude(
         } else {
             failures::runs_to_show(args, campaign, summary, folders, runner)
         };
-        as_scenario::save_html(path, &runs?, html_options, console)?;
+        let runs = runs?;
+        if runs.is_empty() {
+            writeln!(console.err, "no seed ran, so --report writes no page")?;
+        } else {
+            html_options.command_line = Some(&console.typed);
+            html_options.save(path, &runs)?;
+        }
     }
     Ok(exit)
 }
