@@ -7,7 +7,6 @@ use std::path::Path;
 use std::str::FromStr;
 
 use clap::Args;
-use config::ServerConfig;
 use disk::{Disk as _, StdDisk};
 use files::config_file::read_config;
 use files::json::Secrets;
@@ -181,26 +180,23 @@ pub fn run(args: &FormatArgs, console: &mut Console) -> Result<Exit, CommandErro
     };
     let mut disk = StdDisk::new();
     let mut values = args.value_source();
-    match format(&rules, &config, &args.request(), &mut disk, &mut values)? {
-        Ok(plan) => print(args, &rules, &plan, &mut disk, console),
-        Err(error) => print_refusal(args, console, &error.to_string()),
+    let plan = match plan(&rules, &config, &args.request(), &mut disk, &mut values) {
+        Ok(plan) => plan,
+        Err(error) => return print_refusal(args, console, &error.to_string()),
+    };
+    check_ids_used(&plan, &values)?;
+    match plan.write(&mut disk, &mut values) {
+        Ok(()) => print(args, &rules, &plan, &mut disk, console),
+        Err(error) => print_refusal(args, console, &FormatError::from(error).to_string()),
     }
 }
 
-/// Formats the directories. The inner error is one that kafka-storage would report. The outer error is an unused
-/// `--directory-id`, which is detected before anything is written.
-fn format(
-    rules: &Rules,
-    config: &ServerConfig,
-    request: &FormatRequest,
-    disk: &mut StdDisk,
-    value_source: &mut PresetValues<impl ValueSource>,
-) -> Result<Result<FormatPlan, FormatError>, CommandError> {
-    let plan = match plan(rules, config, request, disk, value_source) {
-        Ok(plan) => plan,
-        Err(error) => return Ok(Err(error)),
-    };
-    if let Some((path, id)) = value_source.unused_ids().next() {
+/// Rejects a `--directory-id` that `plan` has not used.
+fn check_ids_used(
+    plan: &FormatPlan,
+    values: &PresetValues<impl ValueSource>,
+) -> Result<(), Diagnosis> {
+    if let Some((path, id)) = values.unused_ids().next() {
         let input = path.map_or_else(|| id.to_string(), |path| format!("{path}={id}"));
         let paths = join(plan.directories.iter().map(|dir| &dir.path), ", ");
         return Err(
@@ -209,14 +205,10 @@ fn format(
                 .expected(format!(
                     "ids for directories about to be formatted: {paths}"
                 ))
-                .advice("a voter named by --initial-controllers has its id from there")
-                .into(),
+                .advice("a voter named by --initial-controllers has its id from there"),
         );
     }
-    Ok(plan
-        .write(disk, value_source)
-        .map(|()| plan)
-        .map_err(FormatError::from))
+    Ok(())
 }
 
 #[derive(Serialize)]
