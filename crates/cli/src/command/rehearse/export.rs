@@ -34,17 +34,6 @@ pub(super) struct HtmlSettings<'a> {
     pub(super) jar_releases: &'a [releases::Release],
 }
 
-impl HtmlSettings<'_> {
-    fn options<'a>(&'a self, verdict: &'a viewer::Verdict) -> HtmlOptions<'a> {
-        HtmlOptions {
-            verdict: Some(verdict.clone()),
-            grids: &[],
-            command_line: Some(self.command_line),
-            secrets: self.secrets,
-        }
-    }
-}
-
 /// Creates an owner-only folder, because the nodes' files can contain secrets.
 fn create_private_folder(
     dir: &Path,
@@ -136,7 +125,9 @@ pub(super) fn write(
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
     let write_error = |error: WriteError| error.to_diagnosis("--write");
-    let (reports, verdict) = replay_outcomes(plans, runs, html, console);
+    let (reports, mut options) = replay_outcomes(plans, runs, html, console);
+    // The report needs no command line, because the scenarios next to it reproduce its runs.
+    options.command_line = None;
     create_private_folder(dir, "--write", console, |folder| {
         for (node, name, directory) in directories(&plans[0]) {
             let mut disk = node.disk.clone();
@@ -154,11 +145,6 @@ pub(super) fn write(
                 .file(&report.source.name, text.as_bytes())
                 .map_err(write_error)?;
         }
-        // The report needs no command line, because the scenarios next to it reproduce its runs.
-        let options = HtmlOptions {
-            command_line: None,
-            ..html.options(&verdict)
-        };
         folder
             .file(REPORT_FILE, &options.render(&reports))
             .map_err(write_error)
@@ -172,8 +158,8 @@ pub(super) fn write_html_report(
     html: &HtmlSettings<'_>,
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
-    let (reports, verdict) = replay_outcomes(plans, runs, html, console);
-    let access = html.options(&verdict).save(file, &reports)?;
+    let (reports, options) = replay_outcomes(plans, runs, html, console);
+    let access = options.save(file, &reports)?;
     access.warn(file, console);
     Ok(())
 }
@@ -191,13 +177,13 @@ fn directories(plan: &Plan) -> impl Iterator<Item = (&PlannedNode, String, Strin
 }
 
 /// Converts each outcome's example run to a scenario, and runs it on in-memory copies of the nodes' directories.
-/// A scenario that fails to reproduce its run is omitted, with a note in the returned verdict.
-fn replay_outcomes(
+/// A scenario that fails to reproduce its run is omitted, with a note in the verdict of the returned options.
+fn replay_outcomes<'a>(
     plans: &[Plan],
     runs: &Runs,
-    html: &HtmlSettings<'_>,
+    html: &HtmlSettings<'a>,
     console: &mut Console,
-) -> (Vec<RunReport>, viewer::Verdict) {
+) -> (Vec<RunReport>, HtmlOptions<'a>) {
     let mut shared = SharedFiles::default();
     let (mut loads, mut input_files) = (Vec::new(), BTreeMap::new());
     for (node, name, directory) in directories(&plans[0]) {
@@ -235,7 +221,13 @@ fn replay_outcomes(
         let _ = writeln!(console.err, "warning: {note}");
         verdict = verdict.details([note]);
     }
-    (reports, verdict)
+    let options = HtmlOptions {
+        verdict: Some(verdict),
+        grids: &[],
+        command_line: Some(html.command_line),
+        secrets: html.secrets,
+    };
+    (reports, options)
 }
 
 fn load_command(id: NodeId, from: &str, into: &str) -> Command {
