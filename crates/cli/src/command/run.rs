@@ -130,7 +130,11 @@ pub(crate) fn run_sources(
 ) -> Result<Exit, CommandError> {
     let _log = args.log.begin();
     let options = options(args)?;
-    check_outputs(args, &sources)?;
+    check_different(&[("--keep", &args.keep), ("--report", &args.report)])?;
+    if let Some(dir) = &args.keep {
+        keep::check(&sources, dir)?;
+    }
+    check_output_file(args.report.as_deref(), "--report")?;
     if args.baseline.is_some() && args.tested_jars().next().is_none() {
         let error = Diagnosis::new("--baseline compares two builds of Kafka");
         return Err(error
@@ -266,15 +270,6 @@ fn run_each(
         .into()),
         None => Ok((reports, unreadable_count)),
     }
-}
-
-fn check_outputs(args: &RunArgs, sources: &[ScenarioText]) -> Result<(), CommandError> {
-    check_different(&[("--keep", &args.keep), ("--report", &args.report)])?;
-    if let Some(dir) = &args.keep {
-        keep::check(sources, dir)?;
-    }
-    check_output_file(args.report.as_deref(), "--report")?;
-    Ok(())
 }
 
 fn options(args: &RunArgs) -> Result<Options, CommandError> {

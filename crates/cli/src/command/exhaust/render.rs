@@ -227,10 +227,11 @@ pub(super) fn print(
             .try_for_each(|command| writeln!(console.out, "again: {command}"))?;
     } else if let Some(limit) = summary.limit {
         let verdict = console.paint(Tone::Bad, "incomplete");
-        let (reason, depth_note) = (
-            limit.reason(),
-            completed_depth_note(summary).unwrap_or_default(),
-        );
+        let reason = limit.reason();
+        let depth_note = summary.complete_depth.map_or(String::new(), |depth| {
+            let faults = counted(depth.into(), "fault");
+            format!("; only the paths with at most {faults} violate no invariant")
+        });
         writeln!(console.out, "{verdict}: {reason} after {size}{depth_note}")?;
     } else if summary.failed_path_count() == 0 {
         let verdict = console.paint(Tone::Good, "no violation within these bounds");
@@ -244,11 +245,4 @@ pub(super) fn print(
     }
     checks::print_skip_notes(console, &summary.results.checks)?;
     Ok(outcomes::print(console, "outcomes", &summary.rows)?)
-}
-
-fn completed_depth_note(summary: &SearchSummary) -> Option<String> {
-    let faults = counted(summary.complete_depth?.into(), "fault");
-    Some(format!(
-        "; only the paths with at most {faults} violate no invariant"
-    ))
 }

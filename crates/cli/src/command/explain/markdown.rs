@@ -6,6 +6,8 @@ use records::feature::MetadataVersion;
 use releases::known_bugs::PATCHES;
 use releases::{KNOWN_BUGS, Release, RuleRow, RuleSet, Rules};
 
+use crate::output::join;
+
 const INTRODUCTION: &str = "\
 # Differences between releases
 
@@ -37,10 +39,12 @@ fn write_page(page: &mut String) -> fmt::Result {
         let rules = rules_without_bugs(release_line);
         let features = rules.features;
         let name = |version| version_name(&rules, version);
+        let releases = Release::ALL.into_iter();
+        let releases = releases.filter(|release| release.rule_set() == release_line);
         writeln!(
             page,
             "| {release_line} | {} | {} | {} | {} |",
-            release_names(release_line).join(", "),
+            join(releases.map(Release::name), ", "),
             name(features.minimum_supported),
             name(features.latest_production),
             name(features.latest_testing)
@@ -159,14 +163,6 @@ fn rules_without_bugs(release_line: RuleSet) -> Rules {
         rules = rules.without(bug).expect("an enabled bug is known");
     }
     rules
-}
-
-fn release_names(release_line: RuleSet) -> Vec<&'static str> {
-    Release::ALL
-        .into_iter()
-        .filter(|release| release.rule_set() == release_line)
-        .map(Release::name)
-        .collect()
 }
 
 fn component_title(component: &str) -> &str {

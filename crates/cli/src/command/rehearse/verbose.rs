@@ -188,20 +188,15 @@ fn print_node(
             let reason = console.paint(Tone::Bad, &escape_unprintable(exit_reason));
             writeln!(console.out, "  {name} exited: {reason}")
         }
-        None if node.activations.is_empty() => {
-            writeln!(console.out, "  {name} {}", follower_state(phase, node))
-        }
-        None => Ok(()),
-    }
-}
-
-fn follower_state(phase: &PhaseOutcome, node: &NodeOutcome) -> String {
-    match node.leader {
-        None => "is running, and has no leader".to_owned(),
-        leader if leader == phase.leader => "is a follower".to_owned(),
-        Some(leader) => {
-            format!("follows node {leader}, which is not active")
-        }
+        None if !node.activations.is_empty() => Ok(()),
+        None => match node.leader {
+            None => writeln!(console.out, "  {name} is running, and has no leader"),
+            leader if leader == phase.leader => writeln!(console.out, "  {name} is a follower"),
+            Some(id) => writeln!(
+                console.out,
+                "  {name} follows node {id}, which is not active"
+            ),
+        },
     }
 }
 
