@@ -48,10 +48,6 @@ impl<F: FnMut(&[u8]) -> Result<Bytes, DriverError> + Send> Pipe for FnPipe<F> {
     }
 }
 
-fn run_default_scenario(jars: &'static Jars) -> Option<ScenarioOutcome> {
-    run_scenario(SCENARIO, jars)
-}
-
 fn run_scenario(text: &str, jars: &'static Jars) -> Option<ScenarioOutcome> {
     let scenario = scenario::parse(text)
         .unwrap()
@@ -74,7 +70,7 @@ fn record(directory: &Path) {
         })))
     };
     let jars = Jars::new(PathBuf::new(), Release::V4_4_0, Box::new(start_jvm));
-    assert!(run_default_scenario(jars).is_some());
+    assert!(run_scenario(SCENARIO, jars).is_some());
     jars.shut_down();
     let file = std::fs::File::create(FIXTURE).unwrap();
     let mut file = flate2::write::GzEncoder::new(file, flate2::Compression::best());
@@ -122,7 +118,7 @@ fn a_quorum_of_real_nodes_survives_a_power_loss() {
         record(Path::new(&directory));
     }
     let (jars, received) = replay_jars(recorded_exchanges());
-    let outcome = run_default_scenario(jars).unwrap();
+    let outcome = run_scenario(SCENARIO, jars).unwrap();
     jars.check().unwrap();
     assert_eq!(outcome.verdict(), Verdict::PASSED, "{:?}", outcome.failures);
     assert_eq!(outcome.activations.len(), 2);
@@ -144,7 +140,7 @@ fn a_malformed_or_failed_reply_is_a_driver_error() {
             let mut corrupted = recording.clone();
             corrupted[index].1 = reply;
             let (jars, received) = replay_jars(corrupted);
-            run_default_scenario(jars);
+            run_scenario(SCENARIO, jars);
             assert!(jars.check().is_err(), "reply {index}");
             let command_count = lock(&received).concat().len() - index;
             assert!(
@@ -172,7 +168,7 @@ fn after_an_endless_loop_the_other_nodes_are_replayed_in_a_new_jvm() {
     recording[index].1 = Bytes::from_static(HANG);
     let (jars, received) = replay_jars(recording);
     // The recording has no replies for the commands after the hang, so the run has no outcome.
-    run_default_scenario(jars);
+    run_scenario(SCENARIO, jars);
     assert_eq!(jars.notes().len(), 1);
     let received = lock(&received);
     assert_eq!(received[0].len(), index + 1);
