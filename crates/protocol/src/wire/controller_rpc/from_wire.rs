@@ -11,12 +11,12 @@ use super::{
     ElectLeadersRequest, IncrementalAlterConfigsRequest, IsrPartition, UpdateFeaturesRequest,
 };
 use crate::controller::{
-    Acl, AlterClientQuotas, AlterConfigs, AlterPartition, AlterScramCredentials, AlteredTopic,
-    AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfigChange, ConfigOperation,
-    ConfigResource, ConfiguredTopic, ControllerRequest, CreatePartitions, CreateTopics,
-    ElectLeaders, ElectionKind, Endpoint, Execution, FeatureUpdate, IsrChange, NewPartitions,
-    NewTopic, Reassign, ReplicationFactorChange, RequestedBrokerState, ResourceKind,
-    ScramUpsertion, TopicAddressing, UpdateFeatures, UpgradeType,
+    Acl, AclBinding, AclFilter, AlterClientQuotas, AlterConfigs, AlterPartition,
+    AlterScramCredentials, AlteredTopic, AssignReplicas, BrokerHeartbeat, BrokerRegistration,
+    ConfigChange, ConfigOperation, ConfigResource, ConfiguredTopic, ControllerRequest,
+    CreatePartitions, CreateTopics, ElectLeaders, ElectionKind, Endpoint, Execution, FeatureUpdate,
+    IsrChange, NewPartitions, NewTopic, Reassign, ReplicationFactorChange, RequestedBrokerState,
+    ResourceKind, ScramUpsertion, TopicAddressing, UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
@@ -26,41 +26,38 @@ use crate::message::{RegisteredFeature, RegisteredListener};
 #[non_exhaustive]
 pub struct Unmodelled(pub &'static str);
 
-/// The error string names the content that the simulator does not implement.
-type ConversionResult = Result<ControllerRequest, &'static str>;
-
 impl ControllerMessage {
     /// Converts the message to a [`ControllerRequest`]. Fails for a response, and for content that the simulator does not implement.
     pub fn into_request(self) -> Result<ControllerRequest, Unmodelled> {
-        let result = match self {
-            Self::CreateTopicsRequest(data) => Ok(create_topics(data)),
-            Self::CreatePartitionsRequest(data) => Ok(create_partitions(data)),
-            Self::CreateAclsRequest(data) => Ok(create_acls(data)),
-            Self::DeleteAclsRequest(data) => Ok(delete_acls(data)),
-            Self::AlterClientQuotasRequest(data) => Ok(alter_quotas(data)),
-            Self::AlterUserScramCredentialsRequest(data) => Ok(alter_credentials(data)),
-            Self::DeleteTopicsRequest(data) => delete_topics(data),
-            Self::ElectLeadersRequest(data) => elect_leaders(data),
-            Self::IncrementalAlterConfigsRequest(data) => alter_configs(data),
-            Self::AlterPartitionReassignmentsRequest(data) => Ok(reassign(data)),
-            Self::AlterPartitionRequest(data) => Ok(alter_partition(data)),
-            Self::UpdateFeaturesRequest(data) => Ok(update_features(data)),
-            Self::BrokerRegistrationRequest(data) => register_broker(data),
-            Self::BrokerHeartbeatRequest(data) => Ok(heartbeat(data)),
-            Self::AssignReplicasToDirsRequest(data) => Ok(assign_replicas(data)),
-            Self::UnregisterBrokerRequest(data) => {
-                Ok(ControllerRequest::UnregisterBroker(NodeId(data.broker_id)))
+        use ControllerRequest as Req;
+        Ok(match self {
+            Self::CreateTopicsRequest(data) => Req::CreateConfiguredTopics(create_topics(data)),
+            Self::CreatePartitionsRequest(data) => Req::CreatePartitions(create_partitions(data)),
+            Self::CreateAclsRequest(data) => Req::CreateAcls(create_acls(data)),
+            Self::DeleteAclsRequest(data) => Req::DeleteAcls(delete_acls(data)),
+            Self::AlterClientQuotasRequest(data) => Req::AlterClientQuotas(alter_quotas(data)),
+            Self::AlterUserScramCredentialsRequest(data) => {
+                Req::AlterScramCredentials(alter_credentials(data))
             }
-            Self::UnregisterControllerRequest(data) => Ok(ControllerRequest::UnregisterController(
-                NodeId(data.controller_id),
-            )),
-            Self::AllocateProducerIdsRequest(data) => Ok(ControllerRequest::AllocateProducerIds {
+            Self::DeleteTopicsRequest(data) => Req::DeleteTopics(delete_topics(data)?),
+            Self::ElectLeadersRequest(data) => Req::ElectLeaders(elect_leaders(data)?),
+            Self::IncrementalAlterConfigsRequest(data) => Req::AlterConfigs(alter_configs(data)?),
+            Self::AlterPartitionReassignmentsRequest(data) => Req::Reassign(reassign(data)),
+            Self::AlterPartitionRequest(data) => Req::AlterPartition(alter_partition(data)),
+            Self::UpdateFeaturesRequest(data) => Req::UpdateFeatures(update_features(data)),
+            Self::BrokerRegistrationRequest(data) => Req::RegisterBroker(register_broker(data)?),
+            Self::BrokerHeartbeatRequest(data) => Req::BrokerHeartbeat(heartbeat(data)),
+            Self::AssignReplicasToDirsRequest(data) => Req::AssignReplicas(assign_replicas(data)),
+            Self::UnregisterBrokerRequest(data) => Req::UnregisterBroker(NodeId(data.broker_id)),
+            Self::UnregisterControllerRequest(data) => {
+                Req::UnregisterController(NodeId(data.controller_id))
+            }
+            Self::AllocateProducerIdsRequest(data) => Req::AllocateProducerIds {
                 broker: NodeId(data.broker_id),
                 broker_epoch: data.broker_epoch,
-            }),
-            _ => Err("a response"),
-        };
-        result.map_err(Unmodelled)
+            },
+            _ => return Err(Unmodelled("a response")),
+        })
     }
 }
 
@@ -76,7 +73,7 @@ fn execution(validate_only: bool) -> Execution {
     }
 }
 
-fn create_topics(data: CreateTopicsRequest) -> ControllerRequest {
+fn create_topics(data: CreateTopicsRequest) -> CreateTopics {
     let topics = map_vec(data.topics, |topic| ConfiguredTopic {
         topic: NewTopic {
             name: topic.name,
@@ -88,27 +85,21 @@ fn create_topics(data: CreateTopicsRequest) -> ControllerRequest {
         }),
         configs: map_vec(topic.configs, |config| (config.name, config.value)),
     });
-    ControllerRequest::CreateConfiguredTopics(CreateTopics::new(
-        topics,
-        execution(data.validate_only),
-    ))
+    CreateTopics::new(topics, execution(data.validate_only))
 }
 
-fn create_partitions(data: CreatePartitionsRequest) -> ControllerRequest {
+fn create_partitions(data: CreatePartitionsRequest) -> CreatePartitions {
     let topics = map_vec(data.topics, |topic| {
         let assignments = topic
             .assignments
             .map(|partitions| map_vec(partitions, |assignment| assignment.broker_ids));
         NewPartitions::new(topic.name, topic.count, assignments)
     });
-    ControllerRequest::CreatePartitions(CreatePartitions::new(
-        topics,
-        execution(data.validate_only),
-    ))
+    CreatePartitions::new(topics, execution(data.validate_only))
 }
 
-fn create_acls(data: CreateAclsRequest) -> ControllerRequest {
-    let acls = map_vec(data.creations, |acl| {
+fn create_acls(data: CreateAclsRequest) -> Vec<AclBinding> {
+    map_vec(data.creations, |acl| {
         Acl::new(
             (
                 acl.resource_type,
@@ -117,12 +108,11 @@ fn create_acls(data: CreateAclsRequest) -> ControllerRequest {
             ),
             (acl.principal, acl.host, acl.operation, acl.permission_type),
         )
-    });
-    ControllerRequest::CreateAcls(acls)
+    })
 }
 
-fn delete_acls(data: DeleteAclsRequest) -> ControllerRequest {
-    let filters = map_vec(data.filters, |filter| {
+fn delete_acls(data: DeleteAclsRequest) -> Vec<AclFilter> {
+    map_vec(data.filters, |filter| {
         Acl::new(
             (
                 filter.resource_type_filter,
@@ -136,23 +126,19 @@ fn delete_acls(data: DeleteAclsRequest) -> ControllerRequest {
                 filter.permission_type,
             ),
         )
-    });
-    ControllerRequest::DeleteAcls(filters)
+    })
 }
 
-fn alter_quotas(data: AlterClientQuotasRequest) -> ControllerRequest {
+fn alter_quotas(data: AlterClientQuotasRequest) -> AlterClientQuotas {
     let entries = map_vec(data.entries, |entry| {
         let entity = map_vec(entry.entity, |part| (part.entity_type, part.entity_name));
         let changes = map_vec(entry.ops, |op| (op.key, (!op.remove).then_some(op.value)));
         (entity.into_iter().collect(), changes)
     });
-    ControllerRequest::AlterClientQuotas(AlterClientQuotas::new(
-        entries,
-        execution(data.validate_only),
-    ))
+    AlterClientQuotas::new(entries, execution(data.validate_only))
 }
 
-fn alter_credentials(data: AlterUserScramCredentialsRequest) -> ControllerRequest {
+fn alter_credentials(data: AlterUserScramCredentialsRequest) -> AlterScramCredentials {
     let deletions = map_vec(data.deletions, |deletion| {
         (deletion.name, deletion.mechanism)
     });
@@ -165,48 +151,40 @@ fn alter_credentials(data: AlterUserScramCredentialsRequest) -> ControllerReques
             upsertion.salted_password,
         )
     });
-    ControllerRequest::AlterScramCredentials(AlterScramCredentials::new(deletions, upsertions))
+    AlterScramCredentials::new(deletions, upsertions)
 }
 
-fn delete_topics(data: DeleteTopicsRequest) -> ConversionResult {
+fn delete_topics(data: DeleteTopicsRequest) -> Result<Vec<String>, Unmodelled> {
     let names_since_v6 = data
         .topics
         .into_iter()
-        .map(|topic| topic.name.ok_or("a topic id"));
+        .map(|topic| topic.name.ok_or(Unmodelled("a topic id")));
     let names = data.topic_names.into_iter().map(Ok).chain(names_since_v6);
-    names
-        .collect::<Result<_, _>>()
-        .map(ControllerRequest::DeleteTopics)
+    names.collect()
 }
 
-fn elect_leaders(data: ElectLeadersRequest) -> ConversionResult {
+fn elect_leaders(data: ElectLeadersRequest) -> Result<ElectLeaders, Unmodelled> {
     let kind = match data.election_type {
         0 => ElectionKind::Preferred,
         1 => ElectionKind::Unclean,
-        _ => return Err("an unknown election type"),
+        _ => return Err(Unmodelled("an unknown election type")),
     };
     let topics = data
         .topic_partitions
-        .ok_or("an election for all partitions")?;
+        .ok_or(Unmodelled("an election for all partitions"))?;
     let partitions = map_vec(topics, |topic| (topic.topic, topic.partitions));
-    Ok(ControllerRequest::ElectLeaders(ElectLeaders {
-        kind,
-        partitions,
-    }))
+    Ok(ElectLeaders { kind, partitions })
 }
 
-fn alter_configs(data: IncrementalAlterConfigsRequest) -> ConversionResult {
+fn alter_configs(data: IncrementalAlterConfigsRequest) -> Result<AlterConfigs, Unmodelled> {
     let resources = data.resources.into_iter().map(config_changes);
     let resources = resources.collect::<Result<Vec<_>, _>>()?;
-    Ok(ControllerRequest::AlterConfigs(AlterConfigs::new(
-        resources,
-        execution(data.validate_only),
-    )))
+    Ok(AlterConfigs::new(resources, execution(data.validate_only)))
 }
 
 fn config_changes(
     resource: AlterableResource,
-) -> Result<(ConfigResource, Vec<ConfigChange>), &'static str> {
+) -> Result<(ConfigResource, Vec<ConfigChange>), Unmodelled> {
     let kinds = [
         ResourceKind::Unknown,
         ResourceKind::Topic,
@@ -216,14 +194,14 @@ fn config_changes(
     let kind = kinds
         .into_iter()
         .find(|kind| *kind as i8 == resource.resource_type)
-        .ok_or("another resource type")?;
+        .ok_or(Unmodelled("another resource type"))?;
     let changes = resource.configs.into_iter().map(|config| {
         let operation = match config.config_operation {
             0 => ConfigOperation::Set,
             1 => ConfigOperation::Delete,
             2 => ConfigOperation::Append,
             3 => ConfigOperation::Subtract,
-            _ => return Err("an unknown config operation"),
+            _ => return Err(Unmodelled("an unknown config operation")),
         };
         Ok(ConfigChange::new(config.name, operation, config.value))
     });
@@ -234,24 +212,24 @@ fn config_changes(
     ))
 }
 
-fn reassign(data: AlterPartitionReassignmentsRequest) -> ControllerRequest {
+fn reassign(data: AlterPartitionReassignmentsRequest) -> Reassign {
     let topics = map_vec(data.topics, |topic| {
         let targets = map_vec(topic.partitions, |partition| {
             (partition.partition_index, partition.replicas)
         });
         (topic.name, targets)
     });
-    ControllerRequest::Reassign(Reassign {
+    Reassign {
         replication_factor: if data.allow_replication_factor_change {
             ReplicationFactorChange::Allowed
         } else {
             ReplicationFactorChange::Refused
         },
         topics,
-    })
+    }
 }
 
-fn alter_partition(data: AlterPartitionRequest) -> ControllerRequest {
+fn alter_partition(data: AlterPartitionRequest) -> AlterPartition {
     let isr_change = |partition: IsrPartition| {
         let with_epochs = partition
             .new_isr_with_epochs
@@ -276,7 +254,7 @@ fn alter_partition(data: AlterPartitionRequest) -> ControllerRequest {
         id: topic.topic_id,
         partitions: topic.partitions.into_iter().map(isr_change).collect(),
     });
-    ControllerRequest::AlterPartition(AlterPartition {
+    AlterPartition {
         broker: data.broker_id,
         broker_epoch: data.broker_epoch,
         form: if has_names {
@@ -285,10 +263,10 @@ fn alter_partition(data: AlterPartitionRequest) -> ControllerRequest {
             TopicAddressing::ById
         },
         topics,
-    })
+    }
 }
 
-fn update_features(data: UpdateFeaturesRequest) -> ControllerRequest {
+fn update_features(data: UpdateFeaturesRequest) -> UpdateFeatures {
     let updates = map_vec(data.feature_updates, |update| FeatureUpdate {
         feature: update.feature,
         level: update.max_version_level,
@@ -298,47 +276,47 @@ fn update_features(data: UpdateFeaturesRequest) -> ControllerRequest {
             UpgradeType::from_code(update.upgrade_type)
         },
     });
-    ControllerRequest::UpdateFeatures(UpdateFeatures {
+    UpdateFeatures {
         updates,
         execution: execution(data.validate_only),
-    })
+    }
 }
 
-fn register_broker(data: BrokerRegistrationRequest) -> ConversionResult {
+fn register_broker(data: BrokerRegistrationRequest) -> Result<BrokerRegistration, Unmodelled> {
     if data.rack.is_some() {
-        return Err("a rack");
+        return Err(Unmodelled("a rack"));
     }
     if data.is_migrating_zk_broker {
-        return Err("a broker that migrates from ZooKeeper");
+        return Err(Unmodelled("a broker that migrates from ZooKeeper"));
     }
-    Ok(ControllerRequest::RegisterBroker(BrokerRegistration {
+    Ok(BrokerRegistration {
         broker_id: NodeId(data.broker_id),
         incarnation_id: data.incarnation_id,
         endpoints: data.listeners.into_iter().map(Endpoint::from).collect(),
         features: data.features.into_iter().map(Into::into).collect(),
         log_dirs: data.log_dirs,
         previous_epoch: Some(data.previous_broker_epoch).filter(|epoch| *epoch != -1),
-    }))
+    })
 }
 
-fn heartbeat(data: BrokerHeartbeatRequest) -> ControllerRequest {
+fn heartbeat(data: BrokerHeartbeatRequest) -> BrokerHeartbeat {
     let requested_state = match (data.want_fence, data.want_shut_down) {
         (false, false) => RequestedBrokerState::Serve,
         (true, false) => RequestedBrokerState::Fence,
         (false, true) => RequestedBrokerState::ShutDown,
         (true, true) => RequestedBrokerState::FenceAndShutDown,
     };
-    ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
+    BrokerHeartbeat {
         broker_id: NodeId(data.broker_id),
         broker_epoch: data.broker_epoch,
         metadata_offset: data.current_metadata_offset,
         wish: requested_state,
         offline_log_dirs: data.offline_log_dirs,
         cordoned_log_dirs: data.cordoned_log_dirs,
-    })
+    }
 }
 
-fn assign_replicas(data: AssignReplicasToDirsRequest) -> ControllerRequest {
+fn assign_replicas(data: AssignReplicasToDirsRequest) -> AssignReplicas {
     let directories = map_vec(data.directories, |directory| {
         let topics = map_vec(directory.topics, |topic| {
             let indexes = map_vec(topic.partitions, |partition| partition.partition_index);
@@ -346,11 +324,11 @@ fn assign_replicas(data: AssignReplicasToDirsRequest) -> ControllerRequest {
         });
         (directory.id, topics)
     });
-    ControllerRequest::AssignReplicas(AssignReplicas {
+    AssignReplicas {
         broker: data.broker_id,
         broker_epoch: data.broker_epoch,
         directories,
-    })
+    }
 }
 
 impl From<RegisteredListener> for Endpoint {
