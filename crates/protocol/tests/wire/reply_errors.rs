@@ -24,15 +24,6 @@ fn newest_case(api: ControllerApi) -> (ControllerRequest, i16, ControllerMessage
     matching.min_by_key(|(_, version, _)| -version).unwrap()
 }
 
-fn round_trip_error(api: ControllerApi, code: Errors) -> Result<Outcome, WireFault> {
-    let (request, version, message) = newest_case(api);
-    round_trip(
-        &request,
-        version,
-        message.error_response(code, Some("why")).unwrap(),
-    )
-}
-
 #[track_caller]
 fn assert_fault(result: Result<impl Debug, WireFault>, text: &str) {
     let fault = result.unwrap_err().to_string();
@@ -135,9 +126,11 @@ fn errors_keep_their_variant_and_message() {
             },
         ),
     ] {
-        assert_eq!(round_trip_error(api, error_code(&error)), Ok(Err(error)));
+        let outcome = round_trip_failure(&newest_case(api), error_code(&error));
+        assert_eq!(outcome, Ok(Err(error)));
     }
-    let outcome = round_trip_error(Rpc::CreateTopics, Errors::TOPIC_ALREADY_EXISTS);
+    let case = newest_case(Rpc::CreateTopics);
+    let outcome = round_trip_failure(&case, Errors::TOPIC_ALREADY_EXISTS);
     assert_eq!(
         outcome.unwrap().unwrap().first_error().unwrap().reason,
         "why"

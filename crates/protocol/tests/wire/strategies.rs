@@ -21,6 +21,17 @@ macro_rules! strategy {
     };
 }
 
+/// Builds the strategy for a response that consists of an error code, a partition and a node endpoint.
+macro_rules! partition_response {
+    ($name:ident, $partition:expr) => {
+        strategy!($name {
+            error_code: error(),
+            partition: option::of($partition),
+            node_endpoint: node_endpoint(),
+        })
+    };
+}
+
 fn uuid() -> impl Strategy<Value = Uuid> {
     prop_oneof![
         Just(Uuid::ZERO),
@@ -107,11 +118,7 @@ fn vote_response() -> impl Strategy<Value = VoteResponse> {
         leader_epoch: any::<i32>(),
         vote_granted: any::<bool>(),
     });
-    strategy!(VoteResponse {
-        error_code: error(),
-        partition: option::of(partition),
-        node_endpoint: node_endpoint(),
-    })
+    partition_response!(VoteResponse, partition)
 }
 
 fn begin_request() -> impl Strategy<Value = BeginQuorumEpochRequest> {
@@ -141,11 +148,7 @@ fn epoch_response() -> impl Strategy<Value = QuorumEpochResponse> {
         leader_id: any::<i32>(),
         leader_epoch: any::<i32>(),
     });
-    strategy!(QuorumEpochResponse {
-        error_code: error(),
-        partition: option::of(partition),
-        node_endpoint: node_endpoint(),
-    })
+    partition_response!(QuorumEpochResponse, partition)
 }
 
 fn fetch_request() -> impl Strategy<Value = FetchRequest> {
@@ -178,11 +181,7 @@ fn fetch_response() -> impl Strategy<Value = FetchResponse> {
         records: batches(),
         cut: Just(Bytes::new()), // no trailing partial batch
     });
-    strategy!(FetchResponse {
-        error_code: error(),
-        partition: option::of(partition),
-        node_endpoint: node_endpoint(),
-    })
+    partition_response!(FetchResponse, partition)
 }
 
 fn fetch_snapshot_request() -> impl Strategy<Value = FetchSnapshotRequest> {
@@ -207,11 +206,7 @@ fn fetch_snapshot_response() -> impl Strategy<Value = FetchSnapshotResponse> {
         position: any::<i64>(),
         unaligned_records: vec(any::<u8>(), 0..100).prop_map(Bytes::from),
     });
-    strategy!(FetchSnapshotResponse {
-        error_code: error(),
-        partition: option::of(partition),
-        node_endpoint: node_endpoint(),
-    })
+    partition_response!(FetchSnapshotResponse, partition)
 }
 
 fn replica_states() -> impl Strategy<Value = Vec<ReplicaStateInfo>> {
