@@ -42,7 +42,7 @@ impl ServerConfig {
         };
         let mut config = Self::read(rules, &values)
             .map_err(|error| error.with_configured_id_key(&configured))?;
-        validate::validate(&config, rules, &values)?;
+        validate::validate(&config, &values)?;
         config.lines = configured;
         Ok(config)
     }

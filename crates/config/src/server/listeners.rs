@@ -172,12 +172,10 @@ pub(super) fn parse(
     Ok(Some(listeners))
 }
 
-/// Whether both listeners can bind: their ports differ or are 0, or one is IPv4 and the other IPv6.
+/// Whether two listeners with the same port can both bind: the port is 0, or one is IPv4 and the other IPv6.
 fn can_coexist(left: &Listener, right: &Listener) -> bool {
-    left.port != right.port || left.port == 0 || {
-        let versions = (ip_version(left), ip_version(right));
-        matches!(versions, (Some(4), Some(6)) | (Some(6), Some(4)))
-    }
+    let versions = (ip_version(left), ip_version(right));
+    left.port == 0 || matches!(versions, (Some(4), Some(6)) | (Some(6), Some(4)))
 }
 
 fn ip_version(listener: &Listener) -> Option<u8> {

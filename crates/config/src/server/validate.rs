@@ -3,7 +3,7 @@
 //! constructor).
 
 use records::feature::FeatureTable;
-use releases::Rules;
+use releases::ConfigRules;
 use releases::config::{
     InterBrokerListenerOfController, QuorumAddresses, TieredLogDirs, UnadvertisedController,
     WildcardControllerListener, ZooKeeperServer,
@@ -82,17 +82,14 @@ pub(super) fn check_zookeeper_settings(
                 "a version of KRaft, 3.0-IV1 or later",
             ));
         }
-        if is_migrating && !has_zookeeper {
-            return Err(ConfigError::Missing {
-                key: "zookeeper.connect",
-            });
-        }
-        return Ok(());
     }
-    if !has_zookeeper {
+    if (roles.is_empty() || is_migrating) && !has_zookeeper {
         return Err(ConfigError::Missing {
             key: "zookeeper.connect",
         });
+    }
+    if !roles.is_empty() {
+        return Ok(());
     }
     let generates_ids = values.is_enabled("broker.id.generation.enable");
     let max_id = values.int("reserved.broker.max.id", i32::MAX);
@@ -110,47 +107,40 @@ pub(super) fn check_zookeeper_settings(
     Ok(())
 }
 
-pub(super) fn validate(
-    config: &ServerConfig,
-    rules: &Rules,
-    values: &Values,
-) -> Result<(), ConfigError> {
+pub(super) fn validate(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
+    let rules = values.rules;
     let is_controller = config.has_role(ProcessRole::Controller);
     let is_broker = config.has_role(ProcessRole::Broker);
-    let address_rule = rules.config.unadvertised_controller;
     check_tiered_storage(config, values)?;
-    if (is_controller || is_broker)
-        && rules.config.quorum_addresses == QuorumAddresses::StaticVoters
-    {
-        check_static_voters(config)?;
-    }
-    if (is_controller || is_broker)
-        && config.quorum_voters.is_empty()
-        && config.quorum_bootstrap_servers.is_empty()
-    {
-        return Err(ConfigError::NoQuorum);
-    }
-    if let (true, Some(name)) = (is_controller || is_broker, values.text(CONTROL_PLANE)) {
-        normalize_name(CONTROL_PLANE, name)?;
-        return reject(
-            format!("{CONTROL_PLANE} is set"),
-            "leave it out where process.roles is set",
-        );
+    if is_controller || is_broker {
+        if rules.quorum_addresses == QuorumAddresses::StaticVoters {
+            check_static_voters(config)?;
+        }
+        if config.quorum_voters.is_empty() && config.quorum_bootstrap_servers.is_empty() {
+            return Err(ConfigError::NoQuorum);
+        }
+        if let Some(name) = values.text(CONTROL_PLANE) {
+            normalize_name(CONTROL_PLANE, name)?;
+            return reject(
+                format!("{CONTROL_PLANE} is set"),
+                "leave it out where process.roles is set",
+            );
+        }
     }
     if is_controller {
         for name in &config.controller_listener_names {
             normalize_name("controller.listener.names", name)?;
         }
-        check_routable_voters(config, address_rule)?;
+        check_routable_voters(config, rules)?;
     }
     match (is_controller, is_broker) {
         (false, false) => check_zookeeper_listeners(config, values)?,
         (false, true) => check_broker_only(config, values)?,
         (true, false) => {
-            check_controller_only(config, rules, values, address_rule)?;
-            check_controller(config, address_rule)?;
+            check_controller_only(config, values)?;
+            check_controller(config, rules)?;
         }
-        (true, true) => check_controller(config, address_rule)?,
+        (true, true) => check_controller(config, rules)?,
     }
     let advertised = config
         .advertised_listeners
@@ -160,7 +150,7 @@ pub(super) fn validate(
         .iter()
         .filter(|listener| !config.controller_listener_names.contains(&listener.name))
         .collect();
-    let supports_zookeeper = rules.config.zookeeper_server == ZooKeeperServer::Known;
+    let supports_zookeeper = rules.zookeeper_server == ZooKeeperServer::Known;
     let is_zookeeper = config.process_roles.is_empty() && supports_zookeeper;
     if is_broker || is_zookeeper {
         check_broker_listeners(config, values, &advertised)?;
@@ -223,7 +213,7 @@ fn check_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
 
 fn check_routable_listeners(
     config: &ServerConfig,
-    rules: &Rules,
+    rules: &ConfigRules,
     broker_listeners: &[&Listener],
 ) -> Result<(), ConfigError> {
     let is_wildcard = |listener: &Listener| listener.host.as_deref() == Some("0.0.0.0");
@@ -241,8 +231,8 @@ fn check_routable_listeners(
         );
     }
     // `AsBound` keeps the bind address of a listener that is not advertised, even 0.0.0.0.
-    if rules.config.wildcard_controller_listener == WildcardControllerListener::Refused
-        && rules.config.quorum_addresses == QuorumAddresses::Advertised
+    if rules.wildcard_controller_listener == WildcardControllerListener::Refused
+        && rules.quorum_addresses == QuorumAddresses::Advertised
         && let Some(Listener { name, .. }) = controller_listeners(UnadvertisedController::AsBound)
             .into_iter()
             .find(is_wildcard)
@@ -280,10 +270,7 @@ fn check_zookeeper_listeners(config: &ServerConfig, values: &Values) -> Result<(
     Ok(())
 }
 
-fn check_controller(
-    config: &ServerConfig,
-    address_rule: UnadvertisedController,
-) -> Result<(), ConfigError> {
+fn check_controller(config: &ServerConfig, rules: &ConfigRules) -> Result<(), ConfigError> {
     let (id, voters) = (config.node_id, &config.quorum_voters);
     if !voters.is_empty() && config.quorum_voter(id).is_none() {
         return reject(
@@ -296,7 +283,7 @@ fn check_controller(
         );
     }
     if config
-        .effective_advertised_controller_listeners(address_rule)
+        .effective_advertised_controller_listeners(rules.unadvertised_controller)
         .is_empty()
     {
         return reject_entry(
@@ -305,27 +292,21 @@ fn check_controller(
             "name at least one of listeners",
         );
     }
-    for name in &config.controller_listener_names {
-        if !config
-            .listeners
-            .iter()
-            .any(|listener| listener.name == *name)
-        {
-            return reject_entry(
-                "controller.listener.names",
-                &format!("{name}, which is not among listeners"),
-                "name only listeners of this controller",
-            );
-        }
+    let is_bound = |name: &str| config.listeners.iter().any(|bound| bound.name == name);
+    let mut names = config.controller_listener_names.iter();
+    if let Some(name) = names.find(|name| !is_bound(name)) {
+        return reject_entry(
+            "controller.listener.names",
+            &format!("{name}, which is not among listeners"),
+            "name only listeners of this controller",
+        );
     }
     Ok(())
 }
 
 /// Rejects voters at 0.0.0.0 if this node would take its advertised address from `controller.quorum.voters`.
-fn check_routable_voters(
-    config: &ServerConfig,
-    address_rule: UnadvertisedController,
-) -> Result<(), ConfigError> {
+fn check_routable_voters(config: &ServerConfig, rules: &ConfigRules) -> Result<(), ConfigError> {
+    let address_rule = rules.unadvertised_controller;
     let is_default_listener =
         |listener: &&Listener| Some(&listener.name) == config.controller_listener_names.first();
     let is_advertised = config
@@ -348,12 +329,8 @@ fn check_routable_voters(
     Ok(())
 }
 
-fn check_controller_only(
-    config: &ServerConfig,
-    rules: &Rules,
-    values: &Values,
-    address_rule: UnadvertisedController,
-) -> Result<(), ConfigError> {
+fn check_controller_only(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
+    let address_rule = values.rules.unadvertised_controller;
     let listeners = config.effective_advertised_controller_listeners(address_rule);
     if listeners.len() != config.listeners.len() {
         return reject_entry(
@@ -362,7 +339,7 @@ fn check_controller_only(
             "a controller has no listeners but those",
         );
     }
-    match rules.config.inter_broker_listener_of_controller {
+    match values.rules.inter_broker_listener_of_controller {
         InterBrokerListenerOfController::Any => Ok(()),
         InterBrokerListenerOfController::NoControllerListener => {
             if values.text("inter.broker.listener.name").is_none() {

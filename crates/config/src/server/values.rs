@@ -171,15 +171,11 @@ impl Values<'_> {
     pub(super) fn list(&self, key: &str) -> Option<Vec<String>> {
         let text = self.text(key)?;
         let (_, definition) = self.definitions.get(key)?;
-        let mut list: Vec<String> = match definition.kind {
-            ValueKind::List if text.is_empty() => Vec::new(),
-            ValueKind::List => items(text).map(str::to_owned).collect(),
-            // `Csv.parseCsvList` removes empty items.
-            _ => items(text)
-                .filter(|item| !item.is_empty())
-                .map(str::to_owned)
-                .collect(),
-        };
+        let mut list: Vec<String> = items(text).map(str::to_owned).collect();
+        // An empty value has no items. For text, `Csv.parseCsvList` removes all empty items.
+        if text.is_empty() || !matches!(definition.kind, ValueKind::List) {
+            list.retain(|item| !item.is_empty());
+        }
         if let Validator::Distinct { .. } = definition.valid {
             let mut seen = BTreeSet::new();
             list.retain(|item| seen.insert(item.clone()));
