@@ -212,19 +212,17 @@ impl Script {
         let mut first_start = None;
         let mut commands = Vec::new();
         for command in &self.commands {
-            if let Some(Action::Process(ProcessAction::Start(nodes, _))) = action_of(command)
+            if let Some(Action::Process(ProcessAction::Start(nodes, release))) = action_of(command)
                 && let [node] = nodes.0.as_slice()
                 && started.insert(node.to_string())
             {
-                first_start.get_or_insert((commands.len(), command));
+                first_start.get_or_insert((commands.len(), *release));
             } else {
                 commands.push(command.clone());
             }
         }
-        if let Some((at, first)) = first_start
-            && let Some(Action::Process(ProcessAction::Start(_, release))) = action_of(first)
-        {
-            let start = ProcessAction::Start(Nodes::all(), *release);
+        if let Some((at, release)) = first_start {
+            let start = ProcessAction::Start(Nodes::all(), release);
             commands.insert(at, Command::Action(start.into()));
         }
         Script { commands }

@@ -295,9 +295,7 @@ impl Director {
         let now = run.now();
         match action {
             Some(AdminAction::Request(request)) => self.act_at(now, request),
-            Some(AdminAction::ChangeRelease(id, release)) => {
-                self.nodes.insert(id, release);
-            }
+            Some(AdminAction::ChangeRelease(id, release)) => self.set_next_release(id, release),
             None => {}
         }
         self.schedule(now + delay, Task::Administer);
@@ -387,8 +385,7 @@ impl Agent for Director {
             Task::Start(id) => {
                 self.pending_starts.remove(&id);
                 if !self.restart_disabled.contains(&id) && !run.is_up(id) {
-                    let release = self.nodes.get(&id).copied();
-                    let start = ProcessAction::Start(Nodes::single(id), release);
+                    let start = ProcessAction::Start(Nodes::single(id), self.release_of(id));
                     self.perform(run, Action::Process(start));
                 }
             }

@@ -45,7 +45,6 @@ pub struct ExhaustiveSearch {
     pub warnings: Vec<Problem>,
     /// The `expect` lines at the end of the scenario. They are checked at the end of every path.
     pub expectations: Vec<Spanned<Condition>>,
-    bounds: Bounds,
     /// Every [`STORED_STATE_INTERVAL`]th state of the path without deviations.
     stored_states: Vec<State>,
     task_count: usize,
@@ -147,7 +146,6 @@ impl ExhaustiveSearch {
             keeps_ends: false,
             warnings,
             expectations,
-            bounds,
             stored_states: Vec::new(),
             task_count: 0,
             window_end,
@@ -225,10 +223,7 @@ impl ExhaustiveSearch {
         }
         let mut state = self.stored_states[task / STORED_STATE_INTERVAL].clone();
         (0..task % STORED_STATE_INTERVAL).for_each(|_| step(&mut state));
-        state.budget = Budget {
-            counts: self.bounds.counts(),
-            total: depth,
-        };
+        state.budget.total = depth;
         if depth == 0 {
             walk.finish(state);
         } else if task + 1 < self.task_count {
