@@ -46,15 +46,12 @@ impl MachineObserver<'_> {
     }
 
     fn record_exit(&mut self, event: JournalEvent) {
-        if self
-            .machine
-            .down_reason()
-            .is_some_and(world::DownReason::is_error_exit)
-        {
+        let down = self.machine.down_reason();
+        if down.is_some_and(world::DownReason::is_error_exit) {
             self.results.bootstraps.on_exit(self.id);
         }
         let disk_crash = world::DownReason::Ended(node::Termination::CrashedAtDisk);
-        self.results.crashes_at_disk += u64::from(self.machine.down_reason() == Some(&disk_crash));
+        self.results.crashes_at_disk += u64::from(down == Some(&disk_crash));
         self.record_with_data(event, EventData::Exit(self.machine.exit_reason()));
         if let Some(entry) = self.results.journal.last_mut() {
             entry.exception = self.machine.exit_exception();
@@ -63,6 +60,10 @@ impl MachineObserver<'_> {
 
     pub(super) fn check(&mut self, event: Observed<'_>) {
         self.results.check(self.now, self.id, event);
+    }
+
+    pub(super) fn record_comparison(&mut self, comparison: Comparison) {
+        self.results.invariants.record_comparison(comparison);
     }
 
     pub(super) fn observe_process(&mut self, state: &mut MachineState) {
@@ -183,13 +184,9 @@ impl MachineObserver<'_> {
         for (listener, callback) in node.callbacks() {
             violation = violation.or(self.check_listener(state, *listener, *callback));
             if node.model().is_some() {
-                self.results
-                    .invariants
-                    .record_comparison(Comparison::ListenerPosition);
+                self.record_comparison(Comparison::ListenerPosition);
                 if state.claim_epoch.is_some() {
-                    self.results
-                        .invariants
-                        .record_comparison(Comparison::ActiveListener);
+                    self.record_comparison(Comparison::ActiveListener);
                 }
             }
             // The server expects `bootstrap.checkpoint`, but a newer storage tool wrote the bootstrap records to the snapshot at offset 0.
@@ -314,9 +311,7 @@ impl MachineObserver<'_> {
             self.record(JournalEvent::Leads(epoch));
             self.check(Observed::Leads(epoch));
             if node.model().is_some() {
-                self.results
-                    .invariants
-                    .record_comparison(Comparison::Activation);
+                self.record_comparison(Comparison::Activation);
             }
             if self.results.leaders.last() != Some(&self.id) {
                 self.results.leaders.push(self.id);

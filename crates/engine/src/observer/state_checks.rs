@@ -117,9 +117,7 @@ impl MachineObserver<'_> {
             .initial_end
             .get_or_insert(state.log.end_offset());
         if is_healthy {
-            self.results
-                .invariants
-                .record_comparison(Comparison::Durability);
+            self.record_comparison(Comparison::Durability);
         }
         if is_healthy && !state_file_is_durable {
             self.check(Observed::NotDurable("quorum-state"));
@@ -169,9 +167,7 @@ impl MachineObserver<'_> {
                 let reached_epoch = log
                     .batch_at(*position - 1)
                     .map_or(*snapshot_epoch, |stored| stored.batch.leader_epoch());
-                self.results
-                    .invariants
-                    .record_comparison(Comparison::ListenerPosition);
+                self.record_comparison(Comparison::ListenerPosition);
                 return (reached_epoch < change.epoch).then_some(
                     ContractViolation::LedBeforeCaughtUp {
                         epoch: change.epoch,

@@ -114,9 +114,7 @@ impl MachineObserver<'_> {
         };
         let mut expected: BTreeMap<&str, i16> = features.levels().collect();
         expected.insert(METADATA_VERSION, version.0);
-        self.results
-            .invariants
-            .record_comparison(Comparison::AdvertisedFeatures);
+        self.record_comparison(Comparison::AdvertisedFeatures);
         // The image itself is checked against a reference model (invariant SNAP-3), so report only levels that differ from the image.
         if !levels
             .iter()
