@@ -102,17 +102,12 @@ impl LogReader {
         if start_changed {
             changes.push(LogChange::Start(*first));
         }
-        let (mut current_segment, mut position) = match self.entries.last() {
+        let (segment, read_end) = match self.entries.last() {
             Some(entry) => (entry.segment, entry.position),
             None => (*first, 0),
         };
-        for (base, size) in &segments {
-            if *base < current_segment {
-                continue;
-            }
-            if *base > current_segment {
-                (current_segment, position) = (*base, 0);
-            }
+        for (base, size) in segments.iter().filter(|(base, _)| *base >= segment) {
+            let position = if *base == segment { read_end } else { 0 };
             if position < *size
                 && let Some(file) = disk.file(&segment_path(dir, *base))
             {
