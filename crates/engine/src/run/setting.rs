@@ -256,19 +256,17 @@ impl ClusterSpec {
 
     /// The release of the storage tool. `explicit_release` is the release in the command, if there is one.
     pub fn tool_release(&self, explicit_release: Option<Release>) -> Release {
-        self.resolve_jars(explicit_release.unwrap_or(self.release))
+        self.resolve_release(explicit_release)
     }
 
     /// The release of a process: the forced release, or else the release in the command, or else the default.
     pub fn process_release(&self, explicit_release: Option<Release>) -> Release {
-        self.resolve_jars(
-            self.forced_release
-                .or(explicit_release)
-                .unwrap_or(self.release),
-        )
+        self.resolve_release(self.forced_release.or(explicit_release))
     }
 
-    fn resolve_jars(&self, release: Release) -> Release {
+    /// The release, or else the default, with the jars that are bound to its name.
+    fn resolve_release(&self, release: Option<Release>) -> Release {
+        let release = release.unwrap_or(self.release);
         let mut jars = self
             .jar_releases
             .iter()
