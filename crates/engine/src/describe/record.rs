@@ -146,19 +146,14 @@ mod tests {
             feature_level,
             ..Default::default()
         };
-        assert_eq!(
-            describe(level("metadata.version", 21)),
-            "metadata.version 21 (3.9-IV0)"
-        );
-        assert_eq!(
-            describe(level("metadata.version", 4)),
-            "metadata.version 4 (3.3-IV0)"
-        );
-        assert_eq!(
-            describe(level("metadata.version", 200)),
-            "metadata.version 200"
-        );
-        assert_eq!(describe(level("group.version", 1)), "group.version 1");
+        for (name, number, expected) in [
+            ("metadata.version", 21, "metadata.version 21 (3.9-IV0)"),
+            ("metadata.version", 4, "metadata.version 4 (3.3-IV0)"),
+            ("metadata.version", 200, "metadata.version 200"),
+            ("group.version", 1, "group.version 1"),
+        ] {
+            assert_eq!(describe(level(name, number)), expected);
+        }
         let begin = BeginTransactionRecord {
             name: Some("Bootstrap records".to_owned()),
             ..Default::default()

@@ -4,7 +4,7 @@ use raft_log::SourceKind;
 use releases::Release;
 use scenario::{ExpectedOutcome, Problem, parse};
 
-use super::tests::{no_files, outcome, with_options};
+use super::tests::{no_files, on_release, outcome, with_options};
 use super::{Options, Refusals, Verdict, convert_scenario};
 use crate::observer::JournalEvent;
 
@@ -27,13 +27,6 @@ fn assert_failures(commands: &str, expected: &[usize]) {
     let failed = line_numbers(&text, &outcome(&text).failures);
     let actual: Vec<_> = failed.into_iter().map(|line| line - 5).collect();
     assert_eq!(actual, expected, "{commands}");
-}
-
-fn on_release(release: Release) -> Options {
-    Options {
-        release: Some(release),
-        ..Options::default()
-    }
 }
 
 #[test]

@@ -21,6 +21,13 @@ pub(super) fn with_options(text: &str, options: &Options) -> ScenarioOutcome {
         .unwrap_or_else(|problem| panic!("{}", problem.render("s", text)))
 }
 
+pub(super) fn on_release(release: Release) -> Options {
+    Options {
+        release: Some(release),
+        ..Options::default()
+    }
+}
+
 pub(super) fn input_error(text: &str) -> Problem {
     let scenario = parse(text).unwrap();
     run(&scenario, &Options::default(), &mut no_files).unwrap_err()
@@ -135,10 +142,7 @@ fn impossible_commands_are_input_errors() {
 #[test]
 fn a_release_or_a_known_bug_can_be_forced() {
     let text = "controllers 1\nformat 1 with 4.3.1\nstart 1 on 4.3.1\nrun until active within 1s\n";
-    let forced_release = Options {
-        release: Some(Release::V4_4_0),
-        ..Options::default()
-    };
+    let forced_release = on_release(Release::V4_4_0);
     assert_eq!(
         with_options(text, &forced_release).activations[0].release,
         Release::V4_4_0
