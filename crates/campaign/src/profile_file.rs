@@ -182,12 +182,10 @@ impl ProfileFile<'_> {
         expected: &str,
         read: impl Fn(&Value) -> Option<T>,
     ) -> Result<Option<T>, String> {
-        let Some(value) = self.entries.get(key) else {
-            return Ok(None);
-        };
-        let parsed_value =
-            read(value.get_ref()).ok_or_else(|| self.value_error(key, value, expected))?;
-        Ok(Some(parsed_value))
+        let parsed_value = self.entries.get(key).map(|value| {
+            read(value.get_ref()).ok_or_else(|| self.value_error(key, value, expected))
+        });
+        parsed_value.transpose()
     }
 
     fn number(&self, key: &str) -> Result<u64, String> {

@@ -113,9 +113,7 @@ impl Checks {
     /// The result of the invariant with this id. An unknown id gives [`CheckResult::NotChecked`].
     pub fn result(&self, id: &str) -> CheckResult {
         let mut skipped = self
-            .skipped
-            .iter()
-            .copied()
+            .skipped()
             .filter(|skip| skip.invariants().contains(&id));
         if let Some((status, causes)) = self.violated.get(id).cloned() {
             CheckResult::Violated { status, causes }

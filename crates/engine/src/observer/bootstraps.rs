@@ -11,7 +11,7 @@ use records::build::Schemas;
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use crate::describe::nodes;
+use crate::describe::{nodes, version_name};
 
 /// A feature level or a credential that `kafka-storage format` stores.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -249,11 +249,7 @@ impl fmt::Display for BootstrapItem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             BootstrapItem::Feature(name, level) if name == METADATA_VERSION => {
-                write!(
-                    f,
-                    "{name} {}",
-                    crate::describe::version_name(MetadataVersion(*level))
-                )
+                write!(f, "{name} {}", version_name(MetadataVersion(*level)))
             }
             BootstrapItem::Feature(name, level) => write!(f, "{name} {level}"),
             BootstrapItem::ScramUser(name) => write!(f, "SCRAM user {name}"),

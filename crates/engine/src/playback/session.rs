@@ -41,9 +41,7 @@ impl<'l, 's> Session<'l, 's> {
             ..Options::default()
         };
         let mut executor = Executor::new(&scenario, &options, load)?;
-        for statement in scenario.statements() {
-            executor.execute(statement)?;
-        }
+        executor.execute_lines(&scenario.lines)?;
         let text = header.to_owned();
         Ok(Session {
             executor,

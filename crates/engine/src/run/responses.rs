@@ -121,10 +121,8 @@ fn describe_controller_result(outcome: &Result<ControllerResponse, RequestError>
     let describe_error = |error: &RequestError| format!("{}: {error}", error_code(error));
     match outcome {
         Ok(ControllerResponse::Features(results)) => {
-            let mut refusals = results.values().filter_map(|result| result.as_ref().err());
-            refusals
-                .next()
-                .map_or_else(|| Errors::NONE.to_string(), describe_error)
+            let refusal = results.values().find_map(|result| result.as_ref().err());
+            refusal.map_or_else(|| Errors::NONE.to_string(), describe_error)
         }
         Ok(response) => match response.first_error() {
             Some(error) => format!("{}: {error}", error.error.name()),

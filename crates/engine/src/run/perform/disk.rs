@@ -261,9 +261,7 @@ impl Run {
         } else {
             disk::Disk::remove_dir(disk, &path)
         };
-        if let Err(error) = result {
-            return Err(Problem::new(span.clone(), error.to_string()));
-        }
+        result.map_err(|error| Problem::new(span.clone(), error.to_string()))?;
         disk.sync_all();
         self.report_disk_change(id, before, DiskChange::Edited);
         Ok(())
