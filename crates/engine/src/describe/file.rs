@@ -18,12 +18,10 @@ fn describe(name: &str, content: &Bytes) -> String {
     if content.is_empty() {
         return "empty".to_owned();
     }
-    match file_name.rsplit_once('.') {
-        Some((_, "checkpoint")) => return describe_snapshot(file_name, content),
-        Some((_, "log")) => return describe_segment(file_name, content),
-        _ => {}
-    }
+    let extension = file_name.rsplit_once('.').map(|(_, extension)| extension);
     match file_name {
+        _ if extension == Some("checkpoint") => describe_snapshot(file_name, content),
+        _ if extension == Some("log") => describe_segment(file_name, content),
         "leader-epoch-checkpoint" => describe_epochs(content),
         "quorum-state" | "meta.properties" | "partition.metadata" => describe_text(content),
         _ => format!("{} bytes", content.len()),

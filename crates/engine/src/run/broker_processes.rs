@@ -21,13 +21,10 @@ impl Run {
 
     /// The brokers of all live processes, with or without a machine.
     pub fn brokers(&self) -> impl Iterator<Item = &Broker> {
-        let registered = self
-            .machineless_brokers
-            .all
-            .values()
-            .filter(|entry| entry.is_up());
+        let registered = self.registered_brokers().values();
+        let live = registered.filter(|entry| entry.is_up());
         let on_machines = self.processes().filter_map(node::NodeView::broker);
-        on_machines.chain(registered.map(|entry| &entry.broker))
+        on_machines.chain(live.map(|entry| &entry.broker))
     }
 
     pub(super) fn start_registered_broker(
@@ -99,8 +96,7 @@ impl Run {
             return;
         };
         let (id, incarnation) = (entry.broker.id(), entry.broker.incarnation());
-        let mut event = None;
-        match entry.broker.poll(now, leader, None, expansions) {
+        let event = match entry.broker.poll(now, leader, None, expansions) {
             Ok(requests) => {
                 for (to, number, request) in requests {
                     open_requests.insert(
@@ -109,15 +105,14 @@ impl Run {
                     );
                 }
                 let state = entry.broker.state();
-                if entry.logged_state.replace(state) != Some(state) {
-                    event = Some(JournalEvent::Broker(id, state));
-                }
+                let has_changed = entry.logged_state.replace(state) != Some(state);
+                has_changed.then_some(JournalEvent::Broker(id, state))
             }
             Err(fault) => {
-                event = Some(JournalEvent::BrokerExited(id, fault.to_string()));
-                entry.fault = Some(fault);
+                let why = entry.fault.insert(fault).to_string();
+                Some(JournalEvent::BrokerExited(id, why))
             }
-        }
+        };
         if let Some(event) = event {
             self.observer.record_cluster_event(now, event);
         }

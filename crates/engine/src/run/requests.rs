@@ -17,13 +17,12 @@ use super::responses::{LastRequest, command_kind};
 
 /// Converts `CreateTopics` and `SetConfigs` to their general variants for the invariants. The original is sent, as the run hash covers it.
 fn normalize(admin_request: &AdminRequest) -> AdminRequest {
-    match admin_request {
-        AdminRequest::Controller(request) => {
-            request.to_general_variant().map(AdminRequest::Controller)
-        }
-        _ => None,
+    if let AdminRequest::Controller(request) = admin_request
+        && let Some(general) = request.to_general_variant()
+    {
+        return AdminRequest::Controller(general);
     }
-    .unwrap_or_else(|| admin_request.clone())
+    admin_request.clone()
 }
 
 fn active_controller(world: &World, id: NodeId) -> Option<(NodeView<'_>, ActiveController<'_>)> {

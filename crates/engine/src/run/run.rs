@@ -277,13 +277,9 @@ impl Run {
 
     /// Updates the observer after an event. Returns the node on which the event occurred, if any.
     pub(super) fn observe_touched(&mut self) -> Option<NodeId> {
-        let event_node = self.world.touched_machine().map(Machine::id);
-        if self
-            .world
-            .touched_machine()
-            .and_then(Machine::down_reason)
-            .is_some()
-        {
+        let touched = self.world.touched_machine();
+        let event_node = touched.map(Machine::id);
+        if touched.and_then(Machine::down_reason).is_some() {
             self.record_outages();
         }
         if let Some(machine) = self.world.touched_machine() {

@@ -149,13 +149,10 @@ impl Run {
                 .without_no_ops()
                 .rev()
                 .find_map(begins_transaction);
-            let position = if last == Some(true) {
-                "inside"
-            } else {
-                "outside"
-            };
+            let is_inside = last == Some(true);
+            let position = if is_inside { "inside" } else { "outside" };
             reason.describe(|| format!("the log ends {position} a transaction"));
-            (last == Some(true)).into()
+            is_inside.into()
         })
     }
 

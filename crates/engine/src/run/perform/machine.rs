@@ -21,11 +21,8 @@ impl Run {
                 let selected = self.select_or_warn(nodes, span);
                 let drift = match change {
                     ClockChange::Forward(by) | ClockChange::Back(by) => {
-                        let sign = if matches!(change, ClockChange::Back(_)) {
-                            -1
-                        } else {
-                            1
-                        };
+                        let is_back = matches!(change, ClockChange::Back(_));
+                        let sign = if is_back { -1 } else { 1 };
                         for id in selected {
                             self.world.move_clock(id, sign * by.as_millis() as i64);
                         }
