@@ -67,6 +67,23 @@ impl Run {
             out_of_sync_partition.is_none().into()
         })
     }
+
+    /// Lists the parts in which the images of two nodes differ; `None` if there are none, or if a node is down.
+    pub(super) fn image_difference(first: &Machine, second: &Machine) -> Option<String> {
+        let (a, b) = (first.process()?.image(), second.process()?.image());
+        let parts = [
+            (a.features() != b.features()).then_some("features"),
+            (a.cluster() != b.cluster()).then_some("registrations"),
+            (a.topics() != b.topics()).then_some("topics"),
+            (a.configs() != b.configs()).then_some("configs"),
+            (a.client_quotas() != b.client_quotas()).then_some("client quotas"),
+            (a.producer_ids() != b.producer_ids()).then_some("producer ids"),
+            (a.acls() != b.acls()).then_some("ACLs"),
+            (a.scram() != b.scram()).then_some("SCRAM credentials"),
+            (a.delegation_tokens() != b.delegation_tokens()).then_some("delegation tokens"),
+        ];
+        Some(joined(parts.into_iter().flatten())).filter(|names| !names.is_empty())
+    }
 }
 
 fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Reason<'_>) -> Truth {
@@ -162,24 +179,5 @@ fn describe_config(key: &str, value: &str) -> String {
         "it exists, and its value is not shown".to_owned()
     } else {
         format!("its value is {}", scenario::mask_urls(value))
-    }
-}
-
-impl Run {
-    /// Lists the parts in which the images of two nodes differ; `None` if there are none, or if a node is down.
-    pub(super) fn image_difference(first: &Machine, second: &Machine) -> Option<String> {
-        let (a, b) = (first.process()?.image(), second.process()?.image());
-        let parts = [
-            (a.features() != b.features()).then_some("features"),
-            (a.cluster() != b.cluster()).then_some("registrations"),
-            (a.topics() != b.topics()).then_some("topics"),
-            (a.configs() != b.configs()).then_some("configs"),
-            (a.client_quotas() != b.client_quotas()).then_some("client quotas"),
-            (a.producer_ids() != b.producer_ids()).then_some("producer ids"),
-            (a.acls() != b.acls()).then_some("ACLs"),
-            (a.scram() != b.scram()).then_some("SCRAM credentials"),
-            (a.delegation_tokens() != b.delegation_tokens()).then_some("delegation tokens"),
-        ];
-        Some(joined(parts.into_iter().flatten())).filter(|names| !names.is_empty())
     }
 }
