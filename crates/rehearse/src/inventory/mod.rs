@@ -95,6 +95,23 @@ fn logs_of(node: &PlannedNode) -> BTreeSet<(String, String)> {
     logs
 }
 
+/// The partitions and directories that any history knows, without the topics that any history has deleted.
+fn merged_metadata(contents: &mut [Contents], sources: &[StoredLog]) -> Metadata {
+    let deleted = contents
+        .iter()
+        .flat_map(|replayed| replayed.deleted_topics.clone())
+        .collect();
+    let mut metadata = Metadata::default();
+    for replayed in contents {
+        replayed.add_to(&mut metadata, &deleted);
+    }
+    let intact = sources
+        .iter()
+        .filter(|log| log.is_configured && !log.is_corrupt());
+    metadata.log_ends = intact.map(|log| (log.node, log.end)).collect();
+    metadata
+}
+
 impl Inventory {
     /// Reads every metadata log, bootstrap file and partition folder on the disks of the plan's nodes. A plan does not include the log
     /// segments of topic partitions, so their messages are reported as unchecked, unless the other files prove a loss.
@@ -138,19 +155,8 @@ impl Inventory {
             .collect();
         let unverified_folders = drop_deleted(&mut folders, &sources, &histories, &mut contents);
         let voters = obligation::voters(plan, &sources, &contents);
-        let deleted = contents
-            .iter()
-            .flat_map(|replayed| replayed.deleted_topics.clone())
-            .collect();
-        let mut metadata = Metadata::default();
-        for replayed in &mut contents {
-            replayed.add_to(&mut metadata, &deleted);
-        }
+        let metadata = merged_metadata(&mut contents, &sources);
         let registered_directories = metadata.directories.clone();
-        let intact = sources
-            .iter()
-            .filter(|log| log.is_configured && !log.is_corrupt());
-        metadata.log_ends = intact.map(|log| (log.node, log.end)).collect();
         let mut partitions = if has_broker {
             Partitions::read(metadata, &directories, copies)
         } else {
