@@ -12,7 +12,7 @@ use super::node_source::NodeSource;
 use super::not_checked::UncheckedInput;
 
 /// A node's input (`.0`), validated configuration (`.1`) and log directories (`.2`).
-type Node = (NodeSource, ServerConfig, Directories);
+pub(super) type Node = (NodeSource, ServerConfig, Directories);
 
 /// Rejects setups that cannot work, and records for each node the connections that could not be verified.
 pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {

@@ -16,6 +16,7 @@ mod entry_point_exit;
 mod formats;
 mod host_copy;
 mod metadata_logs;
+mod neighbours;
 pub mod node_files;
 mod node_properties;
 mod node_source;
@@ -185,6 +186,9 @@ impl NodesArgs {
         known_ids.extend(nodes.iter().map(|(_, config, _)| config.node_id));
         self.check_node_options(&known_ids)?;
         drop_incomplete_nodes(&mut nodes);
+        if !self.new_cluster {
+            neighbours::add_to_local_nodes(&mut nodes);
+        }
         conflicts::check(&mut nodes)?;
         if self.new_cluster {
             let sources = nodes

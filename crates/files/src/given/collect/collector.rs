@@ -22,13 +22,12 @@ use terminal::Diagnosis;
 
 use super::activity::Activity;
 use super::folder::{self, Scan};
-use super::neighbours;
 use super::open_files::{OpenFiles, is_metadata_log};
 use crate::given::collect_format::{
     self as format, Collection, Configuration, Directory, Log, Manifest, Property,
 };
 use crate::given::directories::Directories;
-use crate::given::{formats, redaction, validation};
+use crate::given::{formats, neighbours, redaction, validation};
 use crate::system_draws::SystemEntropy;
 
 const NOTICE: &str = "The metadata log in this archive can hold secrets, such as SCRAM keys, delegation tokens and dynamically configured passwords.";
@@ -74,7 +73,11 @@ impl Collector {
         // Ignore config provider errors, because the current user may lack access to the provider's files.
         source.local_provider_error = None;
         let mut dirs = Directories::find(&source, &config, None)?.paths();
-        dirs.extend(neighbours::find(&dirs, config.node_id));
+        dirs.extend(neighbours::find(
+            &dirs,
+            config.node_id,
+            neighbours::Search::AllDisks,
+        ));
         if let Some(dir) = dirs.iter().find(|dir| dir.contains("${")) {
             return Err(
                 Diagnosis::new(format!("the log directory {dir} cannot be resolved"))

@@ -1,12 +1,11 @@
 //! Writes the archives of `kraftsim collect`. An archive has the files needed to simulate one node, without passwords or topic data.
 //!
-//! Reading order: [`Collector`] (the order in which a node is read), `neighbours` (log directories missing from `log.dirs`),
-//! `activity` (whether the node runs), `folder` (a partition) and `open_files` (the files that are copied).
+//! Reading order: [`Collector`] (the order in which a node is read), `activity` (whether the node runs), `folder` (a partition)
+//! and `open_files` (the files that are copied).
 
 mod activity;
 mod collector;
 mod folder;
-mod neighbours;
 mod open_files;
 
 pub use self::collector::{Collector, Report};

@@ -47,8 +47,8 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
     ways
 }
 
-/// The diagnoses from each kind of input, after `way` has copied `from` into or next to the log directory of node 1. The last input
-/// is the configuration alone.
+/// The diagnoses from each kind of input, after `way` has copied `from` into or next to the log directory of node 1. The first two
+/// use `--data`.
 fn diagnose_copy(folder: &Workdir, from: &str, way: &str) -> [Value; 4] {
     folder.shell(&format!(
         "from=$PWD/{from} log=__cluster_metadata-0; rm -rf 1.tar.gz kept/past/node-1/data*; cp -r data kept/past/node-1
@@ -92,9 +92,17 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
         );
         assert_eq!(healthy["verdict"]["metadata"]["state"], "kept");
     }
-    // The configuration alone does not name what is next to a log directory, and `collect` takes only whole directories from there.
+    // Only `--data` gives what lies next to a log directory and is not a log directory itself.
     for (way, input_count) in [
-        ("cp -r $from/.. ../data2", 3),
+        ("cp -r $from/.. ../data2", 4),
+        (
+            "cp -r $from/.. ../data.old; rm ../data.old/meta.properties",
+            4,
+        ),
+        (
+            "cp -r $from/.. ../data.old; sed -i /^cluster.id/s/=./=0/ ../data.old/meta.properties",
+            4,
+        ),
         ("cp -r $from ../data-saved", 2),
     ] {
         for document in &diagnose_copy(&folder, "newer/__cluster_metadata-0", way)[..input_count] {

@@ -1,0 +1,114 @@
+//! Finds directories of a node that its configuration no longer lists, such as a disk that was dropped from `log.dirs`, or the
+//! directory that a restore or a new format has replaced.
+
+use std::fs;
+use std::path::Path;
+
+use config::meta_properties;
+use config::properties::Properties;
+use disk::{path, regular};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
+
+use super::conflicts::Node;
+use super::container::mounts::Mount;
+use super::directories::Directories;
+use crate::limits::MAX_CONFIG_BYTES;
+
+/// Where [`find`] looks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Search {
+    Siblings,
+    /// Also at parallel paths: `/disk2/kafka` for `/disk1/kafka`.
+    AllDisks,
+}
+
+/// Adds its sibling directories to each node that is read from its configured paths, except those that another node uses. Parallel paths
+/// are not searched, because this machine may hold copies of many clusters.
+pub(super) fn add_to_local_nodes(nodes: &mut [Node]) {
+    let in_use: Vec<_> = nodes
+        .iter()
+        .flat_map(|(.., directories)| directories.real_paths())
+        .collect();
+    for (source, config, directories) in nodes {
+        let dirs = directories.paths();
+        if let (None, Directories::Local(mounts)) = (&source.container, directories) {
+            let mut found = find(&dirs, config.node_id, Search::Siblings);
+            found.retain(|dir| !in_use.contains(&fs::canonicalize(dir).ok()));
+            mounts.extend(found.into_iter().map(|dir| (dir.clone(), Mount::Bind(dir))));
+        }
+    }
+}
+
+/// Searches for more directories of `node` near `dirs`.
+pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String> {
+    let configured_meta: Vec<Properties> = dirs
+        .iter()
+        .filter_map(|dir| read_meta_properties(dir))
+        .collect();
+    let matches_configured = |other: &Properties, key| {
+        configured_meta
+            .iter()
+            .any(|meta| meta.get(key) == other.get(key))
+    };
+    let has_node_id = |other: &Properties| other.get("node.id") == Some(&node.to_string());
+    // If a configured directory has another node id, disks were swapped, and nearby directories may belong to another server.
+    if !configured_meta.iter().all(has_node_id) {
+        return Vec::new();
+    }
+    let mut seen: Vec<_> = dirs.iter().flat_map(fs::canonicalize).collect();
+    let mut neighbours = Vec::new();
+    for dir in dirs.iter().map(|dir| path::clean(dir)) {
+        let (parent, name) = (path::parent(&dir), path::file_name(&dir));
+        let siblings = children(parent).into_iter().map(|sibling| (sibling, true));
+        let disks = (search == Search::AllDisks).then(|| children(path::parent(parent)));
+        let parallel_dirs = disks
+            .into_iter()
+            .flatten()
+            .map(|disk| (path::join(&disk, name), false));
+        for (candidate, is_sibling) in siblings.chain(parallel_dirs) {
+            // A name such as `data.old` shows where a directory came from, even if its `meta.properties` does not.
+            let is_renamed = is_sibling && path::file_name(&candidate).contains(name);
+            let belongs_to_node = match read_meta_properties(&candidate) {
+                None => is_renamed && Path::new(&candidate).join(METADATA_LOG_DIR_NAME).is_dir(),
+                Some(other) if !has_node_id(&other) => false,
+                Some(other) if is_sibling => {
+                    is_renamed
+                        || configured_meta.is_empty()
+                        || matches_configured(&other, "cluster.id")
+                }
+                // At a parallel path, the `directory.id` of a configured directory shows a backup on another disk.
+                Some(other) => {
+                    matches_configured(&other, "cluster.id")
+                        && !matches_configured(&other, "directory.id")
+                }
+            };
+            if belongs_to_node
+                && let Ok(canonical_path) = fs::canonicalize(&candidate)
+                && !seen.contains(&canonical_path)
+            {
+                seen.push(canonical_path);
+                neighbours.push(candidate);
+            }
+        }
+    }
+    neighbours
+}
+
+fn read_meta_properties(dir: &str) -> Option<Properties> {
+    let file = Path::new(dir).join(meta_properties::FILE_NAME);
+    let content = regular::read(&file, MAX_CONFIG_BYTES).ok()?;
+    Properties::parse(meta_properties::FILE_NAME, &content).ok()
+}
+
+fn children(dir: &str) -> Vec<String> {
+    let entries = fs::read_dir(Path::new(".").join(dir))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let mut paths: Vec<String> = entries
+        .filter_map(|entry| Some(path::join(dir, entry.file_name().to_str()?)))
+        .collect();
+    paths.sort();
+    paths
+}
