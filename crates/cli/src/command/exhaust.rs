@@ -137,11 +137,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Some(Err(StartError::Scenario(problem))) => {
             return reject(console, &LocatedProblem::new(&source, problem));
         }
-        Some(Err(other)) => {
-            let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
-            let error = Diagnosis::new(other.to_string()).at(&source.name);
-            return Err(error.advice(advice).into());
-        }
+        Some(Err(other)) => return Err(start_error(&source, &other).into()),
     };
     super::run::render::print_warnings(console, &source, &search.warnings)?;
     if args.no_reductions {
@@ -202,6 +198,13 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Exit::failed_if(u64::from(counterexample.is_some()) + summary.failed_path_count())
             .max(Exit::interrupted_if(summary.limit.is_some())),
     )
+}
+
+fn start_error(source: &ScenarioText, reason: &StartError) -> Diagnosis {
+    let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
+    Diagnosis::new(reason.to_string())
+        .at(source.name.clone())
+        .advice(advice)
 }
 
 /// The ids of the rule changes that do not affect the search. `search_without(id)` builds the same search with that change reverted.

@@ -94,7 +94,6 @@ impl Run {
             self.warn_phrase(span, Phrase::NoLeaderForRequest);
             return Ok(());
         };
-        let to_controller = |request| Some(AdminRequest::Controller(request));
         let admin_request = match action {
             ClientAction::AddVoter(node) => self.add_voter(node, span),
             ClientAction::RemoveVoter { node, directory } => {
@@ -121,27 +120,14 @@ impl Run {
                     .map(AdminRequest::Controller)
             }
             ClientAction::BrokerHeartbeat(id) => self.heartbeat(leader, *id),
-            ClientAction::CreateTopic { name, partitions } => {
-                to_controller(ControllerRequest::CreateTopics(vec![NewTopic {
-                    name: name.value.clone(),
-                    partitions: i32::try_from(*partitions).unwrap_or(i32::MAX),
-                    replication_factor: -1,
-                }]))
+            ClientAction::CreateTopic { .. }
+            | ClientAction::DeleteTopic(_)
+            | ClientAction::SetTopicConfig { .. }
+            | ClientAction::DescribeFeatures(_)
+            | ClientAction::StopBroker(_)
+            | &ClientAction::INJECT_EXCEPTION => {
+                stateless_request(action).map(AdminRequest::Controller)
             }
-            ClientAction::DeleteTopic(name) => {
-                to_controller(ControllerRequest::DeleteTopics(vec![name.value.clone()]))
-            }
-            ClientAction::SetTopicConfig { topic, key, value } => {
-                to_controller(ControllerRequest::SetConfigs(SetConfigs {
-                    resource: ConfigResource {
-                        kind: ResourceKind::Topic,
-                        name: topic.value.clone(),
-                    },
-                    values: vec![(key.value.clone(), value.value.clone())],
-                }))
-            }
-            &ClientAction::INJECT_EXCEPTION => to_controller(ControllerRequest::INJECT_EXCEPTION),
-            ClientAction::DescribeFeatures(_) | ClientAction::StopBroker(_) => None, // Handled above.
             ClientAction::UpdateFeature {
                 feature,
                 level,
@@ -362,6 +348,32 @@ impl Run {
     fn directory_id_on_disk(&self, id: NodeId) -> Option<Uuid> {
         super::disk::meta_properties_of(self.machine(id)?)?.directory_id
     }
+}
+
+fn stateless_request(action: &ClientAction) -> Option<ControllerRequest> {
+    Some(match action {
+        ClientAction::CreateTopic { name, partitions } => {
+            ControllerRequest::CreateTopics(vec![NewTopic {
+                name: name.value.clone(),
+                partitions: i32::try_from(*partitions).unwrap_or(i32::MAX),
+                replication_factor: -1,
+            }])
+        }
+        ClientAction::DeleteTopic(name) => {
+            ControllerRequest::DeleteTopics(vec![name.value.clone()])
+        }
+        ClientAction::SetTopicConfig { topic, key, value } => {
+            ControllerRequest::SetConfigs(SetConfigs {
+                resource: ConfigResource {
+                    kind: ResourceKind::Topic,
+                    name: topic.value.clone(),
+                },
+                values: vec![(key.value.clone(), value.value.clone())],
+            })
+        }
+        &ClientAction::INJECT_EXCEPTION => ControllerRequest::INJECT_EXCEPTION,
+        _ => return None,
+    })
 }
 
 /// The levels that `kafka-features` requests. For the pseudo-feature `RELEASE_VERSION`, it requests the default level of
