@@ -9,9 +9,7 @@ use engine::playback::Mismatch;
 use files::problems::render;
 use files::scenarios::ScenarioText;
 use invariants::SourceKind;
-use releases::Release;
-use scenario::verbs::time::Timing;
-use scenario::{Command, LineColumn, Problem};
+use scenario::{LineColumn, Problem};
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
@@ -255,19 +253,6 @@ pub(crate) fn print_search_warnings(
     print_warnings(console, source, &unprinted.collect::<Vec<_>>())
 }
 
-/// The release of `--kafka`, and the first other release to which the scenario would roll or upgrade a node.
-fn overridden_upgrade(report: &RunReport) -> Option<(Release, Release)> {
-    use Timing::{Roll, RollUntil, Upgrade};
-    let forced = report.options.release?;
-    let mut statements = report.scenario.all_statements().into_iter();
-    statements.find_map(|statement| match statement.command.value {
-        Command::Timing(
-            Upgrade(_, target) | Roll(_, Some(target)) | RollUntil(_, Some(target), _),
-        ) if target != forced => Some((forced, target)),
-        _ => None,
-    })
-}
-
 /// Prints the details of one scenario: warnings, failed expectations, violations, transcript differences and failed seeds.
 pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let (name, text) = (
@@ -278,7 +263,7 @@ pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result
     let file = escape_unprintable(&file);
     print_warnings(console, &report.source, &report.outcome.warnings)?;
     print_seed_warnings(console, report)?;
-    if let Some((forced, target)) = overridden_upgrade(report) {
+    if let Some((forced, target)) = report.overridden_upgrade() {
         writeln!(
             console.err,
             "{name}: note: no node is upgraded to {target}, because --kafka runs every process on {forced}"

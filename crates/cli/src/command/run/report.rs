@@ -9,6 +9,7 @@ use engine::observer::JournalEntry;
 use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, convert_scenario};
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
+use releases::Release;
 use scenario::{Problem, Scenario, with_version_line};
 
 use crate::command::outcomes::{self, Row, Tally};
@@ -16,7 +17,7 @@ use crate::command::outcomes::{self, Row, Tally};
 pub(crate) struct RunReport {
     pub(crate) source: ScenarioText,
     /// The releases that `--jars` runs from real Kafka jars instead of the model.
-    pub(crate) jars: Vec<releases::Release>,
+    pub(crate) jars: Vec<Release>,
     pub(crate) scenario: Scenario,
     pub(crate) outcome: ScenarioOutcome,
     pub(crate) options: Options,
@@ -142,6 +143,19 @@ impl RunReport {
         rows.collect()
     }
 
+    /// The release of `--kafka`, and the first other release to which the scenario would roll or upgrade a node.
+    pub(crate) fn overridden_upgrade(&self) -> Option<(Release, Release)> {
+        use scenario::verbs::time::Timing::{Roll, RollUntil, Upgrade};
+        let forced = self.options.release?;
+        let mut statements = self.scenario.all_statements().into_iter();
+        statements.find_map(|statement| match statement.command.value {
+            scenario::Command::Timing(
+                Upgrade(_, target) | Roll(_, Some(target)) | RollUntil(_, Some(target), _),
+            ) if target != forced => Some((forced, target)),
+            _ => None,
+        })
+    }
+
     /// The number of warnings in this run and in those of `--seeds`.
     pub(crate) fn warning_count(&self) -> usize {
         self.outcome.warnings.len()
@@ -189,7 +203,7 @@ impl RunReport {
     }
 
     /// The releases that run from real Kafka jars, whether `--jars` or `--kafka` selected them.
-    pub(crate) fn jar_releases(&self) -> Vec<releases::Release> {
+    pub(crate) fn jar_releases(&self) -> Vec<Release> {
         let override_release = self
             .options
             .release
