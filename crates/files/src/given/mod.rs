@@ -1,9 +1,10 @@
 //! Reads the nodes that the user passes to a command: their configurations, their log directories and their initial clock time.
 //!
 //! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `node_properties` and
-//! `setting` (the properties in them), `validation`, `directories`, `collect_archive`, `host_copy` and `metadata_logs` (where the data
-//! is), `entry_point` and `storage` (what a container or start script does to it), `InputNode` (a node with its data), [`node_files`] (the
-//! content of the directories). `collect` writes what `collect_archive` reads, with `collect_format` and `redaction`.
+//! `setting` (the properties in them), `validation`, `directories`, `collect_archive`, `host_copy`, `metadata_logs`, `neighbours` and
+//! `subfolders` (where the data is), `entry_point` and `storage` (what a container or start script does to it), `InputNode` (a node with
+//! its data), [`node_files`] (the content of the directories). `collect` writes what `collect_archive` reads, with `collect_format` and
+//! `redaction`.
 
 pub(crate) mod collect;
 mod collect_archive;

@@ -1,31 +1,11 @@
-//! Searches the folders that are nested in a partition or in another folder of a log directory for [`world::unloaded_copies`].
+//! Searches nested folders on this machine for [`world::unloaded_copies`].
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use disk::tree::{Budget, Candidate, ReadPolicy, read_tree};
 use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path};
-use world::unloaded_copies::{UNLOADED_MARKER, marker, may_hold_records};
-
-use super::directories::Directories;
-
-/// The markers for the unloaded copies in an entry of the log directory `dir`.
-pub(super) fn markers_of_entry(
-    directories: &Directories,
-    dir: &str,
-    entry: &Candidate,
-) -> BTreeSet<String> {
-    if entry.kind != EntryKind::Directory {
-        return marker(entry.path).into_iter().collect();
-    }
-    // An archive lists its files at every depth, but the walk of a local directory does not enter subfolders.
-    match directories.location(dir) {
-        Some((None, local_dir)) if entry.path.contains('/') => {
-            unloaded_markers(&local_dir, entry.path)
-        }
-        _ => BTreeSet::new(),
-    }
-}
+use world::unloaded_copies::{UNLOADED_MARKER, may_hold_records};
 
 /// The markers for the unloaded copies in `subfolder` of the local log directory `dir`. If it cannot be searched completely, it counts
 /// as a copy itself.

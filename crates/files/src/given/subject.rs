@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use config::ServerConfig;
-use disk::Via;
-use disk::tree::Budget;
+use disk::tree::{Budget, Candidate};
+use disk::{EntryKind, Via};
 use records::NodeId;
 use releases::Rules;
 use terminal::Diagnosis;
@@ -79,11 +79,7 @@ impl InputNode {
                     let stem = entry.path.strip_suffix(".index");
                     index_stems.extend(stem.map(|stem| disk::path::join(dir, stem)));
                 }
-                for marker in subfolders::markers_of_entry(directories, dir, entry) {
-                    if !unloaded_copies::is_in_nested_log_dir(dir, &marker, &all_dirs) {
-                        unloaded_markers.insert(disk::path::join(dir, &marker));
-                    }
-                }
+                unloaded_markers.extend(markers_in_entry(directories, dir, entry));
                 has_lock_file |= entry.path == ".lock";
                 has_links |= entry.via == Via::Link;
                 select(dir, entry)
@@ -103,16 +99,10 @@ impl InputNode {
             add_empty_file(format!("{stem}.index"));
         }
         let summaries = segment_collector.summaries(directories);
-        if let Directories::Copied(copy, located_dirs) = directories {
-            unloaded_markers.extend(copy.unloaded_markers(located_dirs));
-        }
-        // An unreadable folder may be a copy. `lost+found` is exempt, because usually only root can read it.
-        for folder in summaries.unreadable.keys() {
-            let name = disk::path::file_name(folder);
-            if !unloaded_copies::is_partition_name(name) && name != "lost+found" {
-                unloaded_markers.insert(format!("{folder}{}", unloaded_copies::UNLOADED_MARKER));
-            }
-        }
+        unloaded_markers.extend(markers_of_unread_folders(
+            directories,
+            summaries.unreadable.keys(),
+        ));
         unloaded_markers.into_iter().for_each(&mut add_empty_file);
         // Create placeholders for misnamed files, so that a recovery procedure can move them on the simulated disk.
         for (folder, offsets) in &summaries.known {
@@ -265,4 +255,41 @@ impl InputNode {
     pub fn server(&self) -> &ServerConfig {
         self.loaded.config.server()
     }
+}
+
+/// The full paths of the markers for the unloaded copies in an entry of the log directory `dir`.
+fn markers_in_entry(directories: &Directories, dir: &str, entry: &Candidate) -> Vec<String> {
+    let markers = if entry.kind != EntryKind::Directory {
+        BTreeSet::from_iter(unloaded_copies::marker(entry.path))
+    } else if entry.path.contains('/')
+        && let Some((None, local_dir)) = directories.location(dir)
+    {
+        // An archive lists its files at every depth, but the walk of a local directory does not enter subfolders.
+        subfolders::unloaded_markers(&local_dir, entry.path)
+    } else {
+        return Vec::new();
+    };
+    let own = markers
+        .iter()
+        .filter(|marker| !unloaded_copies::is_in_nested_log_dir(dir, marker, &directories.paths()));
+    own.map(|marker| disk::path::join(dir, marker)).collect()
+}
+
+/// The markers for the copies outside the log directories, and for the `unreadable` folders that may be copies.
+fn markers_of_unread_folders<'a>(
+    directories: &Directories,
+    unreadable: impl Iterator<Item = &'a String>,
+) -> Vec<String> {
+    let mut markers = match directories {
+        Directories::Copied(copy, located_dirs) => copy.unloaded_markers(located_dirs),
+        _ => Vec::new(),
+    };
+    for folder in unreadable {
+        let name = disk::path::file_name(folder);
+        // Usually only root can read `lost+found`.
+        if !unloaded_copies::is_partition_name(name) && name != "lost+found" {
+            markers.push(format!("{folder}{}", unloaded_copies::UNLOADED_MARKER));
+        }
+    }
+    markers
 }
