@@ -32,7 +32,7 @@ pub(crate) fn header(recording: &Recording) -> String {
     let mut text = header_comment(recording);
     let _ = writeln!(
         text,
-        "title \"{}\"\nshows lived-in cluster {}\n",
+        "title \"{}\"\nshows recorded cluster {}\n",
         recording.spec.title,
         recording.id()
     );
@@ -82,9 +82,9 @@ pub(crate) fn header(recording: &Recording) -> String {
 fn header_comment(recording: &Recording) -> String {
     let id = recording.id();
     format!(
-        "# What was done to a cluster of real Kafka, done here again, action by action; who leads is steered to be who led there.\n\
-         # `write` gives the records that brokers and administrators' tools caused; elections, voters, checkpoints, bootstrap records,\n\
-         # registrations and features are what the simulated controllers make of it. Made from the recording, and compared with it.\n\
+        "# Replays the recorded history of a real Kafka cluster, action by action, and forces the same leaders.\n\
+         # `write` injects the records of brokers and admin tools. The simulated controllers produce the rest: elections, voters,\n\
+         # checkpoints, bootstrap records, registrations and features. The file is generated from the recording.\n\
          # Source: tests/lived/{id}, recorded from published releases; `agree --lived` compares.\n"
     )
 }
