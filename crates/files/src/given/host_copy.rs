@@ -189,7 +189,8 @@ impl HostCopy {
         others.collect()
     }
 
-    /// The markers for the folders with segments or snapshots that are in no log directory of any node, by their paths on the host.
+    /// Finds the folders with segments or snapshots that are in no log directory of any node. Returns their host paths with the suffix
+    /// [`UNLOADED_MARKER`].
     pub(super) fn unloaded_markers(&self, located_dirs: &[LocatedDir]) -> Vec<String> {
         let log_dirs = located_dirs
             .iter()

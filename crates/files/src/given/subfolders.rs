@@ -7,8 +7,8 @@ use disk::tree::{Budget, Candidate, ReadPolicy, read_tree};
 use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path};
 use world::unloaded_copies::{UNLOADED_MARKER, may_hold_records};
 
-/// The markers for the unloaded copies in `subfolder` of the local log directory `dir`. If it cannot be searched completely, it counts
-/// as a copy itself.
+/// Finds the folders with segments or snapshots in `subfolder` of the local log directory `dir`. Returns their relative paths with the
+/// suffix [`UNLOADED_MARKER`]. If the search is incomplete, `subfolder` itself is among them.
 pub(super) fn unloaded_markers(dir: &str, subfolder: &str) -> BTreeSet<String> {
     let location = path::join(dir, subfolder);
     // With a link such as `current -> .`, the folders of the log directory also appear as subfolders.

@@ -257,7 +257,8 @@ impl InputNode {
     }
 }
 
-/// The full paths of the markers for the unloaded copies in an entry of the log directory `dir`.
+/// Finds the segments and snapshots in an entry of `dir` that Kafka does not load. Returns the full paths of the empty marker files that
+/// stand for them on the simulated disk: see [`unloaded_copies`].
 fn markers_in_entry(directories: &Directories, dir: &str, entry: &Candidate) -> Vec<String> {
     let markers = if entry.kind != EntryKind::Directory {
         BTreeSet::from_iter(unloaded_copies::marker(entry.path))
@@ -275,13 +276,13 @@ fn markers_in_entry(directories: &Directories, dir: &str, entry: &Candidate) -> 
     own.map(|marker| disk::path::join(dir, marker)).collect()
 }
 
-/// The markers for the copies outside the log directories, and for the `unreadable` folders that may be copies.
+/// The paths of the marker files for segments and snapshots outside the log directories, and for `unreadable` folders that may hold some.
 fn markers_of_unread_folders<'a>(
     directories: &Directories,
     unreadable: impl Iterator<Item = &'a String>,
 ) -> Vec<String> {
     let mut markers = match directories {
-        Directories::Copied(copy, located_dirs) => copy.unloaded_markers(located_dirs),
+        Directories::Copied(host, located_dirs) => host.unloaded_markers(located_dirs),
         _ => Vec::new(),
     };
     for folder in unreadable {
