@@ -53,9 +53,7 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
     };
     let has_node_id = |other: &Properties| other.get("node.id") == Some(&node.to_string());
     // If a configured directory has another node id, disks were swapped, and nearby directories may belong to another server.
-    if !configured_meta.iter().all(has_node_id) {
-        return Vec::new();
-    }
+    let is_swapped = !configured_meta.iter().all(has_node_id);
     let mut seen: Vec<_> = dirs.iter().flat_map(fs::canonicalize).collect();
     let mut neighbours = Vec::new();
     for dir in dirs.iter().map(|dir| path::clean(dir)) {
@@ -67,20 +65,21 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
             .flatten()
             .map(|disk| (path::join(&disk, name), false));
         for (candidate, is_sibling) in siblings.chain(parallel_dirs) {
+            let other_name = path::file_name(&candidate);
+            let is_numbered = differ_only_in_number(other_name, name);
             // A name such as `data.old` shows where a directory came from, even if its `meta.properties` does not.
-            let is_renamed = is_sibling && path::file_name(&candidate).contains(name);
+            let is_renamed = is_sibling && other_name.contains(name) && !is_numbered;
             let belongs_to_node = match read_meta_properties(&candidate) {
                 None => is_renamed && Path::new(&candidate).join(METADATA_LOG_DIR_NAME).is_dir(),
-                Some(other) if !has_node_id(&other) => false,
-                Some(other) if is_sibling => {
-                    is_renamed
-                        || configured_meta.is_empty()
-                        || matches_configured(&other, "cluster.id")
-                }
-                // At a parallel path, the `directory.id` of a configured directory shows a backup on another disk.
+                Some(other) if is_renamed => has_node_id(&other),
                 Some(other) => {
-                    matches_configured(&other, "cluster.id")
-                        && !matches_configured(&other, "directory.id")
+                    // With a configured `directory.id`, `data-3` next to `data-2` is another server's clone, and a parallel path a backup.
+                    let is_foreign = (!is_sibling
+                        || (is_numbered && name.ends_with(char::is_numeric)))
+                        && matches_configured(&other, "directory.id");
+                    let is_same_cluster = matches_configured(&other, "cluster.id")
+                        || (is_sibling && configured_meta.is_empty());
+                    has_node_id(&other) && is_same_cluster && !is_swapped && !is_foreign
                 }
             };
             if belongs_to_node
@@ -93,6 +92,14 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
         }
     }
     neighbours
+}
+
+/// Whether two names are equal except for a number at their ends, as `data`, `data2` and `data-11` are. A date does not count.
+fn differ_only_in_number(first: &str, second: &str) -> bool {
+    const MAX_SUFFIX_LEN: usize = 5;
+    let [first_stem, second_stem] = [first, second]
+        .map(|name| name.trim_end_matches(|ch: char| ch.is_ascii_digit() || "-_".contains(ch)));
+    first_stem == second_stem && first.len().abs_diff(second.len()) <= MAX_SUFFIX_LEN
 }
 
 fn read_meta_properties(dir: &str) -> Option<Properties> {
