@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use config::properties::Properties;
 use config::{ProcessRole, meta_properties};
 use disk::path;
 use engine::describe::nodes;
@@ -49,7 +50,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
         findings.extend(corrupt_files(inventory, machine, log));
         if log.name != METADATA_LOG_DIR_NAME {
             findings.extend(renamed_log(inventory, machine, log));
-        } else if !log.is_configured && !is_redundant_backup(inventory, machine, log) {
+        } else if !log.is_configured && !is_redundant_backup(inventory, plan, log) {
             let fact = format!(
                 "has a metadata log in {}, but looks for it in {}",
                 log.dir,
@@ -67,11 +68,29 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     findings
 }
 
-/// Whether `log` is in a folder that is not a log directory, such as `backup`, and the node's configured log has all of its records.
-fn is_redundant_backup(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> bool {
-    let dirs = machine.config().server().all_directories();
-    let is_log_dir = log.cluster_id.is_some() || dirs.iter().any(|dir| path::clean(dir) == log.dir);
-    !is_log_dir
+/// Whether `dir` is an unconfigured copy of a configured directory, with its `directory.id`, and has no message that the node lacks.
+fn is_outdated_copy(inventory: &Inventory, node: &PlannedNode, dir: &str) -> bool {
+    let directory_id = |dir: &str| {
+        let file = path::join(dir, meta_properties::FILE_NAME);
+        let properties = Properties::parse(&file, &node.disk.peek(&file)?).ok()?;
+        properties.get("directory.id").map(str::to_owned)
+    };
+    let (id, configured) = (directory_id(dir), node.server().all_directories());
+    id.is_some()
+        && configured.iter().all(|other| path::clean(other) != dir)
+        && configured.iter().any(|other| directory_id(other) == id)
+        && inventory.partitions.has_all_of(node.id(), dir)
+}
+
+/// Whether `log` is in a backup, and the node's configured log has all of its records.
+fn is_redundant_backup(inventory: &Inventory, plan: &Plan, log: &StoredLog) -> bool {
+    let is_backup = plan.node(log.node).is_some_and(|node| {
+        let dirs = node.server().all_directories();
+        let is_log_dir =
+            log.cluster_id.is_some() || dirs.iter().any(|dir| path::clean(dir) == log.dir);
+        !is_log_dir || is_outdated_copy(inventory, node, &log.dir)
+    });
+    is_backup
         && superseding_log(inventory, log)
             .is_some_and(|(configured, relation)| configured.end > 0 && relation.is_prefix())
 }
@@ -134,6 +153,7 @@ fn find_misplaced_partitions(inventory: &Inventory, node: &PlannedNode) -> Optio
     for dir in &server.log_dirs {
         unused_dirs.remove(path::clean(dir).as_str());
     }
+    unused_dirs.retain(|dir| !is_outdated_copy(inventory, node, dir));
     let first = unused_dirs
         .first()
         .filter(|_| server.has_role(ProcessRole::Broker))?;

@@ -153,6 +153,23 @@ impl Partitions {
             .collect()
     }
 
+    /// Whether the node's other directories are known to have every message of the replicas in `dir`.
+    pub(crate) fn has_all_of(&self, node: NodeId, dir: &str) -> bool {
+        self.all.iter().all(|partition| {
+            let local = || {
+                partition
+                    .on_disk
+                    .iter()
+                    .filter(|replica| replica.node == node)
+            };
+            let others = || local().filter(|other| other.dir != dir && other.log.is_known());
+            local().filter(|copy| copy.dir == dir).all(|copy| {
+                copy.log.is_known()
+                    && others().any(|other| copy.log.missing_from(&other.log).is_empty())
+            })
+        })
+    }
+
     fn mark_restored(&mut self) {
         let (mut distrusted, mut possibly_restored) =
             (self.with_outdated_log.clone(), BTreeSet::new());

@@ -340,3 +340,34 @@ fn no_partition_stays_offline_after_the_procedure_for_a_replaced_disk() {
     let document = incident.json("diagnose --on 4.4.0 --seeds 1");
     assert_eq!(document["procedures"][0]["then"]["offline_partitions"], 0);
 }
+
+#[test]
+fn a_directory_next_to_a_configured_one_gets_a_procedure_only_if_it_is_needed() {
+    let mentions = |script: &str, nodes: &str, dir: &str| {
+        let output = cluster_after(script)
+            .0
+            .run(&format!("diagnose {OPTIONS} {nodes} --json"));
+        let document: Value = serde_json::from_slice(&output.stdout).unwrap();
+        document["ways_out"].to_string().contains(dir)
+    };
+    let (two, all) = (
+        "-c 1.properties -c 2.properties",
+        "-c 1.properties -c 2.properties -c 3.properties",
+    );
+    assert!(!mentions("cp -r data-1 data-1.orig", all, "data-1.orig"));
+    assert!(mentions(
+        "cp -r data-1 data-1.old; rm -r data-1/logs-0",
+        all,
+        "data-1.old"
+    ));
+    assert!(mentions(
+        "mv data-3 data-3.old; cp -r data-2 data-3",
+        all,
+        "data-3.old"
+    ));
+    assert!(!mentions(
+        "rm -r data-3; cp -r data-2 data-3; rm -r data-2/logs-*",
+        two,
+        "data-3"
+    ));
+}
