@@ -68,7 +68,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     findings
 }
 
-/// Whether `dir` is an unconfigured copy of a configured directory, with its `directory.id`, and has no message that the node lacks.
+/// Whether `dir` is outside the configured directories, has the `directory.id` of one, and has no message that the node lacks.
 fn is_outdated_copy(inventory: &Inventory, node: &PlannedNode, dir: &str) -> bool {
     let directory_id = |dir: &str| {
         let file = path::join(dir, meta_properties::FILE_NAME);
@@ -77,7 +77,9 @@ fn is_outdated_copy(inventory: &Inventory, node: &PlannedNode, dir: &str) -> boo
     };
     let (id, configured) = (directory_id(dir), node.server().all_directories());
     id.is_some()
-        && configured.iter().all(|other| path::clean(other) != dir)
+        && !configured
+            .iter()
+            .any(|other| std::path::Path::new(dir).starts_with(path::clean(other)))
         && configured.iter().any(|other| directory_id(other) == id)
         && inventory.partitions.has_all_of(node.id(), dir)
 }
