@@ -8,6 +8,7 @@ use config::meta_properties;
 use config::properties::Properties;
 use disk::{path, regular};
 use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::partition_metadata;
 use records::NodeId;
 
 use super::conflicts::Node;
@@ -70,7 +71,7 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
             // A name such as `data.old` shows where a directory came from, even if its `meta.properties` does not.
             let is_renamed = is_sibling && other_name.contains(name) && !is_numbered;
             let belongs_to_node = match read_meta_properties(&candidate) {
-                None => is_renamed && Path::new(&candidate).join(METADATA_LOG_DIR_NAME).is_dir(),
+                None => is_renamed && children(&candidate).iter().any(|folder| has_log(folder)),
                 Some(other) if is_renamed => has_node_id(&other),
                 Some(other) => {
                     // With a configured `directory.id`, `data-3` next to `data-2` is another server's clone, and a parallel path a backup.
@@ -102,10 +103,19 @@ fn differ_only_in_number(first: &str, second: &str) -> bool {
     first_stem == second_stem && first.len().abs_diff(second.len()) <= MAX_SUFFIX_LEN
 }
 
+fn has_log(folder: &str) -> bool {
+    path::file_name(folder) == METADATA_LOG_DIR_NAME
+        || Path::new(folder)
+            .join(partition_metadata::FILE_NAME)
+            .exists()
+}
+
+/// `None` if the file is missing, or so damaged that it has no node id.
 fn read_meta_properties(dir: &str) -> Option<Properties> {
     let file = Path::new(dir).join(meta_properties::FILE_NAME);
     let content = regular::read(&file, MAX_CONFIG_BYTES).ok()?;
-    Properties::parse(meta_properties::FILE_NAME, &content).ok()
+    let properties = Properties::parse(meta_properties::FILE_NAME, &content).ok();
+    properties.filter(|properties| properties.get("node.id").is_some())
 }
 
 fn children(dir: &str) -> Vec<String> {

@@ -95,6 +95,7 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
     // Only `--data` gives what lies next to a log directory and is not a log directory itself.
     for (way, input_count) in [
         ("cp -r $from/.. ../data2", 4),
+        ("cp -r $from/.. ../data~; : >../data~/meta.properties", 4),
         (
             "cp -r $from/.. ../data.old; rm ../data.old/meta.properties",
             4,
