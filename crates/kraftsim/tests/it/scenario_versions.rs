@@ -83,17 +83,13 @@ fn a_cluster_keeps_a_declared_version_3() {
 #[test]
 fn a_note_says_that_the_kafka_option_prevents_an_upgrade() {
     let folder = Workdir::new();
-    folder.write(
-        "a.scenario",
-        "version 3\nrelease 4.3.1\ncontrollers 1\nformat all\nstart all\nroll to 4.4.0\n",
-    );
-    for (release, has_note) in [("4.3.1", true), ("4.4.0", false)] {
-        let stderr = folder
-            .run(&format!("run a.scenario --kafka {release}"))
-            .stderr;
-        assert_eq!(
-            String::from_utf8_lossy(&stderr).contains("no node is upgraded"),
-            has_note
-        );
+    let setup = "version 3\nrelease 4.3.1\ncontrollers 1\nformat all\nstart all";
+    for upgrade in ["roll to", "restart 1 on", "kill 1\nat 1s start 1 on"] {
+        folder.write("a.scenario", format!("{setup}\n{upgrade} 4.4.0\n"));
+        for (release, has_note) in [("4.3.1", true), ("4.4.0", false)] {
+            let output = folder.run(&format!("run a.scenario --kafka {release}"));
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            assert_eq!(stderr.contains("no node is upgraded"), has_note, "{stderr}");
+        }
     }
 }

@@ -10,7 +10,8 @@ use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, conver
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
 use releases::Release;
-use scenario::{Problem, Scenario, with_version_line};
+use scenario::action::{Action, ProcessAction};
+use scenario::{Command, Problem, Scenario, with_version_line};
 
 use crate::command::outcomes::{self, Row, Tally};
 
@@ -93,6 +94,18 @@ impl Change {
     }
 }
 
+/// The release on which a command starts nodes, if it names one.
+fn target_release(command: &Command) -> Option<Release> {
+    use scenario::verbs::time::Timing::{After, At, Restart, Roll, RollUntil, Upgrade, When};
+    match command {
+        Command::Timing(At(_, inner) | After(_, inner) | When(_, inner)) => target_release(inner),
+        Command::Timing(Upgrade(_, target)) => Some(*target),
+        Command::Timing(Restart(_, target) | Roll(_, target) | RollUntil(_, target, _))
+        | Command::Action(Action::Process(ProcessAction::Start(_, target))) => *target,
+        _ => None,
+    }
+}
+
 impl RunReport {
     /// The scenario text with its expected output replaced by the actual output.
     pub(crate) fn blessed(&self) -> String {
@@ -143,17 +156,12 @@ impl RunReport {
         rows.collect()
     }
 
-    /// The release of `--kafka`, and the first other release to which the scenario would roll or upgrade a node.
+    /// The release of `--kafka`, and the first other release on which the scenario would start a node.
     pub(crate) fn overridden_upgrade(&self) -> Option<(Release, Release)> {
-        use scenario::verbs::time::Timing::{Roll, RollUntil, Upgrade};
         let forced = self.options.release?;
-        let mut statements = self.scenario.all_statements().into_iter();
-        statements.find_map(|statement| match statement.command.value {
-            scenario::Command::Timing(
-                Upgrade(_, target) | Roll(_, Some(target)) | RollUntil(_, Some(target), _),
-            ) if target != forced => Some((forced, target)),
-            _ => None,
-        })
+        let statements = self.scenario.all_statements().into_iter();
+        let mut targets = statements.filter_map(|line| target_release(&line.command.value));
+        Some((forced, targets.find(|target| *target != forced)?))
     }
 
     /// The number of warnings in this run and in those of `--seeds`.
