@@ -167,8 +167,7 @@ impl NodesArgs {
         console: &mut Console,
     ) -> Result<Vec<InputNode>, CommandError> {
         let (sources, mut known_ids) = self.sources(archives)?;
-        // Check the sizes of all nodes before loading any, so that oversized input is rejected early.
-        let (mut nodes, mut size_budget) = (Vec::new(), Budget::default());
+        let mut nodes = Vec::new();
         for warning in validation::typo_warnings(&sources) {
             writeln!(console.err, "warning: {warning}")?;
         }
@@ -180,8 +179,6 @@ impl NodesArgs {
             } else {
                 Directories::find(&source, &config, copy.map(|data| data.path.as_str()))?
             };
-            let oversized = directories.oversized_files(&mut size_budget);
-            check_fully_read(&[(config.node_id, &oversized)])?;
             nodes.push((source, config, directories));
         }
         known_ids.extend(nodes.iter().map(|(_, config, _)| config.node_id));
@@ -189,6 +186,12 @@ impl NodesArgs {
         drop_incomplete_nodes(&mut nodes);
         if !self.new_cluster {
             neighbours::add_to_local_nodes(&mut nodes);
+        }
+        // Check the sizes of all nodes before loading any, so that oversized input is rejected early.
+        let mut size_budget = Budget::default();
+        for (_, config, directories) in &nodes {
+            let oversized = directories.oversized_files(&mut size_budget);
+            check_fully_read(&[(config.node_id, &oversized)])?;
         }
         conflicts::check(&mut nodes)?;
         if self.new_cluster {
