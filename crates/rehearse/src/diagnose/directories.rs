@@ -13,12 +13,14 @@ use records::feature::METADATA_VERSION;
 use records::{NodeId, Uuid};
 use scenario::action::{Format, FormatVoters, ReformatPolicy};
 use world::Machine;
+use world::unloaded_copies::is_renamed_by_kafka;
 
 use super::finding::RecoveryProcedure;
-use super::quorum::{Quorum, bootstrap_level, meta_property, meta_property_in};
+use super::quorum::{Quorum, bootstrap_level, meta_property};
 use super::shared_procedures::supports;
 use crate::edits::NODE_ID;
 use crate::facts::level_name;
+use crate::inventory::meta_property_in;
 use crate::plan::{Edit, Step};
 
 pub(super) const METADATA_LOG_DIR: &str = "metadata.log.dir";
@@ -134,7 +136,7 @@ pub(super) fn misplaced_log_procedures(
         to: path::join(to, name),
     });
     let format = Format {
-        cluster_id: meta_property_in(machine, dir, "cluster.id"),
+        cluster_id: meta_property_in(machine.disk(), dir, "cluster.id"),
         ..format_action(quorum, machine)
     };
     procedures.push(RecoveryProcedure::new(
@@ -305,14 +307,13 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
 /// only copy of a partition, so it stays unless the partition's original folder exists too.
 pub(super) fn remove_foreign_folders(machine: &Machine) -> Option<RecoveryProcedure> {
     let is_foreign = |name: &str| {
-        let renamed = ["-delete", "-future", "-stray"]
-            .iter()
-            .any(|suffix| name.ends_with(suffix));
         let number = name
             .rsplit_once('-')
             .filter(|(topic, _)| !topic.is_empty())
             .map(|(_, number)| number.parse::<i32>());
-        !renamed && !matches!(number, Some(Ok(_))) && name != "remote-log-index-cache"
+        !is_renamed_by_kafka(name)
+            && !matches!(number, Some(Ok(_)))
+            && name != "remote-log-index-cache"
     };
     let (id, mut disk, mut folders) = (machine.id(), machine.disk().clone(), Vec::new());
     for dir in &machine.config().server().log_dirs {

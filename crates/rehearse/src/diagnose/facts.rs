@@ -1,7 +1,6 @@
 //! Reads facts from a node's disk without starting a process on it.
 
 use config::meta_properties::{self, MetaProperties};
-use config::properties::Properties;
 use disk::{Disk, path};
 use engine::observer::LogBatches;
 use invariants::records;
@@ -15,6 +14,7 @@ use records::control::{ControlRecord, Voter};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 use world::{Machine, SimDisk};
 
+use crate::inventory::meta_property_in;
 use crate::plan::PlannedNode;
 
 /// The ids, voters, log range and damage that the files of one node record.
@@ -174,9 +174,7 @@ impl NodeFacts {
             }
             Err(corrupt) => {
                 // The rest of the file may still contain the cluster id.
-                let properties = Properties::parse(file, &bytes).ok();
-                let id = properties.as_ref().and_then(|all| all.get("cluster.id"));
-                self.cluster_id = id.map(str::to_owned);
+                self.cluster_id = meta_property_in(disk, path::parent(file), "cluster.id");
                 self.add_corruption(&corrupt.file, &corrupt);
             }
         }

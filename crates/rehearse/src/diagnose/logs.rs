@@ -9,9 +9,9 @@ use super::cause::Cause;
 use super::directories::{empty_dirs_precondition, format_action, mismatched_node_id};
 use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
-use super::quorum::{Quorum, directory_id, meta_property_in, voter_directory};
+use super::quorum::{Quorum, directory_id, voter_directory};
 use super::shared_procedures::write_meta_properties;
-use crate::inventory::{Inventory, Relation, StoredLog};
+use crate::inventory::{Inventory, Relation, StoredLog, meta_property_in};
 use crate::plan::{Edit, Plan};
 use crate::plan_runner::PlanRunner;
 
@@ -146,7 +146,7 @@ pub(super) fn restore_log(
     {
         let id = machine.id();
         for dir in machine.config().server().all_directories() {
-            let cluster = meta_property_in(machine, &dir, "cluster.id");
+            let cluster = meta_property_in(machine.disk(), &dir, "cluster.id");
             let stored_id = directory_id(machine, &dir);
             let is_metadata = dir == machine.metadata_dir();
             let directory = voter_directory([source], id)

@@ -1,7 +1,6 @@
 use std::collections::BTreeMap;
 
-use config::properties::Properties;
-use config::{ProcessRole, meta_properties};
+use config::ProcessRole;
 use disk::path;
 use node::NodeView;
 use raft::VoterNode;
@@ -12,6 +11,7 @@ use world::{Machine, World};
 
 use super::facts::NodeFacts;
 use crate::facts::{has_running_leader, replica_key};
+use crate::inventory::meta_property_in;
 
 /// The on-disk state and the running processes of all nodes.
 pub(super) struct Quorum<'a> {
@@ -94,22 +94,15 @@ impl<'a> Quorum<'a> {
     }
 }
 
-/// A property of the `meta.properties` in a directory, even if Kafka refuses the file.
-pub(super) fn meta_property_in(machine: &Machine, dir: &str, key: &str) -> Option<String> {
-    let file = path::join(dir, meta_properties::FILE_NAME);
-    let properties = Properties::parse(&file, &machine.disk().peek(&file)?).ok()?;
-    properties.get(key).map(str::to_owned)
-}
-
 pub(super) fn directory_id(machine: &Machine, dir: &str) -> Option<Uuid> {
-    meta_property_in(machine, dir, "directory.id")?.parse().ok()
+    meta_property_in(machine.disk(), dir, "directory.id").and_then(|id| id.parse().ok())
 }
 
 /// Like `meta_property_in`, but tries the metadata directory first, and then each of `log.dirs`.
 pub(super) fn meta_property(machine: &Machine, key: &str) -> Option<String> {
     let server = machine.config().server();
     let mut dirs = std::iter::once(&server.metadata_log_dir).chain(&server.log_dirs);
-    dirs.find_map(|dir| meta_property_in(machine, dir, key))
+    dirs.find_map(|dir| meta_property_in(machine.disk(), dir, key))
 }
 
 /// The metadata.version in the `bootstrap.checkpoint` of the first of `log.dirs` that has one.

@@ -5,13 +5,13 @@ use disk::{Disk, EntryKind, path};
 use image::MetadataImage;
 use raft_log::partition_metadata;
 use records::{NodeId, Uuid};
-use world::{Machine, World, is_metadata_log};
+use world::{Machine, World, is_metadata_log, unloaded_copies};
 
 use super::contents::Contents;
 use super::entity::Entity;
 use super::salvage::{DamageKind, FileDamage};
 use super::stored_log::StoredLog;
-use crate::messages::{Partitions, owner_of};
+use crate::messages::{CopySummaries, Partitions, owner_of};
 use crate::plan::PlannedNode;
 
 #[derive(Clone, Debug)]
@@ -24,7 +24,7 @@ pub(super) struct Folder {
 }
 
 /// Lists the partition folders, except abandoned ones (`-delete`, `-stray`) and the targets of unfinished moves (`-future`).
-pub(super) fn list(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
+pub(super) fn list(node: &PlannedNode, dirs: &[String], copies: &CopySummaries) -> Vec<Folder> {
     let mut disk = node.disk.clone();
     let mut folders = Vec::new();
     for dir in dirs {
@@ -36,7 +36,11 @@ pub(super) fn list(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
             let folder =
                 Some(path::join(dir, &entry.name)).filter(|folder| !dirs.contains(folder))?;
             let topic_id = node.topic_id_in(&folder);
-            (topic_id != Some(Uuid::METADATA_TOPIC_ID)).then_some(Folder {
+            let is_partition = match topic_id {
+                Some(id) => id != Uuid::METADATA_TOPIC_ID,
+                None => !holds_only_copies(node, &folder, copies),
+            };
+            is_partition.then_some(Folder {
                 node: node.id(),
                 dir: dir.clone(),
                 topic: topic.to_owned(),
@@ -46,6 +50,14 @@ pub(super) fn list(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
         }));
     }
     folders
+}
+
+/// Whether a folder has unloaded copies but no segment of its own, as `backup-20261231` may. The copies are reported separately.
+fn holds_only_copies(node: &PlannedNode, folder: &str, copies: &CopySummaries) -> bool {
+    let (segments, name) = (copies.segments.get(&node.id()), path::file_name(folder));
+    let mut files = node.disk.files_in(folder);
+    segments.is_none_or(|folders| !folders.contains_key(folder))
+        && files.any(|file| unloaded_copies::marker(&path::join(name, file.name)).is_some())
 }
 
 /// The node and the name of each folder whose partition the metadata does not have.

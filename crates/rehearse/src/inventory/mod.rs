@@ -47,7 +47,7 @@ pub use self::live::{Skew, catch_up};
 pub(crate) use self::obligation::{Obligation, ObligationScope};
 pub(crate) use self::relation::Relation;
 pub use self::salvage::{DamageKind, FileDamage};
-pub(super) use self::stored_log::StoredLog;
+pub(super) use self::stored_log::{StoredLog, meta_property_in};
 use super::messages::{CopySummaries, Metadata, Partitions, Segments};
 use super::plan::{Plan, PlannedNode};
 
@@ -139,7 +139,7 @@ impl Inventory {
             }
             let mut dirs: Vec<String> = logs.into_iter().map(|(dir, _)| dir).collect();
             dirs.dedup();
-            folders.extend(folders::list(node, &dirs));
+            folders.extend(folders::list(node, &dirs, copies));
             strays.extend(folders::node_with_strays(node, &dirs));
             renamed.extend(folders::renamed_logs(node, &sources));
             let paths = unloaded_copies::of(node, &dirs).into_iter();

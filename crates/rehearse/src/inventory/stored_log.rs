@@ -81,6 +81,13 @@ pub(super) fn files_by_offset(
     files
 }
 
+/// A property of the `meta.properties` in a directory, even if Kafka refuses the file.
+pub(crate) fn meta_property_in(disk: &SimDisk, dir: &str, key: &str) -> Option<String> {
+    let file = path::join(dir, meta_properties::FILE_NAME);
+    let properties = Properties::parse(&file, &disk.peek(&file)?).ok()?;
+    properties.get(key).map(str::to_owned)
+}
+
 impl StoredLog {
     /// Reads the log `name` in `dir`. Returns `None` if it has no files and is not the configured log.
     pub(crate) fn read(config: &NodeConfig, disk: &SimDisk, dir: &str, name: &str) -> Option<Self> {
@@ -90,17 +97,13 @@ impl StoredLog {
         if !is_configured {
             disk.files_in(&folder).next()?;
         }
-        let meta = path::join(dir, meta_properties::FILE_NAME);
-        let meta = disk
-            .peek(&meta)
-            .and_then(|bytes| Properties::parse(&meta, &bytes).ok());
         let mut log = StoredLog {
             node: config.node_id(),
             dir: dir.to_owned(),
             name: name.to_owned(),
             is_configured,
             is_controller: config.server().has_role(config::ProcessRole::Controller),
-            cluster_id: meta.and_then(|meta| meta.get("cluster.id").map(str::to_owned)),
+            cluster_id: meta_property_in(disk, dir, "cluster.id"),
             ..StoredLog::default()
         };
         let segments = files_by_offset(disk, &folder, ".log");
