@@ -78,7 +78,7 @@ impl HostCopy {
             let kind = CopyKind::Directory;
             let logs = metadata_logs::find_all(Path::new(copy_path));
             if !logs.contains_key("") {
-                (record_folders, _) =
+                record_folders =
                     subfolders::record_folders(copy_path, |dir| !logs.contains_key(dir));
             }
             return Ok(HostCopy {
@@ -119,6 +119,11 @@ impl HostCopy {
             );
         };
         let (files, skipped) = listing.into_parts();
+        for entry in skipped.iter().filter(|entry| may_hold_records(&entry.path)) {
+            let member = path::clean(&entry.path);
+            let folder = archive::strip_subdir(&member, &subdir).map(path::parent);
+            record_folders.extend(folder.map(str::to_owned));
+        }
         for file in files {
             if let Some(member) = archive::strip_subdir(&file.path, &subdir) {
                 let owner = file.content.as_ref().and_then(metadata_logs::owner);

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use disk::tree::{Budget, Candidate, ReadPolicy, read_tree};
-use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path};
+use disk::{EntryKind, ReadOnlyDisk, Special, StdDisk, Via, path};
 use world::unloaded_copies::{UNLOADED_MARKER, may_hold_records};
 
 /// Finds the folders with segments or snapshots in `subfolder` of the local log directory `dir`. Returns their relative paths with the
-/// suffix [`UNLOADED_MARKER`]. If the search is incomplete, `subfolder` itself is among them.
+/// suffix [`UNLOADED_MARKER`]. A link counts as such a folder.
 pub(super) fn unloaded_markers(dir: &str, subfolder: &str) -> BTreeSet<String> {
     let location = path::join(dir, subfolder);
     // With a link such as `current -> .`, the folders of the log directory also appear as subfolders.
@@ -20,32 +20,31 @@ pub(super) fn unloaded_markers(dir: &str, subfolder: &str) -> BTreeSet<String> {
     {
         return BTreeSet::new();
     }
-    let (folders, is_complete) = if Path::new(&location).is_symlink() {
-        (BTreeSet::new(), false)
+    let folders = if Path::new(&location).is_symlink() {
+        BTreeSet::from([String::new()])
     } else {
         record_folders(&location, |_| true)
     };
-    let marker = |folder: &str| path::clean(&path::join(subfolder, folder)) + UNLOADED_MARKER;
-    // Usually only root can read `lost+found`.
-    let unsearched = (!is_complete && !subfolder.ends_with("/lost+found")).then_some("");
-    folders
-        .iter()
-        .map(String::as_str)
-        .chain(unsearched)
-        .map(marker)
-        .collect()
+    let marker = |folder: &String| path::clean(&path::join(subfolder, folder)) + UNLOADED_MARKER;
+    folders.iter().map(marker).collect()
 }
 
-/// The folders below `root` that may hold segments or snapshots, and whether the search was complete. It enters only the folders that
+/// The folders below `root` that hold segments or snapshots, or that cannot be searched for them. It enters only the folders that
 /// `is_searched` accepts, and follows no links.
-pub(super) fn record_folders(
-    root: &str,
-    is_searched: impl Fn(&str) -> bool,
-) -> (BTreeSet<String>, bool) {
+pub(super) fn record_folders(root: &str, is_searched: impl Fn(&str) -> bool) -> BTreeSet<String> {
+    let resolve = |entry: &str| Path::new(root).join(entry).canonicalize().ok();
+    let is_below_root = |link: &str| match (resolve(link), resolve("")) {
+        (Some(target), Some(root)) => target.starts_with(root),
+        _ => false,
+    };
     let mut folders = BTreeSet::new();
     let mut visit = |entry: &Candidate| match (entry.kind, entry.via) {
+        (EntryKind::Directory, Via::Link) if is_below_root(entry.path) => ReadPolicy::IGNORE,
         (EntryKind::Directory, Via::Link) => ReadPolicy::Refused("a link"),
         (EntryKind::Directory, _) if is_searched(entry.path) => ReadPolicy::Whole,
+        (EntryKind::Special(Special::Unreachable(_) | Special::NameNotUtf8), _) => {
+            ReadPolicy::Refused("possibly a folder")
+        }
         (EntryKind::File { .. }, _) if may_hold_records(&path::join(root, entry.path)) => {
             folders.insert(path::parent(entry.path).to_owned());
             ReadPolicy::IGNORE
@@ -53,7 +52,16 @@ pub(super) fn record_folders(
         _ => ReadPolicy::IGNORE,
     };
     let mut disk = ReadOnlyDisk::new(StdDisk::new());
-    let tree = read_tree(&mut disk, root, &mut Budget::default(), &mut visit);
-    let is_complete = tree.is_ok_and(|tree| tree.into_complete_files().is_ok());
-    (folders, is_complete)
+    let mut unsearched = match read_tree(&mut disk, root, &mut Budget::default(), &mut visit) {
+        Ok(tree) => Vec::from_iter(tree.into_parts().1.into_iter().map(|entry| entry.path)),
+        Err(_) => vec![String::new()],
+    };
+    unsearched.retain(|folder| !is_normally_unreadable(&path::join(root, folder)));
+    folders.extend(unsearched);
+    folders
+}
+
+/// Whether a folder is `lost+found`, which only root can read even on a healthy host.
+pub(super) fn is_normally_unreadable(folder: &str) -> bool {
+    Path::new(folder).ends_with("lost+found")
 }

@@ -287,8 +287,7 @@ fn markers_of_unread_folders<'a>(
     };
     for folder in unreadable {
         let name = disk::path::file_name(folder);
-        // Usually only root can read `lost+found`.
-        if !unloaded_copies::is_partition_name(name) && name != "lost+found" {
+        if !unloaded_copies::is_partition_name(name) && !subfolders::is_normally_unreadable(name) {
             markers.push(format!("{folder}{}", unloaded_copies::UNLOADED_MARKER));
         }
     }

@@ -16,6 +16,7 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
         "$log/old",
         "backup/$log",
         "backup/old",
+        "backup-20261231/old",
         "$log/.old",
         "a/b/c/d",
         "lost+found/12",
@@ -81,8 +82,7 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
         newer.arg("kept/past/node-1/data")
     ));
     let in_partition = "mkdir orders-0; printf 'version: 0\\ntopic_id: a3JhZnRzaW0tb3JhY2xlMQ' >orders-0/partition.metadata; cp -r $from orders-0/old";
-    let harmless =
-        "mkdir -p .snapshot lost+found $log/.snapshot notes/old; echo 1 >notes/old/server.log";
+    let harmless = "mkdir -p .snapshot lost+found $log/.snapshot notes/old; echo 1 >notes/old/server.log; ln -s data ../data-link";
     let [nested, healthy] = [in_partition, harmless]
         .map(|way| diagnose_copy(&folder, "newer/__cluster_metadata-0", way));
     for (document, healthy) in nested.iter().zip(healthy) {
@@ -104,6 +104,9 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
             "cp -r $from/.. ../data.old; sed -i /^cluster.id/s/=./=0/ ../data.old/meta.properties",
             4,
         ),
+        ("ln -s $from ../data-link", 1),
+        ("to=../data-$(seq -s/ 40); mkdir -p $to; cp $from/* $to", 2),
+        (r"cp -r $from ../data-$(printf '\344')", 2),
         ("cp -r $from ../data-saved", 2),
     ] {
         for document in &diagnose_copy(&folder, "newer/__cluster_metadata-0", way)[..input_count] {
