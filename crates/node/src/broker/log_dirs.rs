@@ -312,7 +312,11 @@ fn write_synced(disk: &mut dyn Disk, file: &str, content: &Bytes) -> Result<(), 
 fn rename_folder(disk: &mut dyn Disk, from: &str, to: &str) -> Result<(), DiskError> {
     disk.create_dir_all(to)?;
     for entry in disk.list(from)? {
-        disk.rename(&path::join(from, &entry.name), &path::join(to, &entry.name))?;
+        let [from, to] = [from, to].map(|folder| path::join(folder, &entry.name));
+        match entry.kind {
+            EntryKind::Directory => rename_folder(disk, &from, &to)?,
+            _ => disk.rename(&from, &to)?,
+        }
     }
     disk.remove_dir(from)
 }
