@@ -152,6 +152,12 @@ impl CollectArchive {
         self.manifest.unreadable()
     }
 
+    pub(super) fn unreadable_siblings(&self) -> Vec<String> {
+        let dirs = self.manifest.directories.iter();
+        dirs.flat_map(|dir| dir.unreadable_siblings.clone())
+            .collect()
+    }
+
     /// The configuration, with each property's file and line on the host.
     pub(super) fn properties(&self) -> NodeProperties {
         let (configuration, mut properties) =

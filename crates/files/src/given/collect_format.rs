@@ -73,7 +73,7 @@ pub(super) struct Property {
     pub(super) line: Option<usize>,
 }
 
-/// A log directory. The paths in all fields except `path` are relative to the directory.
+/// A log directory. The paths of its files and folders are relative to it.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Directory {
     pub(super) path: String,
@@ -94,6 +94,9 @@ pub(super) struct Directory {
     /// Why a file that a server needs could not be read. The empty path is the directory itself.
     #[serde(rename = "unread")]
     pub(super) unreadable: BTreeMap<String, String>,
+    /// The host paths of the unreadable folders next to the directory that may be copies of it.
+    #[serde(default)]
+    pub(super) unreadable_siblings: Vec<String>,
 }
 
 /// A folder other than a metadata log.

@@ -10,7 +10,7 @@ use disk::{DiskError, EntryKind, Operation, ReadOnlyDisk, StdDisk, Via, path};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use terminal::Diagnosis;
-use world::unloaded_copies::{UNLOADED_MARKER, may_hold_records};
+use world::unloaded_copies::may_hold_records;
 use world::{EntryFilter, ScannedDirectory};
 
 use super::metadata_logs::{self, MetadataLogs};
@@ -194,9 +194,8 @@ impl HostCopy {
         others.collect()
     }
 
-    /// Finds the folders with segments or snapshots that are in no log directory of any node. Returns their host paths with the suffix
-    /// [`UNLOADED_MARKER`].
-    pub(super) fn unloaded_markers(&self, located_dirs: &[LocatedDir]) -> Vec<String> {
+    /// Finds the folders with segments or snapshots that are in no log directory of any node. Returns their host paths.
+    pub(super) fn unloaded_folders(&self, located_dirs: &[LocatedDir]) -> Vec<String> {
         let log_dirs = located_dirs
             .iter()
             .map(|dir| &dir.subpath)
@@ -207,7 +206,7 @@ impl HostCopy {
                 .any(|dir| Path::new(folder).starts_with(dir))
         });
         outside
-            .map(|folder| host_path(located_dirs, folder) + UNLOADED_MARKER)
+            .map(|folder| host_path(located_dirs, folder))
             .collect()
     }
 

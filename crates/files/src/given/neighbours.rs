@@ -95,6 +95,17 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
     neighbours
 }
 
+/// The unreadable folders next to `dir` that are named after it, such as a `data.old` of root. Their owner and content are unknown.
+pub(super) fn unreadable_siblings(dir: &str) -> Vec<String> {
+    let dir = path::clean(dir);
+    let mut siblings = children(path::parent(&dir));
+    siblings.retain(|other| {
+        let is_copy = *other != dir && path::file_name(other).contains(path::file_name(&dir));
+        is_copy && Path::new(other).is_dir() && fs::read_dir(path::join(other, ".")).is_err()
+    });
+    siblings
+}
+
 /// Whether two names are equal except for a number at their ends, as `data`, `data2` and `data-11` are. A date does not count.
 fn differ_only_in_number(first: &str, second: &str) -> bool {
     const MAX_SUFFIX_LEN: usize = 5;

@@ -1,7 +1,7 @@
 //! Searches nested folders on this machine for [`world::unloaded_copies`].
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use disk::tree::{Budget, Candidate, ReadPolicy, read_tree};
 use disk::{EntryKind, ReadOnlyDisk, Special, StdDisk, Via, path};
@@ -12,12 +12,8 @@ use world::unloaded_copies::{UNLOADED_MARKER, may_hold_records};
 pub(super) fn unloaded_markers(dir: &str, subfolder: &str) -> BTreeSet<String> {
     let location = path::join(dir, subfolder);
     // With a link such as `current -> .`, the folders of the log directory also appear as subfolders.
-    let top_level = Path::new(dir).join(path::file_name(subfolder));
-    if let (Ok(nested), Ok(top_level)) = (
-        Path::new(&location).canonicalize(),
-        top_level.canonicalize(),
-    ) && nested == top_level
-    {
+    let top_level = path::join(dir, path::file_name(subfolder));
+    if resolve(&location) == resolve(&top_level) {
         return BTreeSet::new();
     }
     let folders = if Path::new(&location).is_symlink() {
@@ -32,11 +28,7 @@ pub(super) fn unloaded_markers(dir: &str, subfolder: &str) -> BTreeSet<String> {
 /// The folders below `root` that hold segments or snapshots, or that cannot be searched for them. It enters only the folders that
 /// `is_searched` accepts, and follows no links.
 pub(super) fn record_folders(root: &str, is_searched: impl Fn(&str) -> bool) -> BTreeSet<String> {
-    let resolve = |entry: &str| Path::new(root).join(entry).canonicalize().ok();
-    let is_below_root = |link: &str| match (resolve(link), resolve("")) {
-        (Some(target), Some(root)) => target.starts_with(root),
-        _ => false,
-    };
+    let is_below_root = |link: &str| resolve(&path::join(root, link)).starts_with(resolve(root));
     let mut folders = BTreeSet::new();
     let mut visit = |entry: &Candidate| match (entry.kind, entry.via) {
         (EntryKind::Directory, Via::Link) if is_below_root(entry.path) => ReadPolicy::IGNORE,
@@ -52,13 +44,18 @@ pub(super) fn record_folders(root: &str, is_searched: impl Fn(&str) -> bool) -> 
         _ => ReadPolicy::IGNORE,
     };
     let mut disk = ReadOnlyDisk::new(StdDisk::new());
-    let mut unsearched = match read_tree(&mut disk, root, &mut Budget::default(), &mut visit) {
-        Ok(tree) => Vec::from_iter(tree.into_parts().1.into_iter().map(|entry| entry.path)),
-        Err(_) => vec![String::new()],
-    };
-    unsearched.retain(|folder| !is_normally_unreadable(&path::join(root, folder)));
-    folders.extend(unsearched);
+    match read_tree(&mut disk, root, &mut Budget::default(), &mut visit) {
+        Ok(tree) => {
+            let skipped = tree.into_parts().1.into_iter().map(|entry| entry.path);
+            folders.extend(skipped.filter(|folder| !is_normally_unreadable(folder)));
+        }
+        Err(_) => folders.extend((!is_normally_unreadable(root)).then(String::new)),
+    }
     folders
+}
+
+fn resolve(path: &str) -> PathBuf {
+    std::fs::canonicalize(path).unwrap_or_else(|_| path.into())
 }
 
 /// Whether a folder is `lost+found`, which only root can read even on a healthy host.

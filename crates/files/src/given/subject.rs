@@ -23,7 +23,7 @@ use super::node_source::{NodeSource, Participation};
 use super::not_checked::UncheckedInput;
 use super::segments::SegmentCollector;
 use super::setting::Setting;
-use super::{entry_point, formats, subfolders, validation};
+use super::{entry_point, formats, neighbours, subfolders, validation};
 use crate::segment_end::UnreadableReason;
 
 #[doc(hidden)]
@@ -281,15 +281,21 @@ fn markers_of_unread_folders<'a>(
     directories: &Directories,
     unreadable: impl Iterator<Item = &'a String>,
 ) -> Vec<String> {
-    let mut markers = match directories {
-        Directories::Copied(host, located_dirs) => host.unloaded_markers(located_dirs),
-        _ => Vec::new(),
+    let mut folders = match directories {
+        Directories::Copied(host, located_dirs) => host.unloaded_folders(located_dirs),
+        Directories::Archive(archive, _) => archive.unreadable_siblings(),
+        Directories::Local(mounts) => mounts
+            .iter()
+            .filter(|(dir, mount)| matches!(mount, Mount::Bind(path) if path == dir))
+            .flat_map(|(dir, _)| neighbours::unreadable_siblings(dir))
+            .collect(),
     };
     for folder in unreadable {
         let name = disk::path::file_name(folder);
         if !unloaded_copies::is_partition_name(name) && !subfolders::is_normally_unreadable(name) {
-            markers.push(format!("{folder}{}", unloaded_copies::UNLOADED_MARKER));
+            folders.push(folder.clone());
         }
     }
-    markers
+    let marker = |folder| folder + unloaded_copies::UNLOADED_MARKER;
+    folders.into_iter().map(marker).collect()
 }

@@ -199,6 +199,7 @@ impl<'a> Writer<'a> {
         let directory = |dir: &String| Directory {
             path: dir.clone(),
             identity: directory_identity(dir),
+            unreadable_siblings: neighbours::unreadable_siblings(dir),
             ..Directory::default()
         };
         let mut writer = Writer {
