@@ -61,14 +61,9 @@ fn the_shards_of_the_kubernetes_job_can_be_merged() {
         .replace("$$", "$")
         .replace("/shards/", "")
         .replace("1..100001", "1..3")
-        .replace("kraftsim", "\"$0\"");
+        .replace("kraftsim", &format!("'{PROGRAM}'"));
     for index in ["0", "1"] {
-        let output = Command::new("sh")
-            .current_dir(dir.path())
-            .args(["-c", &script, PROGRAM])
-            .envs([("SHARDS", "2"), ("JOB_COMPLETION_INDEX", index)])
-            .output();
-        assert!(output.as_ref().unwrap().status.success(), "{output:?}");
+        dir.shell(&format!("SHARDS=2 JOB_COMPLETION_INDEX={index}; {script}"));
     }
     dir.run_ok("merge shard-1.json shard-2.json");
 }

@@ -23,6 +23,11 @@ impl Workdir {
         self.command(arguments).output().unwrap()
     }
 
+    pub(crate) fn json(&self, arguments: &str) -> serde_json::Value {
+        let output = self.run(&format!("{arguments} --json"));
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{arguments}: {output:?}"))
+    }
+
     pub(crate) fn shell(&self, script: &str) {
         let mut shell = Command::new("sh");
         let output = shell

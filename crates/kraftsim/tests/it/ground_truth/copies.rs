@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::history::{FREQUENT_SNAPSHOTS, History, Kind};
-use super::{Archives, LogOverlap, diverged_logs};
+use super::{Archives, LogOverlap, OPTIONS, diverged_logs};
 use crate::workdir::{Workdir, assert_contains};
 
 /// Shell commands that copy the log folder `$from`, or some of its files, to where Kafka does not read them. `$log` is the log in use.
@@ -59,12 +59,8 @@ fn diagnose_copy(folder: &Workdir, from: &str, way: &str) -> [Value; 4] {
     folder.run_ok(&format!("collect {config} -o 1.tar.gz"));
     let [directory, tar] =
         ["kept/past/node-1", "host.tar"].map(|copy| format!("{config} --data 1={copy}"));
-    [directory.as_str(), &tar, "1.tar.gz", config].map(|node| {
-        let output = folder.run(&format!(
-            "diagnose {node} 2.tar.gz 3.tar.gz --on 4.4.0 --now 2025-01-02 --seeds 1 --json"
-        ));
-        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{way}: {output:?}"))
-    })
+    [directory.as_str(), &tar, "1.tar.gz", config]
+        .map(|node| folder.json(&format!("diagnose {node} 2.tar.gz 3.tar.gz {OPTIONS}")))
 }
 
 #[test]
@@ -114,11 +110,9 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
         }
     }
     folder.shell("cd kept/past/node-1; rm -r data-saved; ln -s . data/current");
-    let output = folder.run_ok("diagnose -c kept/past/node-1/server.properties 2.tar.gz 3.tar.gz --on 4.4.0 --now 2025-01-02 --seeds 1 --json");
-    assert_eq!(
-        serde_json::from_slice::<Value>(&output.stdout).unwrap()["verdict"]["metadata"]["state"],
-        "kept"
-    );
+    let nodes = "-c kept/past/node-1/server.properties 2.tar.gz 3.tar.gz";
+    let verdict = &folder.json(&format!("diagnose {nodes} {OPTIONS}"))["verdict"];
+    assert!(verdict["metadata"]["state"] == "kept" && verdict["exit_status"] == 0);
     for way in ways_to_copy(true) {
         for document in diagnose_copy(&folder, "newer/__cluster_metadata-0", &way) {
             assert_ne!(document["verdict"]["metadata"]["state"], "kept", "{way}");
@@ -143,9 +137,7 @@ fn a_leftover_log_is_called_redundant_only_if_the_files_show_it() {
         folder.shell(&format!(
             "cd kept/past; rm -rf node-1/extra/__*; cp -r node-{source}/data/__* node-1/extra"
         ));
-        let output = folder.run(&format!(
-            "diagnose {nodes} --on 4.4.0 --now 2025-01-02 --seeds 1"
-        ));
+        let output = folder.run(&format!("diagnose {nodes} {OPTIONS}"));
         let text = String::from_utf8(output.stdout).unwrap();
         assert_contains(&text, "extra/__cluster_metadata-0 of node 1 away");
         assert_eq!(text.contains("holds all of it"), is_redundant, "{text}");

@@ -13,6 +13,8 @@ use serde_json::{Value, json};
 use self::history::{FREQUENT_SNAPSHOTS, History, KINDS, Kind, SHORT_RETENTION};
 use crate::workdir::{Workdir, assert_contains};
 
+const OPTIONS: &str = "--on 4.4.0 --now 2025-01-02 --seeds 1";
+
 /// The archives that `kraftsim collect` creates at the end of a history, one per node.
 struct Archives<'a> {
     history: &'a History,
@@ -37,10 +39,7 @@ impl<'a> Archives<'a> {
     fn json(&self, command: &str, nodes: &[u64]) -> Value {
         let inputs = nodes.iter().map(|id| format!("{id}.tar.gz"));
         let inputs = inputs.collect::<Vec<_>>().join(" ");
-        let output = self.folder.run(&format!(
-            "{command} {inputs} --on 4.4.0 --now 2025-01-02 --seeds 1 --json"
-        ));
-        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
+        self.folder.json(&format!("{command} {inputs} {OPTIONS}"))
     }
 
     /// Rehearses the start of these nodes, asserts that no log reported as `kept` loses a change, and returns the metadata verdict.

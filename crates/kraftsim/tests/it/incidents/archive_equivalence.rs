@@ -55,13 +55,8 @@ fn diagnose_both(name: &str, script: &str) -> [Value; 2] {
         let file = folder.join(&config).display().to_string();
         let line = format!("collect -c {file} -o ../{config}.tar.gz");
         let host = folder.join(format!("host-{config}"));
-        let output = incident
-            .0
-            .command(&line)
-            .current_dir(host)
-            .output()
-            .unwrap();
-        collect_failed |= output.status.code() == Some(2);
+        let output = incident.0.command(&line).current_dir(host).output();
+        collect_failed |= output.unwrap().status.code() == Some(2);
         write!(from_dirs, " -c {file}").unwrap();
         write!(from_archives, " {config}.tar.gz").unwrap();
     }

@@ -90,6 +90,12 @@ fn the_only_copy_of_a_partition_is_renamed_back() {
 }
 
 #[test]
+fn a_broker_renames_a_stray_folder_that_has_subfolders() {
+    let incident = cluster_after("mkdir -p data-1/old-1/a; cp -r data-1/__* data-1/old-1/a");
+    assert!(satisfies(&incident, "healthy"));
+}
+
+#[test]
 fn a_longer_copy_of_a_partition_is_never_reported_as_kept() {
     // Every replica is restored to an empty log, and only the copy has the records.
     let restore = "cp -r data-1/orders-0 full; for dir in data-*; do [ -d $dir/orders-0 ] || continue
@@ -99,16 +105,8 @@ fn a_longer_copy_of_a_partition_is_never_reported_as_kept() {
         let incident = cluster_after(&format!(
             "{restore}; from=$PWD/full log=orders-0; cd data-1; {way}"
         ));
-        let archives = [1, 2, 3].map(|id| {
-            incident
-                .0
-                .run_ok(&format!("collect -c {id}.properties -o {id}.tar.gz"));
-            format!("{id}.tar.gz")
-        });
-        let collected = incident
-            .0
-            .run(&format!("diagnose {} {OPTIONS} --json", archives.join(" ")));
-        let collected: Value = serde_json::from_slice(&collected.stdout).unwrap();
+        let archives = incident.collect(&[1, 2, 3]);
+        let collected = incident.0.json(&format!("diagnose {archives} {OPTIONS}"));
         [incident.json(&format!("diagnose {OPTIONS}")), collected]
             .map(|document| document["verdict"]["messages"]["state"].as_str().unwrap() == "kept")
     };
@@ -344,16 +342,11 @@ fn no_partition_stays_offline_after_the_procedure_for_a_replaced_disk() {
 #[test]
 fn a_directory_next_to_a_configured_one_gets_a_procedure_only_if_it_is_needed() {
     let mentions = |script: &str, nodes: &str, dir: &str| {
-        let output = cluster_after(script)
-            .0
-            .run(&format!("diagnose {OPTIONS} {nodes} --json"));
-        let document: Value = serde_json::from_slice(&output.stdout).unwrap();
+        let document = cluster_after(script).json(&format!("diagnose {OPTIONS} {nodes}"));
         document["ways_out"].to_string().contains(dir)
     };
-    let (two, all) = (
-        "-c 1.properties -c 2.properties",
-        "-c 1.properties -c 2.properties -c 3.properties",
-    );
+    let two = "-c 1.properties -c 2.properties";
+    let all = &format!("{two} -c 3.properties");
     assert!(!mentions("cp -r data-1 data-1.orig", all, "data-1.orig"));
     assert!(mentions(
         "cp -r data-1 data-1.old; rm -r data-1/logs-0",

@@ -16,20 +16,14 @@ const ARCHIVES: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz host-11.tar.gz
 const NOBODY_UID: u32 = 65534;
 
 fn rehearsal_verdict(folder: &Workdir, node_args: &str) -> Value {
-    let output = folder.run(&format!("{REHEARSE} {node_args}"));
-    let mut document: Value =
-        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
-    document["verdict"].take()
+    folder.json(&format!("rehearse --on 4.3.1 --seeds 1 {node_args}"))["verdict"].take()
 }
 
 /// Runs a shell script on a healthy cluster (controllers 1 to 3 and broker 11), then collects an archive from each node.
 fn collect_after(script: &str) -> Incident {
     let incident = Incident::new("tiered-storage-without-plugin");
     incident.shell(script);
-    for id in [1, 2, 3, 11] {
-        let line = format!("collect -c {id}.properties -o host-{id}.tar.gz");
-        assert!(incident.0.run_ok(&line).stdout.is_empty());
-    }
+    incident.collect(&[1, 2, 3, 11]);
     incident
 }
 
@@ -162,9 +156,10 @@ fn unreadable_files_leave_messages_unchecked() {
         "replication-offset-checkpoint",
         "__cluster_metadata-0/*.log",
         ".",
+        "../data-11.old",
     ] {
         incident.shell(&format!(
-            "chmod -R a+rX .; cd data-11; set -- [a-z]*-0; chmod a-r {files}"
+            "mkdir -p data-11.old; chmod -R a+rX .; cd data-11; set -- [a-z]*-0; chmod a-r {files}"
         ));
         let mut command = Command::new(folder.join("kraftsim"));
         if folder.path().metadata().unwrap().uid() == 0 {

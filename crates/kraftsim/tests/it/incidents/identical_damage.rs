@@ -1,7 +1,5 @@
 //! Tests that identical damage on every replica, such as from a disk cleanup script, is detected although the replicas still agree.
 
-use std::fmt::Write as _;
-
 use serde_json::Value;
 
 use super::Incident;
@@ -17,14 +15,9 @@ const DAMAGE_COMMANDS: [&str; 4] = [
 fn verdict_after(script: &str) -> Value {
     let incident = Incident::new("seed-6004");
     incident.shell(script);
-    let mut rehearse = "rehearse --on 4.4.0 --seeds 1 --json".to_owned();
-    for id in 1..=3 {
-        let collect = format!("collect -c {id}.properties -o {id}.tgz");
-        incident.0.run_ok(&collect);
-        write!(rehearse, " {id}.tgz").unwrap();
-    }
-    let output = incident.0.run(&rehearse);
-    serde_json::from_slice::<Value>(&output.stdout).unwrap()["verdict"].take()
+    let archives = incident.collect(&[1, 2, 3]);
+    let line = format!("rehearse --on 4.4.0 --seeds 1 {archives}");
+    incident.0.json(&line)["verdict"].take()
 }
 
 /// Returns a script that damages the first (`head`) or the last (`tail`) segment of every replica.

@@ -112,6 +112,16 @@ impl Incident {
         document
     }
 
+    /// Collects each node into `host-ID.tar.gz`, and returns these names as arguments.
+    fn collect(&self, nodes: &[i32]) -> String {
+        let archives = nodes.iter().map(|id| {
+            let line = format!("collect -c {id}.properties -o host-{id}.tar.gz");
+            assert!(self.0.run_ok(&line).stdout.is_empty());
+            format!("host-{id}.tar.gz")
+        });
+        archives.collect::<Vec<_>>().join(" ")
+    }
+
     fn shell(&self, script: &str) {
         self.0.shell(script);
     }
