@@ -86,8 +86,12 @@ fn a_note_says_that_the_kafka_option_prevents_an_upgrade() {
     let setup = "version 3\nrelease 4.3.1\ncontrollers 1\nformat all\nstart all";
     for upgrade in ["roll to", "restart 1 on", "kill 1\nat 1s start 1 on"] {
         folder.write("a.scenario", format!("{setup}\n{upgrade} 4.4.0\n"));
-        for (release, has_note) in [("4.3.1", true), ("4.4.0", false)] {
-            let output = folder.run(&format!("run a.scenario --kafka {release}"));
+        for (option, has_note) in [
+            ("--kafka 4.3.1", true),
+            ("--kafka 4.4.0", true),
+            ("", false),
+        ] {
+            let output = folder.run(&format!("run a.scenario {option}"));
             let stderr = String::from_utf8_lossy(&output.stderr);
             assert_eq!(stderr.contains("no node is upgraded"), has_note, "{stderr}");
         }

@@ -156,12 +156,11 @@ impl RunReport {
         rows.collect()
     }
 
-    /// The release of `--kafka`, and the first other release on which the scenario would start a node.
+    /// The release of `--kafka`, and the first release on which a command of the scenario would start a node.
     pub(crate) fn overridden_upgrade(&self) -> Option<(Release, Release)> {
-        let forced = self.options.release?;
-        let statements = self.scenario.all_statements().into_iter();
-        let mut targets = statements.filter_map(|line| target_release(&line.command.value));
-        Some((forced, targets.find(|target| *target != forced)?))
+        let mut statements = self.scenario.all_statements().into_iter();
+        let target = statements.find_map(|line| target_release(&line.command.value));
+        self.options.release.zip(target)
     }
 
     /// The number of warnings in this run and in those of `--seeds`.
