@@ -152,10 +152,9 @@ impl CollectArchive {
         self.manifest.unreadable()
     }
 
-    pub(super) fn unreadable_siblings(&self) -> Vec<String> {
+    pub(super) fn unowned_folders(&self) -> Vec<String> {
         let dirs = self.manifest.directories.iter();
-        dirs.flat_map(|dir| dir.unreadable_siblings.clone())
-            .collect()
+        dirs.flat_map(|dir| dir.unowned_folders.clone()).collect()
     }
 
     /// The configuration, with each property's file and line on the host.

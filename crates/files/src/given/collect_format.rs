@@ -94,9 +94,9 @@ pub(super) struct Directory {
     /// Why a file that a server needs could not be read. The empty path is the directory itself.
     #[serde(rename = "unread")]
     pub(super) unreadable: BTreeMap<String, String>,
-    /// The host paths of the unreadable folders next to the directory that may be copies of it.
+    /// The host paths of the folders around the directory that may hold its records, but were not collected.
     #[serde(default)]
-    pub(super) unreadable_siblings: Vec<String>,
+    pub(super) unowned_folders: Vec<String>,
 }
 
 /// A folder other than a metadata log.

@@ -1,8 +1,8 @@
 //! Finds directories of a node that its configuration no longer lists, such as a disk that was dropped from `log.dirs`, or the
 //! directory that a restore or a new format has replaced.
 
-use std::fs;
-use std::path::Path;
+use std::fs::{self, DirEntry};
+use std::path::{Path, PathBuf};
 
 use config::meta_properties;
 use config::properties::Properties;
@@ -10,6 +10,7 @@ use disk::{path, regular};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::partition_metadata;
 use records::NodeId;
+use world::unloaded_copies::may_hold_records;
 
 use super::conflicts::Node;
 use super::container::mounts::Mount;
@@ -19,6 +20,7 @@ use crate::limits::MAX_CONFIG_BYTES;
 /// Where [`find`] looks.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Search {
+    /// Next to a directory, and one level below: `data.old` and `backup/data` for `data`.
     Siblings,
     /// Also at parallel paths: `/disk2/kafka` for `/disk1/kafka`.
     AllDisks,
@@ -57,26 +59,24 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
     let is_swapped = !configured_meta.iter().all(has_node_id);
     let mut seen: Vec<_> = dirs.iter().flat_map(fs::canonicalize).collect();
     let mut neighbours = Vec::new();
-    for dir in dirs.iter().map(|dir| path::clean(dir)) {
+    for dir in dirs.iter().flat_map(|dir| with_link_target(dir)) {
         let (parent, name) = (path::parent(&dir), path::file_name(&dir));
-        let siblings = children(parent).into_iter().map(|sibling| (sibling, true));
         let disks = (search == Search::AllDisks).then(|| children(path::parent(parent)));
-        let parallel_dirs = disks
-            .into_iter()
-            .flatten()
-            .map(|disk| (path::join(&disk, name), false));
-        for (candidate, is_sibling) in siblings.chain(parallel_dirs) {
+        let parallel_dirs = disks.iter().flatten().map(|disk| path::join(disk, name));
+        let nearby = surroundings(&dir).into_iter().map(|folder| (folder, false));
+        for (candidate, is_parallel) in nearby.chain(parallel_dirs.map(|folder| (folder, true))) {
+            let is_sibling = path::parent(&candidate) == parent;
             let other_name = path::file_name(&candidate);
-            let is_numbered = differ_only_in_number(other_name, name);
             // A name such as `data.old` shows where a directory came from, even if its `meta.properties` does not.
-            let is_renamed = is_sibling && other_name.contains(name) && !is_numbered;
+            let is_renamed =
+                is_sibling && other_name.contains(name) && !differ_only_in_number(other_name, name);
             let belongs_to_node = match read_meta_properties(&candidate) {
                 None => is_renamed && children(&candidate).iter().any(|folder| has_log(folder)),
                 Some(other) if is_renamed => has_node_id(&other),
                 Some(other) => {
                     // With a configured `directory.id`, `data-3` next to `data-2` is another server's clone, and a parallel path a backup.
-                    let is_foreign = (!is_sibling
-                        || (is_numbered && name.ends_with(char::is_numeric)))
+                    let is_foreign = (is_parallel
+                        || (is_sibling && is_numbered_peer(&candidate, &dir)))
                         && matches_configured(&other, "directory.id");
                     let is_same_cluster = matches_configured(&other, "cluster.id")
                         || (is_sibling && configured_meta.is_empty());
@@ -95,15 +95,57 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
     neighbours
 }
 
-/// The unreadable folders next to `dir` that are named after it, such as a `data.old` of root. Their owner and content are unknown.
-pub(super) fn unreadable_siblings(dir: &str) -> Vec<String> {
+/// The folders around `dir` that may hold its records, but whose owner is unknown: log folders outside any log directory, such as
+/// `orders-0.bak`, and unreadable ones such as a `data.old` of root. `dirs` are all directories of the node, which are read anyway.
+pub(super) fn unowned_folders(dir: &str, dirs: &[String]) -> Vec<String> {
+    // A partition folder can be a link to a folder outside the log directory.
+    let read_folders = dirs.iter().cloned().chain(children(dir));
+    let read_folders: Vec<_> = read_folders.flat_map(fs::canonicalize).collect();
+    let is_unread = |folder: PathBuf| !read_folders.iter().any(|read| folder.starts_with(read));
+    let holds_records = |entry: DirEntry| may_hold_records(&entry.file_name().to_string_lossy());
+    let mut folders = Vec::new();
+    for dir in with_link_target(dir) {
+        let may_be_copy = |folder: &String| match fs::read_dir(folder) {
+            Ok(entries) => entries.flatten().any(holds_records),
+            Err(_) => path::file_name(folder).contains(path::file_name(&dir)),
+        };
+        folders.extend(surroundings(&dir).into_iter().filter(may_be_copy));
+    }
+    folders.retain(|folder| fs::canonicalize(folder).is_ok_and(is_unread));
+    folders
+}
+
+fn with_link_target(dir: &str) -> Vec<String> {
     let dir = path::clean(dir);
-    let mut siblings = children(path::parent(&dir));
-    siblings.retain(|other| {
-        let is_copy = *other != dir && path::file_name(other).contains(path::file_name(&dir));
-        is_copy && Path::new(other).is_dir() && fs::read_dir(path::join(other, ".")).is_err()
+    let target = fs::read_link(&dir).and_then(|_| fs::canonicalize(&dir));
+    let target = target.map(|target| target.display().to_string());
+    std::iter::once(dir).chain(target).collect()
+}
+
+/// The folders next to `dir`, and the subfolders of those that are not log directories. A deeper search could cover the whole machine.
+fn surroundings(dir: &str) -> Vec<String> {
+    let mut folders = children(path::parent(dir));
+    let others = folders.iter().filter(|folder| {
+        !is_numbered_peer(folder, dir)
+            && !Path::new(folder).join(meta_properties::FILE_NAME).exists()
     });
-    siblings
+    let subfolders: Vec<_> = others.flat_map(|folder| children(folder)).collect();
+    folders.extend(subfolders);
+    folders.retain(|folder| !is_recovery_backup(folder));
+    folders
+}
+
+/// Whether a recovery procedure has saved or moved files to this folder. The procedure has already reported what it gives up.
+fn is_recovery_backup(folder: &str) -> bool {
+    let [parent, name] = [path::parent(folder), folder].map(path::file_name);
+    let is_backup = parent.starts_with("backup-") && parent.contains("-node-");
+    is_backup && (name.starts_with("dir-") || name.starts_with("aside-"))
+}
+
+/// Whether `other` is named like another server's directory, as `data-3` is next to `data-2`.
+fn is_numbered_peer(other: &str, dir: &str) -> bool {
+    dir.ends_with(char::is_numeric)
+        && differ_only_in_number(path::file_name(other), path::file_name(dir))
 }
 
 /// Whether two names are equal except for a number at their ends, as `data`, `data2` and `data-11` are. A date does not count.
@@ -129,6 +171,7 @@ fn read_meta_properties(dir: &str) -> Option<Properties> {
     properties.filter(|properties| properties.get("node.id").is_some())
 }
 
+/// The subfolders of `dir`, including links to folders.
 fn children(dir: &str) -> Vec<String> {
     let entries = fs::read_dir(Path::new(".").join(dir))
         .into_iter()
@@ -136,6 +179,7 @@ fn children(dir: &str) -> Vec<String> {
         .flatten();
     let mut paths: Vec<String> = entries
         .filter_map(|entry| Some(path::join(dir, entry.file_name().to_str()?)))
+        .filter(|child| Path::new(child).is_dir())
         .collect();
     paths.sort();
     paths

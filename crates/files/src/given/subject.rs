@@ -283,11 +283,11 @@ fn markers_of_unread_folders<'a>(
 ) -> Vec<String> {
     let mut folders = match directories {
         Directories::Copied(host, located_dirs) => host.unloaded_folders(located_dirs),
-        Directories::Archive(archive, _) => archive.unreadable_siblings(),
+        Directories::Archive(archive, _) => archive.unowned_folders(),
         Directories::Local(mounts) => mounts
             .iter()
             .filter(|(dir, mount)| matches!(mount, Mount::Bind(path) if path == dir))
-            .flat_map(|(dir, _)| neighbours::unreadable_siblings(dir))
+            .flat_map(|(dir, _)| neighbours::unowned_folders(dir, &directories.paths()))
             .collect(),
     };
     for folder in unreadable {

@@ -73,11 +73,8 @@ impl Collector {
         // Ignore config provider errors, because the current user may lack access to the provider's files.
         source.local_provider_error = None;
         let mut dirs = Directories::find(&source, &config, None)?.paths();
-        dirs.extend(neighbours::find(
-            &dirs,
-            config.node_id,
-            neighbours::Search::AllDisks,
-        ));
+        let search = neighbours::Search::AllDisks;
+        dirs.extend(neighbours::find(&dirs, config.node_id, search));
         if let Some(dir) = dirs.iter().find(|dir| dir.contains("${")) {
             return Err(
                 Diagnosis::new(format!("the log directory {dir} cannot be resolved"))
@@ -199,7 +196,7 @@ impl<'a> Writer<'a> {
         let directory = |dir: &String| Directory {
             path: dir.clone(),
             identity: directory_identity(dir),
-            unreadable_siblings: neighbours::unreadable_siblings(dir),
+            unowned_folders: neighbours::unowned_folders(dir, dirs),
             ..Directory::default()
         };
         let mut writer = Writer {

@@ -1,4 +1,6 @@
-//! Tests the verdict for copies of a metadata log that an operator has left in a log directory.
+//! Tests the verdict for copies of a metadata log that an operator has left in or around a log directory.
+
+use std::ops::Range;
 
 use serde_json::Value;
 
@@ -21,6 +23,8 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
         "a/b/c/d",
         "lost+found/12",
         "$log/.snapshot",
+        "../$log.bak",
+        "../backup-20261231-node-1/$log",
     ];
     let mut ways = folders
         .map(|to| format!("mkdir -p {to}; cp -r $from/. {to}"))
@@ -48,19 +52,22 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
     ways
 }
 
-/// The diagnoses from each kind of input, after `way` has copied `from` into or next to the log directory of node 1. The first two
-/// use `--data`.
-fn diagnose_copy(folder: &Workdir, from: &str, way: &str) -> [Value; 4] {
+/// The diagnoses after `way` has copied `from` into or around the log directory of node 1. `inputs` selects from `--data` with a folder,
+/// `--data` with a tar archive, `collect` and `-c`.
+fn diagnose_copy(folder: &Workdir, from: &str, way: &str, inputs: Range<usize>) -> Vec<Value> {
     folder.shell(&format!(
-        "from=$PWD/{from} log=__cluster_metadata-0; rm -rf 1.tar.gz kept/past/node-1/data*; cp -r data kept/past/node-1
+        "from=$PWD/{from} log=__cluster_metadata-0; rm -rf 1.tar.gz kept/past/node-1/[_bd]*; cp -r data kept/past/node-1
          (cd kept/past/node-1/data; {way}); tar cf host.tar -C kept/past/node-1 ."
     ));
     let config = "-c kept/past/node-1/server.properties";
     folder.run_ok(&format!("collect {config} -o 1.tar.gz"));
     let [directory, tar] =
         ["kept/past/node-1", "host.tar"].map(|copy| format!("{config} --data 1={copy}"));
-    [directory.as_str(), &tar, "1.tar.gz", config]
-        .map(|node| folder.json(&format!("diagnose {node} 2.tar.gz 3.tar.gz {OPTIONS}")))
+    let diagnose = |node| folder.json(&format!("diagnose {node} 2.tar.gz 3.tar.gz {OPTIONS}"));
+    [&directory, &tar, "1.tar.gz", config][inputs]
+        .iter()
+        .map(diagnose)
+        .collect()
 }
 
 #[test]
@@ -80,7 +87,7 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
     let in_partition = "mkdir orders-0; printf 'version: 0\\ntopic_id: a3JhZnRzaW0tb3JhY2xlMQ' >orders-0/partition.metadata; cp -r $from orders-0/old";
     let harmless = "mkdir -p .snapshot lost+found $log/.snapshot notes/old; echo 1 >notes/old/server.log; ln -s data ../data-link";
     let [nested, healthy] = [in_partition, harmless]
-        .map(|way| diagnose_copy(&folder, "newer/__cluster_metadata-0", way));
+        .map(|way| diagnose_copy(&folder, "newer/__cluster_metadata-0", way, 0..4));
     for (document, healthy) in nested.iter().zip(healthy) {
         assert_contains(
             &document["verdict"]["metadata"].to_string(),
@@ -88,39 +95,47 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
         );
         assert_eq!(healthy["verdict"]["metadata"]["state"], "kept");
     }
-    // Only `--data` gives what lies next to a log directory and is not a log directory itself.
-    for (way, input_count) in [
-        ("cp -r $from/.. ../data2", 4),
-        ("cp -r $from/.. ../data~; : >../data~/meta.properties", 4),
+    let old_dir = "cp -r $from/.. ../data.old; meta=../data.old/meta.properties";
+    let link = "cd ..; mkdir -p disk/1; mv data disk/1; ln -s disk/1/data; cd -P data";
+    let mut ways = vec![
+        (format!("{old_dir}; : >$meta"), 0..4),
+        (format!("{old_dir}; rm $meta"), 0..4),
         (
-            "cp -r $from/.. ../data.old; rm ../data.old/meta.properties",
-            4,
+            format!("{old_dir}; sed -i /^cluster.id/s/=./=0/ $meta"),
+            0..4,
         ),
+        ("ln -s $from ../data-link".into(), 0..1),
         (
-            "cp -r $from/.. ../data.old; sed -i /^cluster.id/s/=./=0/ ../data.old/meta.properties",
-            4,
+            "to=../data-$(seq -s/ 40); mkdir -p $to; cp $from/* $to".into(),
+            0..2,
         ),
-        ("ln -s $from ../data-link", 1),
-        ("to=../data-$(seq -s/ 40); mkdir -p $to; cp $from/* $to", 2),
-        (r"cp -r $from ../data-$(printf '\344')", 2),
-        ("cp -r $from ../data-saved", 2),
-    ] {
-        for document in &diagnose_copy(&folder, "newer/__cluster_metadata-0", way)[..input_count] {
-            assert_ne!(document["verdict"]["metadata"]["state"], "kept", "{way}");
-        }
-    }
-    folder.shell("cd kept/past/node-1; rm -r data-saved; ln -s . data/current");
-    let nodes = "-c kept/past/node-1/server.properties 2.tar.gz 3.tar.gz";
-    let verdict = &folder.json(&format!("diagnose {nodes} {OPTIONS}"))["verdict"];
-    assert!(verdict["metadata"]["state"] == "kept" && verdict["exit_status"] == 0);
-    for way in ways_to_copy(true) {
-        for document in diagnose_copy(&folder, "newer/__cluster_metadata-0", &way) {
-            assert_ne!(document["verdict"]["metadata"]["state"], "kept", "{way}");
-        }
-        for document in diagnose_copy(&folder, "data/__cluster_metadata-0", &way) {
+        (r"cp -r $from ../data-$(printf '\344')".into(), 0..2),
+    ];
+    let mut copies = ways_to_copy(true);
+    copies.extend(
+        ["data2", "backup/data"].map(|to| format!("mkdir -p ../{to}; cp -r $from/../. ../{to}")),
+    );
+    for way in copies {
+        for document in diagnose_copy(&folder, "data/__cluster_metadata-0", &way, 0..4) {
             assert_eq!(document["verdict"]["exit_status"], 0, "{way}: {document}");
             assert_eq!(document["ways_out"], Value::Array(Vec::new()), "{way}");
         }
+        // `--data` refuses a log directory that is a link.
+        ways.extend([(format!("{link}; {way}"), 2..4), (way, 0..4)]);
+    }
+    for (way, inputs) in ways {
+        for document in diagnose_copy(&folder, "newer/__cluster_metadata-0", &way, inputs) {
+            assert_ne!(
+                document["verdict"]["metadata"]["state"].as_str().unwrap(),
+                "kept",
+                "{way}"
+            );
+        }
+    }
+    for way in [link, "ln -s . current"] {
+        let document = &diagnose_copy(&folder, "data", way, 3..4)[0];
+        assert_eq!(document["verdict"]["metadata"]["state"], "kept", "{way}");
+        assert_eq!(document["verdict"]["exit_status"], 0, "{way}");
     }
 }
 

@@ -6,7 +6,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{Incident, list, repo_root};
 use crate::workdir::{PROGRAM, Workdir, assert_contains};
@@ -138,7 +138,7 @@ fn unconfigured_log_directories_and_copies_next_to_a_configured_one_are_collecte
     );
     assert_eq!(
         super::strings_at(&manifest(&incident, 11)["directories"], "path"),
-        ["data-11", "backup", "disk"]
+        ["data-11", "backup", "disk", "old/data-11"]
     );
 }
 
@@ -165,20 +165,14 @@ fn unreadable_files_leave_messages_unchecked() {
         if folder.path().metadata().unwrap().uid() == 0 {
             command.uid(NOBODY_UID);
         }
-        let output = command
-            .args(["collect", "-c", "11.properties", "-o", "-"])
-            .current_dir(folder.path())
-            .output()
-            .unwrap();
+        command.args(["collect", "-c", "11.properties", "-o", "-"]);
+        let output = command.current_dir(folder.path()).output().unwrap();
         incident.shell("chmod -R a+rX .");
         assert!(output.status.success(), "{files}: {output:?}");
         fs::write(folder.join("host-11.tar.gz"), output.stdout).unwrap();
         let verdict = rehearsal_verdict(folder, ARCHIVES);
-        assert_eq!(
-            [&verdict["messages"]["state"], &verdict["exit_status"]],
-            [&json!("unchecked"), &json!(0)],
-            "{files}: {verdict}"
-        );
+        assert_eq!(verdict["messages"]["state"], "unchecked", "{files}");
+        assert_eq!(verdict["exit_status"], 0, "{files}: {verdict}");
         assert!(list(&verdict["messages"]["losses"]).is_empty(), "{files}");
     }
 }
