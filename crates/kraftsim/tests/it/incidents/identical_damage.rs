@@ -14,7 +14,7 @@ const DAMAGE_COMMANDS: [&str; 4] = [
 /// The verdict on the archives of a healthy cluster with two disks per node, after a script has run.
 fn verdict_after(script: &str) -> Value {
     let incident = Incident::new("seed-6004");
-    incident.shell(script);
+    incident.shell(&format!("rm host-*; {script}"));
     let archives = incident.collect(&[1, 2, 3]);
     let line = format!("rehearse --on 4.4.0 --seeds 1 {archives}");
     incident.0.json(&line)["verdict"].take()
