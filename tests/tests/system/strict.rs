@@ -32,16 +32,10 @@ fn each_invariant_detects_an_injected_bug() {
             id,
             release: Release::V4_4_0,
         };
-        assert!(
-            bug.violated_by(&failing_run)
-                .contains(&invariant.to_owned()),
-            "{invariant}, {id}"
-        );
-        assert_eq!(
-            bug.run(profile, seed, None).violations,
-            [],
-            "{invariant}, {id}"
-        );
+        let violated = bug.violated_by(&failing_run);
+        assert!(violated.contains(&invariant.into()), "{invariant}, {id}");
+        let without_bug = bug.run(profile, seed, None);
+        assert_eq!(without_bug.violations, [], "{invariant}, {id}");
     }
 }
 

@@ -2,7 +2,7 @@
 #![cfg(all(feature = "cli", unix))]
 
 use std::fs;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use crate::workdir::{PROGRAM, Workdir};
 
@@ -24,30 +24,19 @@ fn a_terminated_shard_can_be_resumed() {
     assert!(String::from_utf8_lossy(&merge().stderr).contains("unfinished"));
     dir.run_ok(&shard);
     let unsharded = dir.run(&format!("{campaign} --json"));
-    assert_eq!(
-        String::from_utf8(merge().stdout),
-        String::from_utf8(unsharded.stdout)
-    );
+    let [merged, unsharded] = [merge(), unsharded].map(|output| String::from_utf8(output.stdout));
+    assert_eq!(merged, unsharded);
 }
 
 #[test]
 fn the_shards_of_the_slurm_script_can_be_merged() {
     let dir = Workdir::new();
-    for task in ["1", "2"] {
-        let output = Command::new(format!("{CAMPAIGNS}/slurm.sh"))
-            .current_dir(dir.path())
-            .args(["a b", "--profile", "tiny", "--seeds", "1..5"])
-            .envs([
-                ("KRAFTSIM", PROGRAM),
-                ("SLURM_ARRAY_TASK_MAX", "2"),
-                ("SLURM_ARRAY_TASK_ID", task),
-            ])
-            .output();
-        assert!(output.as_ref().unwrap().status.success(), "{output:?}");
-    }
-    let mut merge = dir.command("merge shard-1.json shard-2.json");
-    let merged = merge.current_dir(dir.join("a b")).output().unwrap();
-    assert!(merged.status.success(), "{merged:?}");
+    dir.shell(&format!(
+        "export KRAFTSIM='{PROGRAM}' SLURM_ARRAY_TASK_MAX=2
+         for task in 1 2; do SLURM_ARRAY_TASK_ID=$task '{CAMPAIGNS}/slurm.sh' 'a b' --profile tiny --seeds 1..5; done"
+    ));
+    dir.shell("mv 'a b'/shard-?.json .");
+    dir.run_ok("merge shard-1.json shard-2.json");
 }
 
 #[test]

@@ -1,11 +1,10 @@
 //! Tests user-defined rule sets, which override a release's behaviour, and the bootstrap outcomes that commands report for them.
 
 use std::fs;
-use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::workdir::{PROGRAM, Workdir, list, repo_root};
+use crate::workdir::{Workdir, list, repo_root};
 
 const MY_RULE_SET: &str = "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
 /// Prepares a disk with a legacy bootstrap.checkpoint and a zero checkpoint (the snapshot at offset 0). Only the latter has user alice.
@@ -35,16 +34,14 @@ impl Folder {
     /// Runs a command with `--json`, and returns its exit status and its JSON output, which is null if there is none.
     fn run(&self, line: &str) -> (i32, Value) {
         let arguments = shlex::split(line.trim_start_matches("kraftsim ")).unwrap();
-        let output = Command::new(PROGRAM)
-            .args(arguments)
+        let mut command = self.0.command(&arguments[0]);
+        let output = command
+            .args(&arguments[1..])
             .arg("--json")
-            .current_dir(self.0.path())
             .output()
             .unwrap();
-        (
-            output.status.code().unwrap(),
-            serde_json::from_slice(&output.stdout).unwrap_or_default(),
-        )
+        let document = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        (output.status.code().unwrap(), document)
     }
 
     fn outcome(&self, line: &str) -> Value {
@@ -69,11 +66,8 @@ fn every_way_to_select_a_rule_set_gives_the_same_outcome() {
         "--rule both-files=legacy-file",
         "--on 4.4.0+both_files=LegacyFile",
     ] {
-        assert_eq!(
-            folder.outcome(&format!("run a.scenario {options}")),
-            expected,
-            "{options}"
-        );
+        let outcome = folder.outcome(&format!("run a.scenario {options}"));
+        assert_eq!(outcome, expected, "{options}");
         let (status, _) = folder.run(&format!("run a.scenario --deny-warnings {options}"));
         assert_eq!(status, 1, "{options}");
     }
@@ -163,15 +157,10 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
                 .unwrap();
             let outcome = folder.outcome(&format!("run a.scenario --kafka {release}"));
             let loses_records = outcome["lost"] != json!([]) || outcome["replaced"] != json!([]);
-            assert_eq!(
-                cell["loses_formatted_records"], loses_records,
-                "{state} {release}"
-            );
-            assert_eq!(
-                cell["outcome"] == "exited",
-                outcome["exited"] == json!([1]),
-                "{state} {release}"
-            );
+            let case = format!("{state} {release}");
+            assert_eq!(cell["loses_formatted_records"], loses_records, "{case}");
+            let has_exited = outcome["exited"] == json!([1]);
+            assert_eq!(cell["outcome"] == "exited", has_exited, "{case}");
             lossy_count += usize::from(loses_records);
         }
     }
@@ -187,10 +176,8 @@ fn a_redundant_rule_changes_nothing_and_is_reported() {
             folder.run(&format!("explore --profile full --seeds 1..13 --new-only --no-failures --kafka {base}{rules}")).1
         });
         assert!(plain["events"].as_u64() > Some(1_000));
-        assert_eq!(
-            (&plain["events"], &plain["messages"]),
-            (&custom["events"], &custom["messages"])
-        );
+        assert_eq!(plain["events"], custom["events"]);
+        assert_eq!(plain["messages"], custom["messages"]);
         assert_eq!(custom["rules_not_consulted"], json!([redundant_rule]));
     }
     let rehearse = "rehearse --path simulations/upgrades/to-4.4.path --seeds 1";
@@ -200,16 +187,10 @@ fn a_redundant_rule_changes_nothing_and_is_reported() {
         "exhaust state.scenario --drops 0",
         rehearse,
     ] {
-        let report = folder
-            .run(&format!(
-                "{line} --rule {redundant_rule} --rule legacy_file_deletion=AfterCommit"
-            ))
-            .1;
-        assert_eq!(
-            report["rules_not_consulted"],
-            json!([redundant_rule]),
-            "{line}"
-        );
+        let line =
+            format!("{line} --rule {redundant_rule} --rule legacy_file_deletion=AfterCommit");
+        let unused_rules = &folder.run(&line).1["rules_not_consulted"];
+        assert_eq!(*unused_rules, json!([redundant_rule]), "{line}");
     }
 }
 

@@ -1,6 +1,8 @@
 //! Tests the binary with and without a terminal, and its handling of Ctrl-C and other signals.
 #![cfg(feature = "cli")]
 
+#[cfg(target_os = "linux")]
+use std::io::{Read as _, Write as _};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -11,19 +13,13 @@ const SCENARIO: &str = "../../simulations/tours/01-first-activation.scenario";
 /// Without a terminal, the interactive `kraftsim step` must neither print control codes nor wait for key presses.
 #[test]
 fn step_without_a_terminal_suggests_run() {
-    let output = Command::new(PROGRAM)
-        .args(["step", SCENARIO])
-        .stdin(Stdio::null())
-        .output()
-        .expect("the program runs");
+    let output = Command::new(PROGRAM).args(["step", SCENARIO]).output();
+    let output = output.expect("the program runs");
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{stderr}");
     assert!(output.stdout.is_empty());
-    assert!(
-        stderr.starts_with("error: `kraftsim step` needs a terminal"),
-        "{stderr}"
-    );
-    assert!(stderr.contains("kraftsim run"), "{stderr}");
+    assert_contains(&stderr, "error: `kraftsim step` needs a terminal");
+    assert_contains(&stderr, "kraftsim run");
 }
 
 /// Runs the program in a terminal, sends `key` once `is_ready` accepts the output so far, and returns the exit code and the output.
@@ -33,7 +29,6 @@ fn run_in_terminal(
     is_ready: fn(&str) -> bool,
     key: &[u8],
 ) -> (Option<i32>, String) {
-    use std::io::{Read as _, Write as _};
     let line = format!("stty rows 24 cols 80; exec {PROGRAM} {arguments}");
     // A deadlock must fail the test, and not block all others.
     let mut script = Command::new("timeout")
@@ -82,8 +77,6 @@ fn the_terminal_is_restored_on_exit() {
 #[test]
 #[cfg(target_os = "linux")]
 fn step_exits_when_its_terminal_closes() {
-    use std::io::Read as _;
-    use std::path::Path;
     let line = format!("stty rows 24 cols 80; echo \"[$$]\"; exec {PROGRAM} step {SCENARIO}");
     let mut script = Command::new("script")
         .args(["--quiet", "--command", &line, "/dev/null"])
@@ -100,16 +93,13 @@ fn step_exits_when_its_terminal_closes() {
         output.push_str(&String::from_utf8_lossy(&buffer[..length]));
     }
     let process = output.split(['[', ']']).nth(1).unwrap();
-    let process = Path::new("/proc").join(process);
+    let process = std::path::Path::new("/proc").join(process);
     assert!(process.exists(), "{}", process.display());
     script.kill().unwrap();
     script.wait().unwrap();
     let closed_at = Instant::now();
     while process.exists() {
-        assert!(
-            closed_at.elapsed() < Duration::from_secs(30),
-            "step did not exit"
-        );
+        assert!(closed_at.elapsed().as_secs() < 30, "step did not exit");
         std::thread::sleep(Duration::from_millis(50));
     }
 }
@@ -138,12 +128,8 @@ fn a_killed_explore_resumes_from_its_last_saved_counts() {
     child.wait().unwrap();
     let seed_count = finished_seeds();
     let seeds = format!("1..{}", seed_count + 3);
-    let output = explore(&seeds).output().unwrap();
-    let stdout = String::from_utf8_lossy(&output.stdout);
-    assert!(
-        stdout.contains("tiny, 4.4.0: 2 seeds: "),
-        "{seed_count}: {stdout}"
-    );
+    let stdout = String::from_utf8(explore(&seeds).output().unwrap().stdout).unwrap();
+    assert_contains(&stdout, "tiny, 4.4.0: 2 seeds: ");
     assert_eq!(finished_seeds(), seed_count + 2);
 }
 
@@ -154,12 +140,9 @@ fn ctrl_c_interrupts_a_running_simulation() {
     let text = "controllers 1 2 3\nformat all\nstart all\nrun 15h\nexpect active\n";
     dir.write("long.scenario", text);
     for command in ["sweep", "shrink"] {
-        let mut child = dir
-            .command(&format!("{command} long.scenario"))
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn()
-            .expect("the program runs");
+        let mut program = dir.command(&format!("{command} long.scenario"));
+        program.stdout(Stdio::null()).stderr(Stdio::null());
+        let mut child = program.spawn().expect("the program runs");
         std::thread::sleep(Duration::from_secs(1));
         dir.shell(&format!("kill -INT {}", child.id()));
         let started_at = Instant::now();
@@ -175,13 +158,11 @@ fn ctrl_c_interrupts_a_running_simulation() {
 fn explore_prints_its_summary_under_timeout() {
     for profile in ["chaos3", "upgrade"] {
         let dir = Workdir::new();
-        let output = Command::new("timeout")
-            .args(["2", PROGRAM, "explore", "--kafka", "4.3.1"])
-            .args(["--seeds", "1..100000", "--json", "--profile", profile])
-            .current_dir(dir.path())
-            .output()
-            .expect("`timeout` is installed");
-        let summary: serde_json::Value = serde_json::from_slice(&output.stdout).expect(profile);
+        let options = format!("--kafka 4.3.1 --seeds 1..100000 --json --profile {profile}");
+        dir.shell(&format!(
+            "timeout 2 '{PROGRAM}' explore {options} >out || :"
+        ));
+        let summary: serde_json::Value = serde_json::from_str(&dir.read("out")).expect(profile);
         assert_eq!(summary["interrupted"], true, "{summary}");
     }
 }

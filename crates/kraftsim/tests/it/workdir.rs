@@ -30,11 +30,8 @@ impl Workdir {
 
     pub(crate) fn shell(&self, script: &str) {
         let mut shell = Command::new("sh");
-        let output = shell
-            .args(["-ec", script])
-            .current_dir(self.path())
-            .output()
-            .unwrap();
+        shell.args(["-ec", script]).current_dir(self.path());
+        let output = shell.output().unwrap();
         assert!(output.status.success(), "{script}: {output:?}");
     }
 
