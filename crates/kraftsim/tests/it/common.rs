@@ -6,12 +6,16 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 use tempfile::TempDir;
 
-/// A temporary folder, which is deleted on drop.
-pub(crate) struct Workdir(TempDir);
+/// A temporary folder, which is deleted on drop. It is nested, so that the search around a log directory finds no other test's files.
+pub(crate) struct Workdir(
+    TempDir,
+    #[expect(dead_code, reason = "deleted on drop")] TempDir,
+);
 
 impl Workdir {
     pub(crate) fn new() -> Self {
-        Workdir(TempDir::new().unwrap())
+        let parent = TempDir::new().unwrap();
+        Workdir(TempDir::new_in(&parent).unwrap(), parent)
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -51,8 +55,6 @@ pub(crate) fn list(value: &Value) -> &[Value] {
 
 /// The string value of `key` in each object of a JSON array.
 pub(crate) fn strings_at<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
-    list(value)
-        .iter()
-        .filter_map(|entry| entry[key].as_str())
-        .collect()
+    let entries = list(value).iter();
+    entries.filter_map(|entry| entry[key].as_str()).collect()
 }
