@@ -48,15 +48,16 @@ fn diagnose_both(name: &str, script: &str) -> [Value; 2] {
     incident.shell("for dir in data*; do ls $dir/[a-z]*/*.log || [ -e $dir/.kafka_cleanshutdown ] || [ ! -e $dir/replication-offset-checkpoint ] || touch $dir/.lock; done");
     let mut collect_failed = false;
     for config in configs {
-        // Collect each node in a separate folder, which links only to the node's configured log directories.
+        // Collect each node in a separate folder, which has only the node's configured log directories.
         incident.shell(&format!(
-            r"mkdir host-{config}; for dir in $(sed -nE 's/^(metadata\.)?log\.dirs?=//p' {config} | tr , ' '); do ln -sfn ../${{dir%%/*}} host-{config}/${{dir%%/*}}; done"
+            r"mkdir host; for dir in $(sed -nE 's/^(metadata\.)?log\.dirs?=//p' {config} | tr , ' '); do [ ! -e ${{dir%%/*}} ] || cp -al ${{dir%%/*}} host; done"
         ));
         let file = folder.join(&config).display().to_string();
         let line = format!("collect -c {file} -o ../{config}.tar.gz");
-        let host = folder.join(format!("host-{config}"));
+        let host = folder.join("host");
         let output = incident.0.command(&line).current_dir(host).output();
         collect_failed |= output.unwrap().status.code() == Some(2);
+        incident.shell("rm -r host");
         write!(from_dirs, " -c {file}").unwrap();
         write!(from_archives, " {config}.tar.gz").unwrap();
     }
