@@ -66,17 +66,16 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
         let nearby = surroundings(&dir).into_iter().map(|folder| (folder, false));
         for (candidate, is_parallel) in nearby.chain(parallel_dirs.map(|folder| (folder, true))) {
             let is_sibling = path::parent(&candidate) == parent;
-            let other_name = path::file_name(&candidate);
             // A name such as `data.old` shows where a directory came from, even if its `meta.properties` does not.
-            let is_renamed =
-                is_sibling && other_name.contains(name) && !differ_only_in_number(other_name, name);
+            let is_renamed = is_sibling
+                && is_named_after(&candidate, &dir)
+                && !differ_only_in_number(&candidate, &dir);
             let belongs_to_node = match read_meta_properties(&candidate) {
                 None => is_renamed && children(&candidate).iter().any(|folder| has_log(folder)),
                 Some(other) if is_renamed => has_node_id(&other),
                 Some(other) => {
                     // With a configured `directory.id`, `data-3` next to `data-2` is another server's clone, and a parallel path a backup.
-                    let is_foreign = (is_parallel
-                        || (is_sibling && is_numbered_peer(&candidate, &dir)))
+                    let is_foreign = (is_parallel || is_numbered_peer(&candidate, &dir))
                         && matches_configured(&other, "directory.id");
                     let is_same_cluster = matches_configured(&other, "cluster.id")
                         || (is_sibling && configured_meta.is_empty());
@@ -95,24 +94,49 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
     neighbours
 }
 
-/// The folders around `dir` that may hold its records, but whose owner is unknown: log folders outside any log directory, such as
-/// `orders-0.bak`, and unreadable ones such as a `data.old` of root. `dirs` are all directories of the node, which are read anyway.
-pub(super) fn unowned_folders(dir: &str, dirs: &[String]) -> Vec<String> {
+/// The folders around `dir` that may hold records of `node`, but whose owner is unknown: loose log folders such as `orders-0.bak`,
+/// unreadable folders, and log directories that [`find`] has not taken. `dirs` are all directories of the node, which are read anyway.
+pub(super) fn unowned_folders(dir: &str, dirs: &[String], node: NodeId) -> Vec<String> {
     // A partition folder can be a link to a folder outside the log directory.
     let read_folders = dirs.iter().cloned().chain(children(dir));
     let read_folders: Vec<_> = read_folders.flat_map(fs::canonicalize).collect();
-    let is_unread = |folder: PathBuf| !read_folders.iter().any(|read| folder.starts_with(read));
+    let is_outside = |folder: PathBuf| !read_folders.iter().any(|read| folder.starts_with(read));
+    let is_unread = |folder: &str| fs::canonicalize(folder).is_ok_and(is_outside);
     let holds_records = |entry: DirEntry| may_hold_records(&entry.file_name().to_string_lossy());
     let mut folders = Vec::new();
     for dir in with_link_target(dir) {
-        let may_be_copy = |folder: &String| match fs::read_dir(folder) {
-            Ok(entries) => entries.flatten().any(holds_records),
-            Err(_) => path::file_name(folder).contains(path::file_name(&dir)),
+        let nearby = surroundings(&dir);
+        let is_unlisted_log = |log: &String| {
+            has_log(log) && !is_recovery_backup(log) && !nearby.contains(log) && is_unread(log)
         };
-        folders.extend(surroundings(&dir).into_iter().filter(may_be_copy));
+        let may_be_copy = |folder: &&String| match fs::read_dir(folder) {
+            Ok(entries) => {
+                entries.flatten().any(holds_records)
+                    || (!has_other_owner(folder, &dir, node)
+                        && children(folder).iter().any(is_unlisted_log))
+            }
+            Err(_) => is_named_after(folder, &dir),
+        };
+        folders.extend(nearby.iter().filter(may_be_copy).cloned());
     }
-    folders.retain(|folder| fs::canonicalize(folder).is_ok_and(is_unread));
+    folders.retain(|folder| is_unread(folder));
     folders
+}
+
+/// Whether the name or the `meta.properties` of `folder` shows that it belongs to another server than `node`, which uses `dir`.
+fn has_other_owner(folder: &str, dir: &str, node: NodeId) -> bool {
+    let is_foreign = |other: Properties| {
+        let is_other_cluster = |own: Properties| own.get("cluster.id") != other.get("cluster.id");
+        // A new format changes the cluster id, so a backup can have another one.
+        other.get("node.id") != Some(&node.to_string())
+            || (!is_named_after(folder, dir)
+                && read_meta_properties(dir).is_some_and(is_other_cluster))
+    };
+    is_numbered_peer(folder, dir) || read_meta_properties(folder).is_some_and(is_foreign)
+}
+
+fn is_named_after(folder: &str, dir: &str) -> bool {
+    path::file_name(folder).contains(path::file_name(dir))
 }
 
 fn with_link_target(dir: &str) -> Vec<String> {
@@ -145,15 +169,18 @@ fn is_recovery_backup(folder: &str) -> bool {
 /// Whether `other` is named like another server's directory, as `data-3` is next to `data-2`.
 fn is_numbered_peer(other: &str, dir: &str) -> bool {
     dir.ends_with(char::is_numeric)
-        && differ_only_in_number(path::file_name(other), path::file_name(dir))
+        && path::parent(other) == path::parent(dir)
+        && differ_only_in_number(other, dir)
 }
 
-/// Whether two names are equal except for a number at their ends, as `data`, `data2` and `data-11` are. A date does not count.
+/// Whether two folder names are equal except for a number at their ends, as `data`, `data2` and `data-11` are. `data-1-2` extends `data-1`.
 fn differ_only_in_number(first: &str, second: &str) -> bool {
+    // A longer number is a date.
     const MAX_SUFFIX_LEN: usize = 5;
-    let [first_stem, second_stem] = [first, second]
-        .map(|name| name.trim_end_matches(|ch: char| ch.is_ascii_digit() || "-_".contains(ch)));
-    first_stem == second_stem && first.len().abs_diff(second.len()) <= MAX_SUFFIX_LEN
+    let names = [first, second].map(path::file_name);
+    let stems = names.map(|name| name.trim_end_matches(char::is_numeric));
+    let stems = stems.map(|stem| stem.trim_end_matches(['-', '_']));
+    stems[0] == stems[1] && names[0].len().abs_diff(names[1].len()) <= MAX_SUFFIX_LEN
 }
 
 fn has_log(folder: &str) -> bool {

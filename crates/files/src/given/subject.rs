@@ -99,10 +99,8 @@ impl InputNode {
             add_empty_file(format!("{stem}.index"));
         }
         let summaries = segment_collector.summaries(directories);
-        unloaded_markers.extend(markers_of_unread_folders(
-            directories,
-            summaries.unreadable.keys(),
-        ));
+        let (node, unreadable) = (loaded.config.node_id(), summaries.unreadable.keys());
+        unloaded_markers.extend(markers_of_unread_folders(directories, node, unreadable));
         unloaded_markers.into_iter().for_each(&mut add_empty_file);
         // Create placeholders for misnamed files, so that a recovery procedure can move them on the simulated disk.
         for (folder, offsets) in &summaries.known {
@@ -279,6 +277,7 @@ fn markers_in_entry(directories: &Directories, dir: &str, entry: &Candidate) -> 
 /// The paths of the marker files for segments and snapshots outside the log directories, and for `unreadable` folders that may hold some.
 fn markers_of_unread_folders<'a>(
     directories: &Directories,
+    node: NodeId,
     unreadable: impl Iterator<Item = &'a String>,
 ) -> Vec<String> {
     let mut folders = match directories {
@@ -287,7 +286,7 @@ fn markers_of_unread_folders<'a>(
         Directories::Local(mounts) => mounts
             .iter()
             .filter(|(dir, mount)| matches!(mount, Mount::Bind(path) if path == dir))
-            .flat_map(|(dir, _)| neighbours::unowned_folders(dir, &directories.paths()))
+            .flat_map(|(dir, _)| neighbours::unowned_folders(dir, &directories.paths(), node))
             .collect(),
     };
     for folder in unreadable {

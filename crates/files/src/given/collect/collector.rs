@@ -117,7 +117,7 @@ impl Collector {
         progress: &mut dyn FnMut(usize, usize),
     ) -> io::Result<Report> {
         let activity = Activity::sample(&self.dirs);
-        let mut writer = Writer::new(out, &self.dirs)?;
+        let mut writer = Writer::new(out, &self.dirs, self.node)?;
         let mut seen_folders = vec![BTreeSet::new(); self.dirs.len()];
         let mut scanned_count = 0;
         // If a server may be running, a second round reads the folders that were created or moved during the first.
@@ -192,11 +192,11 @@ fn directory_identity(dir: &str) -> Option<u64> {
 }
 
 impl<'a> Writer<'a> {
-    fn new(out: &'a mut dyn Write, dirs: &[String]) -> io::Result<Self> {
+    fn new(out: &'a mut dyn Write, dirs: &[String], node: NodeId) -> io::Result<Self> {
         let directory = |dir: &String| Directory {
             path: dir.clone(),
             identity: directory_identity(dir),
-            unowned_folders: neighbours::unowned_folders(dir, dirs),
+            unowned_folders: neighbours::unowned_folders(dir, dirs, node),
             ..Directory::default()
         };
         let mut writer = Writer {

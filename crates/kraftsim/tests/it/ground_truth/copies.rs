@@ -80,30 +80,23 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
     history.add("kill all");
     history.restore_all(backup);
     let folder = Archives::collect(&history).folder;
-    folder.shell(&format!(
-        "cp -r kept/past/node-1/data .; cp -r {} newer",
-        newer.arg("kept/past/node-1/data")
-    ));
+    let data = "kept/past/node-1/data";
+    folder.shell(&format!("cp -r {data} .; cp -r {} newer", newer.arg(data)));
+    let verdicts = |way: &str, inputs| {
+        let documents = diagnose_copy(&folder, "newer/__cluster_metadata-0", way, inputs);
+        documents.into_iter().map(|json| json["verdict"].clone())
+    };
     let in_partition = "mkdir orders-0; printf 'version: 0\\ntopic_id: a3JhZnRzaW0tb3JhY2xlMQ' >orders-0/partition.metadata; cp -r $from orders-0/old";
     let harmless = "mkdir -p .snapshot lost+found $log/.snapshot notes/old; echo 1 >notes/old/server.log; ln -s data ../data-link";
-    let [nested, healthy] = [in_partition, harmless]
-        .map(|way| diagnose_copy(&folder, "newer/__cluster_metadata-0", way, 0..4));
-    for (document, healthy) in nested.iter().zip(healthy) {
-        assert_contains(
-            &document["verdict"]["metadata"].to_string(),
-            "unloaded-copy",
-        );
-        assert_eq!(healthy["verdict"]["metadata"]["state"], "kept");
+    for verdict in verdicts(in_partition, 0..4) {
+        assert_contains(&verdict["metadata"].to_string(), "unloaded-copy");
     }
-    let old_dir = "cp -r $from/.. ../data.old; meta=../data.old/meta.properties";
+    let copy_dir =
+        |to| format!("mkdir -p ../{to}; cp -r $from/../. ../{to}; meta=../{to}/meta.properties");
+    let other_cluster = "sed -i /^cluster.id/s/=./=0/ $meta";
     let link = "cd ..; mkdir -p disk/1; mv data disk/1; ln -s disk/1/data; cd -P data";
+    let numbered = "cd ..; mkdir -p d/1; mv data d/1/data-1; ln -s d/1/data-1 data; cd -P data";
     let mut ways = vec![
-        (format!("{old_dir}; : >$meta"), 0..4),
-        (format!("{old_dir}; rm $meta"), 0..4),
-        (
-            format!("{old_dir}; sed -i /^cluster.id/s/=./=0/ $meta"),
-            0..4,
-        ),
         ("ln -s $from ../data-link".into(), 0..1),
         (
             "to=../data-$(seq -s/ 40); mkdir -p $to; cp $from/* $to".into(),
@@ -111,10 +104,15 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
         ),
         (r"cp -r $from ../data-$(printf '\344')".into(), 0..2),
     ];
+    for to in ["data.old", "backup/data"] {
+        let changes = [": >$meta", "rm $meta", other_cluster];
+        ways.extend(changes.map(|change| (format!("{}; {change}", copy_dir(to)), 0..4)));
+    }
+    for to in ["data-1-2025", "data-1_1"] {
+        ways.push((format!("{numbered}; {}", copy_dir(to)), 2..4));
+    }
     let mut copies = ways_to_copy(true);
-    copies.extend(
-        ["data2", "backup/data"].map(|to| format!("mkdir -p ../{to}; cp -r $from/../. ../{to}")),
-    );
+    copies.extend(["data2", "backup/data"].map(copy_dir));
     for way in copies {
         for document in diagnose_copy(&folder, "data/__cluster_metadata-0", &way, 0..4) {
             assert_eq!(document["verdict"]["exit_status"], 0, "{way}: {document}");
@@ -124,18 +122,19 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
         ways.extend([(format!("{link}; {way}"), 2..4), (way, 0..4)]);
     }
     for (way, inputs) in ways {
-        for document in diagnose_copy(&folder, "newer/__cluster_metadata-0", &way, inputs) {
-            assert_ne!(
-                document["verdict"]["metadata"]["state"].as_str().unwrap(),
-                "kept",
-                "{way}"
-            );
+        for verdict in verdicts(&way, inputs) {
+            let state = &verdict["metadata"]["state"];
+            assert!(state == "lost" || state == "unknown", "{way}");
         }
     }
-    for way in [link, "ln -s . current"] {
-        let document = &diagnose_copy(&folder, "data", way, 3..4)[0];
-        assert_eq!(document["verdict"]["metadata"]["state"], "kept", "{way}");
-        assert_eq!(document["verdict"]["exit_status"], 0, "{way}");
+    let other_owners = [other_cluster, "sed -i /^node.id/s/1/7/ $meta"];
+    let others = other_owners.map(|change| format!("{}; {change}", copy_dir("demo/logs")));
+    let local = [link, "ln -s . current", &others[0], &others[1]].map(|way| (way, 3..4));
+    for (way, inputs) in local.into_iter().chain([(harmless, 0..4)]) {
+        for verdict in verdicts(way, inputs) {
+            assert_eq!(verdict["metadata"]["state"], "kept", "{way}");
+            assert_eq!(verdict["exit_status"], 0, "{way}");
+        }
     }
 }
 

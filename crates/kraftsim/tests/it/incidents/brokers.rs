@@ -98,12 +98,12 @@ fn a_broker_renames_a_stray_folder_that_has_subfolders() {
 #[test]
 fn a_longer_copy_of_a_partition_is_never_reported_as_kept() {
     // Every replica is restored to an empty log, and only the copy has the records.
-    let restore = "mkdir -p a/b; cp -r data-1/orders-0 a/b/full; for dir in data-*; do [ -d $dir/orders-0 ] || continue
+    let restore = "mkdir -p a/b/c; cp -r data-1/orders-0 a/b/c/full; for dir in data-*; do [ -d $dir/orders-0 ] || continue
         rm $dir/orders-0/0*; : >$dir/orders-0/00000000000000000000.log; sed -i 's/^orders 0 .*/orders 0 0/' $dir/*-checkpoint
         printf '0\\n1\\n0 0\\n' >$dir/orders-0/leader-epoch-checkpoint; done";
     let is_kept = |way: &str| {
         let incident = cluster_after(&format!(
-            "{restore}; from=$PWD/a/b/full log=orders-0; cd data-1; {way}"
+            "{restore}; from=$PWD/a/b/c/full log=orders-0; cd data-1; {way}"
         ));
         let archives = incident.collect(&[1, 2, 3]);
         let collected = incident.0.json(&format!("diagnose {archives} {OPTIONS}"));
