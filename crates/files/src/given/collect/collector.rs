@@ -367,7 +367,7 @@ mod tests {
                 temp.path().join("meta.properties"),
             );
             std::fs::write(&file, "node.id=1").unwrap();
-            let mut writer = Writer::new(&mut out, &dirs).unwrap();
+            let mut writer = Writer::new(&mut out, &dirs, NodeId(1)).unwrap();
             let files = OpenFiles::in_directory(&dirs[0], &writer.list(0));
             std::fs::write(&file, new_content).unwrap();
             std::fs::remove_file(&file).unwrap();
