@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  */
 final class Watchdog {
     private static final long PERIOD_MS = 250;
-    private static final long CPU_LIMIT_NS = Long.getLong("kraftsim.step.seconds", 5) * 1_000_000_000;
+    private static final long CPU_LIMIT_NS = Long.getLong("kraftsim.step.seconds", 20) * 1_000_000_000;
     private static final int WAITING_PERIODS = 20;
     /** After ten minutes, a step that is neither a loop nor a deadlock is given up without a verdict. */
     private static final int MAX_PERIODS = 2_400;
