@@ -27,7 +27,7 @@ use storage_tool::{FormatPlan, FormatRequest, ValueSource, plan};
 const WORK: &str = "/work";
 
 /// File contents by their path on the in-memory disk.
-type Files = BTreeMap<String, Bytes>;
+pub(crate) type Files = BTreeMap<String, Bytes>;
 
 #[test]
 fn every_formatted_directory_is_the_same_byte_for_byte() {
@@ -246,7 +246,7 @@ impl ValueSource for Replay<'_> {
 }
 
 /// The salts of all SCRAM credentials, in order. A salt that was passed as an argument is never read from this queue.
-fn salts(recorded: &Files) -> VecDeque<Vec<u8>> {
+pub(crate) fn salts(recorded: &Files) -> VecDeque<Vec<u8>> {
     let checkpoints = recorded
         .iter()
         .filter(|(path, _)| path.ends_with(".checkpoint"));
