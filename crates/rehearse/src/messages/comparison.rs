@@ -22,6 +22,8 @@ pub(super) struct Comparison<'a> {
     pub(super) partition: &'a Partition,
     /// The log of its leader; `None` if no leader serves.
     pub(super) leader: Option<Origin>,
+    /// If no leader serves, the logs of the replicas that the controller can elect without an unclean election.
+    pub(super) successors: Vec<Origin>,
     /// The log that each assigned replica has now.
     pub(super) logs: Vec<(NodeId, Origin)>,
     /// Whether the folder of a replica in the ISR was renamed to `-stray`.
@@ -216,9 +218,13 @@ impl Comparison<'_> {
         marker_dependent.map(|(id, _)| id).collect()
     }
 
-    /// The records that would be truncated if a lagging replica had been elected. A real cluster's timing can differ from every seed's.
+    /// The records that would be truncated if a lagging replica were elected: with a timing that differs from every seed's, or
+    /// after the run, because no replica with all committed records can take over an offline partition.
     fn losses_after_another_election(&self) -> Vec<MessageLoss> {
         let partition = self.partition;
+        let losses_under = |origin: Origin| losses(partition, partition.log(origin));
+        let is_behind = |origin: &Origin| losses_under(*origin).iter().any(|loss| loss.certain);
+        let successors = Some(&self.successors).filter(|logs| logs.iter().all(is_behind));
         let candidates = self
             .behind
             .iter()
@@ -226,7 +232,8 @@ impl Comparison<'_> {
         candidates
             .map(|(id, _)| self.input.origin(partition, *id, self.placement))
             .filter(|origin| self.leader.is_some_and(|leader| leader != *origin))
-            .flat_map(|origin| losses(partition, partition.log(origin)))
+            .chain(successors.into_iter().flatten().copied())
+            .flat_map(losses_under)
             .filter(has_copy)
             .map(|loss| MessageLoss {
                 certain: false,
@@ -266,8 +273,9 @@ impl Comparison<'_> {
             return Vec::new();
         };
         let mut result = losses(partition, partition.log(origin));
-        // Without a leader nothing is truncated.
-        if self.leader.is_none() && result.iter().any(has_copy) {
+        // Without a leader nothing is truncated, so the records remain on every disk that was not wiped.
+        let mut holders = result.iter().flat_map(|loss| &loss.held_by);
+        if self.leader.is_none() && holders.any(|id| !self.placement.emptied.contains(id)) {
             return Vec::new();
         }
         // After an unclean shutdown the checkpointed high watermark can be stale, so it does not prove that a missing folder was empty.

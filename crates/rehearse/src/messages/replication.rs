@@ -173,11 +173,16 @@ impl Replication {
                     let leader = record
                         .map(|record| NodeId(record.leader))
                         .filter(|id| serving.contains(id));
+                    // A recovery procedure with a start order elects the leaders itself.
+                    let offline =
+                        record.filter(|_| leader.is_none() && !self.placement.has_start_order);
+                    let successors = offline.into_iter().flat_map(electable);
                     Comparison {
                         input: &self.initial_partitions,
                         placement: &self.placement,
                         partition,
                         leader: leader.map(|id| self.origin(index, id)),
+                        successors: successors.map(|id| self.origin(index, id)).collect(),
                         logs: partition
                             .replicas()
                             .map(|id| (id, self.origin(index, id)))
@@ -196,6 +201,15 @@ impl Replication {
             .retain(|loss| self.reported_losses.insert(loss.clone()));
         messages
     }
+}
+
+/// The ISR and the ELR of a partition, or its last known leader if both are empty.
+fn electable(record: &PartitionRecord) -> impl Iterator<Item = NodeId> {
+    let eligible = record.eligible_leader_replicas.iter().flatten();
+    let mut clean = record.isr.iter().chain(eligible).peekable();
+    let last_known = record.last_known_elr.iter().flatten();
+    let last_known = last_known.take(usize::from(clean.peek().is_none()));
+    clean.chain(last_known).copied().map(NodeId)
 }
 
 fn serving_brokers(run: &Run) -> BTreeSet<NodeId> {

@@ -254,3 +254,31 @@ fn emptied_segments_are_detected_even_with_damaged_checkpoints() {
         }
     }
 }
+
+/// Tries plans that stop some brokers and reformat some, without and with ELR. Starting a broker destroys nothing by itself, so a
+/// plan must report a loss in the same partitions as it does with the starts appended.
+#[test]
+fn a_plan_that_ends_offline_reports_the_loss_that_follows() {
+    let stride = std::env::var_os("KRAFTSIM_LONG").map_or(10, |_| 1);
+    for (name, count) in [("seed-1059", 3), ("seed-1015", 2)] {
+        let incident = Incident::new(name);
+        let steps = |step: &str, set: u32| -> String {
+            let ids = (11..11 + count).filter(|id| set >> (id - 11) & 1 == 1);
+            ids.flat_map(|id| [step.into(), id.to_string()]).collect()
+        };
+        let lossy_partitions = |plan: &str| -> BTreeSet<String> {
+            let losses = message_verdict(&incident, plan)["losses"].take();
+            let names = strings_at(&losses, "partition");
+            names.into_iter().map(str::to_owned).collect()
+        };
+        for sets in (0..1 << (2 * count)).step_by(stride) {
+            let (stopped, wiped) = (sets >> count, sets % (1 << count));
+            let plan = steps(" --stop ", stopped) + &steps(" --reformat ", wiped);
+            let reported = lossy_partitions(&plan);
+            // Each broker has the only replica of some partition.
+            assert_eq!(reported.is_empty(), wiped == 0, "{name}{plan}");
+            let restarted = plan + &steps(" --start ", stopped & !wiped);
+            assert_eq!(reported, lossy_partitions(&restarted), "{name}{restarted}");
+        }
+    }
+}
