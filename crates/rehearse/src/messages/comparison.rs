@@ -22,7 +22,7 @@ pub(super) struct Comparison<'a> {
     pub(super) partition: &'a Partition,
     /// The log of its leader; `None` if no leader serves.
     pub(super) leader: Option<Origin>,
-    /// If no leader serves, the logs of the replicas that the controller can elect without an unclean election.
+    /// The logs of the replicas that the controller can elect cleanly, if no leader serves and the run has wiped one of them.
     pub(super) successors: Vec<Origin>,
     /// The log that each assigned replica has now.
     pub(super) logs: Vec<(NodeId, Origin)>,

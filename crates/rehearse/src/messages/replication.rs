@@ -163,6 +163,10 @@ impl Replication {
         );
         let has_elr =
             image.is_some_and(|image| image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0);
+        let Placement {
+            emptied, brokers, ..
+        } = &self.placement;
+        let is_wiped = |id| emptied.contains(&id) && brokers.contains_key(&id);
         let partitions =
             self.initial_partitions
                 .all
@@ -173,9 +177,9 @@ impl Replication {
                     let leader = record
                         .map(|record| NodeId(record.leader))
                         .filter(|id| serving.contains(id));
-                    // A recovery procedure with a start order elects the leaders itself.
+                    // Replicas that already lack records in the input are in `behind`.
                     let offline =
-                        record.filter(|_| leader.is_none() && !self.placement.has_start_order);
+                        record.filter(|record| leader.is_none() && electable(record).any(is_wiped));
                     let successors = offline.into_iter().flat_map(electable);
                     Comparison {
                         input: &self.initial_partitions,
