@@ -11,7 +11,7 @@ use world::Machine;
 
 use super::comparison::{compare_with_leader, lost_span};
 use super::contents::Lookup;
-use super::{Entity, Inventory, LogStatus};
+use super::{Entity, Folder, Inventory, LogStatus};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
 use crate::facts::requested_levels;
 use crate::leftover::LeftoverRegistration;
@@ -52,8 +52,8 @@ pub(crate) struct Auditor<'a> {
     plan: &'a Plan,
     /// Entities that were reported, or that a step changed on purpose.
     reported_or_changed: BTreeSet<Entity>,
-    /// Nodes whose disks a step replaced.
-    wiped: BTreeSet<NodeId>,
+    /// The folders that a step has wiped, and that their brokers have not yet fetched again.
+    wiped: BTreeSet<&'a Folder>,
     has_compared_logs: bool,
     /// Whether a step since the last comparison has requested eligible leader replicas.
     requests_elr: bool,
@@ -81,7 +81,11 @@ impl<'a> Auditor<'a> {
                 }
             }
             Step::UnregisterBroker(id) => _ = self.reported_or_changed.insert(Entity::Broker(*id)),
-            Step::Reformat(id) => _ = self.wiped.insert(*id),
+            Step::Reformat(id) => {
+                let is_on_node = |folder: &&Folder| self.plan.renumbered(folder.node) == *id;
+                let folders = self.inventory.folders.iter();
+                self.wiped.extend(folders.filter(is_on_node));
+            }
             _ => {}
         }
     }
@@ -111,16 +115,17 @@ impl<'a> Auditor<'a> {
         let entities = self.inventory.expected.iter();
         let entities = entities.filter_map(|(entity, expected)| lookup.missing(entity, expected));
         let (all_folders, world) = (&self.inventory.folders, run.world());
-        let folders = all_folders.iter().filter(|folder| {
-            let id = self.plan.renumbered(folder.node);
-            let machine = world.machine(id).filter(|_| !self.wiped.contains(&id));
-            !folder.is_kept(image, machine, world)
-                && !folder.has_copy(all_folders, |other| {
-                    let id = self.plan.renumbered(other.node);
-                    !self.wiped.contains(&id) && other.is_kept(image, world.machine(id), world)
-                })
-        });
-        let missing = entities.chain(folders.map(super::Folder::entity));
+        let broker = |folder: &Folder| self.plan.renumbered(folder.node);
+        self.wiped
+            .retain(|folder| !folder.has_caught_up(broker(folder), image));
+        let is_kept = |folder: &Folder| {
+            let machine = world.machine(broker(folder));
+            let machine = machine.filter(|_| !self.wiped.contains(folder));
+            folder.is_kept(image, machine, world)
+        };
+        let is_copy = |other: &Folder| !self.wiped.contains(other) && is_kept(other);
+        let is_lost = |folder: &&Folder| !is_kept(folder) && !folder.has_copy(all_folders, is_copy);
+        let missing = entities.chain(all_folders.iter().filter(is_lost).map(Folder::entity));
         let enables_elr = std::mem::take(&mut self.requests_elr)
             && image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0;
         // With ELR, Kafka sets a cluster-wide `min.insync.replicas` if there is none, and removes those of single brokers.

@@ -4,6 +4,7 @@ use config::ProcessRole;
 use disk::{Disk, EntryKind, path};
 use image::MetadataImage;
 use raft_log::partition_metadata;
+use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 use world::{Machine, World, is_metadata_log, unloaded_copies};
 
@@ -14,7 +15,7 @@ use super::stored_log::StoredLog;
 use crate::messages::{CopySummaries, Partitions, owner_of};
 use crate::plan::PlannedNode;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Folder {
     pub(super) node: NodeId,
     pub(super) dir: String,
@@ -125,11 +126,7 @@ impl Folder {
         machine: Option<&Machine>,
         world: &World,
     ) -> bool {
-        let topic = match self.topic_id {
-            Some(id) => image.topics().by_id(id),
-            None => image.topics().by_name(&self.topic),
-        };
-        let Some(partition) = topic.and_then(|topic| topic.partition(self.partition)) else {
+        let Some(partition) = self.record_in(image) else {
             return false;
         };
         let Some(server) = machine.map(|machine| machine.config().server()) else {
@@ -153,6 +150,20 @@ impl Folder {
                 .iter()
                 .any(|id| *id != server.node_id.0 && is_broker(id))
         }
+    }
+
+    /// Whether `broker` is in sync with another replica. The last in-sync replica stays in the ISR even with an empty disk.
+    pub(super) fn has_caught_up(&self, broker: NodeId, image: &MetadataImage) -> bool {
+        self.record_in(image)
+            .is_some_and(|partition| partition.isr.len() > 1 && partition.isr.contains(&broker.0))
+    }
+
+    fn record_in<'a>(&self, image: &'a MetadataImage) -> Option<&'a PartitionRecord> {
+        let topic = match self.topic_id {
+            Some(id) => image.topics().by_id(id),
+            None => image.topics().by_name(&self.topic),
+        };
+        topic?.partition(self.partition)
     }
 
     pub(super) fn key(&self) -> (Option<Uuid>, i32) {

@@ -282,3 +282,21 @@ fn a_plan_that_ends_offline_reports_the_loss_that_follows() {
         }
     }
 }
+
+/// A reformatted broker fetches its replicas again, so later steps can rely on them. Only the topic `logs` is not replicated.
+#[test]
+fn a_rolling_reformat_loses_only_unreplicated_partitions() {
+    let incident = Incident::new("seed-1015");
+    for (first, second) in [(11, 12), (12, 11)] {
+        for stops in ["--stop 11", "--stop 12", "--stop 12 --stop 11"] {
+            let plan = format!("--reformat {first} --reformat {second} {stops}");
+            let verdict = &incident.json(&format!("rehearse {OPTIONS_4_4} {plan}"))["verdict"];
+            let folders = BTreeSet::from_iter(strings_at(&verdict["missing"], "name"));
+            let expected = ["logs-0 of node 11", "logs-1 of node 12"];
+            assert_eq!(folders, expected.into(), "{plan}");
+            let losses = &verdict["messages"]["losses"];
+            let partitions = BTreeSet::from_iter(strings_at(losses, "partition"));
+            assert_eq!(partitions, ["logs-0", "logs-1"].into(), "{plan}");
+        }
+    }
+}
