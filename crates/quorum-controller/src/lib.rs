@@ -102,4 +102,4 @@ pub use rng::{ControllerRng, IdSource};
 pub use topic_config::is_valid_config;
 
 #[doc(hidden)]
-pub use crate::compat::{Ids, Shape};
+pub use crate::compat::{ActivationRefusal, BootstrapRefusal, CountedFault, Ids, Shape};

@@ -3,9 +3,27 @@
 pub use crate::CorruptionKind as Flaw;
 use crate::FileKind;
 use crate::batch::BatchRange;
+use crate::file::TempFileCleanup;
 use crate::log::MetadataLog;
 use determinism::deprecated_aliases;
 use std::ops::Range;
+
+/// The earlier form of [`TempFileCleanup`]. It is an enum of its own, because variants cannot be imported through an alias.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Leftover {
+    Stays,
+    Removed,
+}
+
+impl From<Leftover> for TempFileCleanup {
+    fn from(leftover: Leftover) -> Self {
+        match leftover {
+            Leftover::Stays => TempFileCleanup::Keep,
+            Leftover::Removed => TempFileCleanup::Remove,
+        }
+    }
+}
+
 #[doc(hidden)]
 impl BatchRange {
     deprecated_aliases! {

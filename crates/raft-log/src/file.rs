@@ -4,6 +4,8 @@ use bytes::Bytes;
 use disk::{Disk, DiskError};
 
 use crate::Corrupt;
+#[doc(hidden)]
+pub use crate::compat::Leftover;
 
 /// Whether an optional safety step, such as a sync, is performed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,9 +85,9 @@ pub fn replace(
     disk: &mut dyn Disk,
     path: &str,
     content: &Bytes,
-    cleanup: TempFileCleanup,
+    cleanup: impl Into<TempFileCleanup>,
 ) -> Result<(), DiskError> {
-    replace_with_optional_sync(disk, path, content, cleanup, Step::PERFORMED)
+    replace_with_optional_sync(disk, path, content, cleanup.into(), Step::PERFORMED)
 }
 
 /// Like [`replace`], but can skip the sync of the new file, which may then be empty after a power loss (KAFKA-16541).
