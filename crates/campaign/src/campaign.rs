@@ -5,11 +5,11 @@ use std::sync::Arc;
 use engine::judge::{AcceptedBugs, Judgement, Policy, Status};
 use engine::playback::{Options, attempt};
 use engine::run::BugOverrides;
-use rehearse::upgrade::Scope;
 use releases::{ActiveRule, Release};
 use search::Failure;
 use search::explore::{CoverageEvent, Exploration, SeedOutcome};
-use search::upgrade::{Checker, Generator};
+use upgrade::profile::Scope;
+use upgrade::{Checker, Generator};
 
 use crate::profile_paths::ProfilePaths;
 use crate::result::{CoveragePoint, Replay, SeedResult, ViolationRecord, to_strings};
@@ -152,7 +152,7 @@ impl Campaign {
     pub fn from_upgrade_generator(
         generator: Generator,
         bug_overrides: BugOverrides,
-    ) -> Result<Self, search::upgrade::Error> {
+    ) -> Result<Self, upgrade::Error> {
         let releases: BTreeSet<Release> = generator
             .pairs()?
             .into_iter()

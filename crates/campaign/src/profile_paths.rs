@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use engine::judge::{AcceptedBugs, Status};
 use engine::run::BugOverrides;
 use invariants::Skip;
-use rehearse::upgrade::{BrokerPath, JudgedOutcome, Outcome, Path, Scope, Topology, run_with};
 use releases::Release;
-use search::upgrade::Checker;
+use upgrade::Checker;
+use upgrade::profile::{BrokerPath, JudgedOutcome, Outcome, Path, Scope, Topology, run_with};
 
 use crate::result::{
     CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, Transition,

@@ -4,12 +4,12 @@ use std::fmt;
 
 use invariants::{Breach, Violation};
 use node::ExitReason;
-use rehearse::upgrade::{Outcome, OutcomeKind};
 use scenario::Scenario;
 use search::Failure;
 use search::explore::CoverageEvent;
-use search::upgrade::{self, Stage};
 use serde::{Deserialize, Serialize};
+use upgrade::Stage;
+use upgrade::profile::{Outcome, OutcomeKind};
 
 /// The result of one seed of any profile.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,6 +1,6 @@
-use rehearse::upgrade::Scope;
 use releases::Release;
 use search::explore::{BugOverrides, Exploration, Profile};
+use upgrade::profile::Scope;
 
 use crate::{Campaign, CoveragePoint, Overlap, SeedResult, Summary};
 

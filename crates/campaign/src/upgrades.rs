@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use engine::judge::{AcceptedBugs, Status};
 use engine::run::BugOverrides;
 use releases::Release;
-use search::upgrade::{Checker, Generator, Outcome, Verdict};
+use upgrade::{Checker, Generator, Outcome, Verdict};
 
 use crate::result::{
     CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, to_strings,

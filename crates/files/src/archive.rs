@@ -175,7 +175,7 @@ pub fn open(
 }
 
 /// Whether the name of the first member begins with `prefix`. `None` if the file is not an archive.
-pub(crate) fn first_member_starts_with(path: &Path, prefix: &str) -> Option<bool> {
+pub fn first_member_starts_with(path: &Path, prefix: &str) -> Option<bool> {
     let file = regular::open(path).ok()?.file;
     let head = read_head(&file).ok()?;
     let input = decompress(detect_compression(&head)?, head.as_slice().chain(file));
@@ -185,7 +185,7 @@ pub(crate) fn first_member_starts_with(path: &Path, prefix: &str) -> Option<bool
 }
 
 /// Calls `read(name, size, content)` for each wanted member of a previously read archive. Stops and returns `None` at the first error.
-pub(crate) fn stream_members(
+pub fn stream_members(
     path: &Path,
     is_wanted: impl Fn(&str) -> bool,
     mut read: impl FnMut(&str, u64, &mut dyn Read),

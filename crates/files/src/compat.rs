@@ -3,12 +3,6 @@
 pub use crate::archive::{
     Compression as Packing, detect_compression as packing, strip_subdir as inside,
 };
-pub use crate::config_file::{
-    config_for_any_release as config_for_any, read_referenced_file as read_named,
-};
-pub use crate::given::node_files::NodeFile as StandingFile;
-pub use crate::given::{DataLocation as Gathered, node_files as standing};
-pub use crate::given::{InputNode as Subject, Timestamp as Moment, UncheckedInput as NotChecked};
 use crate::inspect::InspectReport;
 pub use crate::inspect::diff::are_complete as is_whole;
 pub use crate::inspect::document::{
@@ -28,7 +22,6 @@ pub use crate::recorded::{
     ExpectedType as Expected, replayable_records as given, resolve_placeholders as filled_in,
 };
 pub use crate::scenarios::find_one as one;
-pub use crate::system_draws::SystemEntropy as SystemDraws;
 use determinism::deprecated_aliases;
 use terminal::Diagnosis;
 
@@ -52,13 +45,6 @@ pub const MOST_COVERAGE_BYTES: u64 = limits::MAX_COVERAGE_BYTES;
 pub const MOST_DIFFERENCES: usize = limits::MAX_DIFFERENCES;
 #[deprecated = "use `MAX_FAILURES_KEPT`"]
 pub const MOST_FAILURES_KEPT: usize = limits::MAX_FAILURES_KEPT;
-
-#[doc(hidden)]
-impl crate::given::Setting {
-    deprecated_aliases! {
-        place => location(&self) -> String;
-    }
-}
 
 #[doc(hidden)]
 impl InspectReport {

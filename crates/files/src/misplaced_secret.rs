@@ -32,7 +32,7 @@ fn ends_in_misspelt_key(text: &str) -> bool {
 }
 
 /// Whether an environment variable may hold a secret. True for any non-`KAFKA_` variable, which could be interpolated into a password.
-pub(crate) fn may_hold_secret(variable: &str) -> bool {
+pub fn may_hold_secret(variable: &str) -> bool {
     let name = variable
         .strip_prefix("KAFKA_CFG_")
         .or(variable.strip_prefix("KAFKA_"));
@@ -40,7 +40,7 @@ pub(crate) fn may_hold_secret(variable: &str) -> bool {
 }
 
 /// Masks any text after a secret key in `name`. If the user forgot the `=`, that text is the secret.
-pub(crate) fn masked_name(name: &str) -> String {
+pub fn masked_name(name: &str) -> String {
     let Some((key, rest)) = end_of_secret_key(name).map(|end| name.split_at(end)) else {
         return name.to_owned();
     };
@@ -81,7 +81,7 @@ pub(crate) fn has_joined_line(key: &str, value: &str) -> bool {
 }
 
 /// Rejects a value that was accidentally joined with a line that sets a secret, because error messages would print the secret.
-pub(crate) fn check_joined_lines<'a>(
+pub fn check_joined_lines<'a>(
     mut lines: impl Iterator<Item = (&'a str, &'a str)>,
 ) -> Result<(), Diagnosis> {
     // A Docker image's cluster id variable is not a property, but errors print it too.
@@ -95,6 +95,7 @@ pub(crate) fn check_joined_lines<'a>(
     }
 }
 
-pub(crate) fn has_secret_key<'a>(mut names: impl Iterator<Item = &'a str>) -> bool {
+/// Whether one of the names contains the key of a secret.
+pub fn has_secret_key<'a>(mut names: impl Iterator<Item = &'a str>) -> bool {
     names.any(|name| end_of_secret_key(name).is_some())
 }

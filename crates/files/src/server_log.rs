@@ -45,7 +45,7 @@ pub(crate) fn is_server_log(content: &[u8]) -> bool {
 }
 
 /// Fails if the file is a server's application log. The error quotes no line, because logs can contain secrets.
-pub(crate) fn reject_if_server_log(path: &Path) -> Result<(), Diagnosis> {
+pub fn reject_if_server_log(path: &Path) -> Result<(), Diagnosis> {
     let Ok(RegularFile { mut file, metadata }) = regular::open(path) else {
         return Ok(());
     };

@@ -13,7 +13,7 @@ pub fn read(path: &Path, max_bytes: u64) -> Result<String, String> {
 }
 
 /// Whether the bytes begin with the byte order mark of UTF-16.
-pub(crate) fn is_utf_16(bytes: &[u8]) -> bool {
+pub fn is_utf_16(bytes: &[u8]) -> bool {
     matches!(bytes, [0xff, 0xfe, ..] | [0xfe, 0xff, ..])
 }
 
@@ -36,7 +36,8 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<String, String> {
     Ok(text.trim_start_matches(BYTE_ORDER_MARK).to_owned())
 }
 
-pub(crate) fn decode_lossy(bytes: &[u8]) -> String {
+/// Decodes text that may be damaged, and replaces the invalid bytes.
+pub fn decode_lossy(bytes: &[u8]) -> String {
     decode(bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into_owned())
 }
 

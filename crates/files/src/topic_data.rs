@@ -7,7 +7,7 @@ pub(crate) use world::unloaded_copies::is_partition_name;
 
 /// Whether kraftsim does not model how a broker handles this top-level entry of a log directory: either a `-future` folder (an
 /// unfinished move between log directories), or a non-directory that has the name of a partition folder.
-pub(crate) fn is_unmodelled_entry(entry: &Candidate) -> bool {
+pub fn is_unmodelled_entry(entry: &Candidate) -> bool {
     path::parent(entry.path).is_empty()
         && is_partition_name(entry.path)
         && (entry.kind != EntryKind::Directory || entry.path.ends_with("-future"))
@@ -22,7 +22,7 @@ pub(crate) fn is_topic_file(file: &str) -> bool {
 }
 
 /// Whether `name` is one of the file names that a broker uses in a partition folder.
-pub(crate) fn is_partition_file_name(name: &str) -> bool {
+pub fn is_partition_file_name(name: &str) -> bool {
     use FileKind::{Index, LeaderEpochs, PartitionMetadata, Producers, Segment};
     matches!(
         FileKind::from_name(name),

@@ -68,9 +68,8 @@ pub use {
 pub use {
     ::cli::{cli, command, log_args, output_args, release_args, trace_args},
     ::drive::schedule as drive,
-    files::{
-        archive, config_file, given, inspect, json, limits, new_folder, recorded, system_draws,
-    },
+    files::{archive, inspect, json, limits, new_folder, recorded},
+    node_input::{config_file, given, system_draws},
     terminal::{console, diagnosis, exit, guard},
 };
 #[cfg(feature = "jars")]

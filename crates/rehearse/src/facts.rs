@@ -62,7 +62,7 @@ impl QuorumFacts {
     }
 
     /// Describes the first finalized level that a release does not support, and that therefore prevents a switch to it.
-    pub(crate) fn unsupported_by(&self, rules: &Rules) -> Option<String> {
+    pub fn unsupported_by(&self, rules: &Rules) -> Option<String> {
         let finalized = self.metadata_version.map(|level| (METADATA_VERSION, level));
         let others = self.features.iter();
         let others = others.map(|(name, level)| (name.as_str(), *level));
@@ -91,7 +91,8 @@ pub(super) fn unsupported(name: &str, level: i16, rules: &Rules) -> Option<Strin
     ))
 }
 
-pub(super) fn supported_range(name: &str, rules: &Rules) -> Option<VersionRange> {
+/// The stable levels of a feature that a release supports; `None` if it does not know the feature.
+pub fn supported_range(name: &str, rules: &Rules) -> Option<VersionRange> {
     let features = rules.features;
     let mut all = features
         .supported_features(UnstableFeatureVersions::Disabled)

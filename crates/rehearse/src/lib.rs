@@ -1,6 +1,6 @@
 //! Simulates starts, restarts and upgrades on copies of real Kafka directories. A node or file is "given" if it is part of that input.
 //!
-//! Reading order: [`load`] (reads a directory into memory), [`Plan`] and its [`Step`]s (what to rehearse), [`rehearse`] (runs a plan with
+//! Reading order: [`Plan`] and its [`Step`]s (what to rehearse), [`rehearse`] (runs a plan with
 //! one seed), [`Rehearsal`] (the result), [`Inventory`] (the given data), [`Loss`], [`Audit`] and [`Messages`] (lost data),
 //! [`QuorumFacts`] (voters and finalized features).
 
@@ -33,12 +33,11 @@ mod step_audit;
 mod text;
 mod tools;
 mod trial;
-pub mod upgrade;
 pub mod verdict;
 
 pub use broker_outcome::{Availability, BrokerOutcome, OldBroker, PartitionList};
 pub use crash::crash_points;
-pub use facts::{QuorumFacts, level_name};
+pub use facts::{QuorumFacts, level_name, supported_range};
 pub use inventory::{
     Audit, DamageKind, Entity, FileDamage, Inventory, Skew, catch_up, entity_list,
 };
@@ -55,12 +54,11 @@ pub use plan::{
     StartEvent, StartOrder, Step,
 };
 pub use raft_log::SegmentOffsets;
-pub(crate) use run::rehearse_in;
-pub use run::{first_leader, rehearse, rehearse_against};
+pub use run::{first_leader, rehearse, rehearse_against, rehearse_in};
 pub use run_results::{RunGroup, RunKey, RunResults};
+pub use step_audit::StepAudit;
 pub use text::{describe_releases, join_ids};
 pub use tools::ToolOutput;
-pub use world::{EntryFilter, LoadedNode, ScannedDirectory, load};
 
 #[doc(hidden)]
 pub use crate::compat::root::{Beat, Ending, Exchange, LookBack, on};

@@ -189,7 +189,8 @@ impl PhaseOutcome {
 }
 
 impl NodeOutcome {
-    pub(crate) fn is_down(&self) -> bool {
+    /// Whether the process has exited or hangs.
+    pub fn is_down(&self) -> bool {
         self.refusal.is_some() || self.hangs.is_some()
     }
 

@@ -191,7 +191,8 @@ impl Step {
 }
 
 impl NodeChanges {
-    pub(crate) fn for_release(ids: &[NodeId], release: Release) -> Self {
+    /// Gives all `ids` the same release, and keeps their configurations.
+    pub fn for_release(ids: &[NodeId], release: Release) -> Self {
         NodeChanges {
             releases: ids.iter().map(|id| (*id, release)).collect(),
             configs: BTreeMap::new(),

@@ -12,7 +12,7 @@ use records::NodeId;
 use scenario::action::{ClientAction, DiskPoint, NodeSelector, Nodes, ProcessAction};
 use scenario::condition::Fact;
 use scenario::{Command, Spanned};
-use search::cluster::{Cluster, Faults, Supervision};
+use workload::{Cluster, Faults, Supervision};
 use world::{Machine, STOP_TIMEOUT, World};
 
 use super::broker_outcome::BrokerMonitor;

@@ -6,7 +6,7 @@ use engine::observer::{EventData, JournalEvent};
 use node::NodeView;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, Uuid};
-use search::cluster::{Cluster, SCRIPTED_BROKERS};
+use workload::{Cluster, SCRIPTED_BROKERS};
 use world::{DownReason, Machine, SimDisk, World};
 
 use super::diagnose::findings;
@@ -34,7 +34,7 @@ pub fn rehearse_against(plan: &Plan, inventory: &Inventory) -> Rehearsal {
 }
 
 /// Runs the plan's steps in a cluster that the caller prepared. The plan's nodes are ignored.
-pub(crate) fn rehearse_in(cluster: Cluster, plan: &Plan, audit: Option<StepAudit>) -> Rehearsal {
+pub fn rehearse_in(cluster: Cluster, plan: &Plan, audit: Option<StepAudit>) -> Rehearsal {
     let mut runner = PlanRunner::with_cluster(plan, cluster);
     if audit.is_some() {
         runner.abandoned_brokers.extend(SCRIPTED_BROKERS);

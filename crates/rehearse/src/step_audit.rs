@@ -4,7 +4,7 @@ use determinism::{Rng, Time};
 use quorum_controller::request::Execution;
 use scenario::Spanned;
 use scenario::action::{ClientAction, UpgradeType};
-use search::cluster::Cluster;
+use workload::Cluster;
 
 use super::plan::Step;
 
@@ -12,14 +12,16 @@ const REQUESTS_PER_STEP: u64 = 12;
 /// The time for every follower to fetch and load the last change.
 const SETTLE_TIME: Time = Time::from_millis(600);
 
+/// The metadata changes and checks around the steps of one run.
 #[derive(Clone, Debug)]
-pub(crate) struct StepAudit {
+pub struct StepAudit {
     /// Generates the metadata changes. `None` if the upgrade path has broker processes, which change the metadata themselves.
     request_rng: Option<Rng>,
 }
 
 impl StepAudit {
-    pub(crate) fn new(seed: u64, has_brokers: bool) -> Self {
+    /// The audit of the run with `seed`.
+    pub fn new(seed: u64, has_brokers: bool) -> Self {
         let request_rng = (!has_brokers).then(|| Rng::from_seed(seed).fork("audit"));
         StepAudit { request_rng }
     }

@@ -1,22 +1,18 @@
 //! Names from earlier kraftsim releases, kept as aliases so that existing callers compile. `old => new` forwards a method.
 
-use crate::cluster::{Cluster, ClusterShape, Director, Faults, Supervision};
 use crate::explore::{Comparison, Exploration, SeedOutcome, Situation};
 use crate::explore::{CoverageEvent, ImpossibleSelection, Recipe, RecipeError, Selection};
 use crate::{Failure, Sweep, SweepPoint, SweepRun};
-use determinism::{Rng, Time, deprecated_aliases};
+use determinism::deprecated_aliases;
 use engine::playback::{InputFiles, Options, ScenarioOutcome};
-use engine::run::{BugOverrides, Run};
+use engine::run::BugOverrides;
 use invariants::known_failures::KnownFailure;
 use releases::{ActiveRule, Release};
-use scenario::action::Declaration;
-use scenario::{Command, Scenario};
-use std::collections::{BTreeMap, BTreeSet};
+use scenario::Scenario;
+use std::collections::BTreeSet;
 
 pub use engine::run::BugOverrides as Quirks;
-use records::NodeId;
 
-pub use crate::cluster::FaultTiming as Strikes;
 pub use crate::exhaust::{
     ExhaustiveSearch as Exhaustion, SearchResult as Searched, StartError as NoStart,
 };
@@ -47,48 +43,6 @@ impl Exploration {
                 rerun(&on_baseline, schedule)
             }),
         )
-    }
-}
-
-#[doc(hidden)]
-impl Director {
-    deprecated_aliases! {
-        hold => disable_restart(&mut self, id: NodeId);
-        next_runs => set_next_release(&mut self, id: NodeId, release: Release);
-        faults_done => fault_count(&self) -> u64;
-    }
-
-    pub fn let_go(&mut self, at: Time, id: NodeId) {
-        self.allow_restart(at, id);
-    }
-
-    pub fn begin_strikes(&mut self, faults: Faults) {
-        self.begin_post_election_faults(faults);
-    }
-}
-
-#[doc(hidden)]
-impl Cluster {
-    deprecated_aliases! {
-        over => from_run(run: Run, preamble: Vec<Command>, releases: BTreeMap<NodeId, Release>, supervision: Supervision) -> Self;
-        note => record_declaration(&mut self, declaration: Declaration);
-        hold_down => crash_without_restart(&mut self, id: NodeId);
-    }
-}
-
-#[doc(hidden)]
-impl Faults {
-    deprecated_aliases! {
-        of_leaders => isolating_leaders(rng: Rng) -> Self;
-    }
-}
-
-#[doc(hidden)]
-impl ClusterShape {
-    deprecated_aliases! {
-        with_small_checkpoints => with_small_snapshots(self) -> Self;
-        audited => with_strict_checks_and_snapshots(self) -> Self;
-        with_quirks => with_bug_overrides(self, bugs: BugOverrides) -> Self;
     }
 }
 

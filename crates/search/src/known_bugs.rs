@@ -118,10 +118,8 @@ pub fn known_bugs(
     entry.map(|(_, bugs)| bugs).unwrap_or_default()
 }
 
-pub(crate) fn evidence<'a>(
-    violations: impl IntoIterator<Item = &'a Violation>,
-    events: u64,
-) -> Evidence {
+/// What the violations of a run with this number of events show.
+pub fn evidence<'a>(violations: impl IntoIterator<Item = &'a Violation>, events: u64) -> Evidence {
     Evidence {
         failures: violations
             .into_iter()

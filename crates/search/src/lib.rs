@@ -25,8 +25,6 @@
 
 mod attribution;
 mod cause;
-#[doc(hidden)]
-pub mod cluster;
 mod compat;
 #[cfg(test)]
 mod evidence_tests;
@@ -46,7 +44,6 @@ mod sweep;
 #[cfg(test)]
 mod tests;
 mod timeouts;
-pub mod upgrade;
 
 pub use attribution::{
     Evidence, Rerunnable, attribute, bugs_that_exit_first, causes, is_independent_of_mutants,
@@ -55,7 +52,9 @@ pub use cause::cause_of_violation;
 pub use engine::playback::InputFiles;
 pub use expectation::{ShrunkExpectation, shrink_expectation};
 pub use failure::Failure;
-pub use known_bugs::{causes_of_violation, known_bugs, known_causes, named_causes, triage};
+pub use known_bugs::{
+    causes_of_violation, evidence, known_bugs, known_causes, named_causes, triage,
+};
 pub use metadata_delta_bugs::METADATA_DELTA_BUGS;
 pub use shrink::{
     DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, find_sequentially, shrink, shrink_violation,

@@ -20,8 +20,8 @@
 // The old names of enums are hidden re-exports, not type aliases in `compat`, because an alias would not allow `use Enum::Variant`.
 mod compat;
 
-pub use ::rehearse::upgrade;
 pub use ::search::explore;
+pub use ::upgrade::profile as upgrade;
 pub use ::world::{
     ADMINISTRATOR, AdminRequest, AdminResponse, Direction, DiskFault, DiskState, DnsResult,
     DownReason, FaultEffect, FileView, LinkState, Machine, MessageFault, MessageRule, NamePattern,
@@ -30,7 +30,6 @@ pub use ::world::{
 pub use compat::FileSight;
 pub use drive;
 pub use engine::describe;
-pub use search;
 #[doc(hidden)]
 pub use world::{
     AdministratorAnswer, DnsResult as Resolved, DownReason as Down, MessageFault as MessageFate,
@@ -125,6 +124,41 @@ pub mod observer {
     pub use node::{Callback as Heard, Listener as Hearer};
 }
 
+/// Random runs, shrinking, sweeps, upgrade paths, and the attribution of failures to known bugs.
+pub mod search {
+    pub use ::search::{
+        DEFAULT_EVENT_BUDGET, Evidence, Failure, FindFirst, InputFiles, METADATA_DELTA_BUGS,
+        Rerunnable, ShrunkExpectation, ShrunkScenario, Signature, Sweep, SweepOutcome, SweepPoint,
+        SweepRun, attribute, bugs_that_exit_first, cause_of_violation, causes, causes_of_violation,
+        exhaust, explore, find_sequentially, is_independent_of_mutants, known_bugs, known_causes,
+        named_causes, shrink, shrink_expectation, shrink_violation, triage,
+    };
+    #[doc(hidden)]
+    pub use ::search::{
+        EFFORT, FirstOf, Given, Repeatable, ScenarioInputs, Shrunk, Subject, SweepEnding,
+        SweepTrial, one_by_one, shrink_until,
+    };
+
+    /// Drives a simulated cluster, and records its actions as a scenario.
+    #[doc(hidden)]
+    pub mod cluster {
+        pub use workload::{
+            Cluster, ClusterShape, FAULT_ALIASES, FIRST_BROKER, FaultContract, FaultPlan,
+            FaultTiming, Faults, SCRIPTED_BROKERS, Strikes, Supervision, UnknownFault,
+            stored_fault,
+        };
+    }
+
+    /// Generates, runs, checks and shrinks upgrade paths.
+    pub mod upgrade {
+        pub use ::upgrade::{
+            Brokers, Checker, Error, Fault, FeatureLevel, Generator, Hazard, History,
+            InjectedFault, Outcome, RollOrder, Setup, Stage, Step, StepReport, Unsupported,
+            UpgradePath, UpgradePathBuilder, Verdict,
+        };
+    }
+}
+
 /// Simulates upgrades and restarts on copies of a cluster's log directories.
 pub mod rehearse {
     #[doc(hidden)]
@@ -132,20 +166,22 @@ pub mod rehearse {
         EntryFilter as WantIn, RunResults as Timings, ScannedDirectory as FoundDirectory,
         join_ids as sequence,
     };
+    pub use ::node_input::{EntryFilter, LoadedNode, ScannedDirectory, load};
     #[doc(hidden)]
     pub use ::rehearse::PhaseFault as Trouble;
     pub use ::rehearse::{
         ActivationOutcome, Audit, Availability, BrokerOutcome, CrashPoint, DamageKind, Edit,
-        Entity, EntryFilter, FileDamage, Inventory, LoadedNode, Loss, LossCause, MessageLoss,
-        MessageState, Messages, NodeChanges, NodeOutcome, OldBroker, PartitionList, PhaseEnd,
-        PhaseFault, PhaseOutcome, PhaseVerdict, Plan, PlannedNode, QuorumFacts, Rehearsal,
-        RollOrder, Rollback, RollbackCheck, RunGroup, RunKey, RunResults, ScannedDirectory,
-        SegmentOffsets, Segments, Skew, StartEvent, StartOrder, Step, ToolOutput, UnknownReason,
-        UnknownReplica, UnreadFolder, catch_up, crash_points, describe_releases, differences,
-        entity_list, first_leader, join_ids, level_name, load, rehearse, rehearse_against, upgrade,
+        Entity, FileDamage, Inventory, Loss, LossCause, MessageLoss, MessageState, Messages,
+        NodeChanges, NodeOutcome, OldBroker, PartitionList, PhaseEnd, PhaseFault, PhaseOutcome,
+        PhaseVerdict, Plan, PlannedNode, QuorumFacts, Rehearsal, RollOrder, Rollback,
+        RollbackCheck, RunGroup, RunKey, RunResults, SegmentOffsets, Segments, Skew, StartEvent,
+        StartOrder, Step, ToolOutput, UnknownReason, UnknownReplica, UnreadFolder, catch_up,
+        crash_points, describe_releases, differences, entity_list, first_leader, join_ids,
+        level_name, rehearse, rehearse_against,
     };
     #[doc(hidden)]
     pub use ::rehearse::{Beat, Ending, Exchange, LookBack, on};
+    pub use ::upgrade::profile as upgrade;
 
     pub use crate::compat::WayBack;
 

@@ -3,7 +3,7 @@
 //! Reading order: [`World`], [`Machine`], [`SimDisk`] (written data, durable data and faults), [`Network`] (delays, partitions,
 //! loss), `process` (starts and exits), `scheduler` (seeded or manual), `schedule` (handles an event), [`Choice`] (events in
 //! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `admin_client` (admin
-//! requests), [`TraceEvent`] (recorded messages and disk operations), [`load()`] (copies a real node's directories onto a disk).
+//! requests), [`TraceEvent`] (recorded messages and disk operations).
 
 mod admin_client;
 mod administrator;
@@ -16,7 +16,6 @@ mod disk;
 mod event;
 mod fingerprint;
 mod in_flight;
-mod load;
 mod lost_request;
 mod machine;
 mod manual;
@@ -36,7 +35,6 @@ mod world;
 
 pub use administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
 pub use choice::{Choice, EnabledEvent, NotEnabled};
-pub use load::{EntryFilter, LoadedNode, ScannedDirectory, is_metadata_log, load};
 pub use machine::{DownReason, EPOCH_MS, Machine};
 pub use network::{Direction, DnsResult, LinkState, MessageRule, Network, SendOutcome, Traffic};
 pub use pending_message::PendingMessage;
@@ -44,6 +42,7 @@ pub use process::STOP_TIMEOUT;
 pub use protocol::delivery::{MessageFault, Wire};
 pub use schedule::SCOPE_TARGET;
 pub use trace::{TraceEvent, TraceOptions};
+pub use unloaded_copies::is_metadata_log;
 pub use world::World;
 
 pub use self::disk::{DiskFault, DiskState, FaultEffect, FileView, NamePattern, SimDisk};

@@ -3,11 +3,15 @@
 
 use disk::path;
 use raft_log::FileKind;
-
-use crate::load::is_metadata_log;
+use raft_log::log::METADATA_LOG_DIR_NAME;
 
 /// The suffix of an empty file that stands for an unloaded copy on a simulated disk: `orders-0/orders-0.not-loaded`.
 pub const UNLOADED_MARKER: &str = ".not-loaded";
+
+/// Whether a folder is the metadata log, or a renamed one such as `__cluster_metadata-0.bak`.
+pub fn is_metadata_log(folder: &str) -> bool {
+    folder.starts_with(METADATA_LOG_DIR_NAME)
+}
 
 /// Whether Kafka itself renamed a partition folder, by appending `.ID-delete`, `.ID-future` or `.ID-stray`
 /// (`4.4:storage/…/log/LocalLog.java`).

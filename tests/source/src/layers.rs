@@ -14,8 +14,9 @@ const LAYERS: &[&[&str]] = &[
     &["node"],
     &["world", "invariants", "server"],
     &["engine", "live"],
-    &["search", "files", "jvm"],
-    &["rehearse", "viewer"],
+    &["workload", "files", "jvm"],
+    &["search", "rehearse", "node-input"],
+    &["upgrade", "viewer"],
     &["drive", "campaign", "tui"],
     &["cli", "simulator"],
     &["kraftsim"],
@@ -71,9 +72,13 @@ const ALLOWED: &[(&str, &str)] = &[
 /// (crate, dependency) pairs that are forbidden although the layers would allow them.
 const FORBIDDEN: &[(&str, &str)] = &[
     ("engine", "terminal"),
+    ("workload", "terminal"),
     ("search", "terminal"),
+    ("search", "files"),
     ("rehearse", "terminal"),
     ("rehearse", "files"),
+    ("upgrade", "terminal"),
+    ("upgrade", "files"),
     ("viewer", "terminal"),
     ("viewer", "files"),
 ];
@@ -81,19 +86,34 @@ const FORBIDDEN: &[(&str, &str)] = &[
 /// External libraries, each with the only crates that may depend on it.
 const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
     ("kafka-protocol", &[]),
-    ("clap", &["files", "cli"]),
+    ("clap", &["node-input", "cli"]),
     ("comfy-table", &["cli"]),
     ("ratatui", &["tui"]),
     (
         "serde",
         &[
-            "raft-log", "rehearse", "viewer", "files", "drive", "campaign", "cli", "live",
+            "raft-log",
+            "rehearse",
+            "viewer",
+            "files",
+            "node-input",
+            "drive",
+            "campaign",
+            "cli",
+            "live",
         ],
     ),
     (
         "serde_json",
         &[
-            "raft-log", "viewer", "files", "drive", "campaign", "cli", "live",
+            "raft-log",
+            "viewer",
+            "files",
+            "node-input",
+            "drive",
+            "campaign",
+            "cli",
+            "live",
         ],
     ),
     ("rayon", &["campaign", "cli"]),

@@ -9,8 +9,8 @@ use node::ExitReason;
 use releases::Release;
 use scenario::Scenario;
 use search::explore::Exploration;
-use search::upgrade::{Checker, UpgradePath};
 use search::{InputFiles, shrink_until};
+use upgrade::{Checker, UpgradePath};
 
 use crate::campaign::Campaign;
 

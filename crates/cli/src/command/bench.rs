@@ -9,9 +9,9 @@ use determinism::{Digest, Time};
 use engine::describe::counted;
 use releases::Release;
 use search::explore::{BugOverrides, DEFAULT_VOTERS, Exploration, RunMetrics, Workload};
-use search::upgrade::{Brokers, Generator};
 use serde::Serialize;
 use terminal::{CommandError, Console, Exit};
+use upgrade::{Brokers, Generator};
 
 use crate::output_args::{OutputArgs, OutputFormat};
 

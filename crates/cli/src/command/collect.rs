@@ -5,8 +5,8 @@ use std::io::{self, IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use files::collect::{Collector, Report};
 use files::new_folder::{Access, check_new_file, write_error};
+use node_input::collect::{Collector, Report};
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 

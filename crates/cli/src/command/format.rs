@@ -8,9 +8,9 @@ use std::str::FromStr;
 
 use clap::Args;
 use disk::{Disk as _, StdDisk};
-use files::config_file::read_config;
 use files::json::Secrets;
-use files::system_draws::SystemEntropy;
+use node_input::config_file::read_config;
+use node_input::system_draws::SystemEntropy;
 use records::Uuid;
 use records::metadata::MetadataRecord;
 use releases::Rules;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use disk::StdDisk;
-use files::config_file::read_config;
+use node_input::config_file::read_config;
 use serde::Serialize;
 use storage_tool::{DirectoryInfo, info};
 use terminal::{CommandError, Console, Diagnosis, Exit};

@@ -6,12 +6,12 @@ mod replay;
 use std::io;
 use std::path::Path;
 
-use files::config_file::read_config;
 use files::new_folder::Access;
-use files::system_draws::random_uuid;
 use live::recording::Start;
 use live::{IgnoredProperties, LiveError, LiveNode, Options};
 use node::Termination;
+use node_input::config_file::read_config;
+use node_input::system_draws::random_uuid;
 use releases::Release;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use tracing::level_filters::LevelFilter;

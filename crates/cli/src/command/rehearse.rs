@@ -22,10 +22,10 @@ pub(super) mod tool_outputs;
 mod verbose;
 
 use config::ProcessRole;
-use files::given::{InputNode, no_such_node};
 use files::json;
 use files::json::Secrets;
 use files::new_folder::{check_different, check_new_file, check_new_folder};
+use node_input::given::{InputNode, no_such_node};
 use records::NodeId;
 use rehearse::Step;
 use rehearse::diagnose::NodeFacts;

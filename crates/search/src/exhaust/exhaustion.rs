@@ -11,9 +11,9 @@ use super::bounds::{Bounds, Budget};
 use super::deviation::look_ahead;
 use super::walk::{Reductions, SearchResult, State, Walk};
 use crate::InputFiles;
-use crate::cluster::{Cluster, Supervision};
 use crate::shrink::file_loader;
 use crate::timeouts::ALL_TIMEOUTS;
+use workload::{Cluster, Supervision};
 
 /// Why a search cannot begin at the end of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -16,9 +16,9 @@ use scenario::{Command, Condition, Problem, Spanned};
 
 use super::bounds::Budget;
 use super::deviation::{Deviation, look_ahead, next_instant};
-use crate::cluster::Cluster;
 use crate::explore::LIVENESS_BOUND;
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
+use workload::Cluster;
 
 /// The first broker id that [`write_probe_record`] tries to register.
 const FIRST_PROBE_BROKER: i32 = 1_000;

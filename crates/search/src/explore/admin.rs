@@ -8,9 +8,7 @@ use scenario::condition::Fact;
 
 use super::liveness::{self, CLUSTER_RECOVERS};
 use super::outcome::SeedOutcome;
-use crate::cluster::{
-    Clients, Cluster, ClusterShape, Faults, Supervision, any_request, set_config,
-};
+use workload::{Clients, Cluster, ClusterShape, Faults, Supervision, any_request, set_config};
 
 /// The faults and their weights. None of them loses data, so any voter may be removed.
 const FAULTS: [(&str, u32); 7] = [

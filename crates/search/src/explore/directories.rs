@@ -7,7 +7,7 @@ use releases::Release;
 use releases::storage::BootstrapFile;
 use scenario::action::{DiskAction, Format, FormatVoters, QuorumKind, ReformatPolicy};
 
-use crate::cluster::{Cluster, ClusterShape, parse_action};
+use workload::{Cluster, ClusterShape, parse_action};
 
 const ZERO_CHECKPOINT: &str = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
 const VERSIONS: [&str; 5] = ["3.7-IV4", "3.9-IV0", "4.0-IV3", "4.1-IV1", "4.3-IV0"];
@@ -127,7 +127,7 @@ mod tests {
     use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 
     use super::*;
-    use crate::cluster::Supervision;
+    use workload::Supervision;
 
     #[test]
     fn seeds_cover_all_five_states_and_mixed_clusters() {

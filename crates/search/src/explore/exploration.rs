@@ -14,10 +14,10 @@ use super::situation::Situation;
 use super::{
     admin, brokers, directories, limits, liveness, membership, metadata, setup, storage, voters,
 };
-use crate::cluster::{
+use crate::metadata_delta_bugs;
+use workload::{
     Administration, Cluster, ClusterShape, FaultPlan, FaultTiming, Faults, Supervision,
 };
-use crate::metadata_delta_bugs;
 
 /// The maximum time between the first and the last process start.
 const START_SPREAD_MS: u64 = 3_000;

@@ -11,10 +11,9 @@ use scenario::condition::{Count, Fact};
 use scenario::{Condition, Spanned};
 
 use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, leader_voters, supports};
-
-/// The invariant that is violated if the cluster does not recover in time.
-pub(super) const CLUSTER_RECOVERS: &str = "LIVE-1";
+pub(super) use workload::CLUSTER_RECOVERS;
+pub use workload::LIVENESS_BOUND;
+use workload::{Cluster, leader_voters, supports};
 
 pub(super) const ALL_CATCH_UP: &str = "LIVE-3";
 pub(super) const PROMPTNESS: &str = "LIVE-4";
@@ -26,25 +25,6 @@ const REGISTRATION_TIMEOUT: Time = Time::from_secs(5);
 const ADMIN_TIMEOUT: Time = Time::from_secs(30);
 /// The leader holds a fetch for this long if it has no new records.
 const MAX_FETCH_WAIT: Time = Time::from_millis(500);
-
-/// The time limit for a recovery. Five nodes that time out together back off for up to a second in each election, and a process
-/// that exited is restarted after one second. Most recoveries take less than ten seconds.
-pub const LIVENESS_BOUND: Time = Time::from_secs(60);
-
-impl Cluster {
-    /// [`Self::wait`] for at most [`LIVENESS_BOUND`].
-    pub(super) fn eventually(
-        &mut self,
-        goal: impl Into<Condition>,
-        invariant: &str,
-    ) -> Option<Time> {
-        self.wait(goal, LIVENESS_BOUND, Some(invariant))
-    }
-
-    pub(super) fn await_controller(&mut self) -> Option<Time> {
-        self.eventually(Fact::READY, CLUSTER_RECOVERS)
-    }
-}
 
 pub(super) fn check_recovery(cluster: &mut Cluster) -> Option<Time> {
     heal_and_recover(cluster, Some(CLUSTER_RECOVERS))
@@ -240,7 +220,7 @@ mod tests {
     use scenario::action::QuorumKind;
 
     use super::*;
-    use crate::cluster::{ClusterShape, Supervision, parse_action};
+    use workload::{ClusterShape, Supervision, parse_action};
 
     #[test]
     fn a_handover_that_waits_for_a_timeout_is_a_violation() {

@@ -10,7 +10,7 @@ use scenario::action::{
 
 use super::liveness::{self, send_and_wait};
 use super::outcome::SeedOutcome;
-use crate::cluster::{
+use workload::{
     Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, Supervision, update_feature,
 };
 

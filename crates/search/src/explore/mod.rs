@@ -54,6 +54,7 @@ mod tests;
 mod voters;
 mod workload;
 
+pub use self::workload::{DEFAULT_VOTERS, RunMetrics, Workload};
 #[doc(hidden)]
 pub use baseline::{Comparison, OTHER_SCHEDULES};
 pub use coverage::{CoverageEvent, NOT_AS_FORMATTED};
@@ -66,10 +67,9 @@ pub use recipe::{Recipe, RecipeError};
 pub use scenario::action::QuorumKind;
 pub use selection::Selection;
 pub use situation::{Situation, UnknownSituation};
-pub use workload::{DEFAULT_VOTERS, RunMetrics, Workload};
 
 #[doc(hidden)]
-pub use crate::cluster::{FAULT_ALIASES, stored_fault};
-pub use crate::cluster::{FaultContract, UnknownFault};
-#[doc(hidden)]
 pub use crate::compat::{Measured, Quirks, Reached, USUAL_VOTERS};
+#[doc(hidden)]
+pub use ::workload::{FAULT_ALIASES, stored_fault};
+pub use ::workload::{FaultContract, UnknownFault};

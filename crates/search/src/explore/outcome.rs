@@ -6,7 +6,7 @@ use scenario::Command;
 use scenario::document::Scenario;
 
 use super::coverage::{self, CoverageEvent};
-use crate::cluster::Cluster;
+use workload::Cluster;
 
 /// The result of one seed: its violations, random parameters, counters and hash.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,7 +11,7 @@ use world::Machine;
 
 use super::liveness::ALL_CATCH_UP;
 use super::situation_runner::STABLE_LEADER;
-use crate::cluster::{Cluster, leader_voters};
+use workload::{Cluster, leader_voters};
 
 /// The minimum duration of the partition, which exceeds the fetch timeout of 2 s.
 const MIN_PARTITION_MS: u64 = 2_500;

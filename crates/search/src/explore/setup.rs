@@ -13,7 +13,7 @@ use scenario::condition::Fact;
 
 use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS};
 use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, ClusterShape, Supervision, selector, supports, upgrade_request};
+use workload::{Cluster, ClusterShape, Supervision, selector, supports, upgrade_request};
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("setup");

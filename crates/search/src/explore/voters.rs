@@ -13,7 +13,7 @@ use scenario::action::{
 use super::admin::set_bootstrap_servers;
 use super::liveness;
 use super::outcome::SeedOutcome;
-use crate::cluster::{
+use workload::{
     Cluster, ClusterShape, Supervision, add_voter, leader_voters, non_voters, remove_voter,
 };
 

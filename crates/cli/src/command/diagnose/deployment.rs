@@ -1,6 +1,6 @@
 //! Maps settings and paths to the user's files, for the commands of a recovery procedure.
 
-use files::given::InputNode;
+use node_input::given::InputNode;
 use records::NodeId;
 use rehearse::recovery::{Deployment, Setting, Syntax};
 

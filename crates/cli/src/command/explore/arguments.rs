@@ -10,8 +10,8 @@ use clap::Args;
 use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use determinism::Digest;
 use engine::describe::shell;
-use rehearse::upgrade::published;
 use search::explore::{QuorumKind, Selection, Situation};
+use upgrade::profile::published;
 
 use super::profile_parser::ProfileParser;
 use super::release_set::ReleaseSet;

@@ -2,12 +2,12 @@
 
 use campaign::{Campaign, ProfileKind};
 use engine::run::BugOverrides;
-use rehearse::upgrade::Scope;
 use releases::raft::VoterRecords;
 use releases::{KnownBug, Release};
 use search::explore::{Exploration, Profile, QuorumKind, Selection};
-use search::upgrade::{Brokers, Error, Generator};
 use terminal::Diagnosis;
+use upgrade::profile::Scope;
+use upgrade::{Brokers, Error, Generator};
 
 use super::arguments::ExploreArgs;
 

@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 use std::io;
 
 use campaign::{Campaign, PathOutcome, Replay, Seeds, StopReason, Summary, Transition};
-use rehearse::upgrade::{OutcomeKind, Table, UnsupportedOperation};
 use releases::Release;
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
+use upgrade::profile::{OutcomeKind, Table, UnsupportedOperation};
 
 use super::arguments::ExploreArgs;
 use super::coverage::saturation;

@@ -5,7 +5,7 @@ use std::fmt;
 use clap::Args;
 use releases::Release;
 use scenario::action::QuorumKind;
-use search::upgrade::Generator;
+use upgrade::Generator;
 
 use super::release_set::ReleaseSet;
 

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 
 use campaign::{PathEvent, PathOutcome, Summary};
 use engine::describe::counted;
-use search::upgrade::{Hazard, Outcome, Stage};
 use serde::Serialize;
+use upgrade::{Hazard, Outcome, Stage};
 
 const WRAP_WIDTH: usize = 110;
 

@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use files::config_file::read_referenced_file;
+use node_input::config_file::read_referenced_file;
 
 struct ToolOption {
     long: &'static str,

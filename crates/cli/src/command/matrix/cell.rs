@@ -1,8 +1,8 @@
 //! Computes one cell of the matrix: starts a controller on a prepared disk, and records how it bootstraps.
 
 use engine::judge::{Judgement, Policy};
-use files::given::node_files;
 use invariants::SourceKind;
+use node_input::given::node_files;
 use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use rehearse::{PhaseVerdict, Plan, PlannedNode, rehearse};

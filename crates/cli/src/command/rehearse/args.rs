@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use campaign::jobs::MAX_JOBS;
 use clap::{Args, ValueEnum};
-use files::given::NodesArgs;
+use node_input::given::NodesArgs;
 use rehearse::diagnose::Assumption;
 use rehearse::verdict;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
-use files::given::no_such_node;
+use node_input::given::no_such_node;
 use records::NodeId;
 use releases::Release;
 use terminal::Diagnosis;

@@ -1,8 +1,8 @@
 //! Loads the user's node files, and builds the plans (sequences of upgrade steps) to simulate on them.
 
-use files::collect::UnreadableReason;
-use files::given::node_files::NodeFile;
-use files::given::{EntryPointExit, InputNode, Timestamp, UncheckedInput};
+use node_input::collect::UnreadableReason;
+use node_input::given::node_files::NodeFile;
+use node_input::given::{EntryPointExit, InputNode, Timestamp, UncheckedInput};
 use rehearse::UnreadFolder;
 use rehearse::diagnose::Cause;
 use rehearse::verdict::{EarlyExit, Inputs, NodeInput};

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use files::given::node_files::{indexed_log, list, shown_batches};
-use files::given::subject::InputNode;
 use files::json;
 use files::json::Secrets;
+use node_input::given::node_files::{indexed_log, list, shown_batches};
+use node_input::given::subject::InputNode;
 use records::NodeId;
 use rehearse::diagnose::deduplicate;
 use rehearse::verdict::VerdictReport;

@@ -5,11 +5,11 @@ use std::path::Path;
 
 use disk::{Disk as _, SharedFiles};
 use engine::playback::FinalNodeState;
-use files::given::DataLocation;
 use files::json::Secrets;
 use files::loader::Loader;
 use files::new_folder::{Access, NewFolder, WriteError};
 use files::scenarios::ScenarioText;
+use node_input::given::DataLocation;
 use records::NodeId;
 use rehearse::{Plan, PlannedNode, Rehearsal, RunGroup};
 use scenario::action::DiskAction;

@@ -4,8 +4,8 @@ use std::io;
 
 use engine::describe;
 use engine::observer::LogBatches;
-use files::given::node_files::{indexed_log, shown_batches};
-use files::given::subject::InputNode;
+use node_input::given::node_files::{indexed_log, shown_batches};
+use node_input::given::subject::InputNode;
 use rehearse::PhaseOutcome;
 use terminal::Console;
 

@@ -5,8 +5,8 @@ mod groups;
 use std::collections::BTreeMap;
 
 use config::ProcessRole;
-use files::given::{Image, InputNode, no_such_node};
 use node::{AdvertisedRouting, NodeConfig};
+use node_input::given::{Image, InputNode, no_such_node};
 use records::NodeId;
 use rehearse::{NodeChanges, Plan, PlannedNode, RollOrder, StartEvent, StartOrder, Step};
 use releases::{Release, Rules};

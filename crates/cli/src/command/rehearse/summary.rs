@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::{self, escape_unprintable};
-use files::given::node_files::NodeFile;
-use files::given::subject::InputNode;
+use node_input::given::node_files::NodeFile;
+use node_input::given::subject::InputNode;
 use records::NodeId;
 use rehearse::diagnose::deduplicate;
 use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, run_noun};

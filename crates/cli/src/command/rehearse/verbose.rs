@@ -4,9 +4,9 @@ use std::io;
 
 use engine::describe;
 use engine::describe::escape_unprintable;
-use files::given::node_files::{NodeFile, files};
-use files::given::subject::InputNode;
 use invariants::SourceKind;
+use node_input::given::node_files::{NodeFile, files};
+use node_input::given::subject::InputNode;
 use rehearse::diagnose::deduplicate;
 use rehearse::{ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal};
 use terminal::Console;

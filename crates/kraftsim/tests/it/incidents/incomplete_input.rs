@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use clap::Parser;
-use files::given::NodesArgs;
 use kraftsim::{NodeId, Release};
+use node_input::given::NodesArgs;
 use rehearse::diagnose::{ProcedureKind, Trial};
 use rehearse::recovery::{Condition, Diagnosis, Procedure, ProcedureStep, Sequential, replay};
 use rehearse::verdict::{Inputs, NodeInput, Status};

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use campaign::{Counts, Transition};
-use rehearse::upgrade::{STEPS, fault_names};
 use terminal::Console;
 use terminal::console::Tone;
+use upgrade::profile::{STEPS, fault_names};
 
 use crate::output::print_line;
 

@@ -1,7 +1,7 @@
 //! Builds the plan steps that stop, start, restart or roll a group of nodes.
 
 use config::ProcessRole;
-use files::given::InputNode;
+use node_input::given::InputNode;
 use records::NodeId;
 use rehearse::{Inventory, NodeChanges, RollOrder, StartOrder, Step};
 use releases::Release;

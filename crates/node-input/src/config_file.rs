@@ -1,0 +1,120 @@
+//! Reads a `server.properties` from the local file system.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use config::properties::Properties;
+use config::providers::{Sources, resolve};
+use config::{ConfigError, ServerConfig};
+use disk::regular;
+use releases::Rules;
+use terminal::Diagnosis;
+
+use files::limits::MAX_CONFIG_BYTES;
+use files::misplaced_secret::check_joined_lines;
+use files::{server_log, text_file};
+
+#[doc(hidden)]
+pub use crate::compat::{config_for_any, read_named};
+
+/// Reads and parses a properties file.
+pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
+    server_log::reject_if_server_log(path)?;
+    let file_name = path.display().to_string();
+    let bytes = regular::read(path, MAX_CONFIG_BYTES).map_err(|error| {
+        Diagnosis::new(format!("cannot read the configuration: {error}")).at(file_name.clone())
+    })?;
+    if text_file::is_utf_16(&bytes) {
+        return Err(
+            Diagnosis::new("the configuration is UTF-16 text, which Kafka cannot read")
+                .at(file_name)
+                .advice("save it as UTF-8 without a byte order mark"),
+        );
+    }
+    Properties::parse(&file_name, &bytes).map_err(|corrupt| {
+        Diagnosis::new("the configuration is not a Java properties file")
+            .at(file_name.clone())
+            .expected(format!("{} at byte {}", corrupt.expected, corrupt.position))
+    })
+}
+
+/// Returns a warning if a byte order mark hides the first property. Java reads the mark as part of the first key.
+pub(crate) fn byte_order_mark_problem(properties: &Properties) -> Option<String> {
+    let bytes = properties.to_bytes();
+    let without_bom = bytes.slice_ref(bytes.strip_prefix(text_file::BYTE_ORDER_MARK.as_bytes())?);
+    let intended = Properties::parse("", &without_bom).ok()?;
+    let (key, _) = intended
+        .iter()
+        .next()
+        .filter(|(key, _)| properties.get(key).is_none())?;
+    Some(format!(
+        "Kafka ignores {key} in line 1, because a byte order mark precedes it; save the file without the mark"
+    ))
+}
+
+/// Reads the configuration in a properties file. The outer error means that the file is unreadable, malformed or over
+/// kraftsim's size limits. The inner error means that the Kafka release described by `rules` rejects the configuration.
+pub fn read_config(
+    rules: &Rules,
+    path: &Path,
+) -> Result<Result<ServerConfig, ConfigError>, Diagnosis> {
+    let properties = read_properties(path)?;
+    check_joined_lines(properties.iter()).map_err(|error| error.at(path.display().to_string()))?;
+    let values = resolve(properties.iter(), &mut RealSources);
+    match values.and_then(|values| ServerConfig::parse(rules, values)) {
+        Err(error @ ConfigError::TooMuch { .. }) => {
+            Err(Diagnosis::new(error.to_string()).at(path.display().to_string()))
+        }
+        result => Ok(
+            result.map_err(|error| match byte_order_mark_problem(&properties) {
+                Some(remedy) => ConfigError::Inconsistent {
+                    problem: error.to_string(),
+                    remedy,
+                },
+                None => error,
+            }),
+        ),
+    }
+}
+
+/// Parses a configuration with the first of `releases` that accepts it. If none does, returns the first release's error.
+pub fn config_for_any_release(
+    releases: &[Rules],
+    properties: &Properties,
+) -> Result<ServerConfig, ConfigError> {
+    parse_with_first_accepting_release(releases, &resolve(properties.iter(), &mut RealSources)?)
+}
+
+/// Like [`config_for_any_release`], for `values` whose config provider references are already resolved.
+pub(crate) fn parse_with_first_accepting_release(
+    releases: &[Rules],
+    values: &BTreeMap<String, String>,
+) -> Result<ServerConfig, ConfigError> {
+    let mut first_error = None;
+    for rules in releases {
+        match ServerConfig::parse(rules, values.clone()) {
+            Ok(config) => return Ok(config),
+            Err(error) => first_error = first_error.or(Some(error)),
+        }
+    }
+    Err(first_error.expect("at least one release is named"))
+}
+
+/// Reads a file that a configuration or an argument refers to. `None` if the file is unreadable, too large or not regular.
+pub fn read_referenced_file(path: &str) -> Option<Vec<u8>> {
+    let content = regular::read(Path::new(path), MAX_CONFIG_BYTES).ok()?;
+    Some(content.into())
+}
+
+/// The sources of config providers: local files, and the environment of this process.
+pub struct RealSources;
+
+impl Sources for RealSources {
+    fn file(&mut self, path: &str) -> Option<Vec<u8>> {
+        read_referenced_file(path)
+    }
+
+    fn variable(&self, name: &str) -> Option<String> {
+        std::env::var(name).ok()
+    }
+}

@@ -1,0 +1,290 @@
+//! Reads an archive written by `kraftsim collect`, and presents it as the original log directories.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use crate::{EntryFilter, ScannedDirectory};
+use bytes::Bytes;
+use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeContents};
+use disk::{EntryKind, Via, path};
+use serde::de::DeserializeOwned;
+use terminal::Diagnosis;
+
+use super::collect_format::{self as format, Collection, Directory, Folder, Log, Manifest};
+use super::host_copy::missing_directory;
+use super::node_properties::NodeProperties;
+use super::setting::Setting;
+use files::archive;
+
+/// The end of the year 9999.
+const MAX_TIME_MS: i64 = 253_402_300_799_999;
+
+/// A complete archive of a supported version.
+#[derive(Debug)]
+pub(super) struct CollectArchive {
+    manifest: Manifest,
+    /// The content of each directory, in manifest order.
+    contents: Vec<Content>,
+}
+
+#[derive(Debug, Default)]
+struct Content {
+    files: Vec<(String, Bytes)>,
+    folders: Vec<Folder>,
+}
+
+/// The tar members that have not been consumed yet, by name.
+struct Members(BTreeMap<String, Bytes>);
+
+impl Members {
+    fn take(&mut self, name: &str) -> Result<Bytes, String> {
+        self.0
+            .remove(name)
+            .ok_or_else(|| format!("{name} is missing"))
+    }
+
+    fn parse<T: DeserializeOwned>(&mut self, name: &str) -> Result<T, String> {
+        serde_json::from_slice(&self.take(name)?).map_err(|error| format!("{name}: {error}"))
+    }
+
+    fn take_content(&mut self, index: usize, directory: &Directory) -> Result<Content, String> {
+        let mut content = Content::default();
+        for path in &directory.copied {
+            content
+                .files
+                .push((path.clone(), self.take(&format::file_member(index, path))?));
+        }
+        for chunk in 0..directory.chunk_count {
+            content
+                .folders
+                .extend(self.parse::<Vec<Folder>>(&format::chunk_member(index, chunk))?);
+        }
+        let folder_paths = content.folders.iter().flat_map(|folder| {
+            let misnamed = match &folder.log {
+                Some(Log::Known { misnamed, .. }) => misnamed.as_slice(),
+                _ => &[],
+            };
+            folder.files.keys().chain(misnamed).chain([&folder.name])
+        });
+        let mut names = folder_paths
+            .chain(directory.listed.keys())
+            .chain(&directory.metadata_logs);
+        if let Some(name) =
+            names.find(|name| name.split('/').any(|part| matches!(part, "" | "." | "..")))
+        {
+            return Err(format!("`{name}` is not a path in a log directory"));
+        }
+        drop(names);
+        Ok(content)
+    }
+}
+
+impl CollectArchive {
+    pub(super) fn is_collect_archive(file: &str) -> bool {
+        archive::first_member_starts_with(Path::new(file), format::VERSION_MEMBER) == Some(true)
+    }
+
+    pub(super) fn open(file: &str) -> Result<Self, Diagnosis> {
+        let corrupt = |reason: String| {
+            Diagnosis::new(format!("the archive is damaged or incomplete: {reason}"))
+                .at(file)
+                .advice("copy it again, or repeat kraftsim collect; a terminal, as with `exec -t`, corrupts its output")
+        };
+        let is_collect_archive = Self::is_collect_archive(file);
+        let mut select = |_: &Candidate| {
+            if is_collect_archive {
+                ReadPolicy::Whole
+            } else {
+                ReadPolicy::IGNORE
+            }
+        };
+        let result = archive::open(Path::new(file), &mut Budget::default(), &mut select);
+        let result = result.map_err(|error| {
+            Diagnosis::new(format!("cannot read the archive: {error}")).at(file).advice("give an archive of `kraftsim collect`, or each node's server.properties with -c")
+        })?;
+        let (_, tree) =
+            result.ok_or_else(|| corrupt("it does not begin like a .tar.gz".to_owned()))?;
+        let (files, not_read) = tree.into_parts();
+        if let Some(damage) = not_read
+            .iter()
+            .find(|member| is_collect_archive || member.path.is_empty())
+        {
+            return Err(corrupt(damage.to_string()));
+        }
+        if !is_collect_archive {
+            return Err(Diagnosis::new(
+                "this archive was not written by kraftsim collect, so it has no configuration",
+            )
+            .at(file)
+            .advice("name it with --data ID=TAR, and its server.properties with -c"));
+        }
+        let member = |file: ReadFile| Some((file.path, file.content?));
+        let mut members = Members(files.into_iter().filter_map(member).collect());
+        let version: u64 = members.parse(format::VERSION_MEMBER).map_err(corrupt)?;
+        if version != format::VERSION {
+            return Err(Diagnosis::new(format!(
+                "the archive has format version {version}, and this kraftsim reads version {}",
+                format::VERSION
+            ))
+            .at(file)
+            .advice("use the kraftsim that collected it, or a newer one"));
+        }
+        let manifest: Manifest = members.parse(format::MANIFEST_MEMBER).map_err(corrupt)?;
+        if !(0..=MAX_TIME_MS).contains(&manifest.collection.time_ms) {
+            return Err(corrupt("its time is out of range".to_owned()));
+        }
+        let directories = manifest.directories.iter().enumerate();
+        let contents = directories.map(|(index, directory)| members.take_content(index, directory));
+        let contents = contents.collect::<Result<_, _>>().map_err(corrupt)?;
+        Ok(CollectArchive { manifest, contents })
+    }
+
+    pub(super) fn collection(&self) -> Collection {
+        self.manifest.collection
+    }
+
+    pub(super) fn has_continuations(&self) -> bool {
+        self.manifest.configuration.has_continuations
+    }
+
+    /// The files that a server needs, but that `kraftsim collect` could not read.
+    pub(super) fn unreadable(&self) -> Vec<SkippedEntry> {
+        self.manifest.unreadable()
+    }
+
+    pub(super) fn unowned_folders(&self) -> Vec<String> {
+        let dirs = self.manifest.directories.iter();
+        dirs.flat_map(|dir| dir.unowned_folders.clone()).collect()
+    }
+
+    /// The configuration, with each property's file and line on the host.
+    pub(super) fn properties(&self) -> NodeProperties {
+        let (configuration, mut properties) =
+            (&self.manifest.configuration, NodeProperties::default());
+        properties.file = Some(configuration.file.clone());
+        for property in &configuration.properties {
+            let setting = Setting::property(&property.key, &configuration.file, property.line);
+            properties.set(&property.key, &property.value, Some(setting));
+        }
+        properties
+    }
+
+    fn existing_dirs(&self) -> impl Iterator<Item = (&Directory, &Content)> {
+        self.manifest
+            .directories
+            .iter()
+            .zip(&self.contents)
+            .filter(|(directory, _)| !directory.is_missing)
+    }
+
+    /// The `configured` directories, followed by the others in the archive.
+    pub(super) fn paths(&self, mut configured: Vec<String>) -> Vec<String> {
+        for (directory, _) in self.existing_dirs() {
+            if configured
+                .iter()
+                .all(|dir| path::clean(dir) != path::clean(&directory.path))
+            {
+                configured.push(directory.path.clone());
+            }
+        }
+        configured
+    }
+
+    pub(super) fn file_sizes(&self) -> Vec<(String, u64)> {
+        let files = self.contents.iter().flat_map(|content| &content.files);
+        files
+            .map(|(path, content)| (path.clone(), content.len() as u64))
+            .collect()
+    }
+
+    /// The path and the offset summary of each partition folder.
+    pub(super) fn logs(&self) -> impl Iterator<Item = (String, Log)> {
+        self.existing_dirs().flat_map(|(directory, content)| {
+            content.folders.iter().filter_map(|folder| {
+                let path = path::join(&directory.path, &folder.name);
+                Some((path, folder.log.clone()?))
+            })
+        })
+    }
+
+    pub(super) fn has_segments(&self) -> bool {
+        self.existing_dirs()
+            .any(|(directory, _)| directory.has_segments)
+    }
+
+    /// The path of a log directory that both archives contain; `None` if they share none.
+    pub(super) fn shared_directory(&self, other: &CollectArchive) -> Option<&String> {
+        let others = &other.manifest.directories;
+        let is_shared = |identity| others.iter().any(|dir| dir.identity == Some(identity));
+        self.manifest
+            .directories
+            .iter()
+            .find(|directory| directory.identity.is_some_and(is_shared))
+            .map(|directory| &directory.path)
+    }
+
+    /// Reads the entries of `dir` that `select` selects. Files for which the archive stores only a size appear empty.
+    pub(super) fn read(&self, dir: &str, select: &mut EntryFilter) -> ScannedDirectory {
+        let entry = self
+            .existing_dirs()
+            .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir));
+        let tree = entry
+            .map(|(directory, content)| content.read(directory, &mut |entry| select(dir, entry)));
+        let contents = tree.ok_or_else(|| missing_directory(dir));
+        ScannedDirectory::new(dir.to_owned(), dir.to_owned(), contents)
+    }
+}
+
+impl Content {
+    fn read(
+        &self,
+        directory: &Directory,
+        select: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+    ) -> TreeContents {
+        let mut tree = TreeContents::default();
+        let via = if directory.has_links {
+            Via::Link
+        } else {
+            Via::DIRECT
+        };
+        let mut select = |path: &str, kind| select(&Candidate { path, kind, via });
+        let folders = self.folders.iter().map(|folder| &folder.name);
+        for path in folders.chain(&directory.metadata_logs) {
+            match select(path, EntryKind::Directory) {
+                ReadPolicy::Whole => tree.add_directory(path),
+                ReadPolicy::File | ReadPolicy::Openable => {
+                    tree.add_skipped(path, "a directory, not a regular file");
+                }
+                _ => {}
+            }
+        }
+        let inline_files = self.folders.iter().flat_map(|folder| {
+            folder
+                .files
+                .iter()
+                .map(|(name, text)| (path::join(&folder.name, name), Bytes::from(text.clone())))
+        });
+        let copied = self
+            .files
+            .iter()
+            .cloned()
+            .chain(inline_files)
+            .map(|(path, content)| (path, content.len() as u64, content));
+        let listed = directory
+            .listed
+            .iter()
+            .map(|(path, size)| (path.clone(), *size, Bytes::new()));
+        for (path, size, content) in copied.chain(listed) {
+            if let ReadPolicy::Whole | ReadPolicy::File = select(&path, EntryKind::File { size }) {
+                tree.add(ReadFile {
+                    content: Some(content),
+                    ..ReadFile::without_content(path, size)
+                });
+            }
+        }
+        for (path, reason) in &directory.unreadable {
+            tree.add_skipped(path, reason);
+        }
+        tree
+    }
+}

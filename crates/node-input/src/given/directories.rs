@@ -1,0 +1,200 @@
+//! Locates and reads the log directories of a node: on this machine, in a copy of its host, or in a `collect` archive.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::{EntryFilter, ScannedDirectory};
+use config::ServerConfig;
+use disk::tree::{Budget, SkippedEntry, read_tree};
+use disk::{ReadOnlyDisk, StdDisk, path};
+use terminal::Diagnosis;
+
+use super::collect_archive::CollectArchive;
+use super::container::mounts::Mount;
+use super::host_copy::{HostCopy, LocatedDir, missing_directory};
+use super::metadata_logs;
+use super::node_source::NodeSource;
+
+/// A node's configured log directories, followed by any unconfigured directories in which it has a metadata log.
+pub(super) enum Directories {
+    /// Each directory path in the node's file system, with the mount that stores the directory.
+    Local(Vec<(String, Mount)>),
+    Copied(HostCopy, Vec<LocatedDir>),
+    /// A `kraftsim collect` archive, with the directory paths in the node's file system.
+    Archive(Arc<CollectArchive>, Vec<String>),
+}
+
+impl Directories {
+    /// The directories of a node that has not been formatted yet. Nothing on this machine is read.
+    pub(super) fn unformatted(config: &ServerConfig) -> Self {
+        let dirs = config.all_directories().into_iter();
+        Self::Local(dirs.map(|dir| (dir, Mount::Container)).collect())
+    }
+
+    /// Locates the directories in `copy` (the node's `--data` path) if it is set, or else at the mounted or configured paths.
+    pub(super) fn find(
+        source: &NodeSource,
+        config: &ServerConfig,
+        copy: Option<&str>,
+    ) -> Result<Self, Diagnosis> {
+        let dirs = config.all_directories();
+        let archive = match copy {
+            Some(copy) if CollectArchive::is_collect_archive(copy) => {
+                Some(Arc::new(CollectArchive::open(copy)?))
+            }
+            Some(_) => None,
+            None => source.archive.clone(),
+        };
+        if let Some(archive) = archive {
+            let paths = archive.paths(dirs);
+            return Ok(Self::Archive(archive, paths));
+        }
+        let service = source.service();
+        let mounts = service
+            .map(|service| service.mounts.0.clone())
+            .unwrap_or_default();
+        // Ignore `copy` if it is the source of a bind mount, because the mounts already map each directory to its host path.
+        let is_bind_source = |copy: &&str| {
+            let canonicalize = |path: &str| Path::new(path).canonicalize().ok();
+            let copy_path = canonicalize(copy);
+            dirs.iter()
+                .all(|dir| matches!(source.mount(dir), Some(Mount::Bind(_))))
+                && mounts.values().any(|mount| match mount {
+                    Mount::Bind(root) => copy_path.is_some() && canonicalize(root) == copy_path,
+                    _ => false,
+                })
+        };
+        if let Some(copy) = copy.filter(|copy| !is_bind_source(copy)) {
+            let copy = HostCopy::open(copy)?;
+            let host_paths: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
+            let mut dirs_in_copy = copy
+                .locate(&dirs)
+                .or_else(|error| copy.locate(&host_paths).map_err(|_| error))?;
+            dirs_in_copy.extend(copy.other_log_dirs(&dirs_in_copy, config.node_id));
+            for (directory, dir) in dirs_in_copy.iter_mut().zip(dirs) {
+                directory.dir = dir;
+            }
+            return Ok(Self::Copied(copy, dirs_in_copy));
+        }
+        if let Some(failure) = &source.local_provider_error {
+            return Err(failure.clone());
+        }
+        let with_mount = |dir: &String| (dir.clone(), source.storage_of(dir));
+        let mut dir_mounts: Vec<_> = dirs.iter().map(with_mount).collect();
+        for (target, mount) in dir_mounts.clone().into_iter().chain(mounts) {
+            let Mount::Bind(root) = mount else {
+                continue;
+            };
+            for (relative_path, owner) in metadata_logs::find_all(Path::new(&root)) {
+                let dir = path::clean(&path::join(&target, &relative_path));
+                // Without a meta.properties, a log in an arbitrary mount could belong to any node.
+                let belongs_to_node =
+                    owner.map_or(dirs.contains(&target), |owner| owner == config.node_id);
+                let (candidate_dir, candidate_mount) = with_mount(&dir);
+                if belongs_to_node
+                    && dir_mounts.iter().all(|(known, mount)| {
+                        path::clean(known) != dir && *mount != candidate_mount
+                    })
+                {
+                    dir_mounts.push((candidate_dir, candidate_mount));
+                }
+            }
+        }
+        Ok(Self::Local(dir_mounts))
+    }
+
+    pub(super) fn archive(&self) -> Option<&CollectArchive> {
+        match self {
+            Self::Archive(archive, _) => Some(archive),
+            _ => None,
+        }
+    }
+
+    /// The directory paths in the node's file system.
+    pub(super) fn paths(&self) -> Vec<String> {
+        match self {
+            Self::Local(dir_mounts) => dir_mounts.iter().map(|(dir, _)| dir.clone()).collect(),
+            Self::Archive(_, paths) => paths.clone(),
+            Self::Copied(_, dirs) => dirs.iter().map(|entry| entry.dir.clone()).collect(),
+        }
+    }
+
+    /// The directory paths on this machine with links resolved; `None` for those that do not exist.
+    pub(super) fn real_paths(&self) -> Vec<Option<PathBuf>> {
+        let canonicalize = |(_, mount): &(String, Mount)| match mount {
+            Mount::Bind(host_path) => Path::new(host_path).canonicalize().ok(),
+            _ => None,
+        };
+        match self {
+            Self::Local(dir_mounts) => dir_mounts.iter().map(canonicalize).collect(),
+            Self::Archive(_, paths) => vec![None; paths.len()],
+            Self::Copied(copy, dirs) => dirs.iter().map(|dir| copy.real_path(dir)).collect(),
+        }
+    }
+
+    /// `(Some(archive), path in the archive)` or `(None, local path)` for `dir`; `None` if its segment files are not available.
+    pub(super) fn location(&self, dir: &str) -> Option<(Option<&Path>, String)> {
+        match self {
+            Self::Archive(..) => None,
+            Self::Copied(copy, dirs) => {
+                Some(copy.location(dirs.iter().find(|directory| directory.dir == dir)?))
+            }
+            Self::Local(mounts) => match mounts.iter().find(|(path, _)| path == dir)? {
+                (_, Mount::Bind(host_path)) => Some((None, host_path.clone())),
+                _ => None,
+            },
+        }
+    }
+
+    /// Charges the sizes of the metadata logs to `budget`, and returns the files that exceed the limits.
+    pub(super) fn oversized_files(&self, budget: &mut Budget) -> Vec<SkippedEntry> {
+        let files: Vec<(String, u64)> = match self {
+            Self::Archive(archive, _) => archive.file_sizes(),
+            Self::Copied(copy, dirs) => dirs.iter().flat_map(|dir| copy.log_files(dir)).collect(),
+            Self::Local(dir_mounts) => {
+                let log_files = |(_, mount): &(String, Mount)| match mount {
+                    Mount::Bind(host_path) => metadata_logs::files(host_path),
+                    _ => Vec::new(),
+                };
+                dir_mounts.iter().flat_map(log_files).collect()
+            }
+        };
+        let skip_if_over_budget = |(path, size)| {
+            Some(SkippedEntry {
+                path,
+                why: budget.charge_file(size).err()?.to_string(),
+            })
+        };
+        files.into_iter().filter_map(skip_if_over_budget).collect()
+    }
+
+    pub(super) fn read(
+        &self,
+        budget: &mut Budget,
+        select: &mut EntryFilter,
+    ) -> Vec<ScannedDirectory> {
+        let dir_mounts = match self {
+            Self::Archive(archive, paths) => {
+                return paths.iter().map(|dir| archive.read(dir, select)).collect();
+            }
+            Self::Copied(copy, dirs_in_copy) => {
+                return copy.read(dirs_in_copy, budget, select);
+            }
+            Self::Local(dir_mounts) => dir_mounts,
+        };
+        let mut disk = ReadOnlyDisk::new(StdDisk::new());
+        let results = dir_mounts.iter().map(|(dir, mount)| {
+            let (host_path, tree) = match mount {
+                Mount::Bind(host_path) => (
+                    host_path,
+                    read_tree(&mut disk, host_path, budget, &mut |entry| {
+                        select(dir, entry)
+                    }),
+                ),
+                _ => (dir, Err(missing_directory(dir))),
+            };
+            ScannedDirectory::new(dir.clone(), host_path.clone(), tree)
+        });
+        results.collect()
+    }
+}

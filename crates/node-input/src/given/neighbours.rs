@@ -1,0 +1,213 @@
+//! Finds directories of a node that its configuration no longer lists, such as a disk that was dropped from `log.dirs`, or the
+//! directory that a restore or a new format has replaced.
+
+use std::fs::{self, DirEntry};
+use std::path::{Path, PathBuf};
+
+use config::meta_properties;
+use config::properties::Properties;
+use disk::{path, regular};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::partition_metadata;
+use records::NodeId;
+use world::unloaded_copies::may_hold_records;
+
+use super::conflicts::Node;
+use super::container::mounts::Mount;
+use super::directories::Directories;
+use files::limits::MAX_CONFIG_BYTES;
+
+/// Where [`find`] looks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Search {
+    /// Next to a directory, and one level below: `data.old` and `backup/data` for `data`.
+    Siblings,
+    /// Also at parallel paths: `/disk2/kafka` for `/disk1/kafka`.
+    AllDisks,
+}
+
+/// Adds its sibling directories to each node that is read from its configured paths, except those that another node uses. Parallel paths
+/// are not searched, because this machine may hold copies of many clusters.
+pub(super) fn add_to_local_nodes(nodes: &mut [Node]) {
+    let in_use: Vec<_> = nodes
+        .iter()
+        .flat_map(|(.., directories)| directories.real_paths())
+        .collect();
+    for (source, config, directories) in nodes {
+        let dirs = directories.paths();
+        if let (None, Directories::Local(mounts)) = (&source.container, directories) {
+            let mut found = find(&dirs, config.node_id, Search::Siblings);
+            found.retain(|dir| !in_use.contains(&fs::canonicalize(dir).ok()));
+            mounts.extend(found.into_iter().map(|dir| (dir.clone(), Mount::Bind(dir))));
+        }
+    }
+}
+
+/// Searches for more directories of `node` near `dirs`.
+pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String> {
+    let configured_meta: Vec<Properties> = dirs
+        .iter()
+        .filter_map(|dir| read_meta_properties(dir))
+        .collect();
+    let matches_configured = |other: &Properties, key| {
+        configured_meta
+            .iter()
+            .any(|meta| meta.get(key) == other.get(key))
+    };
+    let has_node_id = |other: &Properties| other.get("node.id") == Some(&node.to_string());
+    // If a configured directory has another node id, disks were swapped, and nearby directories may belong to another server.
+    let is_swapped = !configured_meta.iter().all(has_node_id);
+    let mut seen: Vec<_> = dirs.iter().flat_map(fs::canonicalize).collect();
+    let mut neighbours = Vec::new();
+    for dir in dirs.iter().flat_map(|dir| with_link_target(dir)) {
+        let (parent, name) = (path::parent(&dir), path::file_name(&dir));
+        let disks = (search == Search::AllDisks).then(|| children(path::parent(parent)));
+        let parallel_dirs = disks.iter().flatten().map(|disk| path::join(disk, name));
+        let nearby = surroundings(&dir).into_iter().map(|folder| (folder, false));
+        for (candidate, is_parallel) in nearby.chain(parallel_dirs.map(|folder| (folder, true))) {
+            let is_sibling = path::parent(&candidate) == parent;
+            // A name such as `data.old` shows where a directory came from, even if its `meta.properties` does not.
+            let is_renamed = is_sibling
+                && is_named_after(&candidate, &dir)
+                && !differ_only_in_number(&candidate, &dir);
+            let belongs_to_node = match read_meta_properties(&candidate) {
+                None => is_renamed && children(&candidate).iter().any(|folder| has_log(folder)),
+                Some(other) if is_renamed => has_node_id(&other),
+                Some(other) => {
+                    // With a configured `directory.id`, `data-3` next to `data-2` is another server's clone, and a parallel path a backup.
+                    let is_foreign = (is_parallel || is_numbered_peer(&candidate, &dir))
+                        && matches_configured(&other, "directory.id");
+                    let is_same_cluster = matches_configured(&other, "cluster.id")
+                        || (is_sibling && configured_meta.is_empty());
+                    has_node_id(&other) && is_same_cluster && !is_swapped && !is_foreign
+                }
+            };
+            if belongs_to_node
+                && let Ok(canonical_path) = fs::canonicalize(&candidate)
+                && !seen.contains(&canonical_path)
+            {
+                seen.push(canonical_path);
+                neighbours.push(candidate);
+            }
+        }
+    }
+    neighbours
+}
+
+/// The folders around `dir` that may hold records of `node`, but whose owner is unknown: loose log folders such as `orders-0.bak`,
+/// unreadable folders, and log directories that [`find`] has not taken. `dirs` are all directories of the node, which are read anyway.
+pub(super) fn unowned_folders(dir: &str, dirs: &[String], node: NodeId) -> Vec<String> {
+    // A partition folder can be a link to a folder outside the log directory.
+    let read_folders = dirs.iter().cloned().chain(children(dir));
+    let read_folders: Vec<_> = read_folders.flat_map(fs::canonicalize).collect();
+    let is_outside = |folder: PathBuf| !read_folders.iter().any(|read| folder.starts_with(read));
+    let is_unread = |folder: &str| fs::canonicalize(folder).is_ok_and(is_outside);
+    let holds_records = |entry: DirEntry| may_hold_records(&entry.file_name().to_string_lossy());
+    let mut folders = Vec::new();
+    for dir in with_link_target(dir) {
+        let nearby = surroundings(&dir);
+        let is_unlisted_log = |log: &String| {
+            has_log(log) && !is_recovery_backup(log) && !nearby.contains(log) && is_unread(log)
+        };
+        let may_be_copy = |folder: &&String| match fs::read_dir(folder) {
+            Ok(entries) => {
+                entries.flatten().any(holds_records)
+                    || (!has_other_owner(folder, &dir, node)
+                        && children(folder).iter().any(is_unlisted_log))
+            }
+            Err(_) => is_named_after(folder, &dir),
+        };
+        folders.extend(nearby.iter().filter(may_be_copy).cloned());
+    }
+    folders.retain(|folder| is_unread(folder));
+    folders
+}
+
+/// Whether the name or the `meta.properties` of `folder` shows that it belongs to another server than `node`, which uses `dir`.
+fn has_other_owner(folder: &str, dir: &str, node: NodeId) -> bool {
+    let is_foreign = |other: Properties| {
+        let is_other_cluster = |own: Properties| own.get("cluster.id") != other.get("cluster.id");
+        // A new format changes the cluster id, so a backup can have another one.
+        other.get("node.id") != Some(&node.to_string())
+            || (!is_named_after(folder, dir)
+                && read_meta_properties(dir).is_some_and(is_other_cluster))
+    };
+    is_numbered_peer(folder, dir) || read_meta_properties(folder).is_some_and(is_foreign)
+}
+
+fn is_named_after(folder: &str, dir: &str) -> bool {
+    path::file_name(folder).contains(path::file_name(dir))
+}
+
+fn with_link_target(dir: &str) -> Vec<String> {
+    let dir = path::clean(dir);
+    let target = fs::read_link(&dir).and_then(|_| fs::canonicalize(&dir));
+    let target = target.map(|target| target.display().to_string());
+    std::iter::once(dir).chain(target).collect()
+}
+
+/// The folders next to `dir`, and the subfolders of those that are not log directories. A deeper search could cover the whole machine.
+fn surroundings(dir: &str) -> Vec<String> {
+    let mut folders = children(path::parent(dir));
+    let others = folders.iter().filter(|folder| {
+        !is_numbered_peer(folder, dir)
+            && !Path::new(folder).join(meta_properties::FILE_NAME).exists()
+    });
+    let subfolders: Vec<_> = others.flat_map(|folder| children(folder)).collect();
+    folders.extend(subfolders);
+    folders.retain(|folder| !is_recovery_backup(folder));
+    folders
+}
+
+/// Whether a recovery procedure has saved or moved files to this folder. The procedure has already reported what it gives up.
+fn is_recovery_backup(folder: &str) -> bool {
+    let [parent, name] = [path::parent(folder), folder].map(path::file_name);
+    let is_backup = parent.starts_with("backup-") && parent.contains("-node-");
+    is_backup && (name.starts_with("dir-") || name.starts_with("aside-"))
+}
+
+/// Whether `other` is named like another server's directory, as `data-3` is next to `data-2`.
+fn is_numbered_peer(other: &str, dir: &str) -> bool {
+    dir.ends_with(char::is_numeric)
+        && path::parent(other) == path::parent(dir)
+        && differ_only_in_number(other, dir)
+}
+
+/// Whether two folder names are equal except for a number at their ends, as `data`, `data2` and `data-11` are. `data-1-2` extends `data-1`.
+fn differ_only_in_number(first: &str, second: &str) -> bool {
+    // A longer number is a date.
+    const MAX_SUFFIX_LEN: usize = 5;
+    let names = [first, second].map(path::file_name);
+    let stems = names.map(|name| name.trim_end_matches(char::is_numeric));
+    let stems = stems.map(|stem| stem.trim_end_matches(['-', '_']));
+    stems[0] == stems[1] && names[0].len().abs_diff(names[1].len()) <= MAX_SUFFIX_LEN
+}
+
+fn has_log(folder: &str) -> bool {
+    path::file_name(folder) == METADATA_LOG_DIR_NAME
+        || Path::new(folder)
+            .join(partition_metadata::FILE_NAME)
+            .exists()
+}
+
+/// `None` if the file is missing, or so damaged that it has no node id.
+fn read_meta_properties(dir: &str) -> Option<Properties> {
+    let file = Path::new(dir).join(meta_properties::FILE_NAME);
+    let content = regular::read(&file, MAX_CONFIG_BYTES).ok()?;
+    let properties = Properties::parse(meta_properties::FILE_NAME, &content).ok();
+    properties.filter(|properties| properties.get("node.id").is_some())
+}
+
+/// The subfolders of `dir`, including links to folders.
+fn children(dir: &str) -> Vec<String> {
+    let entries = fs::read_dir(Path::new(".").join(dir))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let mut paths: Vec<String> = entries
+        .filter_map(|entry| Some(path::join(dir, entry.file_name().to_str()?)))
+        .filter(|child| Path::new(child).is_dir())
+        .collect();
+    paths.sort();
+    paths
+}

@@ -1,0 +1,300 @@
+//! [`InputNode`]: a user's node, loaded onto a simulated disk.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::{LoadedNode, load};
+use config::ServerConfig;
+use disk::tree::{Budget, Candidate};
+use disk::{EntryKind, Via};
+use records::NodeId;
+use releases::Rules;
+use terminal::Diagnosis;
+use world::unloaded_copies;
+
+use super::collect_archive::CollectArchive;
+use super::collect_format::Collection;
+use super::container::image::Image;
+use super::container::mounts::Mount;
+use super::container::service::Service;
+use super::directories::Directories;
+use super::entry_point_exit::EntryPointExit;
+use super::node_files::{NodeFile, files};
+use super::node_source::{NodeSource, Participation};
+use super::not_checked::UncheckedInput;
+use super::segments::SegmentCollector;
+use super::setting::Setting;
+use super::{entry_point, formats, neighbours, subfolders, validation};
+use crate::segment_end::UnreadableReason;
+
+#[doc(hidden)]
+pub use crate::compat::Subject;
+
+/// A node with its user-supplied configuration and files.
+pub struct InputNode {
+    pub config_path: String,
+    pub loaded: LoadedNode,
+    /// The offsets in the segments of each partition folder, by its path, if the input includes segment files.
+    pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
+    /// The partition folders whose offsets could not be determined, with the reasons.
+    pub unreadable_folders: BTreeMap<String, UnreadableReason>,
+    /// Set if the node's directories come from a `kraftsim collect` archive.
+    pub collection: Option<Collection>,
+    /// The node's initial files, before any entry point or start script has run.
+    pub found: Vec<NodeFile>,
+    /// Whether one of its directories holds a symbolic link.
+    pub has_links: bool,
+    /// Whether one of its directories holds `.lock`, which is not copied to the simulated disk.
+    pub has_lock_file: bool,
+    /// Directories that have a metadata log but are not in the configuration. They are loaded too.
+    pub other_directories: Vec<String>,
+    pub not_checked: Vec<UncheckedInput>,
+    /// Notes for the user on how the configuration was interpreted.
+    pub notes: Vec<String>,
+    /// Set if the node's container exits before Kafka starts.
+    pub exit: Option<EntryPointExit>,
+    source: NodeSource,
+}
+
+impl InputNode {
+    /// Reads the directories of a node within the limits of `budget`, and runs its entry point or start script on the simulated disk.
+    pub(super) fn read(
+        mut source: NodeSource,
+        config: ServerConfig,
+        directories: &Directories,
+        budget: &mut Budget,
+        clock_ms: i64,
+    ) -> Self {
+        let (dirs, all_dirs) = (config.all_directories(), directories.paths());
+        let (mut segment_collector, mut has_links) = (SegmentCollector::default(), false);
+        let is_broker = config.has_role(config::ProcessRole::Broker);
+        let (mut unmodelled_paths, mut has_lock_file) = (Vec::new(), false);
+        let (mut index_stems, mut unloaded_markers) = (Vec::new(), BTreeSet::new());
+        let mut loaded = load(config, |_, select| {
+            let contents = directories.read(budget, &mut |dir, entry| {
+                segment_collector.add(dir, entry);
+                if is_broker && files::topic_data::is_unmodelled_entry(entry) {
+                    unmodelled_paths.push(disk::path::join(dir, entry.path));
+                }
+                if world::is_metadata_log(disk::path::parent(entry.path)) {
+                    let stem = entry.path.strip_suffix(".index");
+                    index_stems.extend(stem.map(|stem| disk::path::join(dir, stem)));
+                }
+                unloaded_markers.extend(markers_in_entry(directories, dir, entry));
+                has_lock_file |= entry.path == ".lock";
+                has_links |= entry.via == Via::Link;
+                select(dir, entry)
+            });
+            for directory in &contents {
+                segment_collector.add_unreadable(directory);
+            }
+            contents
+        });
+        let server = loaded.config.server();
+        let initial_files = files(&mut loaded.disk.clone(), server, &source.file);
+        let exit = entry_point::run(&mut source, server, &mut loaded.disk, clock_ms);
+        // Index files are not loaded. Add placeholders for orphaned indexes, because they show that a segment is missing.
+        index_stems.retain(|stem| !loaded.disk.has_entry(&format!("{stem}.log")));
+        let mut add_empty_file = |path: String| loaded.disk.put(&path, bytes::Bytes::new());
+        for stem in index_stems {
+            add_empty_file(format!("{stem}.index"));
+        }
+        let summaries = segment_collector.summaries(directories);
+        let (node, unreadable) = (loaded.config.node_id(), summaries.unreadable.keys());
+        unloaded_markers.extend(markers_of_unread_folders(directories, node, unreadable));
+        unloaded_markers.into_iter().for_each(&mut add_empty_file);
+        // Create placeholders for misnamed files, so that a recovery procedure can move them on the simulated disk.
+        for (folder, offsets) in &summaries.known {
+            for name in &offsets.misnamed {
+                add_empty_file(disk::path::join(folder, name));
+            }
+        }
+        let mut not_checked = source.directory_warnings(&dirs);
+        not_checked.extend_from_slice(&source.not_checked);
+        let paths = Some(unmodelled_paths).filter(|paths| !paths.is_empty());
+        not_checked.extend(paths.map(|paths| UncheckedInput::LogDirEntries { paths }));
+        InputNode {
+            config_path: source.file.clone(),
+            loaded,
+            segments: summaries.known,
+            unreadable_folders: summaries.unreadable,
+            collection: directories.archive().map(CollectArchive::collection),
+            found: initial_files,
+            has_links,
+            has_lock_file,
+            other_directories: all_dirs[dirs.len()..].to_vec(),
+            not_checked,
+            notes: source.notes.clone(),
+            exit,
+            source,
+        }
+    }
+
+    /// Where, and under which name, the user's file sets a property.
+    pub fn setting(&self, key: &str) -> Setting {
+        self.source.setting(key)
+    }
+
+    /// Whether the node's properties file has a line continuation (a trailing backslash).
+    pub fn has_continuations(&self, setting: &Setting) -> bool {
+        self.source.has_continuations(&setting.file)
+    }
+
+    /// Whether both the configuration and the directories come from a `collect` archive.
+    pub(super) fn is_collected(&self) -> bool {
+        self.source.archive.is_some() && self.collection.is_some()
+    }
+
+    /// The variable from which the node's container image takes the cluster id.
+    pub fn cluster_id_variable(&self) -> Option<&'static str> {
+        let image = self.source.container_with_entry_point()?.image;
+        image.cluster_id_variables().last().copied()
+    }
+
+    /// Whether the node's container runs an idle command, such as `sleep infinity`, instead of Kafka.
+    pub fn has_idle_command(&self) -> bool {
+        let is_idle = |word: &&str| {
+            let program = disk::path::file_name(word);
+            ["sh", "bash", "sleep", "infinity", "tail", "null"].contains(&program)
+                || word.starts_with(|first: char| first == '-' || first.is_ascii_digit())
+        };
+        let words = self
+            .source
+            .service()
+            .map_or(Vec::new(), Service::command_words);
+        !words.is_empty() && words.iter().all(is_idle)
+    }
+
+    /// Maps a path inside the node's container to the path on the host. A path that is not mounted is returned unchanged.
+    pub fn host_path(&self, path: &str) -> String {
+        self.source.host_path(path)
+    }
+
+    pub(super) fn missing_dir_reason(&self, dir: &str) -> String {
+        match self.source.storage_of(dir) {
+            Mount::Volume { name, .. } => format!("it is in the Docker volume {name}"),
+            Mount::Anonymous => "it is in an anonymous Docker volume".to_owned(),
+            _ if !self.other_directories.is_empty() => format!(
+                "no such directory, but the node has a metadata log in {}: check {}",
+                self.other_directories.join(", "),
+                self.setting("log.dirs")
+            ),
+            Mount::Container | Mount::Tmpfs => {
+                "it is inside the container, on no volume".to_owned()
+            }
+            _ if dir.starts_with('/') => "no such directory".to_owned(),
+            Mount::Bind(_) => {
+                "no such directory below the folder in which kraftsim runs".to_owned()
+            }
+        }
+    }
+
+    /// Reads the configuration with which this node restarts later. At least one of `releases` must accept it. Its
+    /// notes and unchecked parts are added to those of the node, unless it has a different node id.
+    pub fn next_configuration(
+        &mut self,
+        file: &str,
+        image: Option<Image>,
+        releases: &[Rules],
+    ) -> Result<ServerConfig, Diagnosis> {
+        let mut sources = formats::read(file, image)?;
+        let id = self.id();
+        let index = sources
+            .iter()
+            .position(|source| source.node_id() == Some(self.node()));
+        let mut source = sources.swap_remove(index.unwrap_or(0));
+        if source.participation == Participation::NoContainer {
+            let error = Diagnosis::new(format!("this file gives node {id} no container"));
+            return Err(error.at(file).advice("rehearse it on its own with -c"));
+        }
+        source.hashes_jaas_passwords = self.source.hashes_jaas_passwords;
+        source.cluster_id.clone_from(&self.source.cluster_id);
+        let config = validation::validate(&mut source, releases)?;
+        if config.node_id != self.node() {
+            return Ok(config);
+        }
+        // Run the entry point on a clone of the disk: its checks apply, but a configuration change must not format anything.
+        let notes = std::mem::take(&mut source.notes);
+        if let Some(exit) = entry_point::run(&mut source, &config, &mut self.loaded.disk.clone(), 0)
+        {
+            let error = Diagnosis::new(format!("the configuration cannot be used: {exit}"));
+            return Err(error.at(file).advice(exit.advice()));
+        }
+        self.notes.extend(validation::typo_warnings([&source]));
+        self.notes.extend(notes);
+        self.not_checked.append(&mut source.not_checked);
+        let is_service = source.compose_service().is_some();
+        let is_remounted = |dir: &String| {
+            self.source
+                .mount(dir)
+                .is_some_and(|old| source.mount(dir) != Some(old))
+        };
+        match config
+            .all_directories()
+            .into_iter()
+            .find(|dir| is_service && is_remounted(dir))
+        {
+            Some(dir) => Err(Diagnosis::new(format!(
+                "this file mounts another volume at {dir}, which a later step cannot do"
+            ))
+            .at(file)
+            .advice("rehearse it on its own with -c")),
+            None => Ok(config),
+        }
+    }
+
+    pub fn node(&self) -> NodeId {
+        self.loaded.config.node_id()
+    }
+
+    pub fn id(&self) -> String {
+        self.node().to_string()
+    }
+
+    pub fn server(&self) -> &ServerConfig {
+        self.loaded.config.server()
+    }
+}
+
+/// Finds the segments and snapshots in an entry of `dir` that Kafka does not load. Returns the full paths of the empty marker files that
+/// stand for them on the simulated disk: see [`unloaded_copies`].
+fn markers_in_entry(directories: &Directories, dir: &str, entry: &Candidate) -> Vec<String> {
+    let markers = if entry.kind != EntryKind::Directory {
+        BTreeSet::from_iter(unloaded_copies::marker(entry.path))
+    } else if entry.path.contains('/')
+        && let Some((None, local_dir)) = directories.location(dir)
+    {
+        // An archive lists its files at every depth, but the walk of a local directory does not enter subfolders.
+        subfolders::unloaded_markers(&local_dir, entry.path)
+    } else {
+        return Vec::new();
+    };
+    let own = markers
+        .iter()
+        .filter(|marker| !unloaded_copies::is_in_nested_log_dir(dir, marker, &directories.paths()));
+    own.map(|marker| disk::path::join(dir, marker)).collect()
+}
+
+/// The paths of the marker files for segments and snapshots outside the log directories, and for `unreadable` folders that may hold some.
+fn markers_of_unread_folders<'a>(
+    directories: &Directories,
+    node: NodeId,
+    unreadable: impl Iterator<Item = &'a String>,
+) -> Vec<String> {
+    let mut folders = match directories {
+        Directories::Copied(host, located_dirs) => host.unloaded_folders(located_dirs),
+        Directories::Archive(archive, _) => archive.unowned_folders(),
+        Directories::Local(mounts) => mounts
+            .iter()
+            .filter(|(dir, mount)| matches!(mount, Mount::Bind(path) if path == dir))
+            .flat_map(|(dir, _)| neighbours::unowned_folders(dir, &directories.paths(), node))
+            .collect(),
+    };
+    for folder in unreadable {
+        let name = disk::path::file_name(folder);
+        if !unloaded_copies::is_partition_name(name) && !subfolders::is_normally_unreadable(name) {
+            folders.push(folder.clone());
+        }
+    }
+    let marker = |folder| folder + unloaded_copies::UNLOADED_MARKER;
+    folders.into_iter().map(marker).collect()
+}

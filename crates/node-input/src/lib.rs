@@ -1,0 +1,26 @@
+//! Reads real nodes: their configurations, and their directories on this machine or in archives.
+//!
+//! Reading order: `given` (the input nodes, from configurations, directories, archives and Compose files), `config_file`,
+//! [`load()`] (copies a node's directories onto a simulated disk), `collect`. All but [`load()`] need the feature `files`.
+
+#[cfg(feature = "files")]
+mod compat;
+#[cfg(feature = "files")]
+pub mod config_file;
+#[cfg(feature = "files")]
+pub mod given;
+mod load;
+#[cfg(feature = "files")]
+mod segment_end;
+#[cfg(feature = "files")]
+pub mod system_draws;
+
+pub use load::{EntryFilter, LoadedNode, ScannedDirectory, load};
+
+/// Writes the archives of `kraftsim collect`, which [`given`] reads.
+#[cfg(feature = "files")]
+pub mod collect {
+    pub use crate::given::collect::{Collector, Report};
+    pub use crate::given::collect_format::Collection;
+    pub use crate::segment_end::UnreadableReason;
+}

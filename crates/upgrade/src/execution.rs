@@ -1,0 +1,202 @@
+//! One run of an upgrade path, and the reruns that find the causes of its failures.
+
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use engine::judge::{Judgement, Policy};
+use engine::run::BugOverrides;
+use invariants::known_failures::Precondition;
+use invariants::{CheckSummary, CustomInvariant};
+use releases::{KnownBug, Rules};
+
+use crate::expected::ExpectedState;
+use crate::fault::{InjectedFault, fault_effect_count};
+use crate::operator::Operator;
+use crate::path::{PlannedStep, UpgradePath};
+use crate::preamble;
+use crate::step::Step;
+use search::Failure;
+use search::evidence;
+use search::{Evidence, Rerunnable};
+use workload::Cluster;
+
+/// A finished run. It ends with the first step that cannot be completed.
+pub(crate) struct Execution<'a> {
+    pub(crate) path: &'a UpgradePath,
+    bugs: &'a BugOverrides,
+    /// The expected cluster state after each step.
+    pub(crate) states: Vec<ExpectedState>,
+    /// The end time and the fault of each step that was begun.
+    pub(crate) executed: Vec<(Time, Option<InjectedFault>)>,
+    pub(crate) cluster: Cluster,
+    summary: CheckSummary,
+}
+
+impl<'a> Execution<'a> {
+    pub(crate) fn of(
+        path: &'a UpgradePath,
+        bugs: &'a BugOverrides,
+        invariants: &[&dyn CustomInvariant],
+    ) -> Self {
+        Self::run_steps(usize::MAX, path, bugs, invariants)
+    }
+
+    fn run_steps(
+        max_steps: usize,
+        path: &'a UpgradePath,
+        bugs: &'a BugOverrides,
+        invariants: &[&dyn CustomInvariant],
+    ) -> Self {
+        let states =
+            ExpectedState::after_each_step(path).expect("only supported paths can be built");
+        let mut cluster = preamble::cluster(path, &states[0], bugs);
+        cluster.add_invariants(invariants);
+        if path.has_jars() {
+            cluster.run.stop_at_endless_loop();
+        }
+        let mut executed = Vec::new();
+        for (planned, goal) in path.steps.iter().zip(&states).take(max_steps) {
+            let rng = path.rng(*planned);
+            let mut operator = Operator { cluster, goal, rng };
+            let mut fault = None;
+            let effects_before = fault_effect_count(&operator.cluster);
+            let is_complete =
+                run_step(&mut operator, *planned, path.has_jars(), &mut fault).is_some();
+            cluster = operator.cluster;
+            if let Some(fault) = &mut fault {
+                fault.has_fired = fault_effect_count(&cluster) > effects_before;
+            }
+            executed.push((cluster.run.now(), fault));
+            if !is_complete {
+                break;
+            }
+        }
+        Execution {
+            path,
+            bugs,
+            states,
+            executed,
+            summary: cluster.run.check_summary(),
+            cluster,
+        }
+    }
+
+    /// Evaluates the run, without attributing its violations to known bugs.
+    pub(crate) fn judge(&self, policy: Policy) -> Judgement {
+        Judgement::of(self.cluster.violations(), self.summary.clone(), policy)
+    }
+
+    pub(crate) fn events(&self) -> u64 {
+        self.cluster.run.world().events()
+    }
+
+    pub(crate) fn evidence(&self) -> Evidence {
+        let judgement = self.judge(Policy::default());
+        let violations = judgement.violations().map(|entry| &entry.violation);
+        evidence(violations, self.events())
+    }
+
+    /// The ids of the injected bugs, and of a custom release's behavior changes. A failure that one of them causes is never accepted.
+    pub(crate) fn injected_ids(&self) -> Vec<&'static str> {
+        let changes = self
+            .path
+            .releases()
+            .into_iter()
+            .flat_map(releases::Release::changes)
+            .map(|change| change.id());
+        self.bugs
+            .with
+            .iter()
+            .filter_map(|id| Rules::known_bug(id).ok())
+            .chain(changes)
+            .collect()
+    }
+}
+
+/// Runs one step, and stores its fault in `injected`. Returns `None` if the step cannot be completed.
+fn run_step(
+    operator: &mut Operator<'_>,
+    planned: PlannedStep,
+    has_jars: bool,
+    injected: &mut Option<InjectedFault>,
+) -> Option<()> {
+    operator.prepare(planned.step)?;
+    if let Some(kind) = planned.fault.filter(|_| has_jars) {
+        let (nodes, mut rng) = (operator.goal.nodes(), operator.rng.fork("fault"));
+        let fault =
+            InjectedFault::estimate(kind, planned.step, &nodes, &operator.cluster.run, &mut rng);
+        injected.insert(fault).begin(&mut operator.cluster);
+    } else if let Some(kind) = planned.fault {
+        let mut trial = operator.clone();
+        // Run the step without the fault first, because the fault could mask a failure of the step itself.
+        if trial.execute(planned.step).is_none() {
+            *operator = trial;
+            return None;
+        }
+        let mut rng = operator.rng.fork("fault");
+        let fault =
+            InjectedFault::random(kind, &operator.cluster.run, &trial.cluster.run, &mut rng);
+        injected.insert(fault).begin(&mut operator.cluster);
+    }
+    operator.execute(planned.step)?;
+    if let Some(fault) = injected {
+        fault.end(&mut operator.cluster);
+    }
+    if planned.step == Step::Start {
+        operator.build_history(has_jars)?;
+    }
+    operator.verify()
+}
+
+impl Rerunnable for Execution<'_> {
+    fn has_jars(&self) -> bool {
+        self.path.has_jars()
+    }
+
+    fn may_reach(&self, bug: &KnownBug) -> bool {
+        let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
+        let mut releases = self.path.releases().into_iter();
+        let is_in_release = releases.any(|release| bug.is_in(release));
+        (is_in_release || lists_bug(&self.bugs.with)) && !lists_bug(&self.bugs.without)
+    }
+
+    fn loses_unsynced_tail(&self) -> bool {
+        self.cluster.run.world().has_lost_unsynced_tail()
+    }
+
+    fn mutants(&self) -> Vec<&'static str> {
+        let mut injected = self.injected_ids();
+        injected.retain(|id| KnownBug::named(id).is_err());
+        injected
+    }
+
+    fn rerun(&self, without: &[&str], seed_offset: Option<u64>) -> Option<Evidence> {
+        let (mut path, mut bugs) = (self.path.clone(), self.bugs.clone());
+        path.seed = path.seed.wrapping_add(seed_offset.unwrap_or(0));
+        bugs.without
+            .extend(without.iter().map(|id| (*id).to_owned()));
+        Some(Execution::run_steps(self.executed.len(), &path, &bugs, &[]).evidence())
+    }
+
+    fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {
+        self.summary.preconditions_at(at, failure.exit)
+    }
+
+    fn additions(&self) -> Vec<&'static str> {
+        self.injected_ids()
+    }
+
+    /// The original failures that recur when every injected bug and behavior change is disabled.
+    fn as_released(&self) -> Option<Evidence> {
+        let injected = Some(self.injected_ids()).filter(|ids| !ids.is_empty())?;
+        let (mut released, original) = (self.rerun(&injected, None)?, self.evidence());
+        // An injected bug can cause an exit with the same reason as a known Kafka problem, so the messages must match too.
+        released.failures.retain(|(failure, _)| {
+            original
+                .failures
+                .iter()
+                .any(|(other, _)| other == failure && other.label() == failure.label())
+        });
+        Some(released)
+    }
+}

@@ -1,0 +1,388 @@
+//! The steps that Kafka's documentation supports, and the state that it promises after them
+//! (`4.4:docs/getting-started/upgrade.md`, `4.4:docs/operations/kraft.md`).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use records::NodeId;
+use records::feature::{
+    Capability, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion,
+};
+use releases::Release;
+use releases::controller::FeatureUpdates;
+use releases::raft::KRaftVersionUpgrade;
+use releases::storage::BootstrapFile;
+use scenario::action::{QuorumKind, RELEASE_VERSION};
+
+use crate::path::{Brokers, Setup, UpgradePath};
+use crate::stage::Stage;
+use crate::step::{FeatureLevel, RollOrder, Step};
+use crate::unsupported::{MAX_BROKERS, MAX_CONTROLLERS, Unsupported};
+use workload::supports;
+
+/// The state of a cluster in which every step so far had its documented effect.
+#[derive(Clone, Debug)]
+pub(crate) struct ExpectedState {
+    pub(crate) setup: Setup,
+    /// The release of the last complete rolling restart (roll).
+    pub(crate) release: Release,
+    /// The release of the nodes that an incomplete roll has reached.
+    partial_release: Option<Release>,
+    /// Every feature that was ever finalized, metadata.version included.
+    pub(crate) levels: BTreeMap<&'static str, i16>,
+    pub(crate) voters: BTreeSet<NodeId>,
+    pub(crate) highest_controller_id: usize,
+    pub(crate) has_bootstrap_servers: bool,
+    /// The kafka-storage release and the metadata.version level of each `format` command so far.
+    formats: Vec<(Release, i16)>,
+    /// How far the upgrade has progressed; `None` while all nodes run the initial release.
+    pub(crate) stage: Option<Stage>,
+}
+
+/// The feature update that ends a release's upgrade guide. Only releases with atomic feature updates have `--release-version`.
+pub(crate) fn finalization(release: Release) -> FeatureLevel {
+    let feature = match release.rules().controller.feature_updates {
+        FeatureUpdates::AllOrNothing => RELEASE_VERSION,
+        FeatureUpdates::EachForItself => METADATA_VERSION, // Not atomic.
+    };
+    FeatureLevel::new(feature, release.features().latest_production.0)
+}
+
+fn require(holds: bool, error: Unsupported) -> Result<(), Unsupported> {
+    holds.then_some(()).ok_or(error)
+}
+
+fn check_level(release: Release, feature: &'static str, level: i16) -> Result<(), Unsupported> {
+    require(
+        supports(release, feature, level),
+        Unsupported::Level(release, FeatureLevel::new(feature, level)),
+    )
+}
+
+impl ExpectedState {
+    pub(crate) fn new(setup: Setup) -> Result<Self, Unsupported> {
+        let has_valid_brokers = !matches!(setup.brokers, Brokers::Separate(count)
+            if !(1..=MAX_BROKERS).contains(&count));
+        require(
+            (1..=MAX_CONTROLLERS).contains(&setup.voters) && has_valid_brokers,
+            Unsupported::Size,
+        )?;
+        let (features, version) = (setup.release.features(), setup.metadata_version);
+        let too_old =
+            Unsupported::Level(setup.release, FeatureLevel::new(METADATA_VERSION, version));
+        require(version >= features.minimum_bootstrap.0, too_old)?;
+        let is_dynamic = setup.quorum == QuorumKind::Dynamic;
+        let mut levels: BTreeMap<_, _> =
+            features.default_levels(MetadataVersion(version)).collect();
+        levels.extend([
+            (METADATA_VERSION, version),
+            (KRAFT_VERSION, is_dynamic.into()),
+        ]);
+        let mut expected = ExpectedState {
+            setup,
+            release: setup.release,
+            partial_release: None,
+            levels,
+            voters: setup.voter_ids().into_iter().collect(),
+            highest_controller_id: setup.voters,
+            has_bootstrap_servers: is_dynamic,
+            formats: Vec::new(),
+            stage: None,
+        };
+        expected.check_can_run(setup.release)?;
+        expected.record_format()?;
+        Ok(expected)
+    }
+
+    /// Returns the state after each step of a path, or the number of the first unsupported step with the reason.
+    pub(crate) fn after_each_step(path: &UpgradePath) -> Result<Vec<Self>, (usize, Unsupported)> {
+        let mut states = vec![ExpectedState::new(path.setup).map_err(|reason| (0, reason))?];
+        for (index, step) in path.steps().into_iter().enumerate() {
+            let state = states[index].after(step);
+            states.push(state.map_err(|reason| (index + 1, reason))?);
+        }
+        Ok(states)
+    }
+
+    pub(crate) fn level(&self, feature: &str) -> i16 {
+        let feature = if feature == RELEASE_VERSION {
+            METADATA_VERSION
+        } else {
+            feature
+        };
+        self.levels.get(feature).copied().unwrap_or(0)
+    }
+
+    pub(crate) fn has(&self, capability: Capability) -> bool {
+        self.release
+            .features()
+            .supports(MetadataVersion(self.level(METADATA_VERSION)), capability)
+    }
+
+    /// The running voters and brokers, sorted by id.
+    pub(crate) fn nodes(&self) -> Vec<NodeId> {
+        let mut nodes = self.voters.clone();
+        nodes.extend(self.setup.broker_ids());
+        nodes.into_iter().collect()
+    }
+
+    pub(crate) fn after(&self, step: Step) -> Result<Self, Unsupported> {
+        self.check_roll_is_complete(step)?;
+        let mut next = self.clone();
+        match step {
+            Step::Start => return Err(Unsupported::NotApplicable("the first start is implied")),
+            Step::Roll(release, _) | Step::Restart(release) => {
+                self.check_can_run(release)?;
+                (next.release, next.partial_release) = (release, None);
+                next.stage = self
+                    .stage
+                    .max(Some(Stage::Roll))
+                    .filter(|_| release != self.setup.release);
+            }
+            Step::PartialRoll(release, _, nodes) => {
+                self.check_can_run(release)?;
+                require(
+                    release != self.release && (1..self.nodes().len()).contains(&nodes),
+                    Unsupported::NotApplicable(
+                        "a partial roll needs another release, and some but not all of the nodes",
+                    ),
+                )?;
+                (next.partial_release, next.stage) =
+                    (Some(release), self.stage.max(Some(Stage::PartialRoll)));
+            }
+            Step::Upgrade(update) => {
+                next.apply_update(update, true)?;
+                next.stage = self.stage.map(|stage| stage.max(self.stage_of(update)));
+            }
+            Step::Downgrade(update) => {
+                next.apply_update(update, false)?;
+                if self.has_newer_levels() && !next.has_newer_levels() {
+                    next.stage = Some(Stage::FeatureDowngrade);
+                }
+            }
+            Step::RefusedUpdate(update) => {
+                require(
+                    self.refuses(update),
+                    Unsupported::NotApplicable("Kafka need not refuse this update here"),
+                )?;
+            }
+            Step::UseBootstrapServers => {
+                self.require_level(KRAFT_VERSION, 1)?;
+                require(
+                    !self.has_bootstrap_servers && !self.setup.has_wildcard_listener,
+                    Unsupported::NotApplicable("the nodes have no static voters to replace"),
+                )?;
+                next.has_bootstrap_servers = true;
+            }
+            Step::AddController => {
+                require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
+                require(
+                    self.highest_controller_id < MAX_CONTROLLERS,
+                    Unsupported::Size,
+                )?;
+                next.highest_controller_id += 1;
+                next.voters
+                    .insert(NodeId(next.highest_controller_id as i32));
+                next.record_format()?;
+            }
+            Step::RetireController(id) => {
+                require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
+                self.check_removable(id)?;
+                next.voters.remove(&id);
+            }
+            Step::ReplaceController(id) => {
+                require(
+                    self.has_bootstrap_servers || self.level(KRAFT_VERSION) == 0,
+                    Unsupported::StaticQuorum,
+                )?;
+                self.check_removable(id)?;
+                next.record_format()?;
+            }
+        }
+        Ok(next)
+    }
+
+    pub(crate) fn stage_of(&self, upgrade: FeatureLevel) -> Stage {
+        if upgrade == finalization(self.release) {
+            Stage::Finalization
+        } else {
+            Stage::FeatureUpgrade
+        }
+    }
+
+    /// Whether a finalized level is too new for the initial release.
+    pub(crate) fn has_newer_levels(&self) -> bool {
+        self.levels
+            .iter()
+            .any(|(feature, level)| !supports(self.setup.release, feature, *level))
+    }
+
+    /// The downgrades after which the initial release can run again; `None` if Kafka supports no rollback.
+    pub(crate) fn downgrades_for_rollback(&self) -> Option<Vec<Step>> {
+        let initial = self.setup.release;
+        let mut too_new: Vec<_> = self
+            .levels
+            .iter()
+            .filter(|(feature, level)| check_level(initial, feature, **level).is_err())
+            .collect();
+        // The other features can depend on metadata.version.
+        too_new.sort_by_key(|(feature, _)| **feature == METADATA_VERSION);
+        let downgrades = too_new.into_iter().map(|(feature, level)| {
+            let highest = (1..*level).rfind(|level| supports(initial, feature, *level));
+            Step::Downgrade(FeatureLevel::new(feature, highest.unwrap_or(0)))
+        });
+        let downgrades: Vec<Step> = downgrades.collect();
+        let mut steps = downgrades
+            .iter()
+            .copied()
+            .chain([Step::Roll(initial, RollOrder::LeaderLast)]);
+        steps
+            .try_fold(self.clone(), |state, step| state.after(step))
+            .ok()?;
+        Some(downgrades)
+    }
+
+    /// Records a `format` command. Fails for a dynamic quorum whose metadata.version predates `kraft.version` 1, because some
+    /// releases of kafka-storage refuse that combination (KAFKA-19719).
+    fn record_format(&mut self) -> Result<(), Unsupported> {
+        let dynamic_quorum_level = self
+            .release
+            .features()
+            .feature(KRAFT_VERSION)
+            .and_then(|feature| feature.level(1));
+        let needed = dynamic_quorum_level
+            .filter(|_| self.has_bootstrap_servers)
+            .map_or(0, |level| level.bootstrap_metadata_version.0);
+        let version = self.level(METADATA_VERSION);
+        self.formats.push((self.release, version));
+        self.require_level(METADATA_VERSION, needed)
+    }
+
+    fn check_roll_is_complete(&self, step: Step) -> Result<(), Unsupported> {
+        let allows_mixed_releases = matches!(
+            step,
+            Step::Roll(..) | Step::Restart(_) | Step::RefusedUpdate(_)
+        );
+        require(
+            allows_mixed_releases || self.partial_release.is_none(),
+            Unsupported::RollIncomplete,
+        )
+    }
+
+    fn check_can_run(&self, release: Release) -> Result<(), Unsupported> {
+        self.levels
+            .iter()
+            .try_for_each(|(feature, level)| check_level(release, feature, *level))?;
+        let is_readable = |(tool, version): &(Release, i16)| {
+            *version <= release.features().latest_production.0
+                && (release.base() >= tool.base()
+                    || tool.rules().storage.bootstrap_file == BootstrapFile::LegacyFile)
+        };
+        require(
+            self.formats.iter().all(is_readable),
+            Unsupported::NewerFormat,
+        )
+    }
+
+    fn check_removable(&self, id: NodeId) -> Result<(), Unsupported> {
+        let is_separate = self.voters.contains(&id) && !self.setup.broker_ids().contains(&id);
+        require(
+            is_separate && self.voters.len() >= 3,
+            Unsupported::NotRemovable(id),
+        )
+    }
+
+    fn apply_update(&mut self, update: FeatureLevel, is_upgrade: bool) -> Result<(), Unsupported> {
+        let features = self.release.features();
+        let too_old = Unsupported::ReleaseTooOld(self.release);
+        let kraft_version_is_fixed =
+            self.release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Absent;
+        let mut updates = vec![(update.feature, update.level)];
+        if update.feature == RELEASE_VERSION {
+            require(
+                finalization(self.release).feature == RELEASE_VERSION,
+                too_old,
+            )?;
+            updates = features
+                .default_levels(MetadataVersion(update.level))
+                .collect();
+            // The tool requests no upgrade to level 0, and before 4.1 an upgrade of kraft.version has no effect.
+            updates.retain(|(feature, level)| {
+                !is_upgrade || *level > 0 && !(kraft_version_is_fixed && *feature == KRAFT_VERSION)
+            });
+            updates.insert(0, (METADATA_VERSION, update.level));
+        }
+        // After a roll, operators finalize the upgrade even if the release has no new levels, so that no-op is supported.
+        let is_needed = is_upgrade && self.stage.is_some()
+            || updates
+                .iter()
+                .any(|(feature, level)| self.level(feature) != *level);
+        require(
+            is_needed,
+            Unsupported::NotApplicable("these levels are finalized already"),
+        )?;
+        for (feature, level) in updates {
+            check_level(self.release, feature, level)?;
+            require(
+                feature == METADATA_VERSION || features.feature(feature).is_some(),
+                too_old,
+            )?;
+            require(feature != KRAFT_VERSION || !kraft_version_is_fixed, too_old)?;
+            let current = self.level(feature);
+            require(
+                level == current || (level > current) == is_upgrade,
+                Unsupported::WrongDirection,
+            )?;
+            require(!self.is_lossy(feature, level), Unsupported::LossyDowngrade)?;
+            self.levels.insert(feature, level);
+        }
+        self.check_dependencies()
+    }
+
+    fn is_lossy(&self, feature: &str, level: i16) -> bool {
+        let (features, current) = (self.release.features(), self.level(feature));
+        let mut crossed_versions = features
+            .metadata_versions
+            .iter()
+            .filter(|info| level < info.version.0 && info.version.0 <= current);
+        match feature {
+            METADATA_VERSION => {
+                level < features.minimum_bootstrap.0
+                    || crossed_versions.any(|info| info.changes_metadata == MetadataChange::Changed)
+            }
+            KRAFT_VERSION => level < current,
+            _ => false,
+        }
+    }
+
+    fn check_dependencies(&self) -> Result<(), Unsupported> {
+        let features = self.release.features();
+        let finalized_levels = self
+            .levels
+            .iter()
+            .filter_map(|(name, level)| features.feature(name)?.level(*level));
+        for (feature, needed) in finalized_levels.flat_map(|level| level.dependencies) {
+            self.require_level(feature, *needed)?;
+        }
+        Ok(())
+    }
+
+    fn require_level(&self, feature: &'static str, minimum: i16) -> Result<(), Unsupported> {
+        let error = Unsupported::Dependency(FeatureLevel::new(feature, minimum));
+        require(self.level(feature) >= minimum, error)
+    }
+
+    /// Whether Kafka must refuse this update. Kafka can detect an incomplete roll only if controllers register their features.
+    fn refuses(&self, update: FeatureLevel) -> bool {
+        let feature = if update.sets_metadata_version() {
+            METADATA_VERSION
+        } else {
+            update.feature
+        };
+        let is_unsupported = |release| check_level(release, feature, update.level).is_err();
+        let is_premature = self
+            .partial_release
+            .is_some_and(|other| is_unsupported(other) || is_unsupported(self.release));
+        is_premature && self.has(Capability::ControllerRegistration)
+            || update.feature == METADATA_VERSION && self.is_lossy(feature, update.level)
+    }
+}

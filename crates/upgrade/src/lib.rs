@@ -1,0 +1,38 @@
+//! Generates, runs, checks and shrinks upgrade paths: sequences of operator steps, such as rolls and feature upgrades.
+//!
+//! Reading order: [`Step`] and [`UpgradePath`], `expected` (what Kafka's guide supports, and the state that it promises),
+//! [`Generator`], `operator` (carries out steps), `fault`, `execution` (one run), [`Checker`] and its [`Verdict`], `shrink`.
+//!
+//! [`profile`] has the older paths of `explore --profile upgrade`, which include steps that Kafka does not support.
+
+mod builder;
+mod checker;
+mod compat;
+mod error;
+mod execution;
+mod expected;
+mod fault;
+mod generator;
+mod hazard;
+mod operator;
+mod path;
+mod preamble;
+pub mod profile;
+mod shrink;
+mod stage;
+mod step;
+mod unsupported;
+mod verdict;
+mod workload;
+
+pub use builder::UpgradePathBuilder;
+pub use checker::Checker;
+pub use error::Error;
+pub use fault::InjectedFault;
+pub use generator::Generator;
+pub use hazard::Hazard;
+pub use path::{Brokers, History, Setup, UpgradePath};
+pub use stage::Stage;
+pub use step::{Fault, FeatureLevel, RollOrder, Step};
+pub use unsupported::Unsupported;
+pub use verdict::{Outcome, StepReport, Verdict};

@@ -1,0 +1,206 @@
+//! [`UpgradePath`]: a cluster, its history, and the steps of its upgrade.
+
+use std::fmt;
+
+use determinism::Rng;
+use engine::describe::{counted, version_name};
+use records::NodeId;
+use records::feature::MetadataVersion;
+use releases::Release;
+use scenario::action::QuorumKind;
+
+use crate::step::{Fault, Step};
+use workload::FIRST_BROKER;
+
+/// An upgrade that Kafka's documentation supports. It includes its seed, so the same path always has the same run.
+#[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct UpgradePath {
+    /// Decides delays, elections, client requests and the moments of faults.
+    pub seed: u64,
+    pub(crate) setup: Setup,
+    /// The first element is always [`Step::Start`].
+    pub(crate) steps: Vec<PlannedStep>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct PlannedStep {
+    pub(crate) step: Step,
+    pub(crate) fault: Option<Fault>,
+    /// Seeds this step's random choices. Unlike the step's index, it stays the same when shrinking removes another step.
+    salt: usize,
+}
+
+/// The cluster before its upgrade.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Setup {
+    /// The release that formats the nodes, and on which they first start.
+    pub release: Release,
+    /// The level of metadata.version at which they are formatted.
+    pub metadata_version: i16,
+    /// Whether the voters are in the configuration or in the log.
+    pub quorum: QuorumKind,
+    /// The number of voters. Their ids begin at 1.
+    pub voters: usize,
+    pub brokers: Brokers,
+    /// What happens between the first start and step 1.
+    pub history: History,
+    /// Whether clients send random requests, before and during the steps.
+    pub has_clients: bool,
+    /// Whether the only node listens on 0.0.0.0 and advertises nothing, as is usual in a container.
+    pub has_wildcard_listener: bool,
+}
+
+/// The brokers of a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Brokers {
+    /// Only controllers run. Clients register brokers that have no process, so that there can be topics.
+    None,
+    /// This number of nodes that are only brokers. Their ids begin at 11.
+    Separate(usize),
+    /// The initial voters are brokers too.
+    Combined,
+}
+
+/// What happened to a cluster before its upgrade. Each variant includes what the earlier ones add.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum History {
+    /// The cluster is new.
+    None,
+    /// Topics, configs, ACLs, quotas and users were created, and some were deleted.
+    Metadata,
+    /// Every node has a snapshot, and writes more during the steps.
+    Snapshots,
+    /// Retention has deleted the start of every log.
+    DeletedLogStart,
+}
+
+impl Setup {
+    pub(crate) fn new(release: Release) -> Self {
+        Setup {
+            release,
+            metadata_version: release.rules().features.latest_production.0,
+            quorum: QuorumKind::Static,
+            voters: 3,
+            brokers: Brokers::None,
+            history: History::Metadata,
+            has_clients: true,
+            has_wildcard_listener: false,
+        }
+    }
+
+    pub(crate) fn voter_ids(&self) -> Vec<NodeId> {
+        (1..).take(self.voters).map(NodeId).collect()
+    }
+
+    pub(crate) fn broker_ids(&self) -> Vec<NodeId> {
+        match self.brokers {
+            Brokers::None => Vec::new(),
+            Brokers::Separate(count) => (FIRST_BROKER..).take(count).map(NodeId).collect(),
+            Brokers::Combined => self.voter_ids(),
+        }
+    }
+}
+
+impl UpgradePath {
+    pub(crate) fn new(seed: u64, setup: Setup) -> Self {
+        let mut path = UpgradePath {
+            seed,
+            setup,
+            steps: Vec::new(),
+        };
+        path.push(Step::Start);
+        path
+    }
+
+    pub(crate) fn push(&mut self, step: Step) {
+        self.steps.push(PlannedStep {
+            step,
+            fault: None,
+            salt: self.steps.len(),
+        });
+    }
+
+    pub(crate) fn rng(&self, planned: PlannedStep) -> Rng {
+        Rng::from_seed(self.seed).fork(&format!("step {}", planned.salt))
+    }
+
+    pub fn setup(&self) -> &Setup {
+        &self.setup
+    }
+
+    /// The steps after the first start.
+    pub fn steps(&self) -> Vec<Step> {
+        self.steps[1..].iter().map(|planned| planned.step).collect()
+    }
+
+    pub(crate) fn has_jars(&self) -> bool {
+        self.releases().into_iter().any(Release::runs_on_jars)
+    }
+
+    /// The releases that the path uses, oldest first.
+    pub fn releases(&self) -> Vec<Release> {
+        let later = self
+            .steps
+            .iter()
+            .filter_map(|planned| planned.step.release());
+        let mut releases: Vec<Release> = later.chain([self.setup.release]).collect();
+        releases.sort_by_key(|release| (release.base(), *release));
+        releases.dedup();
+        releases
+    }
+}
+
+impl fmt::Display for Setup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} quorum of {}", self.quorum.name(), self.voters)?;
+        match self.brokers {
+            Brokers::None => {}
+            Brokers::Separate(count) => write!(f, " and {}", counted(count as u64, "broker"))?,
+            Brokers::Combined => f.write_str(" (combined)")?,
+        }
+        let version = version_name(MetadataVersion(self.metadata_version));
+        write!(f, " on {}, formatted at {version}", self.release)?;
+        let properties = [
+            (self.history >= History::Metadata, "metadata"),
+            (self.history >= History::Snapshots, "snapshots"),
+            (
+                self.history >= History::DeletedLogStart,
+                "a deleted log start",
+            ),
+            (self.has_clients, "clients"),
+            (self.has_wildcard_listener, "a listener on 0.0.0.0"),
+        ];
+        let mut separator = ", with ";
+        for (_, name) in properties.iter().filter(|(has, _)| *has) {
+            write!(f, "{}{name}", std::mem::replace(&mut separator, ", "))?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for UpgradePath {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.setup)?;
+        for (number, planned) in self.steps.iter().enumerate() {
+            match planned.fault {
+                Some(fault) => {
+                    write!(f, "\n  {number}. {}, with a {}", planned.step, fault.name())?;
+                }
+                None if number > 0 => write!(f, "\n  {number}. {}", planned.step)?,
+                None => {}
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Prints the seed and the steps, for the output of a failed property test.
+impl fmt::Debug for UpgradePath {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "seed {}: {self}", self.seed)
+    }
+}

@@ -1,0 +1,200 @@
+//! Shrinks a failed path by steps, then by faults and nodes.
+
+use records::NodeId;
+use releases::Release;
+use scenario::action::QuorumKind;
+
+use crate::checker::Checker;
+use crate::error::Error;
+use crate::execution::Execution;
+use crate::expected::ExpectedState;
+use crate::path::{Brokers, History, Setup, UpgradePath};
+use crate::step::{RollOrder, Step};
+use crate::verdict::Verdict;
+use search::DEFAULT_EVENT_BUDGET;
+use search::Failure;
+
+/// The number of other seeds with which a simpler path is tried, for a failure that depends on the timing.
+const OTHER_SEEDS: u64 = 8;
+/// While a path has more steps than this, further seeds are tried until the budget is spent.
+const TARGET_STEPS: usize = 5;
+
+impl UpgradePath {
+    /// Replaces releases according to these `(old, new)` pairs; `None` if the resulting path is not supported.
+    #[doc(hidden)]
+    pub fn on_releases(&self, pairs: &[(Release, Release)]) -> Option<UpgradePath> {
+        let mut path = self.clone();
+        let step_releases = path
+            .steps
+            .iter_mut()
+            .filter_map(|planned| match &mut planned.step {
+                Step::Roll(release, _)
+                | Step::PartialRoll(release, ..)
+                | Step::Restart(release) => Some(release),
+                _ => None,
+            });
+        for release in step_releases.chain([&mut path.setup.release]) {
+            if let Some((_, new)) = pairs.iter().find(|(old, _)| old == release) {
+                *release = *new;
+            }
+        }
+        ExpectedState::after_each_step(&path)
+            .is_ok()
+            .then_some(path)
+    }
+
+    /// Returns the supported paths that differ by one simplification: fewer steps, then fewer faults, then a smaller cluster.
+    pub fn simpler(&self) -> Vec<UpgradePath> {
+        let mut paths: Vec<UpgradePath> = Vec::new();
+        let mut add = |change: &dyn Fn(&mut UpgradePath)| {
+            let mut path = self.clone();
+            change(&mut path);
+            if path != *self
+                && !paths.contains(&path)
+                && ExpectedState::after_each_step(&path).is_ok()
+            {
+                paths.push(path);
+            }
+        };
+        let count = self.steps.len();
+        (1..count).for_each(|kept| add(&|path| path.steps.truncate(kept)));
+        for length in [3, 2, 1] {
+            (1..=count.saturating_sub(length))
+                .for_each(|first| add(&|path| drop(path.steps.drain(first..first + length))));
+        }
+        // If the quorum starts as dynamic, the steps that migrate from a static quorum can be removed.
+        if self.steps().contains(&Step::UseBootstrapServers) {
+            add(&|path| {
+                path.setup.quorum = QuorumKind::Dynamic;
+                path.steps
+                    .retain(|planned| planned.step != Step::UseBootstrapServers);
+            });
+        }
+        add(&|path| {
+            path.steps
+                .iter_mut()
+                .for_each(|planned| planned.fault = None);
+        });
+        (0..count).for_each(|number| add(&|path| path.steps[number].fault = None));
+        for number in 1..count {
+            add(&|path| path.steps[number].step = simplify_step(path.steps[number].step));
+        }
+        add(&|path| path.setup.brokers = Brokers::None);
+        if let Brokers::Separate(_) = self.setup.brokers {
+            add(&|path| path.setup.brokers = Brokers::Separate(1));
+        }
+        for voters in [1, 3] {
+            add(&|path| path.setup.voters = voters.min(path.setup.voters));
+        }
+        add(&|path| path.setup.has_clients = false);
+        for history in [History::None, History::Metadata, History::Snapshots] {
+            add(&|path| path.setup.history = history.min(path.setup.history));
+        }
+        add(&|path| path.setup.has_wildcard_listener = false);
+        add(&|path| path.setup.metadata_version = Setup::new(path.setup.release).metadata_version);
+        paths
+    }
+}
+
+/// Returns a variant of `step` that is also valid in a smaller cluster.
+fn simplify_step(step: Step) -> Step {
+    match step {
+        Step::Roll(release, _) | Step::PartialRoll(release, ..) | Step::Restart(release) => {
+            Step::Roll(release, RollOrder::LeaderLast)
+        }
+        Step::RetireController(_) => Step::RetireController(NodeId(1)),
+        Step::ReplaceController(_) => Step::ReplaceController(NodeId(1)),
+        _ => step,
+    }
+}
+
+fn failure_and_causes(verdict: &Verdict) -> Option<(Failure, Option<Vec<&'static str>>)> {
+    verdict
+        .decisive_violation()
+        .map(|entry| (Failure::of(&entry.violation), entry.causes.clone()))
+}
+
+impl Checker {
+    /// Like [`Self::check`], but shrinks a failed path, and reports the verdict of the simplest path with the same failure.
+    pub fn check_and_shrink(&self, path: &UpgradePath) -> Result<Verdict, Error> {
+        self.check(path).map_err(|error| match error {
+            Error::Failed(verdict) => Error::Failed(Box::new(self.shrink(
+                *verdict,
+                DEFAULT_EVENT_BUDGET,
+                &|| false,
+            ))),
+            error => error,
+        })
+    }
+
+    /// Shrinks until nothing simpler fails, `event_budget` events were simulated, or `should_stop` returns true.
+    #[doc(hidden)]
+    pub fn shrink(
+        &self,
+        verdict: Verdict,
+        event_budget: u64,
+        should_stop: &dyn Fn() -> bool,
+    ) -> Verdict {
+        let Some(target) = failure_and_causes(&verdict) else {
+            return verdict;
+        };
+        self.minimize(verdict, event_budget, should_stop, |execution| {
+            let verdict = execution
+                .evidence()
+                .has(&target.0)
+                .then(|| self.judge(execution));
+            verdict.filter(|verdict| failure_and_causes(verdict).as_ref() == Some(&target))
+        })
+    }
+
+    /// Like [`Self::shrink`], but only preserves a violation whose [`invariants::signature`] is `target`.
+    #[doc(hidden)]
+    pub fn shrink_to(
+        &self,
+        verdict: Verdict,
+        target: &str,
+        event_budget: u64,
+        should_stop: &dyn Fn() -> bool,
+    ) -> Verdict {
+        self.minimize(verdict, event_budget, should_stop, |execution| {
+            Some(self.judge(execution)).filter(|verdict| {
+                verdict
+                    .judgement
+                    .violations()
+                    .any(|entry| invariants::signature(&entry.violation) == target)
+            })
+        })
+    }
+
+    fn minimize(
+        &self,
+        mut best: Verdict,
+        mut event_budget: u64,
+        should_stop: &dyn Fn() -> bool,
+        reproduce: impl Fn(Execution<'_>) -> Option<Verdict>,
+    ) -> Verdict {
+        let mut seed_offset = 0;
+        'search: while seed_offset <= OTHER_SEEDS || best.path.steps().len() > TARGET_STEPS {
+            let mut candidates = best.path.simpler();
+            candidates.retain(|path| {
+                seed_offset <= OTHER_SEEDS || path.steps.len() < best.path.steps.len()
+            });
+            for mut path in candidates {
+                if event_budget == 0 || should_stop() {
+                    break 'search;
+                }
+                path.seed = path.seed.wrapping_add(seed_offset);
+                let execution = self
+                    .execute(&path)
+                    .expect("the arguments were valid for the longer path");
+                event_budget = event_budget.saturating_sub(execution.events().max(1));
+                if let Some(simpler) = reproduce(execution).filter(|_| !should_stop()) {
+                    (best, seed_offset) = (simpler, 0);
+                    continue 'search;
+                }
+            }
+            seed_offset += 1;
+        }
+        best
+    }
+}

@@ -1,0 +1,178 @@
+//! Defines the steps of an upgrade, and the faults that can be injected into them.
+
+use std::fmt;
+
+use engine::describe::{counted, version_name};
+use records::NodeId;
+use records::feature::{METADATA_VERSION, MetadataVersion};
+use releases::Release;
+use scenario::action::RELEASE_VERSION;
+
+/// One operation of Kafka's upgrade guide. It is complete when every node has caught up and a write was acknowledged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Step {
+    /// The first start of the formatted nodes. It is step 0 of every path.
+    Start,
+    /// A rolling restart onto this release, which may be older. It skips nodes that already run the release, unless all do.
+    Roll(Release, RollOrder),
+    /// A roll that stops after this number of nodes.
+    PartialRoll(Release, RollOrder, usize),
+    /// A clean shutdown of all nodes, and their start on this release.
+    Restart(Release),
+    /// `kafka-features upgrade`, repeated after a timeout or a refusal.
+    Upgrade(FeatureLevel),
+    /// `kafka-features downgrade`, without `--unsafe`.
+    Downgrade(FeatureLevel),
+    /// An update that must be refused and change nothing: an upgrade before the roll is complete, or a lossy downgrade.
+    RefusedUpdate(FeatureLevel),
+    /// A roll that replaces `controller.quorum.voters` by bootstrap servers, after `kraft.version` was upgraded.
+    UseBootstrapServers,
+    /// Formats and starts a controller with the next free id, and adds it to the voters.
+    AddController,
+    /// Removes a voter and stops it permanently. It is unregistered if the metadata.version allows that.
+    RetireController(NodeId),
+    /// Gives a voter an empty disk. In a dynamic quorum, it is then removed from the voters and added again.
+    ReplaceController(NodeId),
+}
+
+/// The order of the nodes in a roll.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RollOrder {
+    /// The followers, the leader, and then the brokers.
+    LeaderLast,
+    /// The leader, the followers, and then the brokers.
+    LeaderFirst,
+    /// The brokers, the followers, and then the leader.
+    BrokersFirst,
+    /// Any order, which the seed decides.
+    Random,
+}
+
+/// A feature and its target level, as passed to `kafka-features`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FeatureLevel {
+    /// The name of a feature, or `release-version` for all the default levels of a metadata.version.
+    pub feature: &'static str,
+    pub level: i16,
+}
+
+/// A fault that is injected into one node at a random moment of a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Fault {
+    /// The process is killed at one of its disk operations, and restarts a second later.
+    Crash,
+    /// The node is partitioned from all others for up to eight seconds.
+    Partition,
+    /// The process is suspended for up to eight seconds.
+    Pause,
+}
+
+impl Fault {
+    pub const ALL: &[Fault] = &[Fault::Crash, Fault::Partition, Fault::Pause];
+
+    /// The name in summaries.
+    pub fn name(self) -> &'static str {
+        match self {
+            Fault::Crash => "crash",
+            Fault::Partition => "partition",
+            Fault::Pause => "pause",
+        }
+    }
+}
+
+impl Step {
+    /// The release to which the step switches nodes; `None` for a step that does not switch releases.
+    pub fn release(self) -> Option<Release> {
+        match self {
+            Step::Roll(release, _) | Step::PartialRoll(release, ..) | Step::Restart(release) => {
+                Some(release)
+            }
+            _ => None,
+        }
+    }
+
+    /// The step without its release, level or node, for summaries.
+    pub fn kind(self) -> String {
+        match self {
+            Step::Start => "first start",
+            Step::Roll(..) => "roll",
+            Step::PartialRoll(..) => "partial roll",
+            Step::Restart(_) => "restart",
+            Step::Upgrade(update) => return format!("upgrade {}", update.feature),
+            Step::Downgrade(update) => return format!("downgrade {}", update.feature),
+            Step::RefusedUpdate(_) => "refused update",
+            Step::UseBootstrapServers => "use bootstrap servers",
+            Step::AddController => "add a controller",
+            Step::RetireController(_) => "retire a controller",
+            Step::ReplaceController(_) => "replace a controller",
+        }
+        .to_owned()
+    }
+}
+
+impl FeatureLevel {
+    pub(crate) fn new(feature: &'static str, level: i16) -> Self {
+        FeatureLevel { feature, level }
+    }
+
+    pub(crate) fn sets_metadata_version(self) -> bool {
+        [METADATA_VERSION, RELEASE_VERSION].contains(&self.feature)
+    }
+
+    pub(crate) fn level_name(self) -> String {
+        if self.sets_metadata_version() {
+            version_name(MetadataVersion(self.level))
+        } else {
+            self.level.to_string()
+        }
+    }
+}
+
+impl fmt::Display for FeatureLevel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.feature {
+            RELEASE_VERSION => write!(f, "--release-version {}", self.level_name()),
+            feature => write!(f, "{feature} to {}", self.level_name()),
+        }
+    }
+}
+
+impl fmt::Display for RollOrder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            RollOrder::LeaderLast => "the leader last",
+            RollOrder::LeaderFirst => "the leader first",
+            RollOrder::BrokersFirst => "the brokers first",
+            RollOrder::Random => "in random order",
+        })
+    }
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Step::Start | Step::AddController => f.write_str(&self.kind()),
+            Step::Roll(release, order) => write!(f, "roll to {release}, {order}"),
+            Step::PartialRoll(release, order, nodes) => {
+                write!(
+                    f,
+                    "roll only {} to {release}, {order}",
+                    counted(*nodes as u64, "node")
+                )
+            }
+            Step::Restart(release) => write!(f, "stop all nodes, and start them on {release}"),
+            Step::Upgrade(update) => write!(f, "upgrade {update}"),
+            Step::Downgrade(update) => write!(f, "downgrade {update}"),
+            Step::RefusedUpdate(update) => write!(f, "update {update}, which must be refused"),
+            Step::UseBootstrapServers => {
+                f.write_str("roll with bootstrap servers in place of controller.quorum.voters")
+            }
+            Step::RetireController(id) => write!(f, "retire controller {id}"),
+            Step::ReplaceController(id) => write!(f, "replace the disk of controller {id}"),
+        }
+    }
+}

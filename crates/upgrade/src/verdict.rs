@@ -1,0 +1,204 @@
+//! [`Verdict`]: the result of running one upgrade path.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use determinism::Time;
+use engine::judge::{JudgedViolation, Judgement, Status, describe_causes};
+use records::feature::KRAFT_VERSION;
+use scenario::action::RELEASE_VERSION;
+use scenario::{Command, Scenario};
+
+use crate::execution::Execution;
+use crate::fault::InjectedFault;
+use crate::hazard::Hazard;
+use crate::path::UpgradePath;
+use crate::stage::Stage;
+use crate::step::Step;
+
+/// The result of a path or of one step, from the best to the worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Outcome {
+    /// The expected state was reached, no process exited, and no invariant was violated.
+    Passed,
+    /// Every violation has a known cause that the checker accepts.
+    KnownHazard,
+    /// At least one violation is not accepted.
+    Failed,
+}
+
+impl Outcome {
+    /// The name in text and JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Outcome::Passed => "passed",
+            Outcome::KnownHazard => "known hazard",
+            Outcome::Failed => "failed",
+        }
+    }
+}
+
+/// What happened in one step.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StepReport {
+    pub step: Step,
+    /// The step's result. An invariant is reported only in the step that violates it first.
+    pub outcome: Outcome,
+    /// The injected fault; `None` if none was planned, or if the step fails even without a fault.
+    pub fault: Option<InjectedFault>,
+    /// For a rollback to the initial release, the stage that the upgrade had reached.
+    pub rolls_back: Option<Stage>,
+    /// For a feature upgrade that leaves a level too new for the initial release, the stage that the step reaches.
+    pub prevents_rollback: Option<Stage>,
+    /// Whether the step is an `upgrade --release-version` that makes a static quorum dynamic permanently (KAFKA-21426).
+    pub makes_quorum_dynamic: bool,
+}
+
+/// The result of one path. `Display` prints its steps, and what went wrong.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Verdict {
+    pub path: UpgradePath,
+    /// The violations with their causes, and the result of each invariant.
+    pub judgement: Judgement,
+    /// The steps that were begun, from the first start on. A path ends at a step that cannot be completed.
+    pub steps: Vec<StepReport>,
+    /// The determinism hash of the run.
+    pub hash: u64,
+    pub events: u64,
+    pub messages: u64,
+    /// The simulated time.
+    pub duration: std::time::Duration,
+    script: Vec<Command>,
+}
+
+fn worst_outcome(judgement: &Judgement, is_included: impl Fn(Time) -> bool) -> Outcome {
+    let included = judgement
+        .violations()
+        .filter(|entry| is_included(entry.violation.at));
+    match included.map(|entry| judgement.status(entry)).max() {
+        None => Outcome::Passed,
+        Some(Status::Accepted) => Outcome::KnownHazard,
+        Some(_) => Outcome::Failed,
+    }
+}
+
+impl Verdict {
+    pub(crate) fn of(execution: Execution<'_>, judgement: Judgement) -> Self {
+        let (path, states, executed) = (execution.path, &execution.states, &execution.executed);
+        let steps = executed.iter().enumerate().map(|(number, (_, fault))| {
+            let step = path.steps[number].step;
+            let upgrade = match step {
+                Step::Upgrade(update) => Some(update),
+                _ => None,
+            };
+            let (before, after) = (&states[number.saturating_sub(1)], &states[number]);
+            StepReport {
+                step,
+                outcome: worst_outcome(&judgement, |at| {
+                    executed.iter().position(|(end, _)| at <= *end) == Some(number)
+                }),
+                fault: *fault,
+                rolls_back: before.stage.filter(|_| after.stage.is_none()),
+                prevents_rollback: upgrade
+                    .filter(|_| after.has_newer_levels())
+                    .map(|update| before.stage_of(update)),
+                makes_quorum_dynamic: upgrade
+                    .is_some_and(|update| update.feature == RELEASE_VERSION)
+                    && before.level(KRAFT_VERSION) < after.level(KRAFT_VERSION),
+            }
+        });
+        Verdict {
+            path: path.clone(),
+            steps: steps.collect(),
+            judgement,
+            hash: execution.cluster.run.hash(),
+            events: execution.events(),
+            messages: execution.cluster.run.world().messages_sent(),
+            duration: std::time::Duration::from_micros(execution.cluster.run.now().as_micros()),
+            script: execution.cluster.into_script().0,
+        }
+    }
+
+    /// The worst result of any step.
+    pub fn outcome(&self) -> Outcome {
+        worst_outcome(&self.judgement, |_| true)
+    }
+
+    /// The known Kafka problems that the path has hit, accepted or not.
+    pub fn hazards(&self) -> Vec<Hazard> {
+        let names: BTreeSet<_> = self
+            .judgement
+            .violations()
+            .flat_map(|entry| entry.causes.iter().flatten())
+            .collect();
+        names
+            .into_iter()
+            .filter_map(|name| Hazard::named(name))
+            .collect()
+    }
+
+    /// The violation that decides the outcome. Failures rank before accepted violations, new before known, and then earlier before later.
+    pub fn decisive_violation(&self) -> Option<&JudgedViolation> {
+        self.judgement.violations().min_by_key(|entry| {
+            let is_known = entry
+                .causes
+                .as_ref()
+                .is_some_and(|causes| !causes.is_empty());
+            (
+                self.judgement.status(entry) != Status::Failed,
+                is_known,
+                entry.violation.at,
+            )
+        })
+    }
+
+    /// The run as a scenario for `kraftsim run` and `kraftsim step`, with the same hash. It does not check custom invariants.
+    pub fn scenario(&self) -> Scenario {
+        Scenario::from_commands(&self.path.to_string(), &self.script).in_version(scenario::VERSION)
+    }
+}
+
+impl fmt::Display for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.outcome().name(), self.path.setup)?;
+        for (number, planned) in self.path.steps.iter().enumerate() {
+            let report = self.steps.get(number);
+            let fault = report
+                .and_then(|report| report.fault)
+                .map(|fault| format!("; {fault}"));
+            let outcome = match report.map(|report| report.outcome) {
+                Some(Outcome::Passed) if number == 0 && fault.is_none() => continue,
+                Some(Outcome::Passed) => String::new(),
+                outcome => format!("  <- {}", outcome.map_or("not reached", Outcome::name)),
+            };
+            write!(
+                f,
+                "\n  {number}. {}{}{outcome}",
+                planned.step,
+                fault.unwrap_or_default()
+            )?;
+        }
+        for entry in self.judgement.violations() {
+            write!(f, "\n  {}", entry.violation)?;
+            if !self.path.has_jars() {
+                let causes = entry.causes.as_deref().unwrap_or_default();
+                write!(f, "; {}", describe_causes(causes))?;
+            } else if let likely @ [_, ..] = &self
+                .judgement
+                .likely_causes(&entry.violation, &self.path.releases())[..]
+            {
+                write!(f, "; probably {}", likely.join(" or "))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Debug for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}

@@ -1,0 +1,231 @@
+use std::collections::BTreeMap;
+
+use determinism::{Rng, Time};
+use engine::run::Run;
+use invariants::Skip;
+use records::NodeId;
+use releases::Release;
+use scenario::action::{Action, Declaration, Nodes, ProcessAction};
+use scenario::verbs::assertion::Assertion;
+use scenario::verbs::time::{ElseInvariant, Timing};
+use scenario::{Command, Condition, Spanned};
+use world::Machine;
+
+use crate::custom_invariant::BoxedInvariant;
+use crate::director::{Director, Supervision};
+
+/// A simulated cluster with the `Director` that schedules its actions and faults. Every action is recorded, so [`Cluster::into_script`]
+/// returns a scenario with the same events and the same hash.
+#[derive(Clone, Debug)]
+pub struct Cluster {
+    pub run: Run,
+    pub director: Director,
+    preamble: Vec<Command>,
+}
+
+impl Cluster {
+    /// Wraps a run in which the commands of `preamble` have already been executed.
+    pub fn from_run(
+        run: Run,
+        preamble: Vec<Command>,
+        releases: BTreeMap<NodeId, Release>,
+        supervision: Supervision,
+    ) -> Self {
+        let restart_rng = run.world().fork_rng("supervisor");
+        Cluster {
+            director: Director::new(releases, supervision, restart_rng),
+            run,
+            preamble,
+        }
+    }
+
+    /// Checks a copy of each of these invariants from now on.
+    pub fn add_invariants(&mut self, invariants: &[&dyn invariants::CustomInvariant]) {
+        for invariant in invariants {
+            self.run
+                .add_invariant(BoxedInvariant(invariant.clone_box()));
+        }
+    }
+
+    pub fn ids(&self) -> Vec<NodeId> {
+        self.run.world().machines().map(Machine::id).collect()
+    }
+
+    pub fn machines(&self) -> impl Iterator<Item = &Machine> {
+        self.run.world().machines()
+    }
+
+    /// The stream of random numbers with this name.
+    pub fn rng(&self, label: &str) -> Rng {
+        self.run.world().fork_rng(label)
+    }
+
+    /// The ids of all nodes but one.
+    pub fn others(&self, excluded: NodeId) -> Vec<NodeId> {
+        let mut ids = self.ids();
+        ids.retain(|id| *id != excluded);
+        ids
+    }
+
+    /// The machine of a node, which must be in the cluster.
+    pub fn machine(&self, id: NodeId) -> &Machine {
+        let machine = self.run.world().machine(id);
+        machine.expect("every node of the cluster has a machine")
+    }
+
+    // ── Advancing time ──────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Advances time to `deadline` or until `until` holds, and returns whether it holds. The wait is not recorded in the script.
+    pub fn advance(&mut self, deadline: Time, until: impl FnMut(&Run) -> bool) -> bool {
+        let is_met = self.run.advance(deadline, &mut self.director, until);
+        // Only an interrupt such as Ctrl-C causes an error, and the outcome of an interrupted run is discarded.
+        is_met.unwrap_or(false)
+    }
+
+    /// Waits until a condition holds, and returns the waiting time. A timeout returns `None` and violates `invariant`.
+    pub fn wait(
+        &mut self,
+        condition: impl Into<Condition>,
+        timeout: Time,
+        invariant: Option<&str>,
+    ) -> Option<Time> {
+        let (condition, start) = (condition.into(), self.run.now());
+        let is_met = self.wait_unrecorded(&condition, timeout, invariant);
+        let command = Timing::RunUntil(condition, timeout, else_clause(invariant));
+        self.director.record(command.into());
+        is_met.then(|| self.run.now().since(start))
+    }
+
+    /// Waits until a condition holds, and returns whether it does. A timeout is not a failure, neither here nor in the recorded script.
+    pub fn try_wait(&mut self, condition: impl Into<Condition>, timeout: Time) -> bool {
+        let (condition, start) = (condition.into(), self.run.now());
+        let is_met = self.wait_unrecorded(&condition, timeout, None);
+        let command = if is_met {
+            Timing::RunUntil(condition, timeout, None)
+        } else {
+            Timing::RunFor(self.run.now().since(start))
+        };
+        self.director.record(command.into());
+        is_met
+    }
+
+    fn wait_unrecorded(
+        &mut self,
+        until: &Condition,
+        timeout: Time,
+        invariant: Option<&str>,
+    ) -> bool {
+        let result = self.run.wait(until, timeout, invariant, &mut self.director);
+        matches!(result, Ok(Ok(())))
+    }
+
+    /// Advances time by `duration`. If the condition stops holding meanwhile, `invariant` is violated.
+    pub fn run_while(&mut self, condition: impl Into<Condition>, duration: Time, invariant: &str) {
+        let condition = condition.into();
+        // The run records a failure as a violation.
+        let _ = self
+            .run
+            .run_while(&condition, duration, Some(invariant), &mut self.director);
+        let command = Timing::RunWhile(condition, duration, else_clause(Some(invariant)));
+        self.director.record(command.into());
+    }
+
+    /// Checks that a condition holds now. If not, `invariant` is violated.
+    pub fn expect(&mut self, condition: impl Into<Condition>, invariant: &str) {
+        let condition = condition.into();
+        // The run records a failure as a violation.
+        let _ = self.run.expect(&condition, Some(invariant));
+        let command = Assertion::Expect(condition, else_clause(Some(invariant)));
+        self.director.record(Command::from(command));
+    }
+
+    /// Advances time, and records that in the script.
+    pub fn run_for(&mut self, duration: Time) {
+        self.advance(self.run.now() + duration, |_| false);
+        self.director.record(Timing::RunFor(duration).into());
+    }
+
+    /// Advances time until `until` holds, at most by `timeout`, and returns whether it holds. The script records only the elapsed time.
+    pub fn run_until(&mut self, timeout: Time, until: impl FnMut(&Run) -> bool) -> bool {
+        let start = self.run.now();
+        let is_met = self.advance(start + timeout, until);
+        // Process the remaining events of this instant, as the recorded `run` command will.
+        self.advance(self.run.now(), |_| false);
+        let duration = self.run.now().since(start);
+        self.director.record(Timing::RunFor(duration).into());
+        is_met
+    }
+
+    // ── Actions ─────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Schedules an action for the current instant, after all of its events.
+    pub fn act(&mut self, action: impl Into<Action>) {
+        self.director.act_at(self.run.now(), action);
+    }
+
+    /// Schedules an action.
+    pub fn act_at(&mut self, at: Time, action: impl Into<Action>) {
+        self.director.act_at(at, action);
+    }
+
+    /// Records a declaration (a scenario line that configures the cluster) without applying it. The caller must apply it.
+    pub fn record_declaration(&mut self, declaration: Declaration) {
+        self.run.record_declaration(&declaration);
+        self.director.record(Command::Declaration(declaration));
+    }
+
+    /// Applies and records a declaration, such as a line of `server.properties`.
+    pub fn declare(&mut self, declaration: Declaration) {
+        let result = self.run.declare(&declaration, &(0..0));
+        result.expect("a director declares only what every release accepts");
+        self.director.record(Command::Declaration(declaration));
+    }
+
+    /// Starts all nodes, each after its own delay.
+    pub fn start_all(&mut self, mut start_delay: impl FnMut() -> Time) {
+        for id in self.ids() {
+            self.director.start_at(self.run.now() + start_delay(), id);
+        }
+    }
+
+    /// Crashes a process, and keeps the director from restarting it.
+    pub fn crash_without_restart(&mut self, id: NodeId) {
+        self.director.disable_restart(id);
+        self.act(ProcessAction::Crash(Nodes::single(id)));
+    }
+
+    /// Lets the director start the node again after a delay.
+    pub fn allow_restart(&mut self, id: NodeId, after: Time) {
+        self.director.allow_restart(self.run.now() + after, id);
+    }
+
+    /// Compares all metadata with the reference model, and records that in the script.
+    pub fn audit(&mut self) {
+        self.run.audit();
+        self.director.record(Command::from(Assertion::Audit));
+    }
+
+    /// Records that a check could not be made.
+    pub fn skip(&mut self, skip: Skip) {
+        self.run.observer_mut().skip(skip);
+    }
+
+    pub fn command_count(&self) -> usize {
+        self.preamble.len() + self.director.command_count()
+    }
+
+    pub fn violations(&self) -> &[invariants::Violation] {
+        self.run.observer().invariants().violations()
+    }
+
+    /// Returns the recorded commands and the number of injected faults.
+    pub fn into_script(self) -> (Vec<Command>, u64) {
+        let (mut script, faults) = self.director.into_script();
+        script.splice(..0, self.preamble);
+        (script, faults)
+    }
+}
+
+fn else_clause(id: Option<&str>) -> ElseInvariant {
+    id.map(|id| Spanned::unspanned(id.to_owned()))
+}

@@ -1,0 +1,425 @@
+use std::collections::{BTreeMap, BTreeSet};
+
+use determinism::{Fingerprint, Rng, Time};
+use engine::run::{Agent, Run};
+use records::NodeId;
+use releases::Release;
+use scenario::action::{ClockChange, MachineAction, NetworkAction, Nodes, ProcessAction};
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, Problem};
+use world::{DiskState, Machine};
+
+use crate::administration::{AdminAction, Administration};
+use crate::clients::Clients;
+use crate::faults::Faults;
+
+#[derive(Clone, Debug)]
+enum Task {
+    Act(Action),
+    /// Start this node, unless its restarts are disabled.
+    Start(NodeId),
+    /// Inject a fault on a random node, and schedule the next such task.
+    Fault,
+    FaultOn(NodeId),
+    Administer,
+    ClientRequest,
+}
+
+/// The epoch in which a process leads, and the epoch in which its controller is active.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Leadership {
+    leader_epoch: Option<i32>,
+    active_epoch: Option<i32>,
+}
+
+/// The processes that a supervisor restarts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Supervision {
+    /// All processes that exited, for any reason.
+    OfAll,
+    /// Only killed processes. Processes that exited on their own or were stopped stay down.
+    OfTheKilled,
+}
+
+impl Supervision {
+    /// The preferred alias for [`Self::OfAll`].
+    pub const RESTART_ALL: Self = Self::OfAll;
+    /// The preferred alias for [`Self::OfTheKilled`].
+    pub const RESTART_KILLED: Self = Self::OfTheKilled;
+}
+
+/// Schedules the actions of a random run: process restarts (the supervisor), faults, and admin and client requests.
+///
+/// Every action is recorded with its time, so that the run can be replayed as a scenario.
+#[derive(Clone, Debug)]
+pub struct Director {
+    /// All nodes, with the release of their next processes.
+    nodes: BTreeMap<NodeId, Release>,
+    supervision: Supervision,
+    restart_disabled: BTreeSet<NodeId>,
+    faults: Option<Faults>,
+    administration: Option<Administration>,
+    clients: Option<Clients>,
+    tasks: BTreeMap<(Time, u64), Task>,
+    task_sequence: u64,
+    pending_starts: BTreeSet<NodeId>,
+    leaderships: BTreeMap<NodeId, Leadership>,
+    restart_rng: Rng,
+    /// How long a process stays down while fault injection is off.
+    restart_delay: Time,
+    script: Vec<Command>,
+    fault_count: u64,
+    pause_count: u64,
+    /// Number of journal entries that were already read.
+    journal_position: usize,
+}
+
+impl Director {
+    pub(crate) fn new(
+        nodes: BTreeMap<NodeId, Release>,
+        supervision: Supervision,
+        restart_rng: Rng,
+    ) -> Self {
+        Director {
+            nodes,
+            supervision,
+            restart_disabled: BTreeSet::new(),
+            faults: None,
+            administration: None,
+            clients: None,
+            tasks: BTreeMap::new(),
+            task_sequence: 0,
+            pending_starts: BTreeSet::new(),
+            leaderships: BTreeMap::new(),
+            restart_rng,
+            restart_delay: Time::from_secs(1),
+            script: Vec::new(),
+            fault_count: 0,
+            pause_count: 0,
+            journal_position: 0,
+        }
+    }
+
+    // ── Planning ────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    fn schedule(&mut self, at: Time, task: Task) {
+        self.task_sequence += 1;
+        self.tasks.insert((at, self.task_sequence), task);
+    }
+
+    /// Schedules an action for time `at`.
+    pub fn act_at(&mut self, at: Time, action: impl Into<Action>) {
+        self.schedule(at, Task::Act(action.into()));
+    }
+
+    /// Schedules a process start, unless one is already scheduled or restarts are disabled for the node.
+    pub fn start_at(&mut self, at: Time, id: NodeId) {
+        if !self.restart_disabled.contains(&id) && self.pending_starts.insert(id) {
+            self.schedule(at, Task::Start(id));
+        }
+    }
+
+    /// Prevents the supervisor from starting this node.
+    pub fn disable_restart(&mut self, id: NodeId) {
+        self.restart_disabled.insert(id);
+    }
+
+    /// Sets the release for the next process of a node.
+    pub fn set_next_release(&mut self, id: NodeId, release: Release) {
+        self.nodes.insert(id, release);
+    }
+
+    /// Lets the supervisor restart a node on this release, without scheduling a start.
+    pub(crate) fn supervise(&mut self, id: NodeId, release: Release) {
+        self.set_next_release(id, release);
+        self.restart_disabled.remove(&id);
+    }
+
+    /// The release on which the node starts next.
+    pub fn release_of(&self, id: NodeId) -> Option<Release> {
+        self.nodes.get(&id).copied()
+    }
+
+    /// The number of `pause` actions that took effect, that is, left at least one process paused.
+    pub fn pause_count(&self) -> u64 {
+        self.pause_count
+    }
+
+    /// Allows the supervisor to start a node again, and schedules a start.
+    pub fn allow_restart(&mut self, at: Time, id: NodeId) {
+        self.restart_disabled.remove(&id);
+        self.start_at(at, id);
+    }
+
+    /// Injects faults from `now` on.
+    pub fn begin_faults(&mut self, now: Time, faults: Faults) {
+        self.faults = Some(faults);
+        self.schedule(now, Task::Fault);
+    }
+
+    /// Injects faults only just after a node becomes leader or its controller becomes active.
+    pub fn begin_post_election_faults(&mut self, faults: Faults) {
+        self.faults = Some(faults);
+    }
+
+    pub fn count_fault(&mut self) {
+        self.fault_count += 1;
+    }
+
+    pub fn fault_count(&self) -> u64 {
+        self.fault_count
+    }
+
+    /// Sends admin requests from `now` on.
+    pub fn begin_administration(&mut self, now: Time, administration: Administration) {
+        self.administration = Some(administration);
+        self.schedule(now, Task::Administer);
+    }
+
+    /// Sends client requests from `now` on.
+    pub fn begin_clients(&mut self, now: Time, clients: Clients) {
+        self.clients = Some(clients);
+        self.schedule(now, Task::ClientRequest);
+    }
+
+    /// Sets the time from the exit of a process to its restart.
+    pub fn set_restart_delay(&mut self, delay: Time) {
+        self.restart_delay = delay;
+    }
+
+    /// Hashes the state that determines later actions. Omits the random generators of faults, admin actions and clients.
+    pub fn fingerprint(&self, fingerprint: &mut Fingerprint) {
+        fingerprint.add(&(&self.nodes, &self.restart_disabled, &self.pending_starts));
+        self.tasks
+            .iter()
+            .for_each(|((at, _), task)| fingerprint.add(&(at, task)));
+    }
+
+    /// Ends all faults, admin actions and client requests. Afterwards, every process is running or has a scheduled start.
+    pub fn end_faults(&mut self, run: &Run) {
+        let now = run.now();
+        self.faults = None;
+        self.administration = None;
+        self.clients = None;
+        self.restart_disabled.clear();
+        self.tasks.retain(|_, task| matches!(task, Task::Start(_)));
+        self.act_at(now, NetworkAction::Heal);
+        self.act_at(now, ProcessAction::Disarm(Nodes::all()));
+        for machine in run.world().machines() {
+            if machine.is_paused() {
+                self.act_at(now, ProcessAction::Resume(Nodes::single(machine.id())));
+            }
+            if !machine.wall_clock().is_drift_free() {
+                let no_drift =
+                    MachineAction::Clock(Nodes::single(machine.id()), ClockChange::Steady);
+                self.act_at(now, no_drift);
+            }
+            if machine.disk().disk_state() != DiskState::HEALTHY {
+                let repair = MachineAction::Disk(Nodes::single(machine.id()), DiskState::HEALTHY);
+                self.act_at(now, repair);
+            }
+            if machine.process().is_none() {
+                self.start_at(now + Time::from_millis(10), machine.id());
+            }
+        }
+    }
+
+    // ── Recording ───────────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Appends a command to the script. A wait is recorded after the actions that happened during it.
+    pub fn record(&mut self, command: Command) {
+        self.script.push(command);
+    }
+
+    pub fn command_count(&self) -> usize {
+        self.script.len()
+    }
+
+    pub fn actions(&self) -> impl Iterator<Item = &Action> {
+        self.script.iter().filter_map(|command| match command {
+            Command::Timing(Timing::At(_, command)) => match &**command {
+                Command::Action(action) => Some(action),
+                _ => None,
+            },
+            _ => None,
+        })
+    }
+
+    /// Returns the recorded commands and the number of injected faults.
+    pub fn into_script(self) -> (Vec<Command>, u64) {
+        (self.script, self.fault_count)
+    }
+
+    // ── Actions ─────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Performs and records an action, unless it is a fault that cannot be injected into a node that runs real Kafka jars.
+    fn perform(&mut self, run: &mut Run, action: Action) {
+        if run.needs_model(&action).is_some() {
+            return run.observer_mut().skip(invariants::Skip::RealFault);
+        }
+        self.apply(run, &action);
+        let command = Box::new(Command::Action(action));
+        self.script.push(Timing::At(run.now(), command).into());
+    }
+
+    /// Performs an action, which the caller records.
+    pub(crate) fn apply(&mut self, run: &mut Run, action: &Action) {
+        let result = run.perform(action, &(0..0));
+        result.expect("a director performs only valid actions");
+        run.take_output();
+        if let Action::Process(ProcessAction::Pause(..)) = action {
+            self.pause_count += u64::from(run.world().machines().any(Machine::is_paused));
+        }
+        for id in self.nodes.keys().copied().collect::<Vec<_>>() {
+            self.check_node(run, id);
+        }
+    }
+
+    fn inject_fault(&mut self, run: &Run, id: NodeId) {
+        let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+        let faults = self.faults.as_mut();
+        let Some(fault) = faults.and_then(|faults| faults.random_fault(run, &ids, id)) else {
+            return;
+        };
+        self.fault_count += 1;
+        let now = run.now();
+        for action in fault.start_actions {
+            self.act_at(now, action);
+        }
+        for action in fault.end_actions {
+            self.act_at(now + fault.length, action);
+        }
+    }
+
+    fn administer(&mut self, run: &Run) {
+        let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+        let Some(administration) = &mut self.administration else {
+            return;
+        };
+        let (action, delay) = administration.next(run, &ids);
+        let now = run.now();
+        match action {
+            Some(AdminAction::Request(request)) => self.act_at(now, request),
+            Some(AdminAction::ChangeRelease(id, release)) => self.set_next_release(id, release),
+            None => {}
+        }
+        self.schedule(now + delay, Task::Administer);
+    }
+
+    fn send_client_request(&mut self, run: &Run) {
+        let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+        let Some(clients) = &mut self.clients else {
+            return;
+        };
+        let (request, delay) = clients.next(run, &ids);
+        let now = run.now();
+        let fault_delay = clients.fault_delay(request.as_ref());
+        if let Some(request) = request {
+            self.act_at(now, request);
+        }
+        if let (Some(after), Some(leader)) = (fault_delay, run.leader()) {
+            self.schedule(now + after, Task::FaultOn(leader));
+        }
+        self.schedule(now + delay, Task::ClientRequest);
+    }
+
+    /// Checks a node after an event: injects a fault if the node has just become leader or active, and restarts a process that has exited.
+    fn check_node(&mut self, run: &Run, id: NodeId) {
+        let Some(machine) = run.world().machine(id) else {
+            return;
+        };
+        let leadership = machine
+            .process()
+            .map_or_else(Leadership::default, |node| Leadership {
+                leader_epoch: (node.role() == raft::Role::Leader).then(|| node.epoch()),
+                active_epoch: node.claim_epoch(),
+            });
+        let before = self.leaderships.get(&id).copied().unwrap_or_default();
+        let is_down = self.needs_restart(machine);
+        if leadership == before && !is_down {
+            return;
+        }
+        self.leaderships.insert(id, leadership);
+        let now = run.now();
+        if (leadership.leader_epoch.is_some() && leadership.leader_epoch != before.leader_epoch)
+            || (leadership.active_epoch.is_some() && leadership.active_epoch != before.active_epoch)
+        {
+            let delay = self
+                .faults
+                .as_mut()
+                .and_then(Faults::fault_delay_after_election);
+            if let Some(after) = delay {
+                self.schedule(now + after, Task::FaultOn(id));
+            }
+        }
+        if is_down && !self.restart_disabled.contains(&id) && !self.pending_starts.contains(&id) {
+            let delay = self.next_restart_delay();
+            self.start_at(now + delay, id);
+        }
+    }
+
+    fn needs_restart(&self, machine: &Machine) -> bool {
+        match (self.supervision, machine.down_reason()) {
+            (_, None) => false,
+            (Supervision::OfAll, Some(_)) => machine.starts() > 0,
+            (Supervision::OfTheKilled, Some(down)) => down.was_killed(),
+        }
+    }
+
+    fn next_restart_delay(&mut self) -> Time {
+        if self.faults.is_some() {
+            Time::from_millis(self.restart_rng.range(50, 3_000))
+        } else {
+            self.restart_delay
+        }
+    }
+}
+
+impl Agent for Director {
+    fn next_at(&self) -> Option<Time> {
+        self.tasks.first_key_value().map(|((at, _), _)| *at)
+    }
+
+    /// Called at the time that `next_at` returned. Runs the earliest task.
+    fn woken(&mut self, run: &mut Run) -> Result<(), Problem> {
+        let Some((_, task)) = self.tasks.pop_first() else {
+            return Ok(());
+        };
+        match task {
+            Task::Act(action) => self.perform(run, action),
+            Task::Start(id) => {
+                self.pending_starts.remove(&id);
+                if !self.restart_disabled.contains(&id) && !run.is_up(id) {
+                    let start = ProcessAction::Start(Nodes::single(id), self.release_of(id));
+                    self.perform(run, Action::Process(start));
+                }
+            }
+            Task::Fault => {
+                let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+                let Some(faults) = &mut self.faults else {
+                    return Ok(());
+                };
+                let (delay, node) = faults.next(&ids);
+                self.schedule(run.now() + delay, Task::Fault);
+                if let Some(node) = node {
+                    self.inject_fault(run, node);
+                }
+            }
+            Task::FaultOn(id) => self.inject_fault(run, id),
+            Task::Administer => self.administer(run),
+            Task::ClientRequest => self.send_client_request(run),
+        }
+        Ok(())
+    }
+
+    /// Called after an event; `node` is the node that handled it.
+    fn touched(&mut self, run: &mut Run, node: Option<NodeId>) -> Result<(), Problem> {
+        // Elections, activations and exits all add journal entries, so skip the check if the journal has not grown.
+        let length = run.observer().journal().len();
+        let previous_length = std::mem::replace(&mut self.journal_position, length);
+        if let Some(id) = node.filter(|_| length > previous_length) {
+            self.check_node(run, id);
+        }
+        Ok(())
+    }
+}

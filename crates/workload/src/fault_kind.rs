@@ -1,0 +1,110 @@
+/// A kind of fault in a random run. A fault profile (a preset for random runs) sets how often each kind occurs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FaultKind {
+    /// `kill -9`.
+    Crash,
+    /// A crash just before one of the next disk operations.
+    CrashAtDisk,
+    /// A power loss, now or at one of the next disk operations, in which unsynced data is lost or torn.
+    PowerLoss,
+    /// A clean shutdown.
+    Stop,
+    /// A network partition between two nodes, in one or both directions.
+    Partition,
+    Isolate,
+    Pause,
+    /// Some messages on a link are lost.
+    Drop,
+    SlowLink,
+    /// The file system returns an error for one of the next disk operations.
+    DiskError,
+    /// All connections to another node are closed.
+    BrokenConnections,
+    /// The process is paused for minutes. Afterwards, it may need a snapshot.
+    LongPause,
+    /// The file system returns an error for one of the next reads.
+    ReadError,
+    /// The wall clock jumps, or drifts for a while.
+    ClockSkew,
+    LowBandwidth,
+    /// Some of the next messages of one kind are lost or delayed.
+    TargetedMessages,
+    /// The connections of some messages break, and their requests arrive after newer ones.
+    OvertakenRequests,
+    /// For a while, the host name of a node does not resolve, or resolves to another node.
+    DnsError,
+    /// A clean shutdown with a short time limit.
+    EarlyStop,
+    /// The disk has no space left for a while, or is read-only.
+    FullDisk,
+    SlowDisk,
+}
+
+/// Each kind with its description. The descriptions appear in generated scenarios, so they must not change.
+pub(crate) const KINDS: [(FaultKind, &str); 21] = [
+    (FaultKind::Crash, "crash"),
+    (FaultKind::CrashAtDisk, "crash at a disk operation"),
+    (FaultKind::PowerLoss, "power loss"),
+    (FaultKind::Stop, "stop"),
+    (FaultKind::Partition, "cut"),
+    (FaultKind::Isolate, "isolation"),
+    (FaultKind::Pause, "pause"),
+    (FaultKind::Drop, "lost messages"),
+    (FaultKind::SlowLink, "slow links"),
+    (FaultKind::DiskError, "disk errors"),
+    (FaultKind::BrokenConnections, "broken connections"),
+    (FaultKind::LongPause, "long pauses"),
+    (FaultKind::ReadError, "read errors"),
+    (FaultKind::ClockSkew, "wrong clocks"),
+    (FaultKind::LowBandwidth, "narrow links"),
+    (FaultKind::TargetedMessages, "messages of one kind"),
+    (FaultKind::OvertakenRequests, "overtaken requests"),
+    (FaultKind::DnsError, "wrong names"),
+    (FaultKind::EarlyStop, "hasty stops"),
+    (FaultKind::FullDisk, "full disks"),
+    (FaultKind::SlowDisk, "slow disks"),
+];
+
+/// The built-in profiles sample from this many leading entries of [`KINDS`]. A larger number would change the run of every seed.
+pub(crate) const DEFAULT_KIND_COUNT: usize = 9;
+
+/// A profile lists a fault kind that does not exist.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("unknown fault `{0}`: there are {known}", known = fault_names().collect::<Vec<_>>().join(", "))]
+pub struct UnknownFault(pub String);
+
+/// The legacy fault names, as `(legacy name, documented name)`. Profiles can use either.
+#[doc(hidden)]
+pub const FAULT_ALIASES: [(&str, &str); 3] = [
+    ("wrong-clocks", "clock-skew"),
+    ("wrong-names", "dns-errors"),
+    ("hasty-stops", "early-stops"),
+];
+
+/// The name under which a resumable search saves a fault: its legacy name, if it has one.
+#[doc(hidden)]
+pub fn stored_fault(fault: &str) -> &str {
+    let alias = FAULT_ALIASES.iter().find(|(_, name)| *name == fault);
+    alias.map_or(fault, |(legacy, _)| legacy)
+}
+
+/// Converts a description in [`KINDS`] to a fault name, such as `power-loss`.
+pub(crate) fn fault_name(description: &str) -> String {
+    description.replace(' ', "-")
+}
+
+/// The documented names of all faults, in the order of [`KINDS`].
+fn fault_names() -> impl Iterator<Item = String> {
+    KINDS.iter().map(|(_, description)| {
+        let name = fault_name(description);
+        let alias = FAULT_ALIASES.iter().find(|(legacy, _)| *legacy == name);
+        alias.map_or(name, |(_, documented)| (*documented).to_owned())
+    })
+}
+
+/// Looks up a row of [`KINDS`] by its legacy or its documented name.
+pub(crate) fn parse_kind(name: &str) -> Result<(FaultKind, &'static str), UnknownFault> {
+    let mut rows = KINDS.into_iter();
+    rows.find(|(_, description)| fault_name(description) == stored_fault(name))
+        .ok_or_else(|| UnknownFault(name.to_owned()))
+}

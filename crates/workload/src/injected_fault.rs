@@ -1,0 +1,304 @@
+//! Generates the scenario actions that begin and end one random fault.
+
+use determinism::{Rng, Time};
+use disk::Operation;
+use engine::run::Run;
+use records::NodeId;
+use releases::raft::VoterRecords;
+use scenario::Action;
+use scenario::action::{
+    ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFault, MessageKind, MessageRange,
+    NetworkAction, Nodes, PowerLoss, ProcessAction,
+};
+use world::{DiskState, Machine};
+
+use crate::fault_kind::FaultKind;
+use crate::faults::{FaultContract, Faults};
+use crate::selector;
+
+/// A random crash happens within this number of disk operations. The first start of a node performs about forty.
+const MAX_DISK_OPS: u64 = 60;
+/// Backward jumps are short, because they postpone every pending Raft timeout by the size of the jump.
+const MAX_BACKWARD_JUMP_MS: u64 = 5_000;
+const MAX_FORWARD_JUMP_MS: u64 = 60_000;
+
+/// One fault: the actions that cause it, and the actions that end it later.
+#[derive(Clone, Debug)]
+pub(crate) struct InjectedFault {
+    pub(crate) start_actions: Vec<Action>,
+    pub(crate) end_actions: Vec<Action>,
+    pub(crate) length: Time,
+}
+
+/// The parameters of any fault: its target node `id`, the `others`, a random `other` among them, and some random numbers.
+struct FaultParams {
+    id: NodeId,
+    others: Vec<NodeId>,
+    other: Option<NodeId>,
+    length: Time,
+    /// A random number below 6. It selects a clock jump or a drift, or is the number of messages that pass before a message fault.
+    variant: u64,
+    /// A random number below [`MAX_DISK_OPS`], from which counts and durations are derived.
+    magnitude: u64,
+    coin_flip: bool,
+    is_up: bool,
+    /// Whether a host name may resolve to the wrong node. Before 3.9, a misrouted vote request could make one vote count twice.
+    may_misroute: bool,
+    risk: UnsyncedRisk,
+}
+
+/// What can happen to the data that a node has not synced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum UnsyncedRisk {
+    /// The node can lose power, but its process alone never crashes between an append and its sync.
+    PowerLoss,
+    /// The process can crash between an append and its sync, but power never fails.
+    Crash,
+    Both,
+}
+
+/// `(start actions, end actions)` of a fault.
+type FaultActions = (Vec<Action>, Vec<Action>);
+
+impl Faults {
+    /// Generates a random fault for node `id`; `None` if the chosen kind is not possible now.
+    pub(crate) fn random_fault(
+        &mut self,
+        run: &Run,
+        ids: &[NodeId],
+        id: NodeId,
+    ) -> Option<InjectedFault> {
+        let (kind, _) = self.rng.pick(&self.kinds).copied()?;
+        let rng = &mut self.rng;
+        let others: Vec<NodeId> = ids.iter().copied().filter(|other| *other != id).collect();
+        let other = rng.pick(&others).copied();
+        let length = Time::from_millis(rng.range(100, 6_000));
+        let (variant, magnitude, coin_flip) =
+            (rng.below(6), rng.below(MAX_DISK_OPS), rng.chance(1, 2));
+        let params = FaultParams {
+            id,
+            others,
+            other,
+            length,
+            variant,
+            magnitude,
+            coin_flip,
+            is_up: run.is_up(id),
+            may_misroute: run
+                .world()
+                .machines()
+                .all(|machine| machine.rules().raft.voter_records != VoterRecords::Unsupported),
+            risk: match self.contract {
+                FaultContract::OUTSIDE => UnsyncedRisk::Both,
+                FaultContract::WITHIN if self.lossy_nodes.contains(&id) => UnsyncedRisk::PowerLoss,
+                FaultContract::WITHIN => UnsyncedRisk::Crash,
+            },
+        };
+        let (start_actions, end_actions) = match kind {
+            FaultKind::Crash
+            | FaultKind::CrashAtDisk
+            | FaultKind::PowerLoss
+            | FaultKind::DiskError
+            | FaultKind::ReadError
+            | FaultKind::Stop
+            | FaultKind::EarlyStop
+            | FaultKind::Pause
+            | FaultKind::LongPause => one_shot(params.process_fault(kind, rng)?),
+            FaultKind::ClockSkew => params.clock_fault(run.world().machine(id)?, run.now(), rng)?,
+            FaultKind::FullDisk | FaultKind::SlowDisk => params.disk_fault(kind)?,
+            FaultKind::Partition
+            | FaultKind::Isolate
+            | FaultKind::SlowLink
+            | FaultKind::BrokenConnections
+            | FaultKind::LowBandwidth
+            | FaultKind::DnsError => params.network_fault(kind, rng)?,
+            FaultKind::Drop | FaultKind::TargetedMessages | FaultKind::OvertakenRequests => {
+                one_shot(params.message_fault(kind, rng)?)
+            }
+        };
+        Some(InjectedFault {
+            start_actions,
+            end_actions,
+            length,
+        })
+    }
+}
+
+impl FaultParams {
+    fn process_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<ProcessAction> {
+        let node = Nodes::single(self.id);
+        let point = |what| DiskPoint {
+            what,
+            nth: 1 + self.magnitude as u32,
+        };
+        let action = match kind {
+            FaultKind::Crash if self.is_up => ProcessAction::Crash(node),
+            FaultKind::CrashAtDisk if self.risk != UnsyncedRisk::PowerLoss => {
+                ProcessAction::CrashAt(node, point(None))
+            }
+            // This may also happen between an append and its sync: whatever survives a power loss is durable.
+            FaultKind::PowerLoss if self.risk != UnsyncedRisk::Crash => {
+                let at = self.coin_flip.then_some(point(None));
+                let torn = rng.chance(3, 4).then(|| rng.below(1_000_000));
+                ProcessAction::LoseUnsynced(node, PowerLoss { at, torn })
+            }
+            FaultKind::DiskError if self.risk != UnsyncedRisk::PowerLoss => {
+                ProcessAction::FailAt(node, point(None))
+            }
+            FaultKind::ReadError => {
+                let read = (Operation::Read, "*".to_owned());
+                ProcessAction::FailAt(node, point(Some(read)))
+            }
+            FaultKind::Stop if self.is_up => ProcessAction::Stop(node, None),
+            FaultKind::EarlyStop if self.is_up => {
+                let limit = Time::from_millis(1 << (self.magnitude % 12));
+                ProcessAction::Stop(node, Some(limit))
+            }
+            FaultKind::Pause if self.is_up => ProcessAction::Pause(node, Some(self.length)),
+            FaultKind::LongPause if self.is_up => {
+                let length = Time::from_secs(60 + 3 * self.magnitude);
+                ProcessAction::Pause(node, Some(length))
+            }
+            _ => return None,
+        };
+        Some(action)
+    }
+
+    /// Makes the disk slow, full or read-only. With [`UnsyncedRisk::PowerLoss`] only slow: a failed append leaves unsynced batches.
+    fn disk_fault(&self, kind: FaultKind) -> Option<FaultActions> {
+        let disk = |state| Action::from(MachineAction::Disk(Nodes::single(self.id), state));
+        let state = match kind {
+            FaultKind::SlowDisk => DiskState::Slow(Time::from_millis(1 + self.magnitude)),
+            _ if self.risk == UnsyncedRisk::PowerLoss => return None,
+            _ if self.coin_flip => DiskState::Full,
+            _ => DiskState::ReadOnly,
+        };
+        Some((vec![disk(state)], vec![disk(DiskState::HEALTHY)]))
+    }
+
+    /// Makes the clock jump or drift. Returns `None` instead of setting back a clock that is still behind, which would delay recovery.
+    fn clock_fault(&self, machine: &Machine, now: Time, rng: &mut Rng) -> Option<FaultActions> {
+        let clock = |change| Action::from(MachineAction::Clock(Nodes::single(self.id), change));
+        let jump = |max_ms| Time::from_millis(1 + self.magnitude * max_ms / MAX_DISK_OPS);
+        let drift = Time::from_millis(1 + rng.below(50));
+        let (change, is_drift) = match (self.variant, self.coin_flip) {
+            (0..3, true) if machine.clock_behind_until() > now => return None,
+            (0..3, true) => (ClockChange::Back(jump(MAX_BACKWARD_JUMP_MS)), false),
+            (0..3, false) => (ClockChange::Forward(jump(MAX_FORWARD_JUMP_MS)), false),
+            (_, true) => (ClockChange::Gains(drift), true),
+            (_, false) => (ClockChange::Loses(drift), true),
+        };
+        let end_drift = is_drift.then(|| clock(ClockChange::Steady));
+        Some((vec![clock(change)], end_drift.into_iter().collect()))
+    }
+
+    /// `Cut` partitions a link, `Mend` restores it, and `Break` closes its connections.
+    fn network_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<FaultActions> {
+        let (id, other) = (self.id, self.other?);
+        let (target, peer) = (|| selector(id), || selector(other));
+        let both_directions = |action: &dyn Fn(LinkEnds) -> NetworkAction| {
+            let directions = [link(id, other), link(other, id)];
+            let restore = NetworkAction::Mend(target(), peer());
+            let start_actions = directions.map(|direction| Action::from(action(direction)));
+            (start_actions.to_vec(), vec![restore.into()])
+        };
+        let actions = match kind {
+            FaultKind::BrokenConnections => one_shot(NetworkAction::Break(target(), peer())),
+            FaultKind::Partition if self.coin_flip => (
+                vec![NetworkAction::CutOneWay(link(id, other)).into()],
+                vec![NetworkAction::MendOneWay(link(id, other)).into()],
+            ),
+            FaultKind::Partition => (
+                vec![NetworkAction::Cut(target(), peer()).into()],
+                vec![NetworkAction::Mend(target(), peer()).into()],
+            ),
+            FaultKind::Isolate => {
+                let restore = |other: &NodeId| NetworkAction::Mend(target(), selector(*other));
+                let restores = self.others.iter().map(restore).map(Action::from);
+                let isolate = NetworkAction::Isolate(Nodes::single(id));
+                (vec![isolate.into()], restores.collect())
+            }
+            FaultKind::DnsError => {
+                let resolve = |to| {
+                    Action::from(NetworkAction::Resolve {
+                        name: peer(),
+                        to,
+                        on: Some(Nodes::single(id)),
+                    })
+                };
+                let wrong_node = rng.pick(&self.others).copied().map(selector);
+                let wrong_node = wrong_node.filter(|wrong_node| {
+                    self.coin_flip && self.may_misroute && *wrong_node != peer()
+                });
+                (vec![resolve(wrong_node)], vec![resolve(Some(peer()))])
+            }
+            FaultKind::SlowLink => {
+                let delay = Time::from_millis(50 * (1 + self.magnitude));
+                both_directions(&|direction| NetworkAction::Delay(direction, delay))
+            }
+            FaultKind::LowBandwidth => {
+                let bytes_per_second = 500 << (self.magnitude % 8);
+                both_directions(&|direction| NetworkAction::Limit(direction, bytes_per_second))
+            }
+            _ => return None,
+        };
+        Some(actions)
+    }
+
+    /// Drops or delays the next few messages on a link. A stranded message arrives late, after its connection has closed.
+    fn message_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<NetworkAction> {
+        let (id, other) = (self.id, self.other?);
+        let (dropped, delayed) = (MessageFault::Dropped, MessageFault::Delayed(self.length));
+        let count = 1 + self.magnitude as u32 % 3;
+        let (fault, kind, count) = match kind {
+            FaultKind::Drop => (dropped, MessageKind::Any, 1 + self.magnitude as u32 % 8),
+            FaultKind::OvertakenRequests => {
+                let kind = rng.pick(&TARGETED_KINDS).copied()?;
+                (MessageFault::Stranded(self.length), kind, count)
+            }
+            _ => {
+                let kind = rng.pick(&TARGETED_KINDS).copied()?;
+                let fault = if rng.chance(1, 2) { dropped } else { delayed };
+                (fault, kind, count)
+            }
+        };
+        let direction = if self.coin_flip {
+            link(other, id)
+        } else {
+            link(id, other)
+        };
+        Some(NetworkAction::Single {
+            fate: fault,
+            kind,
+            link: Some(direction),
+            which: MessageRange::Next {
+                count,
+                after: self.variant as u32,
+            },
+        })
+    }
+}
+
+const TARGETED_KINDS: [MessageKind; 12] = [
+    MessageKind::VoteRequest,
+    MessageKind::VoteResponse,
+    MessageKind::BeginQuorumEpochRequest,
+    MessageKind::BeginQuorumEpochResponse,
+    MessageKind::EndQuorumEpochRequest,
+    MessageKind::FetchRequest,
+    MessageKind::FetchResponse,
+    MessageKind::DataFetchResponse,
+    MessageKind::FetchSnapshotRequest,
+    MessageKind::FetchSnapshotResponse,
+    MessageKind::ControllerRegistrationRequest,
+    MessageKind::ControllerRegistrationResponse,
+];
+
+fn one_shot(action: impl Into<Action>) -> FaultActions {
+    (vec![action.into()], Vec::new())
+}
+
+fn link(from: NodeId, to: NodeId) -> LinkEnds {
+    let (from, to) = (selector(from), selector(to));
+    LinkEnds { from, to }
+}

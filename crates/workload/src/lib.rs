@@ -1,0 +1,42 @@
+//! Drives a simulated cluster, and records its actions as a scenario. Random runs, upgrade paths and rehearsals build on this crate.
+//!
+//! Reading order: [`ClusterShape`] (nodes and their configuration), [`Cluster`] (the running cluster), [`Director`] (schedules actions
+//! and restarts), [`Faults`] (random faults), [`Administration`] (random admin requests).
+
+mod administration;
+mod clients;
+mod cluster;
+mod commands;
+mod compat;
+mod custom_invariant;
+mod director;
+mod fault_kind;
+mod faults;
+mod injected_fault;
+mod liveness;
+mod metadata_changes;
+mod metadata_requests;
+mod preamble;
+mod requests;
+mod sequential;
+mod shape;
+
+pub use administration::{
+    Administration, add_voter, leader_voters, non_voters, remove_voter, supports, upgrade_request,
+};
+pub use clients::Clients;
+pub use cluster::Cluster;
+pub use commands::{parse_action, selector, set_config, update_feature};
+pub use director::Director;
+pub use director::Supervision;
+pub use fault_kind::{FAULT_ALIASES, UnknownFault, stored_fault};
+pub use faults::{FaultContract, FaultPlan, FaultTiming, Faults};
+pub use liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND};
+pub use metadata_requests::BROKERS as SCRIPTED_BROKERS;
+pub use metadata_requests::MetadataRequests;
+pub use requests::any_request;
+pub use shape::has_segment_key;
+pub use shape::{ClusterShape, FIRST_BROKER};
+
+#[doc(hidden)]
+pub use crate::compat::Strikes;

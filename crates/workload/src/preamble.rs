@@ -1,0 +1,183 @@
+//! The first commands of a run: its declarations, and the formatting of its nodes.
+
+use std::convert::Infallible;
+use std::rc::Rc;
+
+use config::AutoJoin;
+use determinism::RecentResults;
+use engine::run::setting::{DIRECTORY, address};
+use engine::run::{ClusterSpec, Run};
+use records::NodeId;
+use releases::Release;
+use scenario::action::{Declaration, DiskAction, Format, FormatVoters, QuorumKind};
+use scenario::{Action, Command, Spanned};
+
+use crate::cluster::Cluster;
+use crate::commands::set_config;
+use crate::director::Supervision;
+use crate::shape::ClusterShape;
+
+impl ClusterShape {
+    /// Creates the cluster with formatted nodes, and starts none of them.
+    pub fn cluster(&self, supervision: Supervision) -> Cluster {
+        let preamble = self.preamble();
+        self.wrap_run(run_preamble(&preamble), preamble, supervision)
+    }
+
+    /// Like [`Self::cluster`], but copies a cached, already formatted run. All seeds with this shape then have the same directory ids.
+    pub fn forked_cluster(&self, supervision: Supervision) -> Cluster {
+        thread_local!(static FORMATTED: RecentResults<Rc<Run>> = const { RecentResults::new() });
+        let mut preamble = self.preamble();
+        preamble.insert(1, Command::Declaration(Declaration::FormatSeed(1)));
+        let without_seed = &preamble[1..];
+        let key: Vec<String> = without_seed.iter().map(ToString::to_string).collect();
+        // Runs with real jars bypass the cache: its key has only release names, and different jars can share a name.
+        if self.releases().any(|(_, release)| release.runs_on_jars()) {
+            let run = run_preamble(without_seed).fork(self.world_seed);
+            return self.wrap_run(run, preamble, supervision);
+        }
+        let format = || Ok::<_, Infallible>(Rc::new(run_preamble(without_seed)));
+        let Ok(run) =
+            FORMATTED.with(|recent| recent.get_or_try_compute(key.join("\n").as_bytes(), format));
+        self.wrap_run(run.fork(self.world_seed), preamble, supervision)
+    }
+
+    fn wrap_run(&self, mut run: Run, preamble: Vec<Command>, supervision: Supervision) -> Cluster {
+        run.stop_at(self.horizon);
+        if self.releases().any(|(_, release)| release.runs_on_jars()) {
+            run.stop_at_endless_loop();
+        }
+        let releases = self.releases().chain(self.brokers.iter().copied());
+        Cluster::from_run(run, preamble, releases.collect(), supervision)
+    }
+
+    pub(crate) fn preamble(&self) -> Vec<Command> {
+        let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::unspanned).collect();
+        let (voters, observers) = self.voters_and_observers();
+        let mut declarations = vec![
+            Declaration::Seed(self.world_seed),
+            Declaration::Controllers(spanned(&voters)),
+        ];
+        // Some config keys differ between releases, so the scenario declares the release whose keys it uses.
+        declarations.extend(self.initial_release().map(Declaration::Release));
+        if !observers.is_empty() {
+            declarations.push(Declaration::Observers(spanned(&observers)));
+        }
+        let brokers = self.broker_ids();
+        if !brokers.is_empty() {
+            declarations.push(Declaration::Brokers(spanned(&brokers)));
+        }
+        declarations.push(Declaration::Quorum(self.quorum));
+        declarations.push(Declaration::RandomDelays);
+        declarations.extend(self.is_strict.then_some(Declaration::Strict));
+        declarations.extend(self.is_pedantic.then_some(Declaration::Pedantic));
+        declarations.extend(self.bootstrap_batch_size.map(Declaration::SmallAppends));
+        if self.first_release.is_none() {
+            declarations.extend(self.bugs.declarations());
+        }
+        declarations.extend(self.properties());
+        let declarations = declarations.into_iter().map(Command::Declaration);
+        let format_voters = match self.quorum {
+            QuorumKind::Static => None,
+            QuorumKind::Dynamic => Some(FormatVoters::InitialControllers),
+        };
+        let mut formats = vec![self.format(voters, format_voters)];
+        if !observers.is_empty() {
+            formats.push(self.format(observers, Some(FormatVoters::NoInitialControllers)));
+        }
+        if !self.brokers.is_empty() {
+            formats.push(self.format(self.brokers.iter().map(|(id, _)| *id).collect(), None));
+        }
+        let formats = formats.into_iter().map(DiskAction::Format);
+        declarations
+            .chain(formats.map(|format| Command::Action(Action::Disk(format))))
+            .collect()
+    }
+
+    pub(crate) fn voters_and_observers(&self) -> (Vec<NodeId>, Vec<NodeId>) {
+        let mut voters = self.ids();
+        let observers = voters.split_off(self.voters);
+        (voters, observers)
+    }
+
+    fn properties(&self) -> Vec<Declaration> {
+        let settings = self.settings.iter();
+        let mut lines: Vec<Declaration> = settings
+            .map(|(key, value)| set_config(None, key, value))
+            .collect();
+        for (id, directories) in self.log_dirs() {
+            lines.push(set_config(Some(id), "log.dirs", directories));
+            if !directories.starts_with(DIRECTORY) {
+                lines.push(set_config(Some(id), "metadata.log.dir", DIRECTORY));
+            }
+        }
+        let (_, observers) = self.voters_and_observers();
+        // Up to 4.1, an observer that lost its leader contacts only its bootstrap servers, so they must include the next leader.
+        let servers: Vec<String> = self.ids().into_iter().map(address).collect();
+        let brokers = self
+            .brokers
+            .iter()
+            .map(|(id, _)| id)
+            .filter(|_| self.quorum == QuorumKind::Dynamic && !observers.is_empty());
+        for id in observers.iter().chain(brokers) {
+            let key = "controller.quorum.bootstrap.servers";
+            lines.push(set_config(Some(*id), key, &servers.join(",")));
+        }
+        let joiners = match self.quorum {
+            QuorumKind::Static => observers,
+            QuorumKind::Dynamic => self.ids(),
+        };
+        if self.auto_join == AutoJoin::Enabled {
+            for id in joiners.into_iter().filter(|id| self.can_auto_join(*id)) {
+                let key = "controller.quorum.auto.join.enable";
+                lines.push(set_config(Some(id), key, "true"));
+            }
+        }
+        lines
+    }
+
+    fn can_auto_join(&self, id: NodeId) -> bool {
+        let mut nodes = self.nodes.iter().filter(|(other, _)| *other == id);
+        nodes.any(|(_, rules)| rules.raft.auto_join == releases::raft::AutoJoin::Configurable)
+    }
+
+    /// The release on which the cluster first starts. The default is the oldest release of any node.
+    fn initial_release(&self) -> Option<Release> {
+        let nodes = self.releases().chain(self.brokers.iter().copied());
+        let oldest = nodes.map(|(_, release)| release).min();
+        self.first_release.or(oldest)
+    }
+
+    fn format(&self, ids: Vec<NodeId>, voters: Option<FormatVoters>) -> Format {
+        Format {
+            metadata_version: self.release_version.clone(),
+            ..Format::new(ids, self.tool.or(self.initial_release()), voters)
+        }
+    }
+}
+
+impl Cluster {
+    /// Creates a cluster by running `preamble`. A killed node is restarted only if it was started with [`Self::start`].
+    pub fn from_preamble(preamble: Vec<Command>) -> Self {
+        let run = run_preamble(&preamble);
+        Cluster::from_run(run, preamble, [].into(), Supervision::RESTART_KILLED)
+    }
+}
+
+fn run_preamble(preamble: &[Command]) -> Run {
+    let mut spec = ClusterSpec::default();
+    for command in preamble {
+        if let Command::Declaration(declaration) = command {
+            spec.apply(declaration, &(0..0));
+        }
+    }
+    let mut run = Run::new(spec).expect("every release takes a plain configuration");
+    for command in preamble {
+        if let Command::Action(format) = command {
+            run.perform(format, &(0..0))
+                .expect("every release formats a plain configuration");
+        }
+    }
+    run.take_output();
+    run
+}

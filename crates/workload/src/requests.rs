@@ -1,0 +1,124 @@
+//! Generates arbitrary admin requests, about half of which are invalid.
+
+use determinism::Rng;
+use engine::run::Run;
+use quorum_controller::request::Execution;
+use records::NodeId;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use scenario::Spanned;
+use scenario::action::{ClientAction, RELEASE_VERSION, UpgradeType};
+
+use crate::administration::{add_voter, remove_voter, supports};
+use crate::selector;
+
+/// A small set of topic names, so that requests interact. Two of the names collide in metrics, and two are illegal.
+pub(crate) const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
+const CONFIGS: [&str; 5] = [
+    "min.insync.replicas",
+    "max.message.bytes",
+    "retention.ms",
+    "unclean.leader.election.enable",
+    "no.such.config",
+];
+const VALUES: [&str; 8] = ["1", "1", "2", "0", "-1", "-2", "true", "4294967296"];
+const UNKNOWN_DIRECTORY_ID: &str = "b3RoZXItZGlyZWN0b3J5MQ";
+
+fn one_of(rng: &mut Rng, choices: &[&str]) -> Spanned<String> {
+    Spanned::unspanned(
+        rng.pick(choices)
+            .map_or_else(String::new, |choice| (*choice).to_owned()),
+    )
+}
+
+/// Generates an arbitrary request; `None` while there is no leader.
+pub fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
+    let id = *rng.pick(&run.spec().nodes())?;
+    let node = selector(id);
+    let voters = run.leading_process()?.voters().voter_keys().count();
+    Some(match rng.below(24) {
+        0..4 => add_voter(id),
+        // Rarely remove one of two voters, because a sole voter has no contested elections to test. Never remove the
+        // leader of two voters: see docs/findings/leader-of-two-removes-itself.md.
+        4..7 if voters != 2 || (rng.chance(1, 4) && run.leader() != Some(id)) => remove_voter(id),
+        7 => ClientAction::RemoveVoter {
+            node,
+            directory: Some(one_of(rng, &[UNKNOWN_DIRECTORY_ID])),
+        },
+        8 => ClientAction::UnregisterController(node),
+        9 => ClientAction::DescribeQuorum,
+        10 => ClientAction::DescribeFeatures(node),
+        11 | 12 => ClientAction::BrokerHeartbeat(NodeId(101 + rng.below(2) as i32)),
+        13..16 => ClientAction::CreateTopic {
+            name: one_of(rng, &TOPICS),
+            partitions: *rng.pick(&[0, 1, 1, 2, 3, 3, 10_001])?,
+        },
+        16 => ClientAction::DeleteTopic(one_of(rng, &TOPICS)),
+        17..19 => ClientAction::SetTopicConfig {
+            topic: one_of(rng, &TOPICS),
+            key: one_of(rng, &CONFIGS),
+            value: one_of(rng, &VALUES),
+        },
+        _ => feature_update(rng, run)?,
+    })
+}
+
+/// Requests a level that is adjacent to the current level or to a bound of the supported range.
+fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
+    let leader = run.leading_process()?;
+    let table = leader.rules().features;
+    let mut names: Vec<&str> = table.features.iter().map(|feature| feature.name).collect();
+    names.extend([
+        METADATA_VERSION,
+        METADATA_VERSION,
+        RELEASE_VERSION,
+        KRAFT_VERSION,
+        "no.such.version",
+    ]);
+    let name = *rng.pick(&names)?;
+    let version = leader
+        .image()
+        .features()
+        .metadata_version()
+        .unwrap_or(table.minimum_bootstrap)
+        .0;
+    let level = match name {
+        METADATA_VERSION | RELEASE_VERSION => *rng.pick(&[
+            version - 1,
+            version,
+            version + 1,
+            version + 2,
+            table.latest_production.0,
+            table.latest_production.0 + 1,
+            table.minimum_bootstrap.0 - 1,
+        ])?,
+        _ => *rng.pick(&[0, 0, 1, 1, 1, 2, 3])?,
+    };
+    // The controller checks a level only against registered nodes. Use a dry run if the level could keep any node from starting.
+    let feature = if name == RELEASE_VERSION {
+        METADATA_VERSION
+    } else {
+        name
+    };
+    let is_supported = |release| supports(release, feature, level);
+    let mut releases = run
+        .world()
+        .machines()
+        .map(|machine| machine.rules().release);
+    let breaks_a_node = is_supported(leader.rules().release) && !releases.all(is_supported);
+    Some(ClientAction::UpdateFeature {
+        feature: Spanned::unspanned(name.to_owned()),
+        level: Spanned::unspanned(level.to_string()),
+        change: *rng.pick(&[
+            UpgradeType::Upgrade,
+            UpgradeType::Upgrade,
+            UpgradeType::Upgrade,
+            UpgradeType::Downgrade,
+            UpgradeType::UnsafeDowngrade,
+        ])?,
+        execution: if rng.chance(1, 5) || breaks_a_node {
+            Execution::ValidateOnly
+        } else {
+            Execution::Apply
+        },
+    })
+}

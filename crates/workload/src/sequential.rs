@@ -1,0 +1,86 @@
+//! Runs commands in sequence, and records them without timestamps. The resulting scenario stays valid if a fix changes the timing.
+
+use determinism::Time;
+use engine::run::Run;
+use invariants::ExitJustification;
+use records::NodeId;
+use releases::Release;
+use scenario::action::{Nodes, ProcessAction};
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, Condition, Spanned};
+use world::STOP_TIMEOUT;
+
+use crate::cluster::Cluster;
+
+/// Whether a process exit would fail a `version 3` scenario. Only a justified exit after a disk fault or at startup is tolerated.
+fn has_unexpected_exit(run: &Run) -> bool {
+    let mut exits = run.observer().invariants().process_exits().iter();
+    exits.any(|exit| {
+        exit.justification
+            .is_none_or(|reason| reason != ExitJustification::DiskFault && !exit.is_refused_start)
+    })
+}
+
+impl Cluster {
+    /// Performs an action now, and records it.
+    pub fn perform(&mut self, action: impl Into<Action>) {
+        let action = action.into();
+        self.director.apply(&mut self.run, &action);
+        self.director.record(Command::Action(action));
+    }
+
+    /// Starts a node, which the director restarts on this release from now on.
+    pub fn start(&mut self, id: NodeId, release: Release) {
+        self.director.supervise(id, release);
+        self.perform(ProcessAction::Start(Nodes::single(id), Some(release)));
+    }
+
+    /// Shuts down these nodes if they are running, and keeps them down.
+    pub fn stop(&mut self, ids: &[NodeId]) {
+        for id in ids {
+            self.director.disable_restart(*id);
+        }
+        let mut running = ids.to_vec();
+        running.retain(|id| self.run.is_up(*id));
+        if !running.is_empty() {
+            let stop = ProcessAction::Stop(Nodes::from_ids(running), None).into();
+            self.director.apply(&mut self.run, &stop);
+            self.advance(self.run.now() + STOP_TIMEOUT, |run| {
+                ids.iter().all(|id| !run.is_up(*id))
+            });
+            self.director.record(Command::Action(stop));
+        }
+    }
+
+    /// Waits until a condition holds, and returns whether it does. A timeout is reported as a violation of `invariant`. An unexpected
+    /// process exit ends the wait without that violation, because the exit is already the failure.
+    pub fn wait_unless_exited(
+        &mut self,
+        condition: Condition,
+        timeout: Time,
+        invariant: &str,
+    ) -> bool {
+        let start = self.run.now();
+        let is_in_time = self.advance(start + timeout, |run| {
+            has_unexpected_exit(run) || run.holds(&condition)
+        });
+        if has_unexpected_exit(&self.run) {
+            self.advance(self.run.now(), |_| false);
+            self.director
+                .record(Timing::RunFor(self.run.now().since(start)).into());
+            return false;
+        }
+        self.run
+            .conclude_wait(&condition, timeout, Some(invariant), is_in_time)
+            .ok();
+        self.director.record(
+            Timing::RunUntil(
+                condition,
+                timeout,
+                Some(Spanned::unspanned(invariant.to_owned())),
+            )
+            .into(),
+        );
+        is_in_time
+    }
+}
