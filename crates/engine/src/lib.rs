@@ -1,13 +1,14 @@
 //! Runs actions and scenarios on a simulated world, and checks the invariants after every event.
 //!
 //! Reading order: [`run`] (a world with its observer, and the only loop that advances time), [`observer`] (the journal of
-//! events), [`playback`] (executes a scenario and compares its output), [`judge`] (the verdict on a run),
-//! [`describe`] (records and files as text).
+//! events), [`operator`] (rolls, requests and other operations), [`playback`] (executes a scenario and compares its output),
+//! [`judge`] (the verdict on a run), [`describe`] (records and files as text).
 
 mod compat;
 pub mod describe;
 pub mod judge;
 pub mod observer;
+pub mod operator;
 pub mod playback;
 pub mod run;
 

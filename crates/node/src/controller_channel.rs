@@ -61,6 +61,11 @@ impl<T: Clone> RequestChannel<T> {
         });
     }
 
+    /// The node to which requests go, until one fails there.
+    pub(crate) fn controller(&self) -> Option<NodeId> {
+        self.controller
+    }
+
     pub(crate) fn is_busy(&self) -> bool {
         self.pending.is_some()
     }

@@ -346,6 +346,9 @@ impl Checker {
             Timing::RunFor(_) | Timing::Repeat(..) | Timing::Write { .. } | Timing::MarkLeader => {
                 Ok(())
             }
+            Timing::Admin(request) => {
+                check_admin_request(request, span).and(self.check_client(request))
+            }
             Timing::RollUntil(nodes, _, until) => {
                 self.check_nodes(nodes).and(self.check_condition(until))
             }
@@ -369,6 +372,11 @@ impl Checker {
                 span,
                 "`restart`, `upgrade` and `roll` take time, so they cannot be scheduled",
                 "write `stop`, and later `start`",
+            ),
+            Command::Timing(Timing::Admin(_)) => reject(
+                span,
+                "`admin` takes time, so it cannot be scheduled",
+                "leave out `admin` to send the request once, without waiting for its result",
             ),
             Command::Declaration(_) | Command::Timing(_) => {
                 let message = "this command cannot follow `at`, `after`, `when` or `never`";
@@ -431,6 +439,23 @@ impl Checker {
             Inspection::Diff(a, b) => self.check_node(a).and(self.check_node(b)),
             Inspection::Quorum | Inspection::Timeline => Ok(()),
         }
+    }
+}
+
+/// Checks that the action is one request, so that it has one result.
+fn check_admin_request(request: &ClientAction, span: &Span) -> CheckResult {
+    use ClientAction::{AmendBrokers, RegisterBrokers, StartBroker, StopBroker};
+    match *request {
+        RegisterBrokers(_)
+        | AmendBrokers(_)
+        | StartBroker(..)
+        | StopBroker(_)
+        | ClientAction::INJECT_EXCEPTION => reject(
+            span,
+            "an admin client cannot send this",
+            "leave out `admin`",
+        ),
+        _ => Ok(()),
     }
 }
 

@@ -81,19 +81,26 @@ impl Command {
         }
     }
 
+    /// The client action of the command, whether it is immediate, deferred, or follows `admin`.
+    pub fn client_action(&self) -> Option<&ClientAction> {
+        match self.deferred().unwrap_or(self) {
+            Command::Action(Action::Client(action)) | Command::Timing(Timing::Admin(action)) => {
+                Some(action)
+            }
+            _ => None,
+        }
+    }
+
     /// Whether the command sends an admin request, immediately or deferred.
     pub fn is_request(&self) -> bool {
-        matches!(
-            self.deferred().unwrap_or(self),
-            Command::Action(Action::Client(_))
-        ) && self.can_be_refused()
+        self.client_action().is_some() && self.can_be_refused()
     }
 
     /// Whether Kafka can reject the command: true for `format`, for commands that start a process, and for requests.
     pub(crate) fn can_be_refused(&self) -> bool {
         use ClientAction::{StartBroker, StopBroker};
         match self.deferred().unwrap_or(self) {
-            Command::Action(Action::Client(request)) => {
+            Command::Action(Action::Client(request)) | Command::Timing(Timing::Admin(request)) => {
                 // These only control the simulation.
                 !matches!(
                     *request,

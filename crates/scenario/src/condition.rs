@@ -1,5 +1,6 @@
 //! [`Condition`]: a state of the simulated cluster that a run can wait for or check.
 
+use determinism::Time;
 use protocol::controller::{AclBinding, ConfigResource};
 use raft_log::SourceKind;
 use records::NodeId;
@@ -9,6 +10,9 @@ use super::action::{FileRef, NodeSelector, Nodes};
 
 #[doc(hidden)]
 pub use crate::compat::{On, Sense};
+
+/// The default time limit of `run until stable`. It exceeds Kafka's default timeouts, of which the longest is one minute.
+const STABLE_TIMEOUT: Time = Time::from_secs(120);
 
 /// A conjunction of one or more clauses about the cluster state. After each event, it evaluates to true, false or unknown.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +44,13 @@ impl Condition {
         Condition {
             clauses: facts.into_iter().map(clause).collect(),
         }
+    }
+
+    /// The time limit of a wait that names none; `None` if the wait must name one.
+    pub(crate) fn default_timeout(&self) -> Option<Time> {
+        let is_stable =
+            |clause: &Clause| clause.fact == Fact::Stable && clause.sense == Polarity::POSITIVE;
+        self.clauses.iter().any(is_stable).then_some(STABLE_TIMEOUT)
     }
 }
 
@@ -191,6 +202,9 @@ pub enum Fact {
     Exists(Box<Entity>, OnNode),
     /// A fact about a group of nodes, with `any of` or `all of` before them.
     Quantified(Quantifier, Box<Fact>),
+    /// The cluster has finished reacting: writes can commit, and every running node that can reach the leader follows it, has caught
+    /// up, and has nothing left to register or report.
+    Stable,
 }
 
 impl Fact {

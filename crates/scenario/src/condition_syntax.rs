@@ -105,6 +105,7 @@ fn cluster_facts(input: &mut Input<'_>) -> ParseResult<Fact> {
         after_either(["converged", "in-step"], empty).value(Fact::CONVERGED),
         after_either(["quiescent", "quiet"], empty).value(Fact::QUIESCENT),
         after_either(["requests-completed", "answered"], empty).value(Fact::REQUESTS_COMPLETED),
+        keyword("stable").value(Fact::Stable),
         keyword("writable").value(Fact::Writable),
         keyword("leader-unchanged").value(Fact::LeaderUnchanged),
     ))

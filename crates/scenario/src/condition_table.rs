@@ -3,6 +3,10 @@
 /// The syntax of each condition, and when it is true.
 pub const CONDITIONS: &[(&str, &str)] = &[
     (
+        "stable",
+        "the cluster has finished reacting: it is `writable`, and every running node that can reach the leader follows it, has caught up, and has nothing left to register or report",
+    ),
+    (
         "writable",
         "a write can commit now: a controller is `ready`, and replicates to a majority of the voters",
     ),

@@ -54,6 +54,7 @@ impl fmt::Display for Fact {
         let name = |word| standard_name(word).filter(|_| use_standard).unwrap_or(word);
         match self.unquantified() {
             Fact::Quantified(_, fact) => fact.fmt(f),
+            Fact::Stable => f.write_str("stable"),
             Fact::Writable => f.write_str("writable"),
             Fact::LeaderUnchanged => f.write_str("leader-unchanged"),
             Fact::InIsr(nodes) => write!(f, "in-isr {}", group(nodes)),

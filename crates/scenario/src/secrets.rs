@@ -172,7 +172,8 @@ fn mask_command(line: &str) -> Option<String> {
 fn properties(command: &Command) -> Vec<(&str, &str)> {
     match command {
         Command::Declaration(Declaration::Set { key, value, .. }) => vec![(&key.value, value)],
-        Command::Action(Action::Client(action)) => match action {
+        Command::Action(Action::Client(action))
+        | Command::Timing(crate::verbs::time::Timing::Admin(action)) => match action {
             ClientAction::SetTopicConfig { key, value, .. } => vec![(&key.value, &value.value)],
             ClientAction::Metadata(MetadataRequest::CreateTopic { configs, .. }) => {
                 let configs = configs.iter();

@@ -5,6 +5,7 @@ use records::NodeId;
 use scenario::action::{
     Action, ClientAction, Declaration, DiskAction, LinkEnds, NetworkAction, NodeSelector, Nodes,
 };
+use scenario::verbs::time::Timing;
 use scenario::{Command, Spanned};
 
 /// The command without this node; `None` if nothing is left of it.
@@ -15,6 +16,9 @@ pub(super) fn without_node(command: &Command, removed: NodeId) -> Option<Command
             *declaration = declaration_without(declaration, removed)?;
         }
         Command::Action(action) => *action = action_without(action, removed)?,
+        Command::Timing(Timing::Admin(request)) => {
+            action_without(&Action::Client(request.clone()), removed)?;
+        }
         _ => {}
     }
     Some(command)

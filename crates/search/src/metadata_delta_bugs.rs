@@ -3,8 +3,8 @@
 
 use engine::run::BugOverrides;
 use releases::Rules;
+use scenario::Command;
 use scenario::action::{ClientAction, Declaration, MetadataRequest};
-use scenario::{Action, Command};
 
 /// The known bugs that are disabled in every fault profile except `limits`, unless the user requests them.
 pub const METADATA_DELTA_BUGS: [&str; 3] = [
@@ -31,14 +31,14 @@ pub(crate) fn bugs_to_disable(rules: &[Rules], bugs: &BugOverrides) -> Vec<Strin
 /// Whether the command deletes a topic or a SCRAM user, which is needed to trigger a delta bug.
 pub(crate) fn is_deletion(command: &Command) -> bool {
     matches!(
-        command.deferred().unwrap_or(command),
-        Command::Action(Action::Client(
+        command.client_action(),
+        Some(
             ClientAction::DeleteTopic(_)
                 | ClientAction::Metadata(MetadataRequest::AlterCredential {
                     iterations: None,
                     ..
                 })
-        ))
+        )
     )
 }
 

@@ -1,6 +1,6 @@
 //! The simulated admin client, which sends requests to nodes and collects the responses.
 
-use node::{Destination, Payload, RequestId};
+use node::{Connection, Destination, Payload, RequestId};
 use protocol::delivery::Wire;
 use protocol::transit;
 use quorum_controller::ControllerRequest;
@@ -56,6 +56,30 @@ impl World {
 
     pub fn pending_admin_requests(&self) -> u32 {
         self.administrator.request_count - self.administrator.response_count
+    }
+
+    /// The connection, the receiver and the number of each admin request that can still get a response.
+    pub(super) fn open_admin_requests(&self) -> impl Iterator<Item = (Connection, NodeId, u32)> {
+        self.in_flight
+            .requests_from(ADMINISTRATOR)
+            .map(|(connection, to, request)| (connection, to, request_number(request)))
+            .filter(|(.., number)| *number < BROKER_REQUEST_BASE)
+    }
+
+    /// Closes the connection of an admin request that has no response yet, as a client does after its request timeout. The request
+    /// can still take effect, and its response is [`AdminResponse::Disconnected`].
+    #[doc(hidden)]
+    pub fn abandon_admin_request(&mut self, number: u32) {
+        let open = self.open_admin_requests().find(|open| open.2 == number);
+        if let Some((connection, ..)) = open {
+            self.in_flight.close(connection);
+        }
+        self.hash_event("abandon", ADMINISTRATOR);
+        let administrator = &mut self.administrator;
+        administrator.response_count += 1;
+        administrator
+            .responses
+            .push((number, AdminResponse::Disconnected));
     }
 
     pub(super) fn receive_admin_response(&mut self, message_key: u32) {

@@ -79,6 +79,7 @@ impl Machine {
             exited_process: _,
             // Used only in diagnostics.
             epoch_responses: _,
+            voter_update_epoch: _,
         } = self;
         disk.fingerprint(hasher);
         hasher.add(&(

@@ -44,6 +44,17 @@ impl InFlight {
             .any(|pending| pending.direction == direction)
     }
 
+    /// The connection, the receiver and the id of each request of this sender.
+    pub(super) fn requests_from(
+        &self,
+        sender: NodeId,
+    ) -> impl Iterator<Item = (Connection, NodeId, RequestId)> {
+        self.pending
+            .iter()
+            .filter(move |(_, pending)| pending.direction.from == sender)
+            .map(|(connection, pending)| (*connection, pending.direction.to, pending.request))
+    }
+
     pub(super) fn raft_connections(
         &self,
         direction: Direction,

@@ -5,6 +5,7 @@
 //! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `admin_client` (admin
 //! requests), [`TraceEvent`] (recorded messages and disk operations).
 
+mod activity;
 mod admin_client;
 mod administrator;
 mod admission;

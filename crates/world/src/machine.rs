@@ -125,6 +125,8 @@ pub struct Machine {
     pub(super) fetches: Vec<(NodeId, Time)>,
     /// When each replica's last `BeginQuorumEpoch` response arrived.
     pub(super) epoch_responses: Vec<(NodeId, Time)>,
+    /// The last epoch whose leader has accepted an `UpdateRaftVoter` request of the current process.
+    pub(super) voter_update_epoch: Option<i32>,
 }
 
 impl Machine {
@@ -206,6 +208,7 @@ impl Machine {
             resumed_at: Time::ZERO,
             fetches: Vec::new(),
             epoch_responses: Vec::new(),
+            voter_update_epoch: None,
         }
     }
 

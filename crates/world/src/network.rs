@@ -357,6 +357,20 @@ impl Network {
         (self.state(direction) == LinkState::Open).then_some(latency)
     }
 
+    /// The lasting delay of these kinds of messages; `None` if all of them are lost. Faults that end by themselves do not count.
+    pub(crate) fn lasting_delay(&self, direction: Direction, kinds: &[&str]) -> Option<Time> {
+        let mut delay = self.delay(direction);
+        let rules = self.rules.iter().map(|(rule, _)| rule);
+        let lasting = rules.filter(|rule| rule.after == 0 && rule.count == u64::MAX);
+        for rule in lasting.filter(|rule| rule.matches(direction, kinds)) {
+            match rule.fate {
+                MessageFault::Delayed(extra) => delay += extra,
+                MessageFault::Dropped | MessageFault::Stranded(_) => return None,
+            }
+        }
+        (self.state(direction) == LinkState::Open).then_some(delay)
+    }
+
     /// The kinds of messages, such as `fetch-request`, of which at least one was lost.
     pub fn lost_kinds(&self) -> &BTreeSet<&'static str> {
         &self.lost_kinds

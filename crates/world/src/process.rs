@@ -45,6 +45,7 @@ impl World {
             machine.disk.record_operations();
         }
         machine.starts += 1;
+        machine.voter_update_epoch = None;
         let has_unsynced_log = machine
             .disk
             .files_in(machine.partition_dir())

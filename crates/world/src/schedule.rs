@@ -319,6 +319,8 @@ impl World {
                     machine.record_fetch(direction.from, now);
                 } else if is_begin_epoch_response(&payload) {
                     machine.record_epoch_response(direction.from, now);
+                } else if let Some(epoch) = super::activity::voter_update_epoch(&payload) {
+                    machine.voter_update_epoch = Some(epoch);
                 }
                 let Some(process) = machine.process.running() else {
                     return;

@@ -136,6 +136,8 @@ pub(super) struct Executor<'l, 's> {
     pub(super) load: &'l mut LoadFiles<'s>,
     /// Whether all statements so far were declarations.
     pub(super) in_preamble: bool,
+    /// Whether the error of an `admin` line is a failure at once, and not only if no later line expects it.
+    pub(super) fails_at_once: bool,
 }
 
 impl<'l, 's> Executor<'l, 's> {
@@ -170,6 +172,7 @@ impl<'l, 's> Executor<'l, 's> {
             agent,
             load,
             in_preamble: true,
+            fails_at_once: !scenario.is_version_2_or_later(),
         })
     }
 

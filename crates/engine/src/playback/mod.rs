@@ -3,8 +3,8 @@
 //! This module does no file I/O. The caller provides a function that reads the files for `load`.
 //!
 //! Reading order: [`run`](fn@run) and `executor` (the statements), `scenario_agent` (the output, the deferred commands,
-//! and the `never` assertions), `timing` and `write` (commands that take time), `inspection`, `show` and `table`
-//! (printed output), [`ScenarioOutcome`]; `saver` and [`History`] (stepping back through a run); `recorder` (files and
+//! and the `never` assertions), `timing`, `operations` and `write` (commands that take time), `inspection`, `show`
+//! and `table` (printed output), [`ScenarioOutcome`]; `saver` and [`History`] (stepping back through a run); `recorder` (files and
 //! metadata for HTML reports); [`Session`] (a scenario that is built as it runs).
 
 mod broker_sessions;
@@ -21,6 +21,7 @@ mod inspection;
 #[cfg(test)]
 mod limit_tests;
 mod never;
+mod operations;
 #[cfg(test)]
 mod oracle;
 mod outcome;
@@ -30,7 +31,6 @@ mod real_output;
 mod real_timing;
 mod recorder;
 mod requirements;
-mod roll;
 mod saver;
 mod scenario_agent;
 mod session;

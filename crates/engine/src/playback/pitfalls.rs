@@ -168,7 +168,9 @@ pub(super) fn weak_assertion_warning(
             if clause.polarity() == forbidden {
                 implicit_all_warning(run, &clause.fact)
             } else {
-                no_quorum_warning(run, &clause.fact).filter(|_| !checks_writable)
+                no_quorum_warning(run, &clause.fact)
+                    .filter(|_| !checks_writable)
+                    .or_else(|| stray_voter_warning(run, &clause.fact))
             }
         })
     })?;
@@ -205,6 +207,15 @@ fn no_quorum_warning(run: &Run, fact: &Fact) -> Option<String> {
         "`{}` is true, but node {} cannot commit a write, because {why}; ask for `writable`, or add `and no writable`",
         run.format_condition(&condition),
         controller.id()
+    ))
+}
+
+fn stray_voter_warning(run: &Run, fact: &Fact) -> Option<String> {
+    let condition = Condition::from(Fact::QUIESCENT);
+    let id = (*fact == Fact::QUIESCENT && run.holds(&condition)).then(|| run.stray_voter())??;
+    Some(format!(
+        "`{}` is true, but voter {id} can reach the leader and does not follow it, so an election may come; ask for `stable`",
+        run.format_condition(&condition)
     ))
 }
 

@@ -31,19 +31,17 @@ impl IneffectiveCommand {
             Effect::Unanswered => "this request has no response, and its change may be committed: ",
             _ => "this command has no effect: ",
         };
-        Problem::new(span.clone(), format!("{prefix}{message}")).with_suggestion(
-            match self.effect {
-                // `try` is not suggested: in a `strict` scenario, the exit of the process would still be a failure.
-                Effect::Refused(Refusal::Start(_)) => "write `refused` before it to expect this",
-                Effect::Refused(_) => {
-                    "write `refused` before it to expect this, or `try` to allow it"
-                }
-                Effect::Undecided(_) => {
-                    "add `expect response CODE`, or write `try` before it to allow this"
-                }
-                _ => "write `try` before it to allow this",
-            },
-        )
+        let advice = match self.effect {
+            // `try` is not suggested: in a `strict` scenario, the exit of the process would still be a failure.
+            Effect::Refused(Refusal::Start(_)) => "write `refused` before it to expect this",
+            Effect::Refused(_) => "write `refused` before it to expect this, or `try` to allow it",
+            Effect::Undecided(_) => {
+                "add `expect response CODE`, or write `try` before it to allow this"
+            }
+            _ => "write `try` before it to allow this",
+        };
+        Problem::new(span.clone(), format!("{prefix}{message}"))
+            .with_suggestion(self.problem.suggestion.as_deref().unwrap_or(advice))
     }
 }
 

@@ -41,6 +41,7 @@ impl<'l, 's> Session<'l, 's> {
             ..Options::default()
         };
         let mut executor = Executor::new(&scenario, &options, load)?;
+        executor.fails_at_once = true;
         executor.execute_lines(&scenario.lines)?;
         let text = header.to_owned();
         Ok(Session {

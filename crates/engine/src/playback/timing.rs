@@ -1,17 +1,12 @@
 //! Executes the commands that take time (`run`, `stop`, `restart`, `upgrade`, `roll`), and `at`, `after`, `when` and `repeat`.
 
 use determinism::Time;
-use records::NodeId;
-use releases::Release;
-use scenario::action::{Action, Nodes, ProcessAction};
-use scenario::condition::Fact;
+use scenario::action::Nodes;
 use scenario::limits::MAX_TIME;
 use scenario::verbs::time::{ElseInvariant, Timing};
 use scenario::{Condition, Problem, Span, duration};
-use world::STOP_TIMEOUT;
 
 use super::executor::Executor;
-use super::saver::SavePoint;
 use super::scenario_agent::Trigger;
 
 impl Executor<'_, '_> {
@@ -82,6 +77,7 @@ impl Executor<'_, '_> {
             Timing::RollUntil(nodes, release, until) => {
                 self.roll(nodes, *release, Some(until), span)
             }
+            Timing::Admin(request) => self.admin(request, span),
             Timing::MarkLeader => {
                 if !self.run.mark_leader() {
                     self.agent
@@ -140,41 +136,5 @@ impl Executor<'_, '_> {
         self.run.advance(deadline, &mut self.agent, |run| {
             until.is_some_and(|condition| run.holds(condition))
         })
-    }
-
-    /// Stops processes cleanly and waits until they have exited. Returns the nodes that were running.
-    pub(super) fn stop(
-        &mut self,
-        nodes: &Nodes,
-        kill_after: Option<Time>,
-        span: &Span,
-    ) -> Result<Vec<NodeId>, Problem> {
-        let mut running = self.run.select_all(nodes);
-        running.retain(|id| self.run.is_up(*id));
-        self.perform(ProcessAction::Stop(nodes.clone(), kill_after), span)?;
-        let down = Fact::Down(Nodes::from_ids(running.iter().copied())).into();
-        if !running.is_empty() {
-            self.advance(STOP_TIMEOUT, Some(&down))?;
-        }
-        Ok(running)
-    }
-
-    pub(super) fn start(
-        &mut self,
-        nodes: &Nodes,
-        release: Option<Release>,
-        span: &Span,
-    ) -> Result<(), Problem> {
-        self.perform(ProcessAction::Start(nodes.clone(), release), span)
-    }
-
-    fn perform(&mut self, action: ProcessAction, span: &Span) -> Result<(), Problem> {
-        self.agent
-            .perform(&mut self.run, &Action::Process(action), span)?;
-        self.agent.print_output(&mut self.run);
-        self.agent.end_step(&mut self.run)?;
-        self.agent
-            .save_state(&mut self.run, SavePoint::PartOfAction);
-        Ok(())
     }
 }

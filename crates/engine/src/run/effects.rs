@@ -208,13 +208,28 @@ impl Effects {
         self.add_pending(new);
     }
 
-    pub(super) fn record_response_code(&mut self, number: u32, code: ResponseCode) {
+    /// Adds advice to the latest result.
+    pub(super) fn suggest(&mut self, advice: String) {
+        if let Some((_, problem)) = self.results.last_mut() {
+            problem.suggestion = Some(advice);
+        }
+    }
+
+    /// Adds Kafka's explanation to the latest result, if that is a refusal. `response` begins with the name of `code`.
+    pub(super) fn explain_refusal(&mut self, code: ResponseCode, response: &str) {
+        if let Some((Effect::Refused(_), problem)) = self.results.last_mut() {
+            problem.message += response.strip_prefix(code.name).unwrap_or_default();
+        }
+    }
+
+    /// Returns whether a command was waiting for this response.
+    pub(super) fn record_response_code(&mut self, number: u32, code: ResponseCode) -> bool {
         let is_request = |pending: &PendingEffect| {
             matches!(pending.expected, Expectation::Response(request) | Expectation::InjectedError(request)
             if request == number)
         };
         let Some(at) = self.pending.iter().position(is_request) else {
-            return;
+            return false;
         };
         let is_injected = matches!(self.pending[at].expected, Expectation::InjectedError(_));
         let (effect, why) = match code {
@@ -244,6 +259,7 @@ impl Effects {
         };
         self.results
             .push((effect, Problem::new(self.pending.remove(at).span, why)));
+        true
     }
 }
 

@@ -9,6 +9,13 @@ use super::Run;
 use super::effects::{Effect, Expectation, is_bit_flip};
 use crate::observer::ResponseCode;
 
+/// The errors that a request can get because a node has not yet registered, reported its levels, or been unfenced.
+const EARLY_REQUEST_ERRORS: [&str; 3] = [
+    "INVALID_UPDATE_VERSION",
+    "INVALID_REPLICATION_FACTOR",
+    "INVALID_REPLICA_ASSIGNMENT",
+];
+
 impl Run {
     /// Whether the command selects this node individually. For a selector such as `all`, an effect on any of its nodes is enough.
     pub(super) fn selects_individually(&self, nodes: &Nodes, id: NodeId) -> bool {
@@ -218,11 +225,18 @@ impl Run {
     }
 
     pub(super) fn record_response_code(&mut self, number: u32, code: ResponseCode) {
-        self.effects.record_response_code(number, code);
-        if let Some(last) = &mut self.last_request
-            && last.number == Some(number)
+        if self.effects.record_response_code(number, code)
+            && EARLY_REQUEST_ERRORS.contains(&code.name)
+            && let Some(pending) = self.pending_report()
         {
-            last.code = Some(code);
+            self.effects.suggest(format!(
+                "it may have come too early ({pending}); write `run until stable` before it, or `refused` to expect the refusal"
+            ));
+        }
+        for request in [&mut self.last_request, &mut self.awaited_request] {
+            if let Some(request) = request.as_mut().filter(|it| it.number == Some(number)) {
+                request.code = Some(code);
+            }
         }
     }
 }

@@ -1,11 +1,11 @@
-//! The rolling restart procedure that scenarios, the library API and upgrade rehearsals share.
+//! [`RollingRestart`]: a released helper for programs that roll a cluster themselves. kraftsim uses [`crate::operator`].
 
 use config::ProcessRole;
 use records::NodeId;
-use scenario::action::Nodes;
 use scenario::condition::{Condition, Fact};
 
 use super::Run;
+use crate::operator::{self, RollOrder};
 
 /// Restarts nodes one at a time, and waits for each to recover.
 #[derive(Clone, Debug)]
@@ -21,40 +21,28 @@ impl RollingRestart {
 
     /// Restarts the nodes in `order`, but the leader last, so that one election is enough.
     pub fn leader_last(run: &Run, mut order: Vec<NodeId>) -> Self {
-        let leader = run.leader();
-        order.sort_by_key(|id| Some(*id) == leader);
+        RollOrder::LeaderLast.sort(&mut order, run.leader(), |_| true);
         RollingRestart { order }
     }
 
     /// Moves the nodes that are only brokers to the end.
     #[must_use]
     pub fn controllers_first(mut self, run: &Run) -> Self {
-        self.order
-            .sort_by_key(|id| !run.has_role(*id, ProcessRole::Controller));
+        let is_controller = |id| run.has_role(id, ProcessRole::Controller);
+        RollOrder::ControllersFirst.sort(&mut self.order, None, is_controller);
         self
     }
 
     /// What must hold for a restarted broker to count as recovered; empty if `id` is not a broker. Other brokers are ignored, because
     /// one that stays down would block the restart.
     pub fn broker_recovery_facts(run: &Run, id: NodeId) -> Vec<Fact> {
-        if run.has_role(id, ProcessRole::Broker) {
-            vec![
-                Fact::Unfenced(Nodes::single(id)),
-                Fact::InIsr(Nodes::single(id)),
-            ]
-        } else {
-            Vec::new()
-        }
+        operator::broker_recovery_facts(run, id)
     }
 
     /// The condition to await before stopping `next`: the other running brokers are in their ISRs. `None` if the condition already holds,
     /// or if no broker runs on `next`.
     pub fn pending_isr_condition(run: &Run, next: NodeId) -> Option<Condition> {
-        let brokers = run.spec().brokers.iter().copied();
-        let running: Vec<NodeId> = brokers.filter(|id| run.is_up(*id)).collect();
-        let others = Nodes::from_ids(running.iter().copied().filter(|id| *id != next));
-        let in_sync = Condition::from(Fact::InIsr(others));
-        (running.contains(&next) && running.len() > 1 && !run.holds(&in_sync)).then_some(in_sync)
+        operator::pending_isr_condition(run, next)
     }
 
     /// Runs the rolling restart. `restart` returns whether the node was restarted, and `wait` whether it recovered. Returns the first node

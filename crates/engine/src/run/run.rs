@@ -58,6 +58,8 @@ pub struct Run {
     pub(super) open_requests: BTreeMap<u32, (NodeId, String, CommandKind)>,
     /// `None` if the last request command did not send a request.
     pub(super) last_request: Option<LastRequest>,
+    /// The latest attempt of the admin client, while it works on a request.
+    pub(super) awaited_request: Option<LastRequest>,
     responses: Vec<(String, AdminResponse)>,
     unrecorded_responses: Vec<AdminResponse>,
     output: Vec<ActionOutput>,
@@ -119,6 +121,7 @@ impl Run {
             effects: Effects::default(),
             open_requests: BTreeMap::new(),
             last_request: None,
+            awaited_request: None,
             responses: Vec::new(),
             unrecorded_responses: Vec::new(),
             output: Vec::new(),
@@ -293,7 +296,7 @@ impl Run {
         event_node
     }
 
-    fn record_responses(&mut self) {
+    pub(super) fn record_responses(&mut self) {
         for (number, response) in self.world.take_admin_responses() {
             if let Some((node, command, kind)) = self.open_requests.remove(&number) {
                 self.report_completion(number, Some((node, &command)), &response);

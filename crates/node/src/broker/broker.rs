@@ -299,17 +299,9 @@ impl Broker {
                 self.reconcile_replicas(now, disk, expansions)?;
             }
         }
-        let reports_cordoned = self.rules.is_some()
-            && self.state() != BrokerState::Starting
-            && self.supports(Capability::CordonedLogDirs);
-        self.lifecycle.poll(now, || HeartbeatStatus {
-            metadata_offset: self.image_offset.unwrap_or(-1),
-            offline_log_dirs: self
-                .log_dirs
-                .as_ref()
-                .map_or(Vec::new(), |dirs| dirs.ids(|_, is_online| !is_online)),
-            cordoned_log_dirs: reports_cordoned.then(|| self.cordoned_dirs.clone()),
-        })?;
+        if self.lifecycle.is_due(now) {
+            self.lifecycle.poll(now, self.heartbeat_status())?;
+        }
         let mut requests = Vec::new();
         match self.lifecycle.channel.poll(now, leader) {
             ChannelAction::Nothing => {}
@@ -324,6 +316,20 @@ impl Broker {
             ChannelAction::TimedOut => self.replicas_due = Some(now),
         }
         Ok(requests)
+    }
+
+    fn heartbeat_status(&self) -> HeartbeatStatus {
+        let reports_cordoned = self.rules.is_some()
+            && self.state() != BrokerState::Starting
+            && self.supports(Capability::CordonedLogDirs);
+        HeartbeatStatus {
+            metadata_offset: self.image_offset.unwrap_or(-1),
+            offline_log_dirs: self
+                .log_dirs
+                .as_ref()
+                .map_or(Vec::new(), |dirs| dirs.ids(|_, is_online| !is_online)),
+            cordoned_log_dirs: reports_cordoned.then(|| self.cordoned_dirs.clone()),
+        }
     }
 
     fn load_logs(&mut self, disk: Option<&mut dyn Disk>) -> Result<(), BrokerFault> {
@@ -430,6 +436,19 @@ impl Broker {
         self.state() == BrokerState::Running
             && self.replicas_due.is_none()
             && !self.replica_channel.is_busy()
+    }
+
+    /// The controller that acknowledged the last heartbeat, and when. `None` if the next one has news of the log directories.
+    pub fn last_heartbeat(&self) -> Option<(NodeId, Time)> {
+        let (reported, controller, at) = self.lifecycle.acknowledged.as_ref()?;
+        let current = self.heartbeat_status();
+        let is_current = reported.offline_log_dirs == current.offline_log_dirs
+            && reported.cordoned_log_dirs == current.cordoned_log_dirs;
+        is_current.then_some((*controller, *at))
+    }
+
+    pub fn heartbeat_interval(&self) -> Time {
+        self.lifecycle.heartbeat_interval
     }
 
     /// Why the controller rejected the broker's last registration or heartbeat; `None` if it did not.

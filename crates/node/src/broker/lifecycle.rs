@@ -7,7 +7,7 @@ use protocol::controller::{
     BrokerHeartbeat, BrokerRegistration, HeartbeatReply, RequestedBrokerState,
 };
 use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
-use records::Uuid;
+use records::{NodeId, Uuid};
 use releases::{Mutants, Rules, Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::fault::BrokerFault;
@@ -44,6 +44,7 @@ impl BrokerState {
     }
 }
 
+#[derive(Clone, Debug)]
 pub(super) struct HeartbeatStatus {
     pub(super) metadata_offset: i64,
     pub(super) offline_log_dirs: Vec<Uuid>,
@@ -61,7 +62,11 @@ pub(super) struct Lifecycle {
     pub(super) epoch: Option<i64>,
     pub(super) last_error: Option<RequestError>,
     pub(super) channel: RequestChannel<ControllerRequest>,
-    heartbeat_interval: Time,
+    /// The content of the newest heartbeat.
+    sent: Option<HeartbeatStatus>,
+    /// The last heartbeat that succeeded, with the controller that responded and the time of its response.
+    pub(super) acknowledged: Option<(HeartbeatStatus, NodeId, Time)>,
+    pub(super) heartbeat_interval: Time,
     registration_deadline: Time,
     is_registered: bool,
     may_unfence: bool,
@@ -95,6 +100,8 @@ impl Lifecycle {
             epoch: None,
             last_error: None,
             channel: RequestChannel::new(heartbeat_interval),
+            sent: None,
+            acknowledged: None,
             heartbeat_interval,
             registration_deadline: now
                 + Time::from_millis(timeout.map_or(DEFAULT_REGISTRATION_TIMEOUT_MS, u64::from)),
@@ -147,12 +154,14 @@ impl Lifecycle {
         self.next_request_at = Some(if is_overdue { now } else { now + delay });
     }
 
+    /// Whether [`Self::poll`] has work.
+    pub(super) fn is_due(&self, now: Time) -> bool {
+        self.next_request_at.is_some_and(|at| at <= now)
+            || self.epoch.is_none() && now >= self.registration_deadline
+    }
+
     /// Queues the next registration or heartbeat if it is due. Fails if the initial registration has timed out.
-    pub(super) fn poll(
-        &mut self,
-        now: Time,
-        status: impl FnOnce() -> HeartbeatStatus,
-    ) -> Result<(), BrokerFault> {
+    pub(super) fn poll(&mut self, now: Time, status: HeartbeatStatus) -> Result<(), BrokerFault> {
         if self.epoch.is_none() && now >= self.registration_deadline {
             let reason = self
                 .last_rejection()
@@ -169,7 +178,7 @@ impl Lifecycle {
         let request = match self.epoch.filter(|_| self.is_registered) {
             None => ControllerRequest::RegisterBroker(self.registration.clone()),
             Some(broker_epoch) => {
-                let status = status();
+                self.sent = Some(status.clone());
                 let requested_state = match self.state {
                     BrokerState::PendingControlledShutdown => RequestedBrokerState::ShutDown,
                     _ if self.may_unfence => RequestedBrokerState::Serve,
@@ -217,6 +226,8 @@ impl Lifecycle {
                 self.schedule(now, Time::ZERO);
             }
             Ok(ControllerResponse::Heartbeat(response)) => {
+                let heartbeat = self.sent.take().zip(self.channel.controller());
+                self.acknowledged = heartbeat.map(|(status, controller)| (status, controller, now));
                 let delay = self.on_heartbeat_response(*response);
                 self.schedule(now, delay);
             }

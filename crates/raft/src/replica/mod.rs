@@ -235,6 +235,16 @@ impl Replica {
             && self.is_running()
     }
 
+    /// The time in ms until a follower's fetch timeout or a leader's check-quorum timeout expires; `None` in any other role.
+    pub fn time_until_timeout_ms(&self, now: Time) -> Option<i64> {
+        let now_ms = self.shared.config.clock.millis(now);
+        match &self.role {
+            State::Follower(follower) => Some({ follower.fetch_timer }.remaining_ms(now_ms)),
+            State::Leader(leader) => Some(leader.peek_check_quorum_ms(now_ms)),
+            _ => None,
+        }
+    }
+
     /// Whether the fetch purgatory holds a request.
     pub fn has_waiting_fetch(&self) -> bool {
         self.shared.waiting_fetches.next_deadline_ms().is_some()

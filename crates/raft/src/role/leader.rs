@@ -211,12 +211,26 @@ impl Leader {
 
     /// The time until the leader must resign unless a majority of the voters fetches, in ms.
     pub(crate) fn time_until_check_quorum_expires_ms(&mut self, now_ms: i64) -> i64 {
+        if self.checks_quorum() {
+            self.check_quorum_timer.update(now_ms);
+        }
+        self.peek_check_quorum_ms(now_ms)
+    }
+
+    /// Like [`Self::time_until_check_quorum_expires_ms`], but the timer does not learn the time.
+    pub(crate) fn peek_check_quorum_ms(&self, now_ms: i64) -> i64 {
+        if self.checks_quorum() {
+            { self.check_quorum_timer }.remaining_ms(now_ms)
+        } else {
+            i64::MAX
+        }
+    }
+
+    fn checks_quorum(&self) -> bool {
         match self.start.rules.check_quorum {
-            CheckQuorum::Checked if self.voters.len() == 1 => i64::MAX,
-            CheckQuorum::Unchecked => i64::MAX,
-            CheckQuorum::Checked | CheckQuorum::CheckedByOneVoterToo => {
-                self.check_quorum_timer.remaining_ms(now_ms)
-            }
+            CheckQuorum::Checked => self.voters.len() != 1,
+            CheckQuorum::Unchecked => false,
+            CheckQuorum::CheckedByOneVoterToo => true,
         }
     }
 

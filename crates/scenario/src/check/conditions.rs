@@ -61,6 +61,7 @@ impl Checker {
             | &Fact::REQUESTS_COMPLETED
             | Fact::Epoch(_)
             | &Fact::READY
+            | Fact::Stable
             | Fact::Writable
             | Fact::LeaderUnchanged
             | &Fact::CONVERGED => Ok(()),

@@ -83,6 +83,7 @@ pub(super) fn condition() -> Gen<Condition> {
         Just(Fact::READY),
         (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::advanced(nodes, offset)),
         Just(Fact::CONVERGED),
+        Just(Fact::Stable),
         Just(Fact::Writable),
         Just(Fact::LeaderUnchanged),
         nodes().prop_map(Fact::InIsr),

@@ -302,6 +302,7 @@ fn timing() -> Gen<Timing> {
         (nodes(), option::of(release()), condition())
             .prop_map(|(nodes, to, until)| Timing::RollUntil(nodes, to, until)),
         Just(Timing::MarkLeader),
+        client().prop_map(Timing::Admin),
         (
             any_text(),
             select(vec![WriteUntil::Committed, WriteUntil::Logged])

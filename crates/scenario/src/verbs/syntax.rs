@@ -5,7 +5,7 @@ use releases::Release;
 
 use super::assertion::{Assertion, ElseInvariant};
 use super::inspection::Inspection;
-use crate::action::{Declaration, Nodes};
+use crate::action::{ClientAction, Declaration, Nodes};
 use crate::{Action, Condition, Spanned};
 
 /// One command of the language.
@@ -55,6 +55,8 @@ pub enum Timing {
     RollUntil(Nodes, Option<Release>, Condition),
     /// `mark-leader`: records the leader and the epoch that the condition `leader-unchanged` compares with.
     MarkLeader,
+    /// `admin REQUEST`: sends the request as Kafka's admin client does, with retries, and waits for its result.
+    Admin(ClientAction),
 }
 
 /// The state that each batch must reach before `write` appends the next.

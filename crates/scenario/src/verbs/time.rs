@@ -1,5 +1,5 @@
-//! Parses and prints the commands that advance simulated time (`run`, `restart`, `upgrade`, `write`, and `roll`, a rolling restart)
-//! or schedule other commands (`at`, `after`, `when`, `repeat`).
+//! Parses and prints the commands that advance simulated time (`run`, `restart`, `upgrade`, `write`, `admin`, and `roll`, a rolling
+//! restart) or schedule other commands (`at`, `after`, `when`, `repeat`).
 
 use std::fmt;
 
@@ -9,6 +9,7 @@ use winnow::prelude::*;
 
 pub use super::assertion::ElseInvariant;
 use super::assertion::{else_clause, format_else};
+use super::client::client;
 use super::process::on_release;
 use crate::action::Nodes;
 use crate::condition_syntax::condition;
@@ -47,6 +48,7 @@ pub(crate) fn timing(
             .map(|(nodes, release)| Timing::Upgrade(nodes, release)),
         alt((
             after("roll", roll),
+            after("admin", client).map(Timing::Admin),
             keyword("mark-leader").value(Timing::MarkLeader),
         )),
         after("write", (text("a path"), opt(keyword("uncommitted")))).map(|(path, flag)| {
@@ -59,13 +61,23 @@ pub(crate) fn timing(
 
 fn run(input: &mut Input<'_>) -> ParseResult<Timing> {
     alt((
-        (after("until", condition), within, else_clause)
-            .map(|(condition, within, invariant)| Timing::RunUntil(condition, within, invariant)),
+        after("until", run_until),
         (after("while", condition), after("for", time), else_clause)
             .map(|(condition, length, invariant)| Timing::RunWhile(condition, length, invariant)),
         time.map(Timing::RunFor),
     ))
     .parse_next(input)
+}
+
+fn run_until(input: &mut Input<'_>) -> ParseResult<Timing> {
+    let condition = condition(input)?;
+    let within = match condition.default_timeout() {
+        Some(default) => opt(after("within", time))
+            .parse_next(input)?
+            .unwrap_or(default),
+        None => within(input)?,
+    };
+    Ok(Timing::RunUntil(condition, within, else_clause(input)?))
 }
 
 fn within(input: &mut Input<'_>) -> ParseResult<Time> {
@@ -106,9 +118,9 @@ impl fmt::Display for Timing {
         match self {
             Timing::RunFor(time) => write!(f, "run {}", duration::print(*time)),
             Timing::RunUntil(condition, within, invariant) => {
-                let within = duration::print(*within);
-                let suffix = format_else(invariant);
-                write!(f, "run until {condition} within {within}{suffix}")
+                let is_default = condition.default_timeout() == Some(*within);
+                let within = optional("within", (!is_default).then(|| duration::print(*within)));
+                write!(f, "run until {condition}{within}{}", format_else(invariant))
             }
             Timing::RunWhile(condition, length, invariant) => {
                 let length = duration::print(*length);
@@ -128,6 +140,7 @@ impl fmt::Display for Timing {
             Timing::RollUntil(nodes, release, until) => {
                 write!(f, "{} until {until}", Timing::Roll(nodes.clone(), *release))
             }
+            Timing::Admin(request) => write!(f, "admin {request}"),
             Timing::MarkLeader => f.write_str("mark-leader"),
             Timing::Write { path, until } => {
                 write!(f, "write {}", word_or_quoted(&path.value))?;

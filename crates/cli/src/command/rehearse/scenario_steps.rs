@@ -48,7 +48,9 @@ pub(super) fn parse(line: &str) -> Result<Vec<StepArg>, String> {
         }
         Command::Action(Action::Process(action)) => process_steps(&action),
         Command::Action(Action::Disk(action)) => disk_step(&action).map(|step| vec![step]),
-        Command::Action(Action::Client(request)) => request_steps(request),
+        Command::Action(Action::Client(request)) | Command::Timing(Timing::Admin(request)) => {
+            request_steps(request)
+        }
         _ => Err(ONLY_IN_SCENARIOS.to_owned()),
     }?;
     let mut releases = steps.iter().filter_map(StepArg::release);

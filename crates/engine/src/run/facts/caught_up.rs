@@ -35,7 +35,7 @@ impl Run {
 
     /// Whether a known bug in metadata deltas made the loader's image differ from the controller's. The invariant SNAP-3 reports that,
     /// and the images never converge.
-    fn has_diverged_image(&self, node: NodeView<'_>) -> bool {
+    pub(super) fn has_diverged_image(&self, node: NodeView<'_>) -> bool {
         let (rules, local, loaded) = (&node.rules().safeguards, node.newest_image(), node.image());
         let differs = !rules.deletion_clears_new_configs.is_present()
             && local.configs() != loaded.configs()
@@ -75,12 +75,15 @@ impl Run {
         {
             return Some("its controller has not replayed the committed records");
         }
-        // Kafka does not register again if the removal arrives before the response to the registration.
-        let stays_unregistered = node.image().cluster().controller(node.id()).is_none()
+        why_unregistered(node).filter(|_| !self.stays_unregistered(node))
+    }
+
+    /// Kafka does not register again if the removal arrives before the response to the registration.
+    pub(super) fn stays_unregistered(&self, node: NodeView<'_>) -> bool {
+        node.image().cluster().controller(node.id()).is_none()
             && node.registration_state() == RegistrationState::Pending
             && node.next_at(Thread::Registration) == Time::MAX
-            && self.was_unregistered(node.id());
-        why_unregistered(node).filter(|_| !stays_unregistered)
+            && self.was_unregistered(node.id())
     }
 }
 

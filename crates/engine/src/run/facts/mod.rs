@@ -6,6 +6,7 @@ mod entities;
 mod logs;
 mod metadata;
 mod quorum;
+mod stable;
 mod truth;
 mod writable;
 
@@ -107,6 +108,7 @@ impl Run {
             }
             Fact::Quantified(Quantifier::Any, fact) => self.evaluate_on_any_node(fact, reason),
             Fact::Quantified(_, fact) => self.evaluate_fact(fact, reason),
+            Fact::Stable => self.is_stable(reason).into(),
             Fact::Writable => self.is_writable(reason).into(),
             Fact::LeaderUnchanged => self.is_leader_unchanged(reason),
             Fact::Exists(entity, on) => self.check_entity_exists(entity, on, reason),

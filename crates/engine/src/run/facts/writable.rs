@@ -13,7 +13,7 @@ use crate::run::Run;
 const RESUME_GRACE_PERIOD: Time = Time::from_millis(10);
 
 /// Why a process cannot append to its log; `None` if it can.
-fn append_obstacle(machine: &Machine, now: Time) -> Option<&'static str> {
+pub(super) fn append_obstacle(machine: &Machine, now: Time) -> Option<&'static str> {
     let timeout_ms = machine.started_config().server().quorum.fetch_timeout_ms;
     let timeout = Time::from_millis(timeout_ms.unsigned_abs().into());
     // A write incurs the delay twice: once for the append and once for the sync.

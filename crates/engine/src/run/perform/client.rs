@@ -222,7 +222,7 @@ impl Run {
     }
 
     /// The directory id of a node in the leader's voter set, or, if the node is not a voter, the one on its disk.
-    fn directory_id_of(&self, leader: NodeId, id: NodeId) -> Option<Uuid> {
+    pub(in crate::run) fn directory_id_of(&self, leader: NodeId, id: NodeId) -> Option<Uuid> {
         let process = self.process(leader)?;
         let voter = process.voters().voter(id);
         let directory = voter.and_then(|voter| voter.voter_key.directory_id);

@@ -1,0 +1,40 @@
+//! What an operator does to a cluster, written once for scenarios, the library, upgrade paths and rehearsals.
+//!
+//! An [`Operator`] decides what to do, and what to wait for. Its [`Host`] performs and records each action and each wait. Where the
+//! callers differ, a [`Pacing`] says how.
+//!
+//! Reading order: `pacing` (the table of differences), `host`, `processes` (stop, start, roll and reformat), `admin_client` (requests
+//! and their retries), `own_change` (how a retry recognises what an earlier attempt did).
+
+mod admin_client;
+mod host;
+mod own_change;
+mod pacing;
+mod processes;
+
+pub use admin_client::{Outcome, VoterChange};
+pub use host::{Host, Moment, Purpose};
+pub use pacing::{IsrWait, Pacing, Recovery, RollOrder};
+pub(crate) use processes::{broker_recovery_facts, pending_isr_condition};
+
+/// Operates the cluster of a [`Host`].
+#[derive(Debug)]
+pub struct Operator<'h, H> {
+    host: &'h mut H,
+    pacing: Pacing,
+}
+
+impl<'h, H: Host> Operator<'h, H> {
+    pub fn new(host: &'h mut H, pacing: Pacing) -> Self {
+        Operator { host, pacing }
+    }
+
+    fn wait(
+        &mut self,
+        condition: impl Into<scenario::Condition>,
+        purpose: Purpose,
+    ) -> Result<bool, H::Error> {
+        self.host
+            .wait(&condition.into(), self.pacing.timeout, purpose)
+    }
+}

@@ -1,0 +1,194 @@
+//! Executes the commands that an [`Operator`] carries out: `stop`, `roll` and `admin`, and the parts of `restart` and `upgrade`.
+
+use determinism::Time;
+use records::NodeId;
+use releases::Release;
+use scenario::action::{Action, ClientAction, Nodes, ProcessAction};
+use scenario::verbs::time::Timing;
+use scenario::{Condition, Problem, Span, VersionDefault};
+
+use super::executor::Executor;
+use super::saver::SavePoint;
+use crate::operator::{
+    Host, IsrWait, Moment, Operator, Outcome, Pacing, Purpose, pending_isr_condition,
+};
+use crate::run::Run;
+
+/// One line of a scenario, as the host of an operator.
+struct Line<'e, 'l, 's> {
+    executor: &'e mut Executor<'l, 's>,
+    span: &'e Span,
+    /// Whether a roll warns if it stops a broker while another one is out of sync.
+    warns_of_isrs: bool,
+    /// The condition that a roll has waited for in vain, and the state at that time.
+    timeout: Option<(Condition, String)>,
+}
+
+impl<'l, 's> Executor<'l, 's> {
+    fn line<'e>(&'e mut self, span: &'e Span) -> Line<'e, 'l, 's> {
+        Line {
+            executor: self,
+            span,
+            warns_of_isrs: false,
+            timeout: None,
+        }
+    }
+
+    /// Stops processes cleanly and waits until they have exited. Returns the nodes that were running.
+    pub(super) fn stop(
+        &mut self,
+        nodes: &Nodes,
+        kill_after: Option<Time>,
+        span: &Span,
+    ) -> Result<Vec<NodeId>, Problem> {
+        Operator::new(&mut self.line(span), Pacing::SCENARIO).stop(nodes, kill_after)
+    }
+
+    pub(super) fn start(
+        &mut self,
+        nodes: &Nodes,
+        release: Option<Release>,
+        span: &Span,
+    ) -> Result<(), Problem> {
+        Operator::new(&mut self.line(span), Pacing::SCENARIO).start(nodes.clone(), release)
+    }
+
+    /// Restarts the followers, the leader, and then the broker-only nodes. Stops at the first node that does not recover.
+    /// If `until` is given, the roll waits for it after each node, instead of waiting for the ISRs.
+    pub(super) fn roll(
+        &mut self,
+        nodes: &Nodes,
+        release: Option<Release>,
+        until: Option<&Condition>,
+        span: &Span,
+    ) -> Result<(), Problem> {
+        // Expand groups to ids, so that each node that is down gets reported. Otherwise it would silently keep its old release.
+        let selected = self.run.select_all(nodes);
+        let targets = if selected.is_empty() {
+            nodes.clone()
+        } else {
+            Nodes::from_ids(selected)
+        };
+        let ids = self.run.select_running(&targets, span);
+        self.agent.print_output(&mut self.run);
+        let waits_for_isrs = (self.run.spec()).has_default(VersionDefault::RollWaitsForIsrs);
+        let mut pacing = Pacing::SCENARIO;
+        if until.is_some() || !waits_for_isrs {
+            pacing.isr_wait = IsrWait::Skipped;
+        }
+        let mut line = self.line(span);
+        line.warns_of_isrs = until.is_none() && !waits_for_isrs;
+        let stopped_at = Operator::new(&mut line, pacing).roll(ids, release, until)?;
+        if let Some((id, (condition, message))) = stopped_at.zip(line.timeout) {
+            let message = format!("the roll stops at node {id}: {message}");
+            self.finish_wait(Err(message), &condition, &None, span);
+        }
+        Ok(())
+    }
+
+    /// Sends a request through the admin client. All its attempts together have one effect.
+    pub(super) fn admin(&mut self, request: &ClientAction, span: &Span) -> Result<(), Problem> {
+        let outcome = Operator::new(&mut self.line(span), Pacing::SCENARIO).request(request)?;
+        self.agent.print_journal(&self.run);
+        match outcome {
+            Outcome::AlreadyDone => {
+                let line = "an earlier attempt made this change, so the request has succeeded";
+                self.agent.print(&self.run, line);
+            }
+            Outcome::GaveUp => self.agent.print(&self.run, "the admin client gives up"),
+            Outcome::Response(_) | Outcome::NotSent => {}
+        }
+        self.run.conclude_request(request, outcome, span);
+        self.agent.collect_effects(&mut self.run);
+        self.agent.check_never(&self.run);
+        if self.fails_at_once {
+            let unmet = &mut self.agent.requirements.unmet;
+            let failed = unmet.extract_if(.., |unmet| unmet.problem.span == *span);
+            self.agent
+                .failures
+                .extend(failed.map(|unmet| unmet.failure()));
+        }
+        Ok(())
+    }
+}
+
+impl Host for Line<'_, '_, '_> {
+    type Error = Problem;
+
+    fn run(&self) -> &Run {
+        &self.executor.run
+    }
+
+    fn run_mut(&mut self) -> &mut Run {
+        &mut self.executor.run
+    }
+
+    fn perform(&mut self, action: Action) -> Result<(), Problem> {
+        let Executor { run, agent, .. } = &mut *self.executor;
+        agent.perform(run, &action, self.span)?;
+        agent.print_output(run);
+        // The step of a request ends in `wait`, because a deferred command could replace the last request before the client knows it.
+        if matches!(
+            action,
+            Action::Process(ProcessAction::Start(..) | ProcessAction::Stop(..))
+        ) {
+            agent.end_step(run)?;
+            agent.save_state(run, SavePoint::PartOfAction);
+        }
+        Ok(())
+    }
+
+    fn wait(
+        &mut self,
+        condition: &Condition,
+        timeout: Time,
+        purpose: Purpose,
+    ) -> Result<bool, Problem> {
+        if purpose != Purpose::Shutdown {
+            self.executor
+                .check_time(&Timing::RunFor(timeout), self.span)?;
+        }
+        match purpose {
+            Purpose::Optional | Purpose::Shutdown => {
+                self.executor.advance(timeout, Some(condition))
+            }
+            // Requests of other lines can be open too.
+            Purpose::Response => {
+                let Executor { run, agent, .. } = &mut *self.executor;
+                agent.end_step(run)?;
+                agent.save_state(run, SavePoint::PartOfAction);
+                run.advance(run.now() + timeout, agent, |run| {
+                    run.awaited_response().is_some()
+                })
+            }
+            Purpose::Quorum | Purpose::CatchUp | Purpose::Brokers | Purpose::Settling => {
+                let Executor { run, agent, .. } = &mut *self.executor;
+                let failure = run.wait(condition, timeout, None, agent)?.err();
+                self.timeout = failure.map(|message| (condition.clone(), message));
+                Ok(self.timeout.is_none())
+            }
+        }
+    }
+
+    fn sleep(&mut self, length: Time) -> Result<(), Problem> {
+        self.executor.advance(length, None).map(drop)
+    }
+
+    fn reach(&mut self, moment: Moment<'_>) -> Result<(), Problem> {
+        let Executor { run, agent, .. } = &mut *self.executor;
+        if let Moment::BeforeRestart(id) = moment
+            && self.warns_of_isrs
+            && let Some(in_sync) = pending_isr_condition(run, id)
+            && agent.warnings.iter().all(|other| other.span != *self.span)
+        {
+            let message = format!(
+                "this roll stops broker {id} while another one is out of sync ({}); from version 3 on, it waits for the ISRs",
+                run.explain(&in_sync)
+            );
+            agent
+                .warnings
+                .push(Problem::new(self.span.clone(), message));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,105 @@
+//! Follows the request that the admin client waits for, and turns the outcome of all its attempts into one effect.
+
+use raft::message::Errors;
+use scenario::action::{ClientAction, NodeSelector};
+use scenario::{Span, Spanned};
+
+use super::Run;
+use super::effects::{Effect, Expectation, Refusal};
+use super::responses::{LastRequest, describe, response_code};
+use crate::observer::ResponseCode;
+use crate::operator::Outcome;
+
+impl Run {
+    /// The request with its role replaced by the node that has it now, and with the directory of the voter that it removes.
+    pub(crate) fn pin_request(&self, request: &ClientAction) -> ClientAction {
+        let mut request = request.clone();
+        if let ClientAction::AddVoter(node)
+        | ClientAction::RemoveVoter { node, .. }
+        | ClientAction::UnregisterController(node)
+        | ClientAction::DescribeFeatures(node) = &mut request
+            && let [id] = self.select(node.value)[..]
+        {
+            node.value = NodeSelector::Number(id);
+            if let ClientAction::RemoveVoter { directory, .. } = &mut request {
+                let current = self
+                    .leader()
+                    .and_then(|leader| self.directory_id_of(leader, id));
+                let current = current.map(|id| Spanned::unspanned(id.to_string()));
+                *directory = directory.take().or(current);
+            }
+        }
+        request
+    }
+
+    /// Makes the last request an attempt, whose response is not yet the effect of its command. Returns false if none was sent.
+    pub(crate) fn await_last_request(&mut self) -> bool {
+        self.awaited_request = self.last_request;
+        let number = self.last_request.and_then(|request| request.number);
+        let response = number.map(Expectation::Response);
+        let pending = &mut self.effects.pending;
+        pending.retain(|pending| Some(&pending.expected) != response.as_ref());
+        number.is_some()
+    }
+
+    pub(crate) fn awaited_response(&self) -> Option<ResponseCode> {
+        self.awaited_request?.code
+    }
+
+    pub(crate) fn abandon_awaited_request(&mut self) {
+        if let Some(number) = self.awaited_request.and_then(|request| request.number) {
+            self.world.abandon_admin_request(number);
+            self.record_responses();
+        }
+    }
+
+    /// Records the outcome of a request as the effect of the command at `span`, and as what `response` compares.
+    pub(crate) fn conclude_request(
+        &mut self,
+        request: &ClientAction,
+        outcome: Outcome,
+        span: &Span,
+    ) {
+        let last_attempt = self.awaited_request.take();
+        let number = last_attempt.and_then(|attempt| attempt.number);
+        let code = match outcome {
+            // The attempt has recorded why.
+            Outcome::NotSent => return,
+            Outcome::Response(code) => code,
+            Outcome::AlreadyDone => ResponseCode::NONE,
+            Outcome::GaveUp => Errors::REQUEST_TIMED_OUT.into(),
+        };
+        self.last_request = Some(LastRequest {
+            number,
+            code: Some(code),
+        });
+        self.effects.begin(span);
+        if let Some(number) = number.filter(|_| outcome != Outcome::GaveUp) {
+            self.effects.add_pending(Expectation::Response(number));
+            self.record_response_code(number, code);
+            // Kafka's message can quote a value, which may be a secret.
+            let has_secret = self.spec.echo(request) != request.to_string();
+            let response = self.responses().last().map(|(_, response)| response);
+            let response = response.filter(|last| !has_secret && response_code(last) == code);
+            if let Some(text) = response.map(describe) {
+                self.effects.explain_refusal(code, &text);
+            }
+        } else {
+            let state = self.explain(&scenario::condition::Fact::Stable.into());
+            let attempt = match last_attempt.and_then(|attempt| attempt.code) {
+                Some(last) => format!(
+                    "its last attempt got {}, and the change can still be committed",
+                    last.name
+                ),
+                None => "it found no active controller".to_owned(),
+            };
+            self.effects
+                .record(Effect::Undecided(Refusal::Request(number)), || {
+                    format!(
+                        "the admin client gave up with {}: {attempt} ({state})",
+                        code.name
+                    )
+                });
+        }
+    }
+}

@@ -1,0 +1,324 @@
+//! Evaluates `stable`: the cluster has finished reacting to the faults and requests so far.
+//!
+//! This is inferred from state, so it also works on real nodes. Fetches, heartbeats and no-op records do not affect it: once it
+//! holds, it holds until something is done to the cluster.
+
+use std::fmt;
+
+use determinism::Time;
+use invariants::is_no_op;
+use node::{Broker, NodeView, RegistrationState};
+use raft::Role;
+use records::{NodeId, ReplicaKey};
+use releases::raft::{KRaftVersionUpgrade, PreVote, UpdateVoter};
+use world::Machine;
+
+use super::Reason;
+use super::writable::append_obstacle;
+use crate::run::Run;
+
+/// What a round trip can take beyond the delay of its links: random delays, disk writes, and the linger before an append.
+const ROUND_TRIP_MARGIN: Time = Time::from_millis(50);
+
+/// What a node has yet to do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Pending {
+    /// It cannot append to its log, for this reason.
+    Append(&'static str),
+    Resume,
+    Resignation,
+    Disruption,
+    Follow,
+    Timeout,
+    CatchUp,
+    Request,
+    Commit,
+    Registration,
+    Join,
+    VoterUpdate,
+    Unfencing,
+    Heartbeat,
+    PartitionUpdate,
+    SessionExpiry,
+}
+
+impl fmt::Display for Pending {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Pending::Append(why) => why,
+            Pending::Resume => "its pause has not ended",
+            Pending::Resignation => "it has not given up its earlier leadership",
+            Pending::Disruption => "it cannot reach the leader, and its elections can depose it",
+            Pending::Follow => "it does not follow the leader",
+            Pending::Timeout => "its fetch timeout can expire before the next fetch completes",
+            Pending::CatchUp => "it has not loaded the committed records",
+            Pending::Request => "it has a request to handle",
+            Pending::Commit => "it has a change to commit",
+            Pending::Registration => "its controller is not registered yet",
+            Pending::Join => "it has not joined the voters yet",
+            Pending::VoterUpdate => {
+                "it has not reported its endpoints and its kraft.version levels to the leader yet"
+            }
+            Pending::Unfencing => "its broker is not unfenced",
+            Pending::Heartbeat => "its broker has a heartbeat to send to the leader",
+            Pending::PartitionUpdate => "its broker has partitions to update",
+            Pending::SessionExpiry => "its broker is gone, and not fenced yet",
+        })
+    }
+}
+
+/// Fails with `pending` unless the work is done.
+fn require(is_done: bool, pending: Pending) -> Result<(), Pending> {
+    if is_done { Ok(()) } else { Err(pending) }
+}
+
+fn millis(value: i32) -> Time {
+    Time::from_millis(value.unsigned_abs().into())
+}
+
+fn is_voter(node: NodeView<'_>) -> bool {
+    node.voters()
+        .is_voter(ReplicaKey::new(node.id(), node.directory_id()))
+}
+
+/// A cluster whose active controller can commit writes.
+#[derive(Clone, Copy)]
+struct WritableCluster<'a> {
+    run: &'a Run,
+    leader: NodeView<'a>,
+    /// The offset after the leader's last record that is not a no-op.
+    end: i64,
+}
+
+impl Run {
+    pub(super) fn is_stable(&self, reason: &mut Reason<'_>) -> bool {
+        let is_writable = self.is_writable(reason);
+        let Some(leader) = self.active_process().filter(|_| is_writable) else {
+            return false;
+        };
+        let pending = WritableCluster::new(self, leader).first_pending();
+        reason.describe(|| match pending {
+            Some((id, pending)) => self.describe_pending(id, pending),
+            None => "no node has anything left to do".to_owned(),
+        });
+        pending.is_none()
+    }
+
+    /// What a node has yet to register or report, if the controller may have refused a request only because it came before that.
+    pub(in crate::run) fn pending_report(&self) -> Option<String> {
+        use Pending::{Registration, Unfencing, VoterUpdate};
+        let cluster = WritableCluster::new(self, self.active_process()?);
+        let (id, pending) = self.machines().find_map(|machine| {
+            let node = machine.process()?;
+            cluster.round_trip(node).filter(|_| !machine.is_paused())?;
+            let pending = cluster.check_reports(node).err()?;
+            matches!(pending, Registration | Unfencing | VoterUpdate)
+                .then_some((node.id(), pending))
+        })?;
+        Some(self.describe_pending(id, pending))
+    }
+
+    fn describe_pending(&self, id: NodeId, pending: Pending) -> String {
+        let broker = self.brokers().find(|broker| broker.id() == id);
+        let refusal = broker.and_then(Broker::refusal);
+        match refusal.filter(|_| pending == Pending::Unfencing) {
+            Some(refusal) => format!("node {id}: the controller refuses its broker: {refusal}"),
+            None => format!("node {id}: {pending}"),
+        }
+    }
+
+    /// A running voter that can reach the leader, and does not follow it.
+    pub(crate) fn stray_voter(&self) -> Option<NodeId> {
+        let cluster = WritableCluster::new(self, self.active_process()?);
+        let mut nodes = cluster.unpaused_nodes();
+        let stray = nodes.find(|node| {
+            is_voter(*node) && cluster.round_trip(*node).is_some() && !cluster.follows(*node)
+        });
+        stray.map(NodeView::id)
+    }
+}
+
+impl<'a> WritableCluster<'a> {
+    fn new(run: &'a Run, leader: NodeView<'a>) -> Self {
+        let log = run.observer.invariants().logs().replica(leader.id());
+        let end = log.map_or(0, |log| log.end_before(is_no_op));
+        WritableCluster { run, leader, end }
+    }
+
+    fn unpaused_nodes(self) -> impl Iterator<Item = NodeView<'a>> {
+        let machines = self.run.machines().filter(|machine| !machine.is_paused());
+        machines.filter_map(Machine::process)
+    }
+
+    fn first_pending(self) -> Option<(NodeId, Pending)> {
+        let on = |id, result: Result<(), Pending>| Some((id, result.err()?));
+        let machineless = self.run.registered_brokers().values();
+        let mut machineless = machineless
+            .filter(|entry| entry.is_up())
+            .map(|entry| &entry.broker);
+        let mut machines = self.run.machines();
+        on(self.leader.id(), self.check_leader())
+            .or_else(|| machines.find_map(|machine| on(machine.id(), self.check_machine(machine))))
+            .or_else(|| machineless.find_map(|broker| on(broker.id(), self.check_broker(broker))))
+            .or_else(|| Some((self.expiring_session()?, Pending::SessionExpiry)))
+    }
+
+    fn check_leader(self) -> Result<(), Pending> {
+        let leader = self.leader;
+        let has_committed = leader.kraft_version() == leader.log_kraft_version()
+            && leader.high_watermark() >= Some(self.end);
+        require(has_committed, Pending::Commit)?;
+        // A leader that has removed itself from the voters resigns.
+        require(is_voter(leader), Pending::Resignation)
+    }
+
+    fn check_machine(self, machine: &Machine) -> Result<(), Pending> {
+        let (world, id) = (&self.run.world, machine.id());
+        let Some(node) = machine.process() else {
+            return Ok(());
+        };
+        if machine.is_paused() {
+            return require(!world.will_resume(id), Pending::Resume);
+        }
+        let leads = node.is_active() || node.role() == Role::Leader;
+        require(id == self.leader.id() || !leads, Pending::Resignation)?;
+        let Some(round_trip) = self.round_trip(node) else {
+            return require(!self.can_depose_leader(node), Pending::Disruption);
+        };
+        if let Some(obstacle) = append_obstacle(machine, self.run.now()) {
+            return Err(Pending::Append(obstacle));
+        }
+        let is_fetching = id == self.leader.id() || world.is_fetching(node, self.leader);
+        require(self.follows(node) && is_fetching, Pending::Follow)?;
+        require(self.outlasts_next_fetch(node, round_trip), Pending::Timeout)?;
+        require(self.has_loaded(node), Pending::CatchUp)?;
+        let has_request = world.has_pending_request(id, self.leader.epoch());
+        require(!has_request, Pending::Request)?;
+        self.check_reports(node)
+    }
+
+    /// The round-trip time of a node's fetches; `None` if an injected network fault keeps the node from following the leader. A wrong
+    /// configuration is no such excuse.
+    fn round_trip(self, node: NodeView<'_>) -> Option<Time> {
+        if node.id() == self.leader.id() {
+            return Some(Time::ZERO);
+        }
+        let quorum = &node.config().server().quorum;
+        let timeout = millis(quorum.request_timeout_ms.min(quorum.fetch_timeout_ms));
+        let round_trip = self.run.world.fetch_round_trip(node.id(), self.leader.id());
+        round_trip.filter(|round_trip| *round_trip < timeout)
+    }
+
+    fn follows(self, node: NodeView<'_>) -> bool {
+        node.leader_and_epoch() == self.leader.leader_and_epoch()
+            && matches!(node.role(), Role::Leader | Role::Follower)
+    }
+
+    /// Whether a node that is cut off from the leader can raise the epoch of a voter that is not. Pre-vote (KIP-996) prevents that, if
+    /// all voters have it.
+    fn can_depose_leader(self, node: NodeView<'_>) -> bool {
+        let mut voters = self.unpaused_nodes().filter(|other| is_voter(*other));
+        let reaches = |peer: NodeView<'_>| {
+            let delay = (self.run.world).request_delay(node.id(), peer.id(), "vote-request");
+            delay.is_some() && self.round_trip(peer).is_some()
+        };
+        let raises_epoch = node.epoch() > self.leader.epoch()
+            || voters.any(|voter| voter.rules().raft.pre_vote == PreVote::Absent);
+        is_voter(node)
+            && raises_epoch
+            && self
+                .unpaused_nodes()
+                .any(|peer| node.voters().voter(peer.id()).is_some() && reaches(peer))
+    }
+
+    /// Whether a voter's fetch timeout, or the leader's check-quorum timeout, outlasts a fetch that the leader holds as long as it can.
+    fn outlasts_next_fetch(self, node: NodeView<'_>, round_trip: Time) -> bool {
+        let mut hold = millis(node.rules().max_fetch_wait_ms);
+        let idle_ms = (self.leader.config().server().metadata_log).max_idle_interval_ms;
+        if idle_ms > 0 {
+            hold = hold.min(millis(idle_ms));
+        }
+        // The timers of a real node cannot be inspected.
+        let remaining_ms = node.model().map_or_else(
+            || Some(node.config().server().quorum.fetch_timeout_ms.into()),
+            |node| node.replica().time_until_timeout_ms(self.run.now()),
+        );
+        let needed_ms = (hold + round_trip + ROUND_TRIP_MARGIN).as_micros() / 1_000;
+        !is_voter(node) || node.voters().len() == 1 || remaining_ms > Some(needed_ms as i64)
+    }
+
+    fn has_loaded(self, node: NodeView<'_>) -> bool {
+        let has_loaded = node.loader().is_none_or(|loader| {
+            !loader.is_catching_up
+                && loader.leader == self.leader.leader_and_epoch()
+                && loader.offset + 1 >= self.end
+        });
+        has_loaded
+            && node.high_watermark() >= Some(self.end)
+            && (node.newest_image().hash() == node.image().hash()
+                || self.run.has_diverged_image(node))
+    }
+
+    fn check_reports(self, node: NodeView<'_>) -> Result<(), Pending> {
+        let is_registered = node.registration_state() == RegistrationState::Settled
+            || self.run.stays_unregistered(node);
+        require(is_registered, Pending::Registration)?;
+        let can_join = node.has_controller() && self.leader.kraft_version() > 0;
+        require(!(can_join && node.waits_to_join()), Pending::Join)?;
+        require(self.has_updated_leader(node), Pending::VoterUpdate)?;
+        node.broker()
+            .map_or(Ok(()), |broker| self.check_broker(broker))
+    }
+
+    fn has_updated_leader(self, node: NodeView<'_>) -> bool {
+        let leader = self.leader;
+        if node.id() == leader.id() || !is_voter(node) {
+            return true;
+        }
+        if leader.kraft_version() > 0 {
+            let entry = node.voters().voter(node.id());
+            return entry.is_none_or(|entry| entry.listeners == *node.config().endpoints());
+        }
+        node.rules().raft.update_voter == UpdateVoter::WhenOutOfDate
+            || leader.rules().raft.kraft_version_upgrade != KRaftVersionUpgrade::Online
+            || self.run.world.has_updated_leader(node.id(), leader.epoch())
+    }
+
+    fn check_broker(self, broker: &Broker) -> Result<(), Pending> {
+        require(self.run.why_fenced(broker).is_none(), Pending::Unfencing)?;
+        let round_trip = self
+            .run
+            .world
+            .fetch_round_trip(broker.id(), self.leader.id());
+        let period = broker.heartbeat_interval() + round_trip.unwrap_or(Time::ZERO);
+        let is_recent = |(controller, at): (NodeId, Time)| {
+            controller == self.leader.id() && self.run.now() <= at + period + ROUND_TRIP_MARGIN
+        };
+        let has_session = broker.last_heartbeat().is_some_and(is_recent);
+        require(has_session, Pending::Heartbeat)?;
+        require(broker.is_settled(), Pending::PartitionUpdate)
+    }
+
+    /// An unfenced broker whose heartbeats do not reach the leader.
+    fn expiring_session(self) -> Option<NodeId> {
+        let (run, leader) = (self.run, self.leader);
+        // The model lets sessions expire only in a cluster with broker nodes.
+        if run.spec.brokers.is_empty() {
+            return None;
+        }
+        let sends_heartbeats = |id| {
+            let Some(machine) = run.machine(id) else {
+                return run.brokers().any(|broker| broker.id() == id);
+            };
+            let knows_leader =
+                |node: NodeView<'_>| node.broker().is_some() && node.leader() == Some(leader.id());
+            let delay = (run.world).request_delay(id, leader.id(), "controller-request");
+            machine.process().is_some_and(knows_leader) && !machine.is_paused() && delay.is_some()
+        };
+        let brokers = leader.image().cluster().brokers();
+        let mut unfenced = brokers
+            .filter(|broker| !broker.fenced)
+            .map(|broker| NodeId(broker.broker_id));
+        unfenced.find(|id| !sends_heartbeats(*id))
+    }
+}
