@@ -1,25 +1,27 @@
 //! The [`Cluster`] type and its text-based interface.
 
+mod host;
 mod typed;
 
 use std::time::Duration;
 
 use determinism::Time;
+use engine::operator::{Operator, Pacing};
 use records::NodeId;
 use releases::{Release, Rules};
 use simulator::DownReason;
 use simulator::invariants::{CustomInvariant, Violation};
 use simulator::observer::{EventData, JournalEntry, JournalEvent, ResponseCode};
-use simulator::run::RollingRestart;
-use simulator::run::action::{Nodes, QuorumKind};
+use simulator::run::action::QuorumKind;
 use simulator::run::condition::{Condition, Fact};
 use simulator::scenario::run::{Files, Session};
 use simulator::scenario::verbs::assertion::Assertion;
 use simulator::scenario::{Command, Problem, parse_command};
 
+use self::host::Script;
 pub use self::typed::{Action, Error, Request, Response, State, Target};
 
-/// The timeout of an admin request, and of each wait in a rolling restart.
+/// The timeout of a request in the scenario language.
 const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A simulated cluster of controllers, driven from Rust.
@@ -179,30 +181,11 @@ impl Cluster {
         self.bind(release)?;
         let mut node_ids = self.nodes();
         node_ids.sort_unstable();
-        let restart = |cluster: &mut Self, id| {
-            // Wait for the ISRs to recover, but ignore a timeout: a lagging broker may catch up only after this upgrade.
-            if let Some(in_sync) = RollingRestart::pending_isr_condition(cluster.session.run(), id)
-            {
-                cluster.try_run_until(&in_sync.to_string(), STEP_TIMEOUT)?;
-            }
-            cluster
-                .execute(&format!("upgrade {id} to {release}"))
-                .map(|_| true)
-        };
-        let wait = |cluster: &mut Self, id| {
-            let mut facts = vec![
-                Fact::Running(Nodes::single(id)),
-                Fact::READY,
-                Fact::QUIESCENT,
-            ];
-            facts.extend(RollingRestart::broker_recovery_facts(
-                cluster.session.run(),
-                id,
-            ));
-            cluster.run_until(&Condition::all(facts).to_string(), STEP_TIMEOUT)
-        };
-        let stopped_at =
-            RollingRestart::leader_last(self.session.run(), node_ids).run(self, restart, wait)?;
+        let stopped_at = Operator::new(&mut Script::new(self), Pacing::LIBRARY).roll(
+            node_ids,
+            Some(release),
+            None,
+        )?;
         Ok(stopped_at.is_none())
     }
 
@@ -212,13 +195,20 @@ impl Cluster {
     /// # Errors
     /// If the request is not understood, cannot be sent, or gets no response.
     pub fn ask(&mut self, request: &str) -> Result<String, Problem> {
-        self.response_to(request).map(|response| response.message)
-    }
-
-    fn response_to(&mut self, request: &str) -> Result<Response, Problem> {
         let journal_start = self.journal().len();
         let output = self.execute(request)?;
         self.run_until("answered", STEP_TIMEOUT)?;
+        let response = self.response_to(request, journal_start, output)?;
+        Ok(response.message)
+    }
+
+    /// The last response in the journal from `journal_start` on. Without one, the `output` of the request says why.
+    fn response_to(
+        &self,
+        request: &str,
+        journal_start: usize,
+        output: Vec<String>,
+    ) -> Result<Response, Problem> {
         let mut entries = self.journal()[journal_start..].iter().rev();
         let response = entries.find_map(|entry| match (&entry.what, &entry.data) {
             (JournalEvent::Answered { outcome, .. }, EventData::Response(_, code))

@@ -13,6 +13,7 @@ mod edits;
 mod effect;
 mod facts;
 mod feature_update;
+mod host;
 mod inventory;
 mod leftover;
 mod log_differences;

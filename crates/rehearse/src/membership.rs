@@ -24,7 +24,8 @@ impl PlanRunner<'_> {
     pub(super) fn start_stopped(&mut self, id: NodeId, release: Release) {
         let disk = self.cluster.machine(id).disk();
         if disk.files_in("").next().is_none() {
-            self.format(id, release);
+            self.cluster
+                .act(DiskAction::Format(self.format(id, release)));
         }
         self.stopped.remove(&id);
         self.cluster.director.set_next_release(id, release);
@@ -32,22 +33,21 @@ impl PlanRunner<'_> {
     }
 
     pub(super) fn reformat(&mut self, id: NodeId) {
-        self.stop(&[id]);
-        self.replication.record_wipe(id);
-        self.format(id, self.cluster.machine(id).rules().release);
+        let format = self.format(id, self.cluster.machine(id).rules().release);
+        self.operate(self.pacing(), |it| it.reformat(id, format));
         self.stopped.remove(&id);
         self.start(&[id], &StartOrder::default());
     }
 
-    fn format(&mut self, id: NodeId, release: Release) {
+    fn format(&self, id: NodeId, release: Release) -> Format {
         let server = self.cluster.machine(id).config().server();
         let is_static = !server.quorum_voters.is_empty();
         let voters = (!is_static).then_some(FormatVoters::NoInitialControllers);
         // `Again` empties a directory that is already formatted.
-        self.cluster.act(DiskAction::Format(Format {
+        Format {
             formatted: Some(ReformatPolicy::Again),
             ..Format::new([id], Some(release), voters)
-        }));
+        }
     }
 
     pub(super) fn unregister_broker(&mut self, id: NodeId) {
@@ -55,7 +55,7 @@ impl PlanRunner<'_> {
         if self.run().world().machine(id).is_none() {
             self.keep_stopped(id);
         }
-        self.send(ClientAction::Metadata(MetadataRequest::UnregisterBroker(
+        self.send(&ClientAction::Metadata(MetadataRequest::UnregisterBroker(
             id,
         )));
     }

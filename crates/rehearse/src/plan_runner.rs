@@ -1,19 +1,18 @@
 //! Executes a plan. A phase is the first start or one step, and ends when the cluster is quiet: its state has stopped changing.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 
 use config::ProcessRole;
 use determinism::Time;
 use engine::observer::log_reader;
-use engine::run::{ClusterSpec, RollingRestart, Run};
+use engine::operator::{self, VoterChange};
+use engine::run::{ClusterSpec, Run};
 use node::NodeConfig;
 use records::NodeId;
 use scenario::action::{ClientAction, DiskPoint, NodeSelector, Nodes, ProcessAction};
-use scenario::condition::Fact;
 use scenario::{Command, Spanned};
 use workload::{Cluster, Faults, Supervision};
-use world::{Machine, STOP_TIMEOUT, World};
+use world::{Machine, World};
 
 use super::broker_outcome::BrokerMonitor;
 use super::facts::{quorum_needs, unused_brokers};
@@ -29,9 +28,6 @@ use super::step_audit::StepAudit;
 
 /// The longest time between the first node's start and the last node's, if the order is random.
 const START_SPREAD: Time = Time::from_secs(3);
-const RETRY_BACKOFF: Time = Time::from_secs(5);
-/// How long an administrator waits for a response: `request.timeout.ms` of Kafka's tools.
-const RESPONSE_TIMEOUT: Time = Time::from_secs(30);
 
 #[derive(Clone, Debug)]
 pub(super) struct PlanRunner<'a> {
@@ -157,7 +153,7 @@ impl<'a> PlanRunner<'a> {
         }
     }
 
-    fn record_quorum_loss(&mut self, ids: &[NodeId]) {
+    pub(super) fn record_quorum_loss(&mut self, ids: &[NodeId]) {
         if quorum_needs(self.run(), ids) {
             self.no_quorum_without.extend(ids);
         }
@@ -197,7 +193,7 @@ impl<'a> PlanRunner<'a> {
 
     pub(super) fn request(&mut self, step: &Step) {
         match step {
-            Step::CreateTopic(name, partitions) => self.send(ClientAction::CreateTopic {
+            Step::CreateTopic(name, partitions) => self.send(&ClientAction::CreateTopic {
                 name: Spanned::unspanned(name.clone()),
                 partitions: *partitions,
             }),
@@ -205,26 +201,32 @@ impl<'a> PlanRunner<'a> {
                 feature,
                 level,
                 change,
-            } => self.send_with_retries(&update_request(feature, level.to_string(), *change)),
-            // Retry, because a controller that has just lost its leader is briefly rejected as not caught up.
-            Step::AddVoter(id) => self.send_with_retries(&ClientAction::AddVoter(selector(*id))),
-            Step::UnregisterController(id) => {
-                self.send(ClientAction::UnregisterController(selector(*id)));
+            } => {
+                let request = update_request(feature, level.to_string(), *change);
+                self.operate(self.retrying(), |it| {
+                    it.update_feature(&request, "NONE", Vec::new())
+                });
             }
-            Step::RemoveVoter(id) => self.send(ClientAction::RemoveVoter {
-                node: selector(*id),
-                directory: None,
-            }),
+            // Retry, because a controller that has just lost its leader is briefly rejected as not caught up.
+            Step::AddVoter(id) => {
+                self.operate(self.retrying(), |it| {
+                    it.change_voters(VoterChange::Add(*id))
+                });
+            }
+            Step::UnregisterController(id) => {
+                self.send(&ClientAction::UnregisterController(selector(*id)));
+            }
+            Step::RemoveVoter(id) => {
+                self.operate(self.pacing(), |it| {
+                    it.change_voters(VoterChange::Remove(*id))
+                });
+            }
             _ => {}
         }
     }
 
-    /// Stops the brokers before the controllers, because a controlled shutdown needs the quorum.
     pub(super) fn stop_brokers_first(&mut self, ids: &[NodeId]) {
-        let (controllers, brokers): (Vec<_>, Vec<_>) =
-            ids.iter().partition(|id| self.is_controller(**id));
-        self.stop(&brokers);
-        self.stop(&controllers);
+        self.operate(self.pacing(), |it| it.stop_brokers_first(ids));
     }
 
     /// Starts the nodes among `ids` that are down, except those that the plan keeps stopped.
@@ -261,24 +263,12 @@ impl<'a> PlanRunner<'a> {
 
     /// Stops nodes cleanly, and keeps them down.
     pub(super) fn stop(&mut self, ids: &[NodeId]) {
-        self.record_quorum_loss(ids);
-        for id in ids {
-            self.cluster.director.disable_restart(*id);
-        }
-        let running = ids.iter().filter(|id| self.run().is_up(**id));
-        let running: Vec<NodeId> = running.copied().collect();
-        if running.is_empty() {
-            return;
-        }
-        self.cluster
-            .act(ProcessAction::Stop(Nodes::from_ids(running.clone()), None));
-        let all_down = |run: &Run| running.iter().all(|id| !run.is_up(*id));
-        self.run_until(STOP_TIMEOUT, all_down);
-        self.brokers.record_outage(&self.cluster.run, &running);
+        let nodes = Nodes::from_ids(ids.to_vec());
+        self.operate(self.pacing(), |it| it.stop(&nodes, None));
     }
 
     /// Sets the release and the configuration of the node's next process.
-    fn apply_changes(&mut self, id: NodeId, changes: &NodeChanges) {
+    pub(super) fn apply_changes(&mut self, id: NodeId, changes: &NodeChanges) {
         if let Some(release) = changes.releases.get(&id) {
             self.cluster.director.set_next_release(id, *release);
         }
@@ -302,8 +292,12 @@ impl<'a> PlanRunner<'a> {
     }
 
     pub(super) fn roll(&mut self, changes: &NodeChanges, order: &RollOrder) {
-        let roll = match order {
-            RollOrder::Given(ids) => RollingRestart::in_order(ids.clone()),
+        let mut pacing = self.pacing();
+        let ids = match order {
+            RollOrder::Given(ids) => {
+                pacing.order = operator::RollOrder::AsGiven;
+                ids.clone()
+            }
             RollOrder::LeaderLast => {
                 let mut ids = self.cluster.ids();
                 ids.retain(|id| {
@@ -312,57 +306,15 @@ impl<'a> PlanRunner<'a> {
                         || changes.configs.contains_key(id)
                 });
                 ids.sort_unstable();
-                RollingRestart::leader_last(self.run(), ids)
+                ids
             }
         };
-        let Ok(stopped_at) = roll.run::<_, Infallible>(
-            self,
-            |runner, id| Ok(runner.restart(id, changes)),
-            |runner, id| Ok(runner.stopped.contains(&id) || runner.await_recovery(id)),
-        );
+        let stopped_at = self.operate_with(changes, pacing, |it| it.roll(ids, None, None));
         self.stopped_after = stopped_at.or(self.stopped_after);
     }
 
-    /// Restarts a node with `changes`. Returns `false` if it could not be stopped.
-    fn restart(&mut self, id: NodeId, changes: &NodeChanges) -> bool {
-        if self.run().world().machine(id).is_none() {
-            return self.restart_registered_broker(id, changes.releases.get(&id).copied());
-        }
-        if !self.stopped.contains(&id) {
-            self.stop(&[id]);
-        }
-        self.apply_changes(id, changes);
-        self.start(&[id], &StartOrder::default());
-        true
-    }
-
-    /// Waits until the cluster state, including the ISRs, stops changing. Returns whether the node is then serving.
-    fn await_recovery(&mut self, id: NodeId) -> bool {
-        self.settle();
-        let run = self.run();
-        match run.brokers().find(|broker| broker.id() == id) {
-            Some(broker) => run.why_fenced(broker).is_none(),
-            None => run.active().is_some() && run.is_up(id),
-        }
-    }
-
-    fn send_with_retries(&mut self, request: &ClientAction) {
-        self.send(request.clone());
-        for _ in 1..self.plan.attempts {
-            if self.run().last_request_succeeded() {
-                return;
-            }
-            self.cluster.run_for(RETRY_BACKOFF);
-            self.send(request.clone());
-        }
-    }
-
-    pub(super) fn send(&mut self, action: ClientAction) {
-        self.cluster.act(action);
-        // Let the request be sent before waiting, because the condition that all requests are answered holds until then.
-        self.cluster.run_for(Time::ZERO);
-        self.cluster
-            .wait(Fact::REQUESTS_COMPLETED, RESPONSE_TIMEOUT, None);
+    pub(super) fn send(&mut self, request: &ClientAction) {
+        self.operate(self.pacing(), |it| it.request(request));
     }
 
     fn kill(&mut self, id: NodeId) {

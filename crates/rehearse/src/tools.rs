@@ -22,7 +22,7 @@ pub struct ToolOutput {
 
 /// Runs the tools against `copy`, a disposable copy of the cluster. The result is empty if there is no leader.
 pub(super) fn outputs(mut copy: PlanRunner<'_>) -> Vec<ToolOutput> {
-    copy.send(ClientAction::DescribeQuorum);
+    copy.send(&ClientAction::DescribeQuorum);
     let run = copy.run();
     let mut outputs = Vec::new();
     let mut add = |command, lines: Option<Vec<String>>| {

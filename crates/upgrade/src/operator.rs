@@ -1,33 +1,26 @@
 //! Executes upgrade steps. Each wait is recorded with the invariant that its timeout violates, so the scenario reproduces any failure.
 
-use std::convert::Infallible;
-
 use config::ProcessRole;
 use determinism::{Rng, Time};
-use engine::run::{RollingRestart, Run};
+use engine::operator::{self, Host, Moment, Pacing, Purpose, Recovery, VoterChange};
+use engine::run::Run;
 use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::Capability;
 use releases::Release;
 use scenario::action::{
-    ClientAction, Declaration, DiskAction, FormatVoters, Nodes, ReformatPolicy, UpgradeType,
+    ClientAction, Declaration, DiskAction, Format, FormatVoters, Nodes, ProcessAction, UpgradeType,
 };
 use scenario::condition::{Count, Fact, PartitionState};
-use scenario::{Condition, Spanned};
+use scenario::{Action, Condition, Spanned};
 
 use crate::expected::ExpectedState;
 use crate::path::History;
 use crate::step::{FeatureLevel, RollOrder, Step};
 use crate::{preamble, workload};
-use ::workload::{Cluster, add_voter, remove_voter, selector, update_feature};
+use ::workload::{Cluster, selector, update_feature};
 
-/// The time limit of each wait: the time allowed for recovery, plus the duration of the longest fault.
-const TIMEOUT: Time = Time::from_secs(70);
-const QUORUM_LIVENESS: &str = "LIVE-1";
-const BROKER_LIVENESS: &str = "LIVE-2";
-const CATCH_UP_LIVENESS: &str = "LIVE-3";
-/// The backoff in milliseconds before each retry of a request. A leader rejects kraft.version 1 for some seconds after its election.
-const BACKOFFS_MS: [u64; 7] = [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000];
+const TIMEOUT: Time = Pacing::UPGRADE_PATH.timeout;
 
 /// Executes the steps of a path. Methods return `None` if a violation or a process exit ends the path.
 #[derive(Clone, Debug)]
@@ -38,28 +31,26 @@ pub(crate) struct Operator<'a> {
     pub(crate) rng: Rng,
 }
 
-fn response_is(code: &str) -> Fact {
-    Fact::Response(code.to_owned())
-}
+/// A violation or a process exit has ended the path.
+pub(super) struct PathEnded;
 
 impl Operator<'_> {
     /// Runs the fault-free preparation of a step. A disk is erased only after the other nodes hold every committed record.
     pub(crate) fn prepare(&mut self, step: Step) -> Option<()> {
         match step {
-            Step::AddController => self.format(self.newest_controller(), None),
+            Step::AddController => {
+                let format = self.format(self.newest_controller());
+                self.cluster.perform(DiskAction::Format(format));
+            }
             Step::ReplaceController(id) => {
-                self.stop(&[id])?;
-                self.commit_probe()?;
-                let mut others = self.goal.nodes();
-                others.retain(|other| *other != id);
-                self.await_catch_up(&others)?;
-                self.format(id, Some(ReformatPolicy::Again));
+                let format = self.format(id);
+                self.operator().reformat(id, format).ok()?;
             }
             Step::Upgrade(_) | Step::Downgrade(_) | Step::RefusedUpdate(_) => {
                 for registration in workload::broker_reregistrations(&self.cluster.run) {
                     self.cluster.perform(registration);
                 }
-                self.wait([Fact::REQUESTS_COMPLETED], CATCH_UP_LIVENESS)?;
+                self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)?;
             }
             _ => {}
         }
@@ -74,14 +65,8 @@ impl Operator<'_> {
             Step::PartialRoll(release, order, nodes) => self.roll(release, order, nodes),
             Step::Restart(_) => {
                 self.send_client_request();
-                // Stop the brokers first, because their controlled shutdown needs the quorum.
-                let (controllers, brokers): (Vec<_>, Vec<_>) = self
-                    .goal
-                    .nodes()
-                    .into_iter()
-                    .partition(|id| self.goal.voters.contains(id));
-                self.stop(&brokers)?;
-                self.stop(&controllers)?;
+                let nodes = self.goal.nodes();
+                self.operator().stop_brokers_first(&nodes).ok()?;
                 self.start_all()
             }
             Step::Upgrade(update) => self.update(update, UpgradeType::Upgrade, "NONE"),
@@ -110,13 +95,10 @@ impl Operator<'_> {
             Step::AddController => self.start_and_add_voter(self.newest_controller()),
             Step::RetireController(id) => self.retire(id),
             Step::ReplaceController(id) if self.goal.has_bootstrap_servers => {
-                self.change_voters(&remove_voter(id), Fact::NonVoter(Spanned::unspanned(id)))?;
+                self.change_voters(VoterChange::Remove(id))?;
                 self.start_and_add_voter(id)
             }
-            Step::ReplaceController(id) => {
-                self.cluster.start(id, release);
-                self.await_recovery(&[id])
-            }
+            Step::ReplaceController(id) => self.start(id),
         }
     }
 
@@ -126,9 +108,9 @@ impl Operator<'_> {
         self.await_recovery(&self.goal.nodes())?;
         if !self.goal.setup.broker_ids().is_empty() {
             let in_sync = Fact::Partitions(PartitionState::UnderReplicated, Count::Exactly(0));
-            self.wait([in_sync], BROKER_LIVENESS)?;
+            self.wait_for([in_sync], Purpose::Brokers)?;
         }
-        self.wait(self.feature_level_facts(), QUORUM_LIVENESS)?;
+        self.wait_for(self.feature_level_facts(), Purpose::Quorum)?;
         let voters = &self.goal.voters;
         let membership = (1..=self.newest_controller().0).map(NodeId).map(|id| {
             if voters.contains(&id) {
@@ -137,11 +119,11 @@ impl Operator<'_> {
                 Fact::NonVoter(Spanned::unspanned(id))
             }
         });
-        self.wait(membership, QUORUM_LIVENESS)?;
+        self.wait_for(membership, Purpose::Quorum)?;
         let voter = self.rng.pick(&Vec::from_iter(voters)).map(|id| **id);
         let node = selector(voter.expect("a quorum has a voter"));
         self.cluster.perform(ClientAction::DescribeFeatures(node));
-        self.wait([Fact::REQUESTS_COMPLETED], CATCH_UP_LIVENESS)?;
+        self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)?;
         self.cluster.audit();
         Some(())
     }
@@ -158,7 +140,7 @@ impl Operator<'_> {
         }
         for _ in 0..if self.goal.setup.has_clients { 8 } else { 0 } {
             self.send_client_request();
-            self.wait([Fact::REQUESTS_COMPLETED], CATCH_UP_LIVENESS)?;
+            self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)?;
         }
         let has_history = |run: &Run, id: NodeId| {
             let process = run.world().machine(id).and_then(world::Machine::process);
@@ -188,37 +170,28 @@ impl Operator<'_> {
             .collect()
     }
 
-    fn wait(&mut self, facts: impl IntoIterator<Item = Fact>, invariant: &str) -> Option<()> {
-        self.cluster
-            .wait_unless_exited(Condition::all(facts), TIMEOUT, invariant)
-            .then_some(())
+    fn operator(&mut self) -> operator::Operator<'_, Self> {
+        let mut pacing = Pacing::UPGRADE_PATH;
+        if self.goal.setup.has_wildcard_listener {
+            pacing.recovery = Recovery::InStagesWithoutAddress;
+        }
+        // `roll` has sorted the nodes, because a partial roll takes only the first ones.
+        pacing.order = operator::RollOrder::AsGiven;
+        operator::Operator::new(self, pacing)
     }
 
-    fn format(&mut self, id: NodeId, reformat_policy: Option<ReformatPolicy>) {
-        let voters = Some(FormatVoters::NoInitialControllers);
-        let mut format = preamble::format(self.goal, vec![id], voters);
-        format.formatted = reformat_policy;
-        self.cluster.perform(DiskAction::Format(format));
+    fn wait_for(&mut self, facts: impl IntoIterator<Item = Fact>, purpose: Purpose) -> Option<()> {
+        self.wait(&Condition::all(facts), TIMEOUT, purpose)
+            .ok()
+            .map(drop)
     }
 
-    fn stop(&mut self, nodes: &[NodeId]) -> Option<()> {
-        // A suspended process cannot handle the shutdown signal, so wait until it resumes.
-        let is_paused = |run: &Run| {
-            run.world()
-                .machines()
-                .any(|machine| machine.is_paused() && nodes.contains(&machine.id()))
-        };
-        if is_paused(&self.cluster.run) {
-            self.cluster.run_until(TIMEOUT, |run| !is_paused(run));
-        }
-        self.cluster.stop(nodes);
-        if nodes.iter().any(|id| self.cluster.run.is_up(*id)) {
-            self.wait(
-                [Fact::Down(Nodes::from_ids(nodes.to_vec()))],
-                CATCH_UP_LIVENESS,
-            )?;
-        }
-        Some(())
+    fn format(&self, id: NodeId) -> Format {
+        preamble::format(
+            self.goal,
+            vec![id],
+            Some(FormatVoters::NoInitialControllers),
+        )
     }
 
     fn start_all(&mut self) -> Option<()> {
@@ -240,96 +213,52 @@ impl Operator<'_> {
         if nodes.iter().any(must_switch) {
             nodes.retain(must_switch);
         }
+        let order = match order {
+            RollOrder::LeaderLast => Pacing::UPGRADE_PATH.order,
+            RollOrder::LeaderFirst => operator::RollOrder::LeaderFirst,
+            RollOrder::BrokersFirst => operator::RollOrder::BrokersFirst,
+            RollOrder::Random => {
+                self.rng.shuffle(&mut nodes);
+                operator::RollOrder::AsGiven
+            }
+        };
         let leader = self.cluster.run.leader();
-        let is_controller = |id: &NodeId| self.goal.voters.contains(id);
-        match order {
-            RollOrder::LeaderLast => {
-                nodes.sort_by_key(|id| (!is_controller(id), Some(*id) == leader));
-            }
-            RollOrder::LeaderFirst => nodes.sort_by_key(|id| Some(*id) != leader),
-            RollOrder::BrokersFirst => {
-                nodes.sort_by_key(|id| (is_controller(id), Some(*id) == leader));
-            }
-            RollOrder::Random => self.rng.shuffle(&mut nodes),
-        }
+        order.sort(&mut nodes, leader, |id| self.goal.voters.contains(&id));
         nodes.truncate(limit);
-        let Ok(stopped_at) = RollingRestart::in_order(nodes).run::<_, Infallible>(
-            self,
-            |operator, id| Ok(operator.restart(id, release).is_some()),
-            |operator, id| Ok(operator.await_recovery(&[id]).is_some()),
-        );
-        stopped_at.is_none().then_some(())
-    }
-
-    fn restart(&mut self, id: NodeId, release: Release) -> Option<()> {
-        if let Some(in_sync) = RollingRestart::pending_isr_condition(&self.cluster.run, id) {
-            self.cluster
-                .wait_unless_exited(in_sync, TIMEOUT, BROKER_LIVENESS)
-                .then_some(())?;
-        }
-        self.send_client_request();
-        self.stop(&[id])?;
-        // Check that a quorum of three or more is writable while this node is down. Sometimes skip that, to cover quick restarts.
-        if self.goal.voters.len() >= 3 && self.rng.chance(2, 3) {
-            self.wait([Fact::Writable], QUORUM_LIVENESS)?;
-            self.send_client_request();
-        }
-        self.cluster
-            .run_for(Time::from_millis(self.rng.range(50, 400)));
-        self.cluster.start(id, release);
-        Some(())
+        self.operator()
+            .roll(nodes, Some(release), None)
+            .ok()
+            .map(drop)
     }
 
     fn await_recovery(&mut self, nodes: &[NodeId]) -> Option<()> {
-        self.wait([Fact::Writable], QUORUM_LIVENESS)?;
-        self.await_catch_up(nodes)?;
-        let brokers: Vec<Fact> = nodes
-            .iter()
-            .flat_map(|id| RollingRestart::broker_recovery_facts(&self.cluster.run, *id))
-            .collect();
-        if brokers.is_empty() {
-            Some(())
-        } else {
-            self.wait(brokers, BROKER_LIVENESS)
-        }
+        self.operator().await_recovery(nodes, None).ok().map(drop)
     }
 
-    fn await_catch_up(&mut self, nodes: &[NodeId]) -> Option<()> {
-        let offset = Count::AtLeast(self.cluster.run.high_watermark());
-        let committed = nodes
-            .iter()
-            .map(|id| Fact::Committed(offset, Some(selector(*id))));
-        // A wildcard listener always registers a wrong address (KAFKA-20380), so only wait until the cluster is idle.
-        let ready_fact = if self.goal.setup.has_wildcard_listener {
-            Fact::QUIESCENT
-        } else {
-            Fact::CaughtUp(Nodes::from_ids(nodes.to_vec()))
-        };
-        self.wait(committed.chain([ready_fact]), CATCH_UP_LIVENESS)
+    fn start(&mut self, id: NodeId) -> Option<()> {
+        let release = Some(self.goal.release);
+        self.operator().start(Nodes::single(id), release).ok()?;
+        self.await_recovery(&[id])
     }
 
     fn start_and_add_voter(&mut self, id: NodeId) -> Option<()> {
-        self.cluster.start(id, self.goal.release);
-        self.await_recovery(&[id])?;
-        self.change_voters(&add_voter(id), Fact::Voter(Spanned::unspanned(id)))
+        self.start(id)?;
+        self.change_voters(VoterChange::Add(id))
     }
 
     fn retire(&mut self, id: NodeId) -> Option<()> {
-        self.change_voters(&remove_voter(id), Fact::NonVoter(Spanned::unspanned(id)))?;
-        self.stop(&[id])?;
+        self.change_voters(VoterChange::Remove(id))?;
+        self.operator().stop(&Nodes::single(id), None).ok()?;
         if self.goal.has(Capability::ControllerUnregistration) {
-            self.send_with_retries(
-                &ClientAction::UnregisterController(selector(id)),
-                &response_is("NONE").into(),
-            )?;
+            let request = ClientAction::UnregisterController(selector(id));
+            self.operator().request(&request).ok()?;
         }
         Some(())
     }
 
-    fn change_voters(&mut self, request: &ClientAction, membership: Fact) -> Option<()> {
+    fn change_voters(&mut self, change: VoterChange) -> Option<()> {
         self.send_client_request();
-        self.send_with_retries(request, &membership.clone().into())?;
-        self.wait([membership], QUORUM_LIVENESS)
+        self.operator().change_voters(change).ok().map(drop)
     }
 
     fn update(&mut self, update: FeatureLevel, change: UpgradeType, expected: &str) -> Option<()> {
@@ -338,39 +267,21 @@ impl Operator<'_> {
         let mut pending_levels = self.feature_level_facts();
         pending_levels.retain(|level| !self.cluster.run.holds(&level.clone().into()));
         self.send_client_request();
-        self.send_with_retries(&request, &response_is(expected).into())?;
-        self.wait(
-            [response_is(expected)].into_iter().chain(pending_levels),
-            QUORUM_LIVENESS,
-        )?;
+        self.operator()
+            .update_feature(&request, expected, pending_levels)
+            .ok()?;
         self.send_client_request();
         Some(())
     }
 
     fn commit_probe(&mut self) -> Option<()> {
-        self.wait([Fact::Writable], QUORUM_LIVENESS)?;
+        self.wait_for([Fact::Writable], Purpose::Quorum)?;
         self.commit(&workload::probe_write(&self.cluster.run))
     }
 
     fn commit(&mut self, request: &ClientAction) -> Option<()> {
-        self.send_with_retries(request, &response_is("NONE").into())?;
-        self.wait([response_is("NONE")], QUORUM_LIVENESS)
-    }
-
-    /// Sends a request until it succeeds or `done` holds, at most once per backoff. The caller checks the result.
-    fn send_with_retries(&mut self, request: &ClientAction, done: &Condition) -> Option<()> {
-        for backoff in BACKOFFS_MS {
-            if !self.cluster.run.holds(&Fact::Writable.into()) {
-                self.wait([Fact::Writable], QUORUM_LIVENESS)?;
-            }
-            self.cluster.perform(request.clone());
-            self.wait([Fact::REQUESTS_COMPLETED], CATCH_UP_LIVENESS)?;
-            if self.cluster.run.holds(done) || self.cluster.run.holds(&response_is("NONE").into()) {
-                break;
-            }
-            self.cluster.run_for(Time::from_millis(backoff));
-        }
-        Some(())
+        self.operator().request(request).ok()?;
+        self.wait_for([Fact::Response("NONE".to_owned())], Purpose::Quorum)
     }
 
     /// Sends a random request without awaiting the response, so that it overlaps with the next action.
@@ -381,5 +292,89 @@ impl Operator<'_> {
             self.cluster.perform(request);
             self.cluster.run_for(Time::from_millis(self.rng.below(50)));
         }
+    }
+}
+
+impl Host for Operator<'_> {
+    type Error = PathEnded;
+
+    fn run(&self) -> &Run {
+        &self.cluster.run
+    }
+
+    fn run_mut(&mut self) -> &mut Run {
+        &mut self.cluster.run
+    }
+
+    fn perform(&mut self, action: Action) -> Result<(), PathEnded> {
+        match action {
+            Action::Process(ProcessAction::Stop(nodes, _)) => {
+                self.cluster.stop(&self.cluster.run.select_all(&nodes));
+            }
+            Action::Process(ProcessAction::Start(nodes, Some(release))) => {
+                for id in self.cluster.run.select_all(&nodes) {
+                    self.cluster.start(id, release);
+                }
+            }
+            other => self.cluster.perform(other),
+        }
+        Ok(())
+    }
+
+    fn wait(
+        &mut self,
+        condition: &Condition,
+        timeout: Time,
+        purpose: Purpose,
+    ) -> Result<bool, PathEnded> {
+        let invariant = match purpose {
+            Purpose::Optional => return Ok(self.cluster.try_wait(condition.clone(), timeout)),
+            Purpose::Quorum | Purpose::Settling => "LIVE-1",
+            Purpose::Brokers => "LIVE-2",
+            Purpose::CatchUp | Purpose::Shutdown | Purpose::Response => "LIVE-3",
+        };
+        let holds = (self.cluster).wait_unless_exited(condition.clone(), timeout, invariant);
+        holds.then_some(true).ok_or(PathEnded)
+    }
+
+    fn sleep(&mut self, length: Time) -> Result<(), PathEnded> {
+        self.cluster.run_for(length);
+        Ok(())
+    }
+
+    fn reach(&mut self, moment: Moment<'_>) -> Result<(), PathEnded> {
+        match moment {
+            Moment::BeforeRestart(_) => self.send_client_request(),
+            Moment::BeforeStop(nodes) => {
+                // A suspended process cannot handle the shutdown signal, so wait until it resumes.
+                let is_paused = |run: &Run| {
+                    let mut machines = run.world().machines();
+                    machines.any(|machine| machine.is_paused() && nodes.contains(&machine.id()))
+                };
+                if is_paused(&self.cluster.run) {
+                    self.cluster.run_until(TIMEOUT, |run| !is_paused(run));
+                }
+                for id in nodes {
+                    self.cluster.director.disable_restart(*id);
+                }
+            }
+            Moment::AfterStop(_) => {}
+            Moment::WhileDown(_) => {
+                // Check that a quorum of three or more is writable while this node is down. Sometimes skip that, to cover quick restarts.
+                if self.goal.voters.len() >= 3 && self.rng.chance(2, 3) {
+                    self.wait(&Fact::Writable.into(), TIMEOUT, Purpose::Quorum)?;
+                    self.send_client_request();
+                }
+                let downtime = Time::from_millis(self.rng.range(50, 400));
+                self.cluster.run_for(downtime);
+            }
+            Moment::BeforeReformat(id) => {
+                self.commit_probe().ok_or(PathEnded)?;
+                let mut others = self.goal.nodes();
+                others.retain(|other| *other != id);
+                self.operator().await_catch_up(&others)?;
+            }
+        }
+        Ok(())
     }
 }

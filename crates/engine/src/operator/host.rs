@@ -2,7 +2,6 @@
 
 use determinism::Time;
 use records::NodeId;
-use releases::Release;
 use scenario::{Action, Condition};
 
 use crate::run::Run;
@@ -30,11 +29,7 @@ pub trait Host {
 
     /// Lets the host take over the turn of a node that is not an ordinary process. Returns whether the roll can go on, or `None` to
     /// leave the node to the operator.
-    fn roll_node(
-        &mut self,
-        _id: NodeId,
-        _release: Option<Release>,
-    ) -> Result<Option<bool>, Self::Error> {
+    fn roll_node(&mut self, _id: NodeId) -> Result<Option<bool>, Self::Error> {
         Ok(None)
     }
 

@@ -82,7 +82,7 @@ impl<H: Host> Operator<'_, H> {
             if !self.await_other_brokers(id)? {
                 return Ok(Some(id));
             }
-            match self.host.roll_node(id, release)? {
+            match self.host.roll_node(id)? {
                 Some(true) => continue,
                 Some(false) => return Ok(Some(id)),
                 None => {}

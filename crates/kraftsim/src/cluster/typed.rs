@@ -3,16 +3,20 @@
 use std::fmt;
 use std::time::Duration;
 
+use engine::operator::{Operator, Pacing, VoterChange};
+use protocol::controller::Execution;
 use records::NodeId;
+use records::feature::METADATA_VERSION;
 use releases::Release;
 use simulator::invariants::Violation;
 use simulator::judge::{Judgement, Policy};
 use simulator::observer::ResponseCode;
+use simulator::run::action::{ClientAction, UpgradeType};
 use simulator::scenario::run::{InputFiles, Options, attempt};
-use simulator::scenario::{Problem, parse};
+use simulator::scenario::{Problem, Spanned, parse};
 use simulator::search::ScenarioInputs;
 
-use super::Cluster;
+use super::{Cluster, Script};
 
 /// The nodes that a command applies to. `Leader` and `Followers` are resolved when the command runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +64,8 @@ pub enum State {
     Voter(NodeId),
     /// The logs have the same batches.
     SameLog(Target),
+    /// The cluster has finished reacting: writes can commit, and no node that can reach the leader has anything left to do.
+    Stable,
 }
 
 /// An admin request.
@@ -139,11 +145,42 @@ impl Cluster {
 
     /// Sends a request to the leader, and waits for its response. Any code but `NONE` is [`Error::Refused`].
     pub fn request(&mut self, request: Request<'_>) -> Result<Response, Error> {
-        let response = self.response_to(&request.to_string());
+        let response = self.send(request);
         match self.check_result(response)? {
             response if response.code == ResponseCode::NONE => Ok(response),
             refusal => Err(Error::Refused(refusal)),
         }
+    }
+
+    fn send(&mut self, request: Request<'_>) -> Result<Response, Problem> {
+        let journal_start = self.journal().len();
+        let mut script = Script::new(self);
+        let mut operator = Operator::new(&mut script, Pacing::LIBRARY);
+        let mut update = |feature: &str, level: String, change| {
+            let request = ClientAction::UpdateFeature {
+                feature: Spanned::unspanned(feature.to_owned()),
+                level: Spanned::unspanned(level),
+                change,
+                execution: Execution::Apply,
+            };
+            operator.update_feature(&request, ResponseCode::NONE.name, Vec::new())
+        };
+        match request {
+            Request::UpgradeMetadataVersion(name) => {
+                update(METADATA_VERSION, name.to_owned(), UpgradeType::Upgrade)
+            }
+            Request::UpgradeFeature(name, level) => {
+                update(name, level.to_string(), UpgradeType::Upgrade)
+            }
+            Request::DowngradeFeature(name, level) => {
+                update(name, level.to_string(), UpgradeType::Downgrade)
+            }
+            Request::AddVoter(id) => operator.change_voters(VoterChange::Add(id)),
+            Request::RemoveVoter(id) => operator.change_voters(VoterChange::Remove(id)),
+            Request::DescribeQuorum => operator.request(&ClientAction::DescribeQuorum),
+        }?;
+        let output = script.output;
+        self.response_to(&request.to_string(), journal_start, output)
     }
 
     /// Fails if an invariant was violated or an expectation failed, at any time of the run. Unless the cluster was declared with
@@ -195,6 +232,7 @@ impl fmt::Display for Target {
 impl fmt::Display for State {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            State::Stable => f.write_str("stable"),
             State::Working => f.write_str("working"),
             State::Quiet => f.write_str("quiet"),
             State::Active(id) => write!(f, "active {id}"),

@@ -136,7 +136,7 @@ impl Execution<'_, '_> {
         });
         if let Some(last) = requests.next_back() {
             requests.for_each(|request| self.runner.cluster.act(request));
-            self.runner.send(last);
+            self.runner.send(&last);
         }
         self.elected.extend_from_slice(partitions);
     }

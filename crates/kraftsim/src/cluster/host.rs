@@ -1,0 +1,68 @@
+//! Connects a [`Cluster`] to the engine's operator.
+
+use std::time::Duration;
+
+use determinism::Time;
+use engine::operator::{Host, Purpose};
+use simulator::run::Run;
+use simulator::scenario::{Action, Condition, Problem};
+
+use super::Cluster;
+
+/// Executes each action and each wait as a command, so that [`Cluster::scenario`] repeats them.
+pub(super) struct Script<'c> {
+    cluster: &'c mut Cluster,
+    /// What the actions have printed.
+    pub(super) output: Vec<String>,
+}
+
+impl<'c> Script<'c> {
+    pub(super) fn new(cluster: &'c mut Cluster) -> Self {
+        let output = Vec::new();
+        Script { cluster, output }
+    }
+}
+
+fn duration(time: Time) -> Duration {
+    Duration::from_micros(time.as_micros())
+}
+
+impl Host for Script<'_> {
+    type Error = Problem;
+
+    fn run(&self) -> &Run {
+        self.cluster.session.run()
+    }
+
+    fn run_mut(&mut self) -> &mut Run {
+        self.cluster.session.run_mut()
+    }
+
+    fn perform(&mut self, action: Action) -> Result<(), Problem> {
+        self.output
+            .extend(self.cluster.execute(&action.to_string())?);
+        Ok(())
+    }
+
+    fn wait(
+        &mut self,
+        condition: &Condition,
+        timeout: Time,
+        purpose: Purpose,
+    ) -> Result<bool, Problem> {
+        match purpose {
+            // The command `stop` has waited.
+            Purpose::Shutdown => Ok(self.run().holds(condition)),
+            Purpose::Optional => self
+                .cluster
+                .try_run_until(&condition.to_string(), duration(timeout)),
+            _ => self
+                .cluster
+                .run_until(&condition.to_string(), duration(timeout)),
+        }
+    }
+
+    fn sleep(&mut self, length: Time) -> Result<(), Problem> {
+        self.cluster.run_for(duration(length))
+    }
+}
