@@ -33,7 +33,9 @@ fn may_cause_change(payload: &Payload, epoch: i32) -> bool {
             Request::Vote(vote) => vote.replica_epoch > epoch,
             Request::BeginQuorumEpoch(begin) => begin.leader_epoch > epoch,
             Request::EndQuorumEpoch(end) => end.leader_epoch >= epoch,
-            Request::AddRaftVoter(_) | Request::RemoveRaftVoter(_) => true,
+            // Auto-join sets no acknowledgement, and repeats its request for ever if the leader cannot grant it.
+            Request::AddRaftVoter(add) => add.ack_when_committed,
+            Request::RemoveRaftVoter(_) => true,
             _ => false,
         },
         Payload::Controller { request, .. } => {

@@ -1,6 +1,7 @@
 //! The integration tests. They form a single binary, because each additional one adds link time.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod admin_client;
 mod broker_upgrades;
 mod campaigns;
 mod common;
@@ -19,5 +20,6 @@ mod real_nodes;
 mod real_timing;
 mod rule_sets;
 mod scenario_versions;
+mod stable;
 mod terminal_and_signals;
 mod workdir;

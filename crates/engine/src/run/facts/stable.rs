@@ -1,7 +1,7 @@
 //! Evaluates `stable`: the cluster has finished reacting to the faults and requests so far.
 //!
-//! This is inferred from state, so it also works on real nodes. Fetches, heartbeats and no-op records do not affect it: once it
-//! holds, it holds until something is done to the cluster.
+//! This is inferred from state, so it also works on real nodes. Fetches, heartbeats and no-op records do not affect it: in a
+//! cluster without faults, it lasts until the next request or the next periodic election of partition leaders.
 
 use std::fmt;
 
@@ -10,7 +10,7 @@ use invariants::is_no_op;
 use node::{Broker, NodeView, RegistrationState};
 use raft::Role;
 use records::{NodeId, ReplicaKey};
-use releases::raft::{KRaftVersionUpgrade, PreVote, UpdateVoter};
+use releases::raft::{AutoJoin, KRaftVersionUpgrade, PreVote, UpdateVoter};
 use world::Machine;
 
 use super::Reason;
@@ -36,6 +36,8 @@ enum Pending {
     Registration,
     Join,
     VoterUpdate,
+    /// Source: `pollFollowerAsVoter` in `4.0:raft/…/KafkaRaftClient.java`.
+    VoterUpdateByChance,
     Unfencing,
     Heartbeat,
     PartitionUpdate,
@@ -58,6 +60,9 @@ impl fmt::Display for Pending {
             Pending::Join => "it has not joined the voters yet",
             Pending::VoterUpdate => {
                 "it has not reported its endpoints and its kraft.version levels to the leader yet"
+            }
+            Pending::VoterUpdateByChance => {
+                "it has not reported its new endpoints; before 4.1, it does so only if a timer expires between two fetches"
             }
             Pending::Unfencing => "its broker is not unfenced",
             Pending::Heartbeat => "its broker has a heartbeat to send to the leader",
@@ -188,7 +193,9 @@ impl<'a> WritableCluster<'a> {
         if let Some(obstacle) = append_obstacle(machine, self.run.now()) {
             return Err(Pending::Append(obstacle));
         }
-        let is_fetching = id == self.leader.id() || world.is_fetching(node, self.leader);
+        // An observer does not fetch while it asks to join.
+        let is_fetching =
+            id == self.leader.id() || world.is_fetching(node, self.leader) || node.waits_to_join();
         require(self.follows(node) && is_fetching, Pending::Follow)?;
         require(self.outlasts_next_fetch(node, round_trip), Pending::Timeout)?;
         require(self.has_loaded(node), Pending::CatchUp)?;
@@ -263,11 +270,24 @@ impl<'a> WritableCluster<'a> {
         let is_registered = node.registration_state() == RegistrationState::Settled
             || self.run.stays_unregistered(node);
         require(is_registered, Pending::Registration)?;
-        let can_join = node.has_controller() && self.leader.kraft_version() > 0;
-        require(!(can_join && node.waits_to_join()), Pending::Join)?;
-        require(self.has_updated_leader(node), Pending::VoterUpdate)?;
+        require(!self.will_join(node), Pending::Join)?;
+        let update = match node.rules().raft.update_voter {
+            UpdateVoter::WhenOutOfDate => Pending::VoterUpdateByChance,
+            UpdateVoter::AlsoToEveryLeader => Pending::VoterUpdate,
+        };
+        require(self.has_updated_leader(node), update)?;
         node.broker()
             .map_or(Ok(()), |broker| self.check_broker(broker))
+    }
+
+    /// Whether auto-join will change the voters. An older leader cannot add the node, but it can remove the node's previous directory.
+    fn will_join(self, node: NodeView<'_>) -> bool {
+        let is_possible = self.leader.rules().raft.auto_join == AutoJoin::Configurable
+            || self.leader.voters().voter(node.id()).is_some();
+        node.has_controller()
+            && node.waits_to_join()
+            && self.leader.kraft_version() > 0
+            && is_possible
     }
 
     fn has_updated_leader(self, node: NodeView<'_>) -> bool {

@@ -1,0 +1,218 @@
+//! `admin` waits, retries and gives up as Kafka's admin client does, and `stable` waits for what a request needs.
+
+use kraftsim::simulator::scenario::run::{Options, run};
+use kraftsim::simulator::scenario::{check, parse};
+use kraftsim::{Cluster, EventData, QuorumKind, Release, ScenarioOutcome};
+
+const STATIC: &str =
+    "version 3\ncontrollers 1 2 3\nbrokers 11 12\nformat all\nstart all\nrun until stable\n";
+const DYNAMIC: &str = "version 3\ncontrollers 1 2 3\nobservers 4\nformat 1 2 3 initial-controllers\n\
+                       format 4 no-initial-controllers\nstart all\nrun until stable\n";
+
+fn play(text: &str) -> ScenarioOutcome {
+    let scenario = parse(&format!("{text}\n")).unwrap();
+    run(&scenario, &Options::default(), &mut |_| Err(String::new())).unwrap()
+}
+
+fn passes(outcome: &ScenarioOutcome) -> bool {
+    outcome.failures.is_empty() && outcome.violations.is_empty()
+}
+
+/// Asserts that a scenario passes, and returns the error codes of all responses.
+#[track_caller]
+fn responses(text: &str) -> Vec<&'static str> {
+    let outcome = play(text);
+    assert!(
+        passes(&outcome),
+        "{text}\n{:?} {:?}",
+        outcome.failures,
+        outcome.violations
+    );
+    let codes = outcome
+        .journal
+        .iter()
+        .filter_map(|entry| match &entry.data {
+            EventData::Response(_, code) => Some(code.name),
+            _ => None,
+        });
+    codes.collect()
+}
+
+#[test]
+fn the_standard_upgrade_needs_no_sleep() {
+    for seed in 1..=5 {
+        let roll = format!(
+            "version 3\nseed {seed}\nrandom delays\ncontrollers 1 2 3\nformat all with 3.9.2\nstart all on 3.9.2\n\
+             admin create-acl allow User:alice read topic orders\nroll to 4.4.0\n"
+        );
+        let finalize = "admin upgrade-feature release-version 4.4\nrun until stable\nexpect metadata-version 4.4-IV2";
+        responses(&format!("{roll}run until stable\n{finalize}"));
+        let early = play(&format!("{roll}run until quiescent within 10s\n{finalize}"));
+        let mut advice = early
+            .failures
+            .iter()
+            .flat_map(|failure| &failure.suggestion);
+        assert!(advice.any(|advice| advice.contains("has not reported")));
+    }
+}
+
+#[test]
+fn a_request_follows_the_leader() {
+    for fault in ["crash leader", "isolate leader", "pause leader"] {
+        let header = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+        let request =
+            "admin set-credential alice SCRAM-SHA-256\nexpect requests-completed and response NONE";
+        let codes = responses(&format!(
+            "{header}{fault}\n{request}\nrun until stable\nexpect scram-user alice"
+        ));
+        assert_eq!(
+            codes.len() > 1,
+            fault != "crash leader",
+            "{fault}: {codes:?}"
+        );
+    }
+}
+
+#[test]
+fn a_retry_accepts_its_own_change_and_no_other() {
+    let topic = "admin create-topic t on 11 12\n";
+    let cases = [
+        (STATIC, "", "create-topic t", "TOPIC_ALREADY_EXISTS"),
+        (
+            STATIC,
+            topic,
+            "delete-topic t",
+            "UNKNOWN_TOPIC_OR_PARTITION",
+        ),
+        (STATIC, topic, "create-partitions t 3", "INVALID_PARTITIONS"),
+        (
+            STATIC,
+            "admin set-credential a SCRAM-SHA-256\n",
+            "delete-credential a SCRAM-SHA-256",
+            "RESOURCE_NOT_FOUND",
+        ),
+        (
+            STATIC,
+            "stop 12\n",
+            "unregister-broker 12",
+            "BROKER_ID_NOT_REGISTERED",
+        ),
+        (
+            STATIC,
+            "admin create-topic t on 11 12\nrestart 11\nrun until stable\n",
+            "elect-leader t 0",
+            "ELECTION_NOT_NEEDED",
+        ),
+        (DYNAMIC, "", "add-voter 4", "DUPLICATE_VOTER"),
+        (DYNAMIC, "", "remove-voter 3", "VOTER_NOT_FOUND"),
+        (
+            DYNAMIC,
+            "stop 4\n",
+            "unregister-controller 4",
+            "CONTROLLER_ID_NOT_REGISTERED",
+        ),
+    ];
+    for (header, preparation, request, error) in cases {
+        // Scenarios cannot name the kind of each response, so lose each of the next messages in turn.
+        let retries = |start: &str, line: &str| {
+            (1..=24).find_map(|number| {
+                let text = format!("{start}try drop any number {number}\n{line}");
+                responses(&text)
+                    .ends_with(&["NETWORK_EXCEPTION", error])
+                    .then_some(number)
+            })
+        };
+        let start = format!("{header}{preparation}");
+        let first = format!("admin {request}\nexpect response NONE");
+        assert!(retries(&start, &first).is_some(), "{request}");
+        let again = format!("{start}admin {request}\nrun until stable\n");
+        let refused = format!("refused admin {request}\nexpect response {error}");
+        let number = retries(&again, &refused).expect(request);
+        let unexpected = format!("{again}drop any number {number}\nadmin {request}");
+        assert!(!passes(&play(&unexpected)), "{request}");
+    }
+}
+
+#[test]
+fn a_retry_means_the_same_node() {
+    let text = format!(
+        "{DYNAMIC}drop remove-raft-voter-response next 1\nadmin remove-voter leader\nrun until stable"
+    );
+    assert_eq!(responses(&text), ["NETWORK_EXCEPTION", "VOTER_NOT_FOUND"]);
+}
+
+#[test]
+fn the_client_gives_up_after_a_minute() {
+    let lost =
+        "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\ncrash followers\n";
+    let before = play(lost).simulated;
+    for (prefix, should_pass) in [("", false), ("refused ", false), ("try ", true)] {
+        let outcome = play(&format!(
+            "{lost}{prefix}admin set-credential a SCRAM-SHA-256"
+        ));
+        assert_eq!(passes(&outcome), should_pass, "{prefix}");
+        assert_eq!(outcome.simulated.since(before).as_micros(), 60_000_000);
+    }
+    responses(&format!(
+        "{lost}try admin set-credential a SCRAM-SHA-256\nexpect response REQUEST_TIMED_OUT"
+    ));
+}
+
+#[test]
+fn an_error_fails_in_every_version_and_in_the_library() {
+    for version in 1..=3 {
+        let header = format!("version {version}\ncontrollers 1\nformat all\nstart all\n");
+        let outcome = play(&format!("{header}admin delete-topic missing"));
+        assert_eq!(outcome.failures.len(), 1, "{version}");
+        assert!(passes(&play(&format!(
+            "{header}refused admin delete-topic missing"
+        ))));
+    }
+    let mut cluster = Cluster::new(1, 3, QuorumKind::Static).unwrap();
+    cluster.format("all", Release::V4_4_0).unwrap();
+    cluster.start("all", Release::V4_4_0).unwrap();
+    cluster
+        .execute("admin set-credential a SCRAM-SHA-256")
+        .unwrap();
+    assert!(cluster.execute("admin delete-topic missing").is_err());
+}
+
+#[test]
+fn admin_takes_one_request_and_cannot_be_scheduled() {
+    for line in [
+        "admin start-broker 1",
+        "admin inject-error",
+        "at 1s admin describe-quorum",
+        "admin add-voter 9",
+    ] {
+        let scenario = parse(&format!("version 3\ncontrollers 1\n{line}\n")).unwrap();
+        assert!(check(&scenario).is_err(), "{line}");
+    }
+}
+
+#[test]
+fn stable_waits_for_a_returning_voter_and_quiescent_warns() {
+    let healed = |release| {
+        format!(
+            "version 3\nrelease {release}\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nmark-leader\n\
+             isolate follower\nrun 30s\nheal\n"
+        )
+    };
+    let wait = "run until stable\nexpect leader-unchanged";
+    assert!(!passes(&play(&(healed("3.9.2") + wait))));
+    assert!(passes(&play(&(healed("4.0.2") + wait))));
+    let warnings = |wait: &str| play(&(healed("3.9.2") + wait)).warnings.len();
+    assert_eq!(warnings("run until quiescent within 30s"), 1);
+    assert_eq!(warnings("run until stable\nexpect quiescent"), 0);
+}
+
+#[test]
+fn a_leader_that_cannot_last_is_never_stable() {
+    for (timeout_ms, lasts) in [(400, false), (700, true)] {
+        let text = format!(
+            "version 3\ncontrollers 1 2 3\nrelease 3.9.2\nset controller.quorum.fetch.timeout.ms {timeout_ms}\n\
+             format all\nstart all\nrun until stable within 20s"
+        );
+        assert_eq!(passes(&play(&text)), lasts);
+    }
+}

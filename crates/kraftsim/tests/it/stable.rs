@@ -1,0 +1,215 @@
+//! `stable` keeps its word on the runs of the random profiles, which were not written with it in mind.
+
+use std::collections::BTreeMap;
+
+use determinism::{Rng, Time};
+use kraftsim::Release;
+use kraftsim::releases::raft::UpdateVoter;
+use kraftsim::simulator::explore::{BugOverrides, Exploration, Profile, SeedOutcome};
+use kraftsim::simulator::run::Run;
+use kraftsim::simulator::run::action::{Action, NetworkAction, Nodes};
+use kraftsim::simulator::run::condition::{Condition, Fact};
+use kraftsim::simulator::scenario::run::Session;
+use kraftsim::simulator::scenario::verbs::time::Timing;
+use kraftsim::simulator::scenario::{Command, Problem};
+use world::Machine;
+
+const RELEASES: [&[Release]; 4] = [
+    &[Release::V4_4_0],
+    &[Release::V3_9_2],
+    &[Release::V4_0_2, Release::V4_1_2],
+    &[Release::V3_9_2, Release::V4_4_0],
+];
+const PROFILES: [Profile; 9] = [
+    Profile::Bootstrap,
+    Profile::Quorum,
+    Profile::Membership,
+    Profile::Brokers,
+    Profile::Combined,
+    Profile::Admin,
+    Profile::Storage,
+    Profile::Voters,
+    Profile::Directories,
+];
+const MINUTE: Time = Time::from_secs(60);
+
+/// Runs of every profile without a violation, with the known bugs fixed.
+fn runs() -> impl Iterator<Item = (String, SeedOutcome)> {
+    let count = std::env::var_os("KRAFTSIM_LONG").map_or(4, |_| 60);
+    let cases = (1..=count).flat_map(|seed| PROFILES.map(|profile| (seed, profile)));
+    cases.filter_map(|(seed, profile)| {
+        let releases = RELEASES[seed as usize % RELEASES.len()];
+        let bugs = BugOverrides::default().without_known_bugs(releases);
+        let exploration = Exploration::new(profile, releases, bugs).unwrap();
+        let outcome = exploration.run_seed(seed);
+        let is_clean = outcome.all_violations().next().is_none();
+        is_clean.then(|| (format!("{profile} {seed} on {releases:?}"), outcome))
+    })
+}
+
+/// Repeats a run up to `end`, without its checks. Faults that have begun stay, and the others are cancelled.
+fn run_until(script: &[Command], end: Time) -> Result<Run, Problem> {
+    let is_declaration = |command: &&Command| matches!(command, Command::Declaration(_));
+    let header: Vec<_> = script.iter().take_while(is_declaration).collect();
+    let text: Vec<_> = header.iter().map(ToString::to_string).collect();
+    let mut load = |_: &str| Err(String::new());
+    let mut session = Session::begin(&(text.join("\n") + "\n"), &mut load)?;
+    let never = Condition::all([Fact::Writable, Fact::Down(Nodes::all())]);
+    for command in &script[header.len()..] {
+        let left = end.since(session.run().now().min(end));
+        match command {
+            _ if left == Time::ZERO => break,
+            Command::Timing(Timing::At(at, _)) if *at >= end => {}
+            Command::Timing(Timing::RunFor(length) | Timing::RunWhile(_, length, _)) => {
+                session.poll(&never, left.min(*length))?;
+            }
+            Command::Timing(Timing::RunUntil(condition, within, _)) => {
+                session.poll(condition, left.min(*within))?;
+            }
+            Command::Judging(_) => {}
+            _ => drop(session.execute(&command.to_string())?),
+        }
+    }
+    session.execute("disarm all\nclock all steady")?;
+    Ok(session.run().clone())
+}
+
+/// What must not change in a stable cluster, as the leader sees it, by name.
+fn state(run: &Run) -> BTreeMap<&'static str, String> {
+    let Some(leader) = run.active_process() else {
+        return BTreeMap::new();
+    };
+    let image = leader.newest_image();
+    let partitions = image.topics().iter().flat_map(|topic| {
+        let partitions = topic.partitions();
+        partitions.map(|partition| (topic.name(), partition.partition_id, &partition.isr))
+    });
+    let running = run.world().machines().filter(|it| run.is_up(it.id()));
+    let followers = running.filter_map(Machine::process).filter(|node| {
+        let round_trip = run.world().fetch_round_trip(node.id(), leader.id());
+        !run.world().machine(node.id()).unwrap().is_paused()
+            && round_trip.is_some_and(|time| time < Time::from_secs(1))
+    });
+    let epochs: Vec<_> = followers.map(|node| (node.id(), node.epoch())).collect();
+    BTreeMap::from([
+        ("leader", format!("{:?}", leader.leader_and_epoch())),
+        ("epochs", format!("{epochs:?}")),
+        (
+            "voters",
+            format!("{:?} {}", leader.voters(), leader.kraft_version()),
+        ),
+        (
+            "controllers",
+            format!("{:?}", image.cluster().controllers().collect::<Vec<_>>()),
+        ),
+        (
+            "brokers",
+            format!("{:?}", image.cluster().brokers().collect::<Vec<_>>()),
+        ),
+        ("ISRs", format!("{:?}", partitions.collect::<Vec<_>>())),
+        ("features", format!("{:?}", image.features())),
+    ])
+}
+
+fn partition_leaders(run: &Run) -> Vec<i32> {
+    let topics = run
+        .active_process()
+        .into_iter()
+        .flat_map(|node| node.newest_image().topics().iter());
+    topics
+        .flat_map(|topic| topic.partitions().map(|partition| partition.leader))
+        .collect()
+}
+
+/// Waits for `condition`, and lists what changes in the minute after it. `None` if it does not come to hold.
+fn changes_after(mut run: Run, condition: Fact) -> Option<Vec<&'static str>> {
+    let condition = Condition::from(condition);
+    if !run.run_until(MINUTE + MINUTE, |run| run.holds(&condition)) {
+        return None;
+    }
+    let before = state(&run);
+    run.run_for(MINUTE);
+    let after = state(&run);
+    let names = before
+        .keys()
+        .filter(|name| after.get(*name) != before.get(*name));
+    Some(names.copied().collect())
+}
+
+/// Whether a fault waits for a message that has yet to be sent.
+fn has_future_fault(script: &[Command], end: Time) -> bool {
+    let mut has_rule = false;
+    for command in script {
+        match (command, command.deferred().unwrap_or(command)) {
+            (Command::Timing(Timing::At(at, _)), _) if *at >= end => {}
+            (_, Command::Action(Action::Network(NetworkAction::Single { .. }))) => has_rule = true,
+            (_, Command::Action(Action::Network(NetworkAction::Heal))) => has_rule = false,
+            _ => {}
+        }
+    }
+    has_rule
+}
+
+#[test]
+fn nothing_changes_once_a_run_is_stable() {
+    let (mut stable_count, mut early_count, mut failures) = (0, 0, Vec::new());
+    for (name, outcome) in runs() {
+        let mut rng = Rng::from_seed(outcome.hash);
+        for _ in 0..2 {
+            let end =
+                Time::from_micros(1 + rng.below(outcome.simulated.as_micros().min(30_000_000)));
+            if has_future_fault(&outcome.script, end) {
+                continue;
+            }
+            let run = run_until(&outcome.script, end).unwrap();
+            if early_count == 0 {
+                let changes = changes_after(run.clone(), Fact::QUIESCENT);
+                early_count += changes.map_or(0, |changes| changes.len());
+            }
+            let Some(changes) = changes_after(run, Fact::Stable) else {
+                continue;
+            };
+            stable_count += 1;
+            failures
+                .extend((!changes.is_empty()).then(|| format!("{name}, until {end}: {changes:?}")));
+        }
+    }
+    assert!(
+        failures.is_empty(),
+        "of {stable_count}:\n{}",
+        failures.join("\n")
+    );
+    assert!(stable_count >= 20, "only {stable_count} runs became stable");
+    assert!(early_count > 0, "the same check fails for `quiescent`");
+}
+
+#[test]
+fn a_run_becomes_stable_after_its_faults_and_stays_so() {
+    let (stable, mut count, mut failures) = (Fact::Stable.into(), 0, Vec::new());
+    for (name, outcome) in runs().filter(|(_, outcome)| outcome.recovered_in.is_some()) {
+        let mut run = run_until(&outcome.script, outcome.simulated + Time::from_micros(1)).unwrap();
+        count += 1;
+        let has_failed = if run.run_until(MINUTE + MINUTE, |run| run.holds(&stable)) {
+            // The periodic election of preferred leaders is no reaction, so `stable` does not wait for it.
+            let leaders = partition_leaders(&run);
+            run.run_until(MINUTE, |run| !run.holds(&stable)) && partition_leaders(&run) == leaders
+        } else {
+            !has_moved_old_voter(&run)
+        };
+        failures.extend(
+            has_failed.then(|| format!("{name}, at {}: {}", run.now(), run.explain(&stable))),
+        );
+    }
+    assert!(failures.is_empty(), "of {count}:\n{}", failures.join("\n"));
+    assert!(count >= 25, "only {count} runs had no violation");
+}
+
+/// Whether a voter before 4.1 has a new address. It can wait very long for a chance to report that.
+fn has_moved_old_voter(run: &Run) -> bool {
+    let mut nodes = run.world().machines().filter_map(Machine::process);
+    nodes.any(|node| {
+        let entry = node.voters().voter(node.id());
+        node.rules().raft.update_voter == UpdateVoter::WhenOutOfDate
+            && entry.is_some_and(|entry| entry.listeners != *node.config().endpoints())
+    })
+}
