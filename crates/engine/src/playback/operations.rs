@@ -3,7 +3,7 @@
 use determinism::Time;
 use records::NodeId;
 use releases::Release;
-use scenario::action::{Action, ClientAction, Nodes, ProcessAction};
+use scenario::action::{Action, ClientAction, Nodes};
 use scenario::verbs::time::Timing;
 use scenario::{Condition, Problem, Span, VersionDefault};
 
@@ -32,6 +32,14 @@ impl<'l, 's> Executor<'l, 's> {
             warns_of_isrs: false,
             timeout: None,
         }
+    }
+
+    /// Ends a change that was made outside the event loop, so that the debugger can replay the run from there.
+    fn end_step(&mut self) -> Result<(), Problem> {
+        self.agent.end_step(&mut self.run)?;
+        self.agent
+            .save_state(&mut self.run, SavePoint::PartOfAction);
+        Ok(())
     }
 
     /// Stops processes cleanly and waits until they have exited. Returns the nodes that were running.
@@ -101,6 +109,7 @@ impl<'l, 's> Executor<'l, 's> {
         self.run.conclude_request(request, outcome, span);
         self.agent.collect_effects(&mut self.run);
         self.agent.check_never(&self.run);
+        self.end_step()?;
         if self.fails_at_once {
             let unmet = &mut self.agent.requirements.unmet;
             let failed = unmet.extract_if(.., |unmet| unmet.problem.span == *span);
@@ -128,12 +137,8 @@ impl Host for Line<'_, '_, '_> {
         agent.perform(run, &action, self.span)?;
         agent.print_output(run);
         // The step of a request ends in `wait`, because a deferred command could replace the last request before the client knows it.
-        if matches!(
-            action,
-            Action::Process(ProcessAction::Start(..) | ProcessAction::Stop(..))
-        ) {
-            agent.end_step(run)?;
-            agent.save_state(run, SavePoint::PartOfAction);
+        if !matches!(action, Action::Client(_)) {
+            self.executor.end_step()?;
         }
         Ok(())
     }
@@ -154,9 +159,8 @@ impl Host for Line<'_, '_, '_> {
             }
             // Requests of other lines can be open too.
             Purpose::Response => {
+                self.executor.end_step()?;
                 let Executor { run, agent, .. } = &mut *self.executor;
-                agent.end_step(run)?;
-                agent.save_state(run, SavePoint::PartOfAction);
                 run.advance(run.now() + timeout, agent, |run| {
                     run.awaited_response().is_some()
                 })
@@ -171,6 +175,8 @@ impl Host for Line<'_, '_, '_> {
     }
 
     fn sleep(&mut self, length: Time) -> Result<(), Problem> {
+        // The client may just have closed a connection.
+        self.executor.end_step()?;
         self.executor.advance(length, None).map(drop)
     }
 

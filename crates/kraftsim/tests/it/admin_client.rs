@@ -1,6 +1,6 @@
 //! `admin` waits, retries and gives up as Kafka's admin client does, and `stable` waits for what a request needs.
 
-use kraftsim::simulator::scenario::run::{Options, run};
+use kraftsim::simulator::scenario::run::{History, Options, run};
 use kraftsim::simulator::scenario::{check, parse};
 use kraftsim::{Cluster, EventData, QuorumKind, Release, ScenarioOutcome};
 
@@ -215,4 +215,23 @@ fn a_leader_that_cannot_last_is_never_stable() {
         );
         assert_eq!(passes(&play(&text)), lasts);
     }
+}
+
+#[test]
+fn the_debugger_replays_a_request_that_timed_out() {
+    let text = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\npause leader\n\
+                admin set-credential alice SCRAM-SHA-256\nexpect response NONE\n";
+    let history = History::of(&parse(text).unwrap(), &mut |_| Err(String::new())).unwrap();
+    let outcome = history.outcome();
+    let stops = history.stops().iter().enumerate();
+    let mut responses = stops.filter(|(_, stop)| {
+        let mut entries = outcome.journal[stop.entries.clone()].iter();
+        entries.any(|entry| matches!(entry.data, EventData::Response(..)))
+    });
+    let (timeout, _) = responses.next().unwrap();
+    assert_eq!(history.state(timeout).world().pending_admin_requests(), 0);
+    assert_eq!(
+        history.state(history.stops().len() - 1).hash(),
+        outcome.hash
+    );
 }
