@@ -21,7 +21,7 @@ def run(program: Path, work: Path, line: str, may_refuse: bool = False) -> subpr
     line, _, source = line.partition(" < ")
     stdin = (work / source).read_text() if source else ""
     done = subprocess.run([program, *line.split()], cwd=work, input=stdin, capture_output=True, text=True)
-    if not done.stdout and not may_refuse:
+    if not done.stdout and done.returncode != 0 and not may_refuse:
         sys.exit(f"{line}: {done.stderr}")
     if output:
         (work / output).write_text(done.stdout)
@@ -97,6 +97,8 @@ def copy_inputs(checkout: Path, work: Path, plan: dict[str, Any]) -> None:
             shutil.copytree(Path(unpacked, folder), work / name)
         for config in (work / name).glob("server.properties"):
             config.write_text(config.read_text().replace(f"@WORK@/{Path(folder).name}", name))
+        for config in (work / name).glob("[0-9].properties"):
+            config.write_text(config.read_text().replace("data-", f"{name}/data-"))
     for name, text in plan["files"].items():
         (work / name).parent.mkdir(parents=True, exist_ok=True)
         (work / name).write_text(text)

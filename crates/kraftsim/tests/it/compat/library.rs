@@ -1,5 +1,5 @@
 //! Runs the test programs of past releases against the current library. Building this test also checks that the API uses recorded
-//! in `tests/compat/*/api.rs.frozen` still compile.
+//! in `api.rs.frozen` and `model.rs.frozen` still compile.
 
 use std::panic::catch_unwind;
 
@@ -34,18 +34,12 @@ fn the_programs_of_each_release_pass() {
     assert_eq!(incompatibilities, [""; 0]);
 }
 
-/// Compiles the recorded uses of `Secrets` against modified definitions of it, to show that the uses detect breaking changes.
-#[test]
-fn recorded_api_uses_reject_only_breaking_changes() {
-    const COMPATIBLE_API: &str =
-        "mod kraftsim { pub mod json { pub use crate::Renamed as Secrets; } }
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)] pub enum Renamed { Shown, Redacted, Added }
-        impl Renamed { pub fn shown_if(_: bool) -> Self { loop {} } }";
-    let api = String::from_utf8(read_frozen("0.1.0/api.rs.frozen")).unwrap();
-    let uses = api
-        .split("const _")
-        .find(|block| block.contains("v: kraftsim::json::Secrets)"))
-        .unwrap();
+/// Compiles the block of a frozen file that has `marker` against `library`, a stand-in for the real crate. Asserts that it compiles,
+/// and that each of the `breaks`, a replacement in `library`, keeps it from compiling.
+fn assert_rejects_only(file: &str, marker: &str, library: &str, breaks: &[(&str, &str)]) {
+    let api = String::from_utf8(read_frozen(file)).unwrap();
+    let mut blocks = api.split("const _");
+    let uses = blocks.find(|block| block.contains(marker)).unwrap();
     let compiles = |library: &str| {
         let dir = Workdir::new();
         let source = format!("{library} use std::mem::forget as is; const _{uses}");
@@ -56,16 +50,42 @@ fn recorded_api_uses_reject_only_breaking_changes() {
         rustc.arg(dir.join("uses.rs"));
         rustc.output().unwrap().status.success()
     };
-    assert!(compiles(COMPATIBLE_API));
-    for (from, to) in [
+    assert!(compiles(library), "{uses}");
+    for (from, to) in breaks {
+        assert!(!compiles(&library.replace(from, to)), "{from}");
+    }
+}
+
+#[test]
+fn recorded_api_uses_reject_only_breaking_changes() {
+    const COMPATIBLE_API: &str =
+        "mod kraftsim { pub mod json { pub use crate::Renamed as Secrets; } }
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)] pub enum Renamed { Shown, Redacted, Added }
+        impl Renamed { pub fn shown_if(_: bool) -> Self { loop {} } }";
+    let breaks = [
         ("Shown,", ""),
         ("Copy,", ""),
         ("bool", "u8"),
         ("-> Self", ""),
         (" as Secrets", ""),
-    ] {
-        assert!(!compiles(&COMPATIBLE_API.replace(from, to)), "{from}");
-    }
+    ];
+    let marker = "v: kraftsim::json::Secrets)";
+    assert_rejects_only("0.1.0/api.rs.frozen", marker, COMPATIBLE_API, &breaks);
+}
+
+/// 0.1.3 renamed `Leftover` and its variants without an alias.
+#[test]
+fn recorded_uses_of_the_model_crates_reject_a_new_name_or_signature() {
+    let leftover = "mod raft_log { pub mod file {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)] pub enum Leftover { Stays, Removed } } }";
+    let (file, marker) = ("0.1.2/model.rs.frozen", "v: raft_log::file::Leftover)");
+    let breaks = [("Leftover", "TempFileCleanup"), ("Stays", "Keep")];
+    assert_rejects_only(file, marker, leftover, &breaks);
+
+    let function = "mod raft_log { pub mod log {
+        pub fn segment_file_name(_: i64) -> String { loop {} } } }";
+    let breaks = [("i64", "u64"), ("String", "Vec<u8>")];
+    assert_rejects_only(file, "log::segment_file_name(", function, &breaks);
 }
 
 /// These were public in 0.1.2, but hidden from rustdoc, so `api.rs.frozen` lacks them.

@@ -108,6 +108,23 @@ fn rule_sets_give_the_same_runs() {
 }
 
 #[test]
+fn upgrade_properties_give_the_same_runs() {
+    assert_compatible("properties");
+}
+
+#[test]
+fn collected_archives_give_the_same_verdicts() {
+    for (release, files) in assert_compatible("archives") {
+        // Check that the verdicts rest on the archives: with one node twice, a voter is missing.
+        fs::copy(files.0.join("host-1.tar.gz"), files.0.join("host-2.tar.gz")).unwrap();
+        let mut records = RecordedCommand::load(&files);
+        records.retain(|record| record.group == "archives");
+        records.truncate(1);
+        assert!(!incompatibilities(release, &files, records).is_empty());
+    }
+}
+
+#[test]
 fn a_resume_file_skips_its_seeds() {
     assert_compatible("resume");
 }

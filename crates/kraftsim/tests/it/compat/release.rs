@@ -7,7 +7,7 @@ pub(crate) type Program = (&'static str, fn());
 
 pub(crate) struct Release {
     pub name: &'static str,
-    frozen_file_sha256s: [&'static str; 3],
+    frozen_file_sha256s: [&'static str; 4],
     /// Scenarios whose result was wrong, each with a substring of the corrected output.
     pub corrected_scenarios: &'static [(&'static str, &'static str)],
     /// Commands whose result was wrong, each with substrings of the corrected output.
@@ -31,6 +31,13 @@ macro_rules! frozen_code {
                     "/api.rs.frozen"
                 ));
             }
+            pub mod model {
+                include!(concat!(
+                    "../../../../../tests/compat/",
+                    $name,
+                    "/model.rs.frozen"
+                ));
+            }
             include!(concat!(
                 "../../../../../tests/compat/programs/",
                 $name,
@@ -42,13 +49,14 @@ macro_rules! frozen_code {
 }
 
 /// All past releases, oldest first.
-pub(crate) static RELEASES: [Release; 3] = [
+pub(crate) static RELEASES: [Release; 4] = [
     Release {
         name: "0.1.0",
         frozen_file_sha256s: [
             "21f291c57a2977ff8236a551b49c19d1373d125d832d7d662c82cca2ae974162",
             "97e698237aa2267064c21eb6bb094e9f050c05f9bdab3fdee518469bf7f8d087",
             "d9b19784a31b4133748b2d2b8ca364a2b45773ccec37563715528a9a0ce6840f",
+            "833e59cc42149c1984651586c9d5fb23974151831dafd11603ace114ecab5d85",
         ],
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_0,
         // 0.1.0 passed the first command, although a replica loses entries of its leader epoch cache, which invariant DUR-3 now checks.
@@ -71,6 +79,7 @@ pub(crate) static RELEASES: [Release; 3] = [
             "762b955c22d6af458b3f461cbfabf40477fafa5a798e21ee1fe0a10226cf229a",
             "15d6a51a7210873c7fb5ae22a907624b6def3d0581563d5db473649be4e7dbd4",
             "feca206d092dec7bb9acb7eca2c8fbaa36ee4d9c39f7dbfcea44dade67df2481",
+            "4ac1421484e4f7aa7d654ab89d54921002895cd8b65b878965ec996f0c2703a2",
         ],
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_1,
         corrected_commands: &[EXITED_NODE_COMMAND, GROUPED_FAILURES_COMMAND],
@@ -84,6 +93,7 @@ pub(crate) static RELEASES: [Release; 3] = [
             "cacbca317d46f4f557e201d0e8d676164c855b1176315ee3dd3087045fd1b406",
             "557e8061941c14bdccccf9125d1c424af47cae8ba9977bacc217d60d01f79bfd",
             "c74f8a573d4bc50434c5879212dfecbb2584046a6c2cf18374cfdd39b039d06f",
+            "7ab9b611cd9cd4949c9a721049eb96fb2dd5ec294e7dcd899942bde86a6101b9",
         ],
         corrected_scenarios: &[],
         // 0.1.2 listed only the first process exit of each run, although the transcripts show more. The run hashes below are unchanged.
@@ -95,6 +105,20 @@ pub(crate) static RELEASES: [Release; 3] = [
             GROUPED_FAILURES_COMMAND,
         ],
         programs: frozen_code!("0.1.2"),
+        superseded_programs: &[],
+        tar: OnceLock::new(),
+    },
+    Release {
+        name: "0.1.3",
+        frozen_file_sha256s: [
+            "0a834bbbea77c46c6299f7ffedda5e5fe70078c18b8e067881d7da9670d87b88",
+            "592bcb3fc556149221b3b7343ef9daa46beba488296b672e9e04fba3b3de9fc9",
+            "6b4249a3dc22c6750f641aea9826f232dfb90c29aeb67efdc7ef07bf2feb1653",
+            "fa2190764d52c2eac087276a4ceacb82eb11ea23129f999c69b6a66aa4f1c28f",
+        ],
+        corrected_scenarios: &[],
+        corrected_commands: &[],
+        programs: frozen_code!("0.1.3"),
         superseded_programs: &[],
         tar: OnceLock::new(),
     },
@@ -200,6 +224,7 @@ impl Release {
             format!("{name}/api.rs.frozen"),
             format!("{name}/files.tar.xz"),
             format!("programs/{name}.rs.frozen"),
+            format!("{name}/model.rs.frozen"),
         ];
         paths.into_iter().zip(self.frozen_file_sha256s)
     }
