@@ -4,6 +4,7 @@
 //! [`Generator`], `operator` (carries out steps), `fault`, `execution` (one run), [`Checker`] and its [`Verdict`], `shrink`.
 //!
 //! [`profile`] has the older paths of `explore --profile upgrade`, which include steps that Kafka does not support.
+//! [`matrix`] starts each release on the disks that each release formats.
 
 mod builder;
 mod checker;
@@ -14,6 +15,7 @@ mod expected;
 mod fault;
 mod generator;
 mod hazard;
+pub mod matrix;
 mod operator;
 mod path;
 mod preamble;

@@ -1,9 +1,6 @@
 //! `kraftsim matrix`: shows which bootstrap records a controller writes, by the release that formatted its disk and the one that it runs.
 
-mod cell;
-mod cells;
 mod document;
-mod fixture;
 mod jar_checks;
 mod report;
 mod table;
@@ -12,10 +9,11 @@ use std::path::PathBuf;
 
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
+use rayon::prelude::*;
 use releases::{Release, RuleChange};
 use terminal::{CommandError, Console, Diagnosis, Exit};
+use upgrade::matrix::{CellOutcome, Matrix};
 
-use self::cells::Matrix;
 use self::jar_checks::JarCellChecks;
 use super::outcomes;
 use crate::builds::{self, Builds};
@@ -59,7 +57,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     } else {
         &selected
     };
-    let matrix = jobs.install(|| Matrix::compute(releases));
+    let matrix = jobs.install(|| compute(releases));
     builds.check()?;
     let matrix = matrix.map_err(Diagnosis::new)?;
     if let Some(path) = &args.report {
@@ -116,6 +114,14 @@ impl MatrixArgs {
     }
 }
 
+fn compute(releases: &[Release]) -> Result<Matrix, String> {
+    Matrix::compute(releases, |starts| {
+        let starts = starts.par_iter();
+        let results = starts.map(|(fixture, server)| CellOutcome::compute(fixture, *server));
+        results.collect()
+    })
+}
+
 /// The ids of the `--rule` changes that can be reverted without changing the outcomes of their release.
 fn unused_rules(matrix: &Matrix) -> Vec<String> {
     let changes = matrix
@@ -132,7 +138,7 @@ fn unused_rules(matrix: &Matrix) -> Vec<String> {
             let mut others = release.changes().to_vec();
             others.retain(|change| change.id() != id);
             let base = release.base().with_rules(&others).ok();
-            let reverted = base.and_then(|base| Some((base, Matrix::compute(&[base]).ok()?)));
+            let reverted = base.and_then(|base| Some((base, compute(&[base]).ok()?)));
             reverted
                 .is_none_or(|(base, other)| other.outcomes_of(base) != matrix.outcomes_of(*release))
         })

@@ -2,9 +2,8 @@
 
 use engine::judge::Checks;
 use serde::Serialize;
+use upgrade::matrix::{Cell, Matrix, WriteMode};
 
-use super::cell::{Cell, WriteMode};
-use super::cells::Matrix;
 use super::jar_checks::JarCellChecks;
 use crate::builds::JarsCaveats;
 use crate::command::checks;

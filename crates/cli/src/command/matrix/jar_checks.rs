@@ -1,9 +1,7 @@
 //! Collects the invariant checks of the bootstrap matrix cells in which real Kafka jars format the disk or run the controller.
 
 use engine::judge::Checks;
-
-use super::cell::Cell;
-use super::cells::Matrix;
+use upgrade::matrix::{Cell, Matrix};
 
 /// The merged checks of the cells that use real jars. A process exit or a missing leader is not a failure.
 #[derive(Default)]

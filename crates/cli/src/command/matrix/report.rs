@@ -10,11 +10,11 @@ use rehearse::PhaseVerdict;
 use releases::{Release, RuleSet};
 use scenario::action::QuorumKind;
 use terminal::Diagnosis;
+use upgrade::matrix::{
+    Cell, CellOutcome, DirectoryState, Matrix, WriteMode, metadata_versions, releases_supporting,
+};
 use viewer::{Grid, GridCell, GridRow};
 
-use super::cell::{Cell, CellOutcome, WriteMode};
-use super::cells::{Matrix, releases_supporting};
-use super::fixture::DirectoryState;
 use crate::command::run::report::RunReport;
 use crate::command::run::{self, html};
 use crate::output::strings;
@@ -139,7 +139,7 @@ fn format_command(release: Release, quorum: QuorumKind, options: &str) -> String
 /// The scenario commands that recreate the files of `Fixture::in_state`. `format … again` empties the directory first.
 fn state_commands(state: DirectoryState, quorum: QuorumKind, server: Release) -> String {
     const PARTITION: &str = "1:__cluster_metadata-0";
-    let [legacy_version, zero_version] = super::fixture::metadata_versions(server);
+    let [legacy_version, zero_version] = metadata_versions(server);
     let options = format!(" metadata-version {legacy_version}");
     let save_legacy = format_command(Release::V3_9_2, quorum, &options)
         + "copy 1:bootstrap.checkpoint as legacy\n";

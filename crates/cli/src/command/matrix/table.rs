@@ -8,10 +8,9 @@ use releases::Release;
 use scenario::action::QuorumKind;
 use terminal::console::Tone;
 use terminal::{Console, Style};
-
-use super::cell::{Cell, CellOutcome};
-use super::cells::{Matrix, releases_supporting};
-use super::fixture::DirectoryState;
+use upgrade::matrix::{
+    Cell, CellOutcome, DirectoryState, Matrix, WriteMode, metadata_versions, releases_supporting,
+};
 
 const LEGEND: &str = "\
 L  from the legacy file, bootstrap.checkpoint     -  active, and no bootstrap records are written
@@ -90,7 +89,7 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) 
         let files = state.describe_files(Release::V3_9_0);
         writeln!(console.out, "state {}: {files}", state.number())?;
     }
-    let [legacy, zero] = super::fixture::metadata_versions(Release::V3_7_2);
+    let [legacy, zero] = metadata_versions(Release::V3_7_2);
     write!(
         console.out,
         "For 3.7 and 3.8, the files have {legacy} and {zero}.\n\n{LEGEND}"
@@ -206,7 +205,7 @@ pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
                 outcome.verdict.name(),
                 outcome.source.name(),
                 &outcome.record_count.to_string(),
-                outcome.write.map_or("", super::cell::WriteMode::name),
+                outcome.write.map_or("", WriteMode::name),
                 outcome.metadata_version.unwrap_or(""),
                 outcome.exit_reason.as_deref().unwrap_or(""),
             ])

@@ -15,7 +15,7 @@ use world::SimDisk;
 
 const DIRECTORY: &str = "/kafka";
 const LEGACY_FILE: &str = "/kafka/bootstrap.checkpoint";
-const PARTITION_DIR: &str = "/kafka/__cluster_metadata-0";
+pub(super) const PARTITION_DIR: &str = "/kafka/__cluster_metadata-0";
 const ZERO_CHECKPOINT: &str =
     "/kafka/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
 const CLUSTER_ID: &str = "kraftsim-matrix";
@@ -39,7 +39,7 @@ fn config_of(rules: &Rules, quorum: QuorumKind) -> Result<ServerConfig, config::
 }
 
 /// Two metadata.versions that `server` supports: one for `bootstrap.checkpoint` (the legacy file), and one for the zero checkpoint.
-pub(super) fn metadata_versions(server: Release) -> [&'static str; 2] {
+pub fn metadata_versions(server: Release) -> [&'static str; 2] {
     if server >= Release::V3_9_0 {
         ["3.8-IV0", "3.9-IV0"]
     } else {
@@ -49,7 +49,7 @@ pub(super) fn metadata_versions(server: Release) -> [&'static str; 2] {
 
 /// KIP-1170's directory states: combinations of the legacy file (`bootstrap.checkpoint`) and the zero checkpoint (snapshot at offset 0).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DirectoryState {
+pub enum DirectoryState {
     Neither,
     LegacyOnly,
     /// The legacy file, and a zero checkpoint with control records only.
@@ -61,7 +61,7 @@ pub(super) enum DirectoryState {
 }
 
 impl DirectoryState {
-    pub(super) const ALL: [DirectoryState; 5] = [
+    pub const ALL: [DirectoryState; 5] = [
         DirectoryState::Neither,
         DirectoryState::LegacyOnly,
         DirectoryState::LegacyAndControl,
@@ -70,11 +70,12 @@ impl DirectoryState {
     ];
 
     /// The state's number in KIP-1170; 0 for `Neither`, which the KIP does not list.
-    pub(super) fn number(self) -> u8 {
+    pub fn number(self) -> u8 {
         self as u8
     }
 
-    pub(super) fn describe_files(self, server: Release) -> String {
+    /// Names the files of this state, with the metadata.versions that they hold for `server`.
+    pub fn describe_files(self, server: Release) -> String {
         let [legacy, zero] = metadata_versions(server);
         let legacy = format!("bootstrap.checkpoint ({legacy})");
         let zero = format!("zero checkpoint with metadata records ({zero})");
@@ -107,7 +108,7 @@ impl DirectoryState {
 
 /// The configuration and disk of a controller before its first start.
 #[derive(Clone, Debug)]
-pub(super) struct Fixture {
+pub struct Fixture {
     pub config: NodeConfig,
     pub disk: SimDisk,
     /// The file that should supply the bootstrap records; `None` if neither file exists.

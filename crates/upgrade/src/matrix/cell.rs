@@ -2,17 +2,19 @@
 
 use engine::judge::{Judgement, Policy};
 use invariants::SourceKind;
-use node_input::given::node_files;
+use raft_log::FileKind;
+use raft_log::batch::read_batches;
 use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use rehearse::{PhaseVerdict, Plan, PlannedNode, rehearse};
 use releases::Release;
 use scenario::action::QuorumKind;
+use world::SimDisk;
 
-use super::fixture::Fixture;
+use super::fixture::{Fixture, PARTITION_DIR};
 
 /// The result of starting release `server` on a disk. `row` identifies the disk: the release that formatted it, or a `DirectoryState`.
-pub(super) struct Cell<T> {
+pub struct Cell<T> {
     pub row: T,
     pub quorum: QuorumKind,
     pub server: Release,
@@ -20,8 +22,9 @@ pub(super) struct Cell<T> {
     pub judgement: Judgement,
 }
 
+/// How a controller bootstraps, or why it does not.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct CellOutcome {
+pub struct CellOutcome {
     /// Whether the controller became active, but ignored the bootstrap records that `format` wrote.
     pub loses_formatted_records: bool,
     /// Whether the controller deleted `bootstrap.checkpoint`.
@@ -37,13 +40,13 @@ pub(super) struct CellOutcome {
 
 /// How the controller wrote the bootstrap records to the metadata log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum WriteMode {
+pub enum WriteMode {
     Transaction,
     AtomicBatch,
 }
 
 impl WriteMode {
-    pub(super) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             WriteMode::Transaction => "transaction",
             WriteMode::AtomicBatch => "atomic-batch",
@@ -53,7 +56,7 @@ impl WriteMode {
 
 impl CellOutcome {
     /// Starts `server` on a copy of a prepared disk. Returns the outcome, and the result of the invariant checks.
-    pub(super) fn compute(fixture: &Fixture, server: Release) -> (Self, Judgement) {
+    pub fn compute(fixture: &Fixture, server: Release) -> (Self, Judgement) {
         let node = PlannedNode {
             config: fixture.config.clone(),
             disk: fixture.disk.clone(),
@@ -66,24 +69,13 @@ impl CellOutcome {
         run.check_summary.process_exits.clear();
         let judgement = Judgement::of(&run.violations, run.check_summary, Policy::default());
         let mut phase = run.phases.pop().expect("a rehearsal has a phase");
-        let mut node = phase.nodes.remove(&id).expect("the node was started");
+        let node = phase.nodes.remove(&id).expect("the node was started");
         let activation = node.deciding_activation();
         let records = activation
             .map(|activation| activation.records.clone())
             .unwrap_or_default();
         let source = activation.map_or(SourceKind::None, |activation| activation.source);
-        let has_transaction = node_files::log(&mut node.disk, fixture.config.server())
-            .iter()
-            .any(|batch| {
-                let data = batch
-                    .records()
-                    .filter(|_| !batch.is_control())
-                    .filter_map(Result::ok);
-                let mut decoded =
-                    data.filter_map(|view| VersionedRecord::decode(view.value.as_deref()?).ok());
-                decoded.any(|entry| matches!(entry.record, MetadataRecord::BeginTransaction(_)))
-            });
-        let write = if has_transaction {
+        let write = if has_transaction(&node.disk) {
             WriteMode::Transaction
         } else {
             WriteMode::AtomicBatch
@@ -108,7 +100,7 @@ impl CellOutcome {
     }
 
     /// The cell's label: the source of the bootstrap records, or the reason why none were written.
-    pub(super) fn label(&self) -> &'static str {
+    pub fn label(&self) -> &'static str {
         match (self.verdict, self.source) {
             (PhaseVerdict::Exited, _) => "exits",
             (PhaseVerdict::NoLeader, _) => "no leader",
@@ -121,7 +113,7 @@ impl CellOutcome {
     }
 
     /// A multi-line description, which needs no legend.
-    pub(super) fn description(&self) -> String {
+    pub fn description(&self) -> String {
         let version = self
             .metadata_version
             .filter(|_| self.verdict == PhaseVerdict::Active);
@@ -142,7 +134,7 @@ impl CellOutcome {
     }
 
     /// A short code for the cell. The legend of the table explains it.
-    pub(super) fn code(&self) -> String {
+    pub fn code(&self) -> String {
         let letter = match (self.verdict, self.source) {
             (PhaseVerdict::Exited, _) => return "x".to_owned(),
             (PhaseVerdict::NoLeader, _) => return "o".to_owned(),
@@ -158,6 +150,21 @@ impl CellOutcome {
         };
         format!("{letter}{}{suffix}", self.record_count)
     }
+}
+
+fn has_transaction(disk: &SimDisk) -> bool {
+    let files = disk.files_in(PARTITION_DIR);
+    let mut segments = files.filter(|file| FileKind::from_name(file.name) == FileKind::Segment);
+    segments.any(|segment| {
+        let content = segment.content();
+        let batches = read_batches(segment.name, &content, 0).map_while(Result::ok);
+        batches.filter(|batch| !batch.is_control()).any(|batch| {
+            let data = batch.records().filter_map(Result::ok);
+            let mut decoded =
+                data.filter_map(|view| VersionedRecord::decode(view.value.as_deref()?).ok());
+            decoded.any(|entry| matches!(entry.record, MetadataRecord::BeginTransaction(_)))
+        })
+    })
 }
 
 fn metadata_version_name(record: &VersionedRecord, server: Release) -> Option<&'static str> {
