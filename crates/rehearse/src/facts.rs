@@ -62,7 +62,7 @@ impl QuorumFacts {
     }
 
     /// Describes the first finalized level that a release does not support, and that therefore prevents a switch to it.
-    pub fn unsupported_by(&self, rules: &Rules) -> Option<String> {
+    pub(crate) fn unsupported_by(&self, rules: &Rules) -> Option<String> {
         let finalized = self.metadata_version.map(|level| (METADATA_VERSION, level));
         let others = self.features.iter();
         let others = others.map(|(name, level)| (name.as_str(), *level));

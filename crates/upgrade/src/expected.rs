@@ -19,8 +19,18 @@ use crate::step::{FeatureLevel, RollOrder, Step};
 use crate::unsupported::{MAX_BROKERS, MAX_CONTROLLERS, Unsupported};
 use workload::supports;
 
-/// The state of a cluster in which every step so far had its documented effect.
-#[derive(Clone, Debug)]
+/// Which downgrades count as supported.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Downgrades {
+    /// All that lose no metadata, as in Kafka.
+    Lossless,
+    /// Only those of metadata.version that cross no change of the records. Kafka can also lower features such as `group.version`, and
+    /// refuses the levels below 3.3-IV0. The seeds of the profile `upgrade` need this rule to keep their paths.
+    OnlyMetadataVersion,
+}
+
+/// The state of a cluster in which every step so far had its documented effect. The paths of both generators are checked against it.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ExpectedState {
     pub(crate) setup: Setup,
     /// The release of the last complete rolling restart (roll).
@@ -36,6 +46,7 @@ pub(crate) struct ExpectedState {
     formats: Vec<(Release, i16)>,
     /// How far the upgrade has progressed; `None` while all nodes run the initial release.
     pub(crate) stage: Option<Stage>,
+    downgrades: Downgrades,
 }
 
 /// The feature update that ends a release's upgrade guide. Only releases with atomic feature updates have `--release-version`.
@@ -70,6 +81,15 @@ impl ExpectedState {
         let too_old =
             Unsupported::Level(setup.release, FeatureLevel::new(METADATA_VERSION, version));
         require(version >= features.minimum_bootstrap.0, too_old)?;
+        let mut expected = ExpectedState::initial(setup, Downgrades::Lossless);
+        expected.check_can_run(setup.release)?;
+        expected.record_format()?;
+        Ok(expected)
+    }
+
+    /// The levels and voters with which `setup.release` formats a cluster. It checks nothing, and records no format.
+    pub(crate) fn initial(setup: Setup, downgrades: Downgrades) -> Self {
+        let (features, version) = (setup.release.features(), setup.metadata_version);
         let is_dynamic = setup.quorum == QuorumKind::Dynamic;
         let mut levels: BTreeMap<_, _> =
             features.default_levels(MetadataVersion(version)).collect();
@@ -77,7 +97,7 @@ impl ExpectedState {
             (METADATA_VERSION, version),
             (KRAFT_VERSION, is_dynamic.into()),
         ]);
-        let mut expected = ExpectedState {
+        ExpectedState {
             setup,
             release: setup.release,
             partial_release: None,
@@ -87,10 +107,8 @@ impl ExpectedState {
             has_bootstrap_servers: is_dynamic,
             formats: Vec::new(),
             stage: None,
-        };
-        expected.check_can_run(setup.release)?;
-        expected.record_format()?;
-        Ok(expected)
+            downgrades,
+        }
     }
 
     /// Returns the state after each step of a path, or the number of the first unsupported step with the reason.
@@ -253,7 +271,7 @@ impl ExpectedState {
             .filter(|_| self.has_bootstrap_servers)
             .map_or(0, |level| level.bootstrap_metadata_version.0);
         let version = self.level(METADATA_VERSION);
-        self.formats.push((self.release, version));
+        self.add_format(version);
         self.require_level(METADATA_VERSION, needed)
     }
 
@@ -268,19 +286,29 @@ impl ExpectedState {
         )
     }
 
-    fn check_can_run(&self, release: Release) -> Result<(), Unsupported> {
+    /// Records that the current release formats a directory at this metadata.version.
+    pub(crate) fn add_format(&mut self, version: i16) {
+        self.formats.push((self.release, version));
+    }
+
+    pub(crate) fn check_can_run(&self, release: Release) -> Result<(), Unsupported> {
         self.levels
             .iter()
             .try_for_each(|(feature, level)| check_level(release, feature, *level))?;
-        let is_readable = |(tool, version): &(Release, i16)| {
-            *version <= release.features().latest_production.0
-                && (release.base() >= tool.base()
-                    || tool.rules().storage.bootstrap_file == BootstrapFile::LegacyFile)
-        };
+        let newest = release.features().latest_production.0;
+        let knows_formats = self.formats.iter().all(|(_, version)| *version <= newest);
         require(
-            self.formats.iter().all(is_readable),
+            knows_formats && !self.is_older_than_a_tool(release),
             Unsupported::NewerFormat,
         )
+    }
+
+    /// Whether a newer release has formatted a directory without the legacy file.
+    pub(crate) fn is_older_than_a_tool(&self, release: Release) -> bool {
+        self.formats.iter().any(|(tool, _)| {
+            release.base() < tool.base()
+                && tool.rules().storage.bootstrap_file != BootstrapFile::LegacyFile
+        })
     }
 
     fn check_removable(&self, id: NodeId) -> Result<(), Unsupported> {
@@ -293,14 +321,12 @@ impl ExpectedState {
 
     fn apply_update(&mut self, update: FeatureLevel, is_upgrade: bool) -> Result<(), Unsupported> {
         let features = self.release.features();
-        let too_old = Unsupported::ReleaseTooOld(self.release);
-        let kraft_version_is_fixed =
-            self.release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Absent;
+        let kraft_version_is_fixed = self.has_fixed_kraft_version();
         let mut updates = vec![(update.feature, update.level)];
         if update.feature == RELEASE_VERSION {
             require(
                 finalization(self.release).feature == RELEASE_VERSION,
-                too_old,
+                Unsupported::ReleaseTooOld(self.release),
             )?;
             updates = features
                 .default_levels(MetadataVersion(update.level))
@@ -321,21 +347,39 @@ impl ExpectedState {
             Unsupported::NotApplicable("these levels are finalized already"),
         )?;
         for (feature, level) in updates {
-            check_level(self.release, feature, level)?;
-            require(
-                feature == METADATA_VERSION || features.feature(feature).is_some(),
-                too_old,
-            )?;
-            require(feature != KRAFT_VERSION || !kraft_version_is_fixed, too_old)?;
-            let current = self.level(feature);
-            require(
-                level == current || (level > current) == is_upgrade,
-                Unsupported::WrongDirection,
-            )?;
-            require(!self.is_lossy(feature, level), Unsupported::LossyDowngrade)?;
-            self.levels.insert(feature, level);
+            self.set_level(feature, level, is_upgrade)?;
         }
         self.check_dependencies()
+    }
+
+    /// Finalizes one level. It is set even if that is unsupported, because the paths of the profile go on after such a step.
+    pub(crate) fn set_level(
+        &mut self,
+        feature: &'static str,
+        level: i16,
+        is_upgrade: bool,
+    ) -> Result<(), Unsupported> {
+        let (current, is_lossy) = (self.level(feature), self.is_lossy(feature, level));
+        self.levels.insert(feature, level);
+        check_level(self.release, feature, level)?;
+        let can_change = match feature {
+            METADATA_VERSION => true,
+            KRAFT_VERSION if self.has_fixed_kraft_version() => false,
+            _ => self.release.features().feature(feature).is_some(),
+        };
+        require(can_change, Unsupported::ReleaseTooOld(self.release))?;
+        require(
+            level == current || (level > current) == is_upgrade,
+            Unsupported::WrongDirection,
+        )?;
+        let is_restricted = self.downgrades == Downgrades::OnlyMetadataVersion
+            && !is_upgrade
+            && feature != METADATA_VERSION;
+        require(!is_lossy && !is_restricted, Unsupported::LossyDowngrade)
+    }
+
+    fn has_fixed_kraft_version(&self) -> bool {
+        self.release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Absent
     }
 
     fn is_lossy(&self, feature: &str, level: i16) -> bool {
@@ -346,7 +390,7 @@ impl ExpectedState {
             .filter(|info| level < info.version.0 && info.version.0 <= current);
         match feature {
             METADATA_VERSION => {
-                level < features.minimum_bootstrap.0
+                self.downgrades == Downgrades::Lossless && level < features.minimum_bootstrap.0
                     || crossed_versions.any(|info| info.changes_metadata == MetadataChange::Changed)
             }
             KRAFT_VERSION => level < current,

@@ -1,16 +1,18 @@
+//! Applies the steps of a [`Path`] to the expected state that both generators share, and names what is unsupported.
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
-use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion};
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use rehearse::{NodeChanges, QuorumFacts, Step};
 use releases::Release;
-use releases::raft::KRaftVersionUpgrade;
-use releases::storage::BootstrapFile;
-use scenario::action::{QuorumKind, UpgradeType};
+use scenario::action::UpgradeType;
 
 use super::path::Path;
 use super::unsupported::UnsupportedOperation;
-use rehearse::supported_range;
-use rehearse::{NodeChanges, QuorumFacts, Step};
+use crate::expected::{self, Downgrades};
+use crate::path::Setup;
+use crate::unsupported::Unsupported;
 
 /// The expected state of a cluster after some steps, if Kafka behaves as documented.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,8 +20,8 @@ pub struct ExpectedState {
     /// The release that all nodes run.
     pub release: Release,
     pub facts: QuorumFacts,
-    /// The newest release that formatted a directory, and the newest metadata.version used for formatting.
-    newest_format: (Release, MetadataVersion),
+    /// The state that the public fields show.
+    state: expected::ExpectedState,
     /// The voters whose directory was reformatted, so that they do not count toward a majority.
     wiped_voters: BTreeSet<NodeId>,
 }
@@ -51,26 +53,35 @@ impl Path {
 
 impl ExpectedState {
     pub(super) fn formatted(path: &Path) -> Self {
-        let table = path.tool.features();
-        let version = path.metadata_version.unwrap_or(table.latest_production);
-        let kraft_version = i16::from(path.quorum == QuorumKind::Dynamic);
-        let levels = table
-            .default_levels(version)
-            .map(|(name, level)| (name.to_owned(), level));
-        let mut features: BTreeMap<String, i16> = levels.collect();
-        features.insert(KRAFT_VERSION.to_owned(), kraft_version);
-        features.retain(|_, level| *level > 0);
-        let nodes = path.nodes();
-        ExpectedState {
-            release: path.start.release,
-            facts: QuorumFacts {
-                metadata_version: Some(version.0),
-                features,
-                voters: nodes[..path.voters].to_vec(),
-            },
-            newest_format: (path.tool, version),
-            wiped_voters: BTreeSet::new(),
+        let mut setup = Setup::new(path.tool);
+        (setup.quorum, setup.voters) = (path.quorum, path.voters);
+        if let Some(version) = path.metadata_version {
+            setup.metadata_version = version.0;
         }
+        let mut state = expected::ExpectedState::initial(setup, Downgrades::OnlyMetadataVersion);
+        state.add_format(setup.metadata_version);
+        state.release = path.start.release;
+        let mut expected = ExpectedState {
+            release: state.release,
+            facts: QuorumFacts {
+                metadata_version: None,
+                features: BTreeMap::new(),
+                voters: Vec::new(),
+            },
+            state,
+            wiped_voters: BTreeSet::new(),
+        };
+        expected.update_facts();
+        expected
+    }
+
+    fn update_facts(&mut self) {
+        let (facts, levels) = (&mut self.facts, self.state.levels.iter());
+        let levels = levels.map(|(name, level)| ((*name).to_owned(), *level));
+        facts.features.extend(levels);
+        facts.metadata_version = facts.features.remove(METADATA_VERSION);
+        facts.features.retain(|_, level| *level > 0);
+        facts.voters = self.state.voters.iter().copied().collect();
     }
 
     pub(super) fn has_wiped_voters(&self) -> bool {
@@ -79,23 +90,16 @@ impl ExpectedState {
 
     /// Switches all nodes to a release. The state changes even if the result is an error, as it does in [`Self::apply`].
     pub(super) fn start(&mut self, release: Release) -> Result<(), UnsupportedOperation> {
-        self.release = release;
-        let rules = release.rules();
-        let (tool, formatted_version) = self.newest_format;
-        let uses_zero_checkpoint = tool.rules().storage.bootstrap_file != BootstrapFile::LegacyFile;
-        if uses_zero_checkpoint && release.base() < tool.base() {
+        (self.release, self.state.release) = (release, release);
+        if self.state.is_older_than_a_tool(release) {
             return Err(UnsupportedOperation::OlderThanTool);
         }
-        if formatted_version > rules.features.latest_production
-            || self.facts.unsupported_by(&rules).is_some()
-        {
-            return Err(UnsupportedOperation::UnknownLevel);
-        }
-        Ok(())
+        let result = self.state.check_can_run(release);
+        result.map_err(|_| UnsupportedOperation::UnknownLevel)
     }
 
     pub(super) fn apply(&mut self, step: &Step) -> Result<(), UnsupportedOperation> {
-        match step {
+        let result = match step {
             Step::Restart(changes, _) | Step::Roll(changes, _) => self.apply_changes(changes),
             Step::UpdateFeature {
                 feature,
@@ -103,16 +107,11 @@ impl ExpectedState {
                 change,
             } => self.update_feature(feature, *level, *change),
             Step::AddVoter(id) => {
-                let is_voter = self.facts.voters.contains(id);
-                if !is_voter {
-                    self.facts.voters.push(*id);
-                    self.facts.voters.sort_unstable();
-                }
-                self.check_voter_change(!is_voter)
+                let is_new = self.state.voters.insert(*id);
+                self.check_voter_change(is_new)
             }
             Step::RemoveVoter(id) => {
-                let is_possible = self.facts.voters.contains(id) && self.facts.voters.len() > 1;
-                self.facts.voters.retain(|voter| voter != id);
+                let is_possible = self.state.voters.remove(id) && !self.state.voters.is_empty();
                 self.wiped_voters.remove(id);
                 self.check_voter_change(is_possible)
             }
@@ -124,7 +123,9 @@ impl ExpectedState {
             | Step::RollBrokers(_)
             | Step::CreateTopic(..) => Ok(()),
             Step::Reformat(id) => self.reformat(*id),
-        }
+        };
+        self.update_facts();
+        result
     }
 
     fn apply_changes(&mut self, changes: &NodeChanges) -> Result<(), UnsupportedOperation> {
@@ -134,7 +135,7 @@ impl ExpectedState {
     }
 
     fn check_voter_change(&self, is_possible: bool) -> Result<(), UnsupportedOperation> {
-        if self.facts.level(KRAFT_VERSION) == 0 {
+        if self.state.level(KRAFT_VERSION) == 0 {
             Err(UnsupportedOperation::StaticVoters)
         } else if !is_possible || self.is_majority_lost() {
             Err(UnsupportedOperation::ImpossibleVoters)
@@ -144,22 +145,21 @@ impl ExpectedState {
     }
 
     fn is_majority_lost(&self) -> bool {
-        let voters = self.facts.voters.len();
+        let voters = self.state.voters.len();
         voters - self.wiped_voters.len() <= voters / 2
     }
 
     fn reformat(&mut self, id: NodeId) -> Result<(), UnsupportedOperation> {
-        let newest = self.release.rules().features.latest_production;
-        let (tool, version) = self.newest_format;
-        self.newest_format = (tool.max(self.release), version.max(newest));
-        if !self.facts.voters.contains(&id) {
+        self.state
+            .add_format(self.release.features().latest_production.0);
+        if !self.state.voters.contains(&id) {
             return Ok(());
         }
         self.wiped_voters.insert(id);
         if self.is_majority_lost() {
             return Err(UnsupportedOperation::MajorityLost);
         }
-        if self.facts.level(KRAFT_VERSION) == 0 {
+        if self.state.level(KRAFT_VERSION) == 0 {
             // A static voter has no directory id, so it is the same voter once it has caught up.
             self.wiped_voters.remove(&id);
         }
@@ -168,42 +168,30 @@ impl ExpectedState {
 
     fn update_feature(
         &mut self,
-        feature: &str,
+        name: &str,
         level: i16,
         change: UpgradeType,
     ) -> Result<(), UnsupportedOperation> {
-        let old_level = if feature == METADATA_VERSION {
-            self.facts.metadata_version.replace(level).unwrap_or(0)
-        } else {
-            let previous = self.facts.features.insert(feature.to_owned(), level);
-            self.facts.features.retain(|_, level| *level > 0);
-            previous.unwrap_or(0)
-        };
-        let rules = self.release.rules();
-        if !supported_range(feature, &rules).is_some_and(|range| range.contains(level)) {
+        let finalized = self.state.levels.get_key_value(name).map(|(name, _)| *name);
+        let of_release = || Some(self.release.features().feature(name)?.name);
+        let Some(feature) = finalized.or_else(of_release) else {
+            self.facts.features.insert(name.to_owned(), level);
             return Err(UnsupportedOperation::UnsupportedLevel);
-        }
-        if feature == KRAFT_VERSION
-            && rules.raft.kraft_version_upgrade == KRaftVersionUpgrade::Absent
-        {
-            return Err(UnsupportedOperation::KRaftVersionTooEarly);
-        }
-        if change != UpgradeType::Upgrade || level < old_level {
-            return self.check_downgrade(feature, level, old_level);
-        }
-        Ok(())
-    }
-
-    /// metadata.version can be downgraded only if no level in between changes the metadata records.
-    fn check_downgrade(&self, name: &str, to: i16, from: i16) -> Result<(), UnsupportedOperation> {
-        let table = self.release.rules().features;
-        let mut between = table.metadata_versions.iter().filter(|info| {
-            info.version > MetadataVersion(to) && info.version <= MetadataVersion(from)
-        });
-        let changes_records = between.any(|info| info.changes_metadata == MetadataChange::Changed);
-        if name != METADATA_VERSION || changes_records {
-            return Err(UnsupportedOperation::Downgrade);
-        }
-        Ok(())
+        };
+        // The generator lowers metadata.version with any kind of request.
+        let is_upgrade = match feature {
+            METADATA_VERSION => level >= self.state.level(feature),
+            _ => change == UpgradeType::Upgrade,
+        };
+        let result = self.state.set_level(feature, level, is_upgrade);
+        result.map_err(|reason| match reason {
+            Unsupported::WrongDirection | Unsupported::LossyDowngrade => {
+                UnsupportedOperation::Downgrade
+            }
+            Unsupported::ReleaseTooOld(_) if feature == KRAFT_VERSION => {
+                UnsupportedOperation::KRaftVersionTooEarly
+            }
+            _ => UnsupportedOperation::UnsupportedLevel,
+        })
     }
 }

@@ -1,5 +1,6 @@
 use engine::playback::{self, Options};
 use records::NodeId;
+use releases::Release;
 use scenario::parse;
 
 use super::{OutcomeKind, Path, PathStep, Scope, Table, UnsupportedOperation, run};
@@ -112,4 +113,23 @@ fn a_start_needs_a_known_node_and_adds_its_release() {
     assert!(matches!(path(9), Err(super::PathError::UnknownNode { .. })));
     assert!(path(workload::FIRST_BROKER).is_ok());
     assert!(path(1).is_ok_and(|path| path.releases().contains(&V4_4_0)));
+}
+
+#[test]
+fn only_the_profile_counts_a_lower_group_version_as_unsupported() {
+    use crate::expected::{Downgrades, ExpectedState};
+    let lower = |downgrades| {
+        let mut state = ExpectedState::initial(crate::Setup::new(Release::V4_4_0), downgrades);
+        state.set_level("group.version", 0, false)
+    };
+    assert_eq!(lower(Downgrades::Lossless), Ok(()));
+    let step = Step::UpdateFeature {
+        feature: "group.version".to_owned(),
+        level: 0,
+        change: scenario::action::UpgradeType::Downgrade,
+    };
+    let path = Path::builder(Release::V4_4_0).step(step).build().unwrap();
+    let (state, unsupported) = path.expected_state();
+    assert_eq!(unsupported, Some(UnsupportedOperation::Downgrade));
+    assert_eq!(state.facts.level("group.version"), 0);
 }
