@@ -83,7 +83,7 @@ impl OverrideArgs {
             .collect()
     }
 
-    fn reject_overrides_on_jars(&self, release: Release) -> Result<(), Diagnosis> {
+    pub(crate) fn reject_overrides_on_jars(&self, release: Release) -> Result<(), Diagnosis> {
         if release.runs_on_jars() && !self.overrides()?.is_empty() {
             return Err(crate::builds::overrides_on_jars_error());
         }

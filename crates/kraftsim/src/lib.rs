@@ -1,9 +1,10 @@
 //! A deterministic simulator of Kafka's controller quorum (KRaft), available as a library and as the `kraftsim` binary.
 //!
-//! The library has five parts:
+//! The library has six parts:
 //!
 //! * [`Cluster`]: controllers that are formatted, started, killed, rolled to other releases and sent requests, while simulated time passes.
 //! * [`property`]: upgrade paths, which are generated, checked and shrunk in property tests.
+//! * `rehearsal` (feature `cli`): the verdict of `kraftsim rehearse` on the files of real nodes.
 //! * [`Invariants`]: the properties that are checked after every event. Add a custom [`Invariant`] with [`Cluster::must_hold`]
 //!   or [`property::Checker::with_invariant`]. The record types are in [`metadata`].
 //! * [`Scenario`]: a text file with commands and their expected output; [`play`] runs one, and
@@ -36,6 +37,8 @@ mod compat;
 mod jars;
 pub mod metadata;
 pub mod property;
+#[cfg(feature = "cli")]
+pub mod rehearsal;
 mod scenario;
 pub mod upgrade;
 

@@ -1,7 +1,8 @@
 //! Reads real nodes: their configurations, and their directories on this machine or in archives.
 //!
 //! Reading order: `given` (the input nodes, from configurations, directories, archives and Compose files), `config_file`,
-//! [`load()`] (copies a node's directories onto a simulated disk), `collect`. All but [`load()`] need the feature `files`.
+//! [`load()`] (copies a node's directories onto a simulated disk), `collect`, `rehearsal` (from files to a verdict).
+//! All but [`load()`] need the feature `files`.
 
 #[cfg(feature = "files")]
 mod compat;
@@ -10,6 +11,8 @@ pub mod config_file;
 #[cfg(feature = "files")]
 pub mod given;
 mod load;
+#[cfg(feature = "files")]
+pub mod rehearsal;
 #[cfg(feature = "files")]
 mod segment_end;
 #[cfg(feature = "files")]

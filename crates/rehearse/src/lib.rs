@@ -2,7 +2,8 @@
 //!
 //! Reading order: [`Plan`] and its [`Step`]s (what to rehearse), [`rehearse`] (runs a plan with
 //! one seed), [`Rehearsal`] (the result), [`Inventory`] (the given data), [`Loss`], [`Audit`] and [`Messages`] (lost data),
-//! [`QuorumFacts`] (voters and finalized features).
+//! [`QuorumFacts`] (voters and finalized features). [`planning`] makes plans from the steps that users type, and [`Runs`] takes
+//! them to their verdicts.
 
 mod broker_outcome;
 mod broker_roll;
@@ -23,12 +24,14 @@ mod messages;
 mod outcome;
 mod plan;
 mod plan_runner;
+pub mod planning;
 mod preamble;
 mod quiet;
 pub mod recovery;
 mod rollback;
 mod run;
 mod run_results;
+mod runs;
 mod serial;
 mod step_audit;
 mod text;
@@ -57,6 +60,7 @@ pub use plan::{
 pub use raft_log::SegmentOffsets;
 pub use run::{first_leader, rehearse, rehearse_against, rehearse_in};
 pub use run_results::{RunGroup, RunKey, RunResults};
+pub use runs::{DEFAULT_SEEDS, MAX_SEEDS, RunSettings, Runs, Workers};
 pub use step_audit::StepAudit;
 pub use text::{describe_releases, join_ids};
 pub use tools::ToolOutput;

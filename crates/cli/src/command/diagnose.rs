@@ -7,14 +7,14 @@ use std::path::PathBuf;
 
 use clap::Args;
 use files::json;
+use rehearse::Runs;
 use rehearse::recovery::Diagnosis;
 use rehearse::verdict::ProblemKind;
 use terminal::{CommandError, Console, Exit};
 
 use self::deployment::NodeFiles;
-use super::rehearse::cluster::LoadedCluster;
 use super::rehearse::runner::Runner;
-use super::rehearse::{CopiesArgs, exit_status, report_interruption};
+use super::rehearse::{CopiesArgs, cluster, exit_status, report_interruption};
 use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputFormat};
 
@@ -51,10 +51,18 @@ pub struct DiagnoseArgs {
 
 /// Runs the command.
 pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let cluster = LoadedCluster::read_for_diagnose(&args.copies, console)?;
+    let mut releases = args.copies.on.iter();
+    if releases.any(|entry| entry.release.runs_on_jars()) {
+        let error = terminal::Diagnosis::new(
+            "diagnose needs the model, whose exits tell it the cause and the recovery procedure",
+        );
+        let advice = "name a modelled release; `kraftsim rehearse` takes jars";
+        return Err(error.advice(advice).into());
+    }
+    let cluster = cluster::read(&args.copies, &[], console)?;
     let (inputs, _log_guard) = (&cluster.inputs, args.log.begin());
-    let runner = Runner::new(inputs.inventory(), args.copies.jobs)?;
-    let Some(runs) = runner.run_seeds(inputs.plans(), &args.copies, None) else {
+    let runner = Runner::new(args.copies.jobs)?;
+    let Some(runs) = Runs::of(inputs, &args.copies.run_settings(), &runner) else {
         runner.finish();
         return report_interruption(console);
     };

@@ -1,7 +1,6 @@
 //! `kraftsim rehearse`: simulates a start and upgrade steps on copies of real node directories, and reports the result.
 
 mod args;
-mod assignment;
 pub(super) mod cluster;
 pub(super) mod descriptions;
 mod document;
@@ -11,34 +10,29 @@ mod junit;
 mod logs;
 mod markdown;
 pub(crate) mod path_file;
-mod plan;
 pub(super) mod runner;
-mod scenario_steps;
-mod step_arg;
 mod steps;
 pub(super) mod summary;
 pub(super) mod text;
 pub(super) mod tool_outputs;
 mod verbose;
 
-use config::ProcessRole;
 use files::json;
 use files::json::Secrets;
 use files::new_folder::{check_different, check_new_file, check_new_folder};
 use node_input::given::{InputNode, no_such_node};
+use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
-use rehearse::Step;
-use rehearse::diagnose::NodeFacts;
-use rehearse::verdict::{ProblemKind, Verdict};
+use rehearse::planning::StepArg;
+use rehearse::verdict::Verdict;
+use rehearse::{RunSettings, Runs};
 use scenario::moment;
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use self::args::ReportFormat;
 pub use self::args::{CopiesArgs, RehearseArgs};
-use self::cluster::LoadedCluster;
-use self::runner::{Runner, Runs};
-use self::step_arg::StepArg;
+use self::runner::{Runner, unused_rules};
 use self::summary::{COUNTS_NOTE, Summary};
 use super::outcomes;
 use crate::builds::Builds;
@@ -49,43 +43,34 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let mut args = args.clone();
     let builds = jars::builds(&mut args);
     let args = &args;
-    let cluster = LoadedCluster::read(&args.copies, &args.path.steps, console)?;
+    let cluster = cluster::read(&args.copies, &args.path.steps, console)?;
     check_options(args, &cluster)?;
     let plans = cluster.inputs.plans();
     jars::check_roles(&builds, &plans[0])?;
     let _log_guard = args.log.begin();
-    let runner = Runner::new(cluster.inputs.inventory(), args.copies.jobs)?;
-    let runs = if args.crash_each {
-        runner.run_crashes(&plans[0])
-    } else {
-        runner.run_seeds(plans, &args.copies, args.leader.map(NodeId))
+    let runner = Runner::new(args.copies.jobs)?;
+    let settings = RunSettings {
+        leader: args.leader.map(NodeId),
+        crash_each: args.crash_each,
+        requirements: args.require.iter().copied().map(Into::into).collect(),
+        ..args.copies.run_settings()
     };
-    let is_interrupted = runner.finish();
+    let runs = Runs::of(&cluster.inputs, &settings, &runner);
+    runner.finish();
     let Some(runs) = runs else {
         return report_interruption(console);
     };
     builds.check()?;
     builds.print_notes(console)?;
-    let releases = cluster::release_rules(&args.copies, &args.path.steps)?
-        .into_iter()
-        .map(|rules| rules.release);
-    let unused_rules = runs.unused_rules(
-        &cluster.inputs,
-        outcomes::changed_rules(releases, plans[0].bug_overrides()),
-    );
+    let initial = args.copies.on.iter().map(|entry| entry.release);
+    let releases = initial.chain(StepArg::releases(&args.path.steps));
+    let releases =
+        releases.map(|release| Ok(args.copies.override_args().rules_of(release)?.release));
+    let releases = releases.collect::<Result<Vec<_>, Diagnosis>>()?;
+    let changes = outcomes::changed_rules(releases, plans[0].bug_overrides());
+    let unused_rules = unused_rules(&cluster.inputs, &runs, changes);
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
-    let verdicts = plans.iter().zip(&runs.per_plan).map(|(plan, results)| {
-        let mut verdict = Verdict::of(&cluster.inputs, plan, results);
-        verdict.notes.extend(runs.reduced_seeds_note());
-        verdict.add(is_interrupted.then_some(ProblemKind::Interrupted.into()));
-        args.require
-            .iter()
-            .for_each(|requirement| verdict.require((*requirement).into()));
-        verdict
-    });
-    let mut verdicts: Vec<Verdict> = verdicts.collect();
-    // If several roll orders were tried, the worst verdict decides.
-    verdicts.sort_by_key(|verdict| std::cmp::Reverse(verdict.status()));
+    let verdicts = runs.verdicts(&cluster.inputs);
     // A failed step skips the later ones, which might need the jars. So unused jars are an error only if the rehearsal succeeded.
     if exit_status(&verdicts[0]) == Exit::SUCCESS {
         builds.check_jars_ran()?;
@@ -114,25 +99,6 @@ fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Dia
     if let Some(unknown) = args.leader.map(NodeId).filter(|id| !nodes.contains(id)) {
         return Err(no_such_node(&nodes, unknown));
     }
-    check_step_nodes_exist(cluster, &nodes)?;
-    let is_controller = |id: &NodeId| {
-        cluster
-            .sources
-            .iter()
-            .any(|source| source.node() == *id && source.server().has_role(ProcessRole::Controller))
-    };
-    let has_brokers = nodes
-        .iter()
-        .chain(&cluster.inputs.inventory().brokers())
-        .any(|id| !is_controller(id));
-    let mut steps = args.path.steps.iter();
-    if !has_brokers && steps.any(|step| matches!(step, StepArg::RollBrokers(_))) {
-        return Err(Diagnosis::new(
-            "there is no broker to roll: none is given, and the metadata name no other one",
-        )
-        .at("--roll-brokers")
-        .advice("--roll upgrades combined nodes"));
-    }
     check_different(&[
         ("--write", &args.write),
         ("--keep", &args.keep),
@@ -150,26 +116,6 @@ fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Dia
         check_new_file(file, "--report")?;
     }
     Ok(())
-}
-
-/// Checks that each node that a step removes or stops is either configured, or known from the metadata of the other nodes.
-fn check_step_nodes_exist(cluster: &LoadedCluster, nodes: &[NodeId]) -> Result<(), Diagnosis> {
-    let plan = &cluster.inputs.plans()[0];
-    let is_voter = |id| {
-        plan.nodes
-            .iter()
-            .any(|node| NodeFacts::of_planned(node).voter_ids().contains(id))
-    };
-    let unknown = plan.steps.iter().find_map(|step| match step {
-        Step::RemoveVoter(id) if !nodes.contains(id) && !is_voter(id) => Some(*id),
-        Step::Stop(id)
-            if !nodes.contains(id) && !cluster.inputs.inventory().brokers().contains(id) =>
-        {
-            Some(*id)
-        }
-        _ => None,
-    });
-    unknown.map_or(Ok(()), |id| Err(no_such_node(nodes, id)))
 }
 
 fn write_outputs(

@@ -36,6 +36,7 @@ use std::str::FromStr;
 use clap::Args;
 use disk::tree::{Budget, SkippedEntry};
 use records::NodeId;
+use rehearse::planning::LaterNodes;
 use releases::Rules;
 use scenario::limits::MAX_NODES;
 use scenario::moment;
@@ -166,11 +167,24 @@ impl NodesArgs {
         releases: &[Rules],
         console: &mut Console,
     ) -> Result<Vec<InputNode>, CommandError> {
-        let (sources, mut known_ids) = self.sources(archives)?;
-        let mut nodes = Vec::new();
-        for warning in validation::typo_warnings(&sources) {
+        let mut warnings = Vec::new();
+        let nodes = self.read_nodes(archives, releases, &LaterNodes::default(), &mut warnings);
+        for warning in warnings {
             writeln!(console.err, "warning: {warning}")?;
         }
+        Ok(nodes?)
+    }
+
+    pub(crate) fn read_nodes(
+        &self,
+        archives: &[String],
+        releases: &[Rules],
+        later: &LaterNodes,
+        warnings: &mut Vec<String>,
+    ) -> Result<Vec<InputNode>, Diagnosis> {
+        let (sources, mut known_ids) = self.sources(archives)?;
+        let mut nodes = Vec::new();
+        warnings.extend(validation::typo_warnings(&sources));
         for mut source in sources {
             let config = validation::validate(&mut source, releases)?;
             let copy = self.data.iter().find(|data| data.node == config.node_id);
@@ -198,7 +212,7 @@ impl NodesArgs {
             let sources = nodes
                 .iter_mut()
                 .map(|(source, config, _)| (source, &*config));
-            storage::plan_new_cluster(&mut sources.collect::<Vec<_>>());
+            storage::plan_new_cluster(&mut sources.collect::<Vec<_>>(), later);
         }
         let may_format: Vec<bool> = nodes
             .iter()

@@ -30,14 +30,32 @@ pub(super) struct NodeSource {
     /// Whether JAAS passwords must be replaced by checksums, to be comparable with those of nodes from `collect` archives.
     pub(super) hashes_jaas_passwords: bool,
     pub(super) notes: Vec<String>,
+    /// Describes the first invisible character in `file`, which may explain an error.
+    pub(super) invisible: Option<String>,
     pub(super) not_checked: Vec<UncheckedInput>,
     /// Why a config provider would fail if the node ran on this machine.
     pub(super) local_provider_error: Option<Diagnosis>,
     pub(super) participation: Participation,
     /// The cluster id for `kafka-storage format`. It overrides the container image's cluster id variable.
     pub(super) cluster_id: Option<String>,
-    /// The argument of `--initial-controllers`, if the node is formatted as a part of a new cluster.
-    pub(super) initial_controllers: Option<String>,
+    /// Set if the node is a part of a new cluster, and no container formats it.
+    pub(super) new_node: Option<NewNode>,
+}
+
+/// How `--new-cluster` formats a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum NewNode {
+    /// With the initial voters, if it is a controller of a dynamic quorum.
+    Initial {
+        /// The argument of `--initial-controllers`.
+        voters: String,
+        /// Whether that lists all given controllers.
+        has_all: bool,
+    },
+    /// As no voter, because a step adds it.
+    Added,
+    /// Not at all, because a step does.
+    Unformatted,
 }
 
 /// Whether a node defined in a file takes part in the simulation.

@@ -6,6 +6,7 @@ use config::meta_properties::{self, MetaProperties};
 use config::{ProcessRole, ServerConfig};
 use determinism::Rng;
 use disk::{Disk as _, path};
+use rehearse::planning::LaterNodes;
 use storage_tool::{
     AlreadyFormatted, FormatRequest, QuorumFlag, SeededValues, ValueSource as _, plan,
 };
@@ -14,13 +15,13 @@ use world::SimDisk;
 use super::container::bitnami;
 use super::container::image::Image;
 use super::entry_point_exit::Cause;
-use super::node_source::NodeSource;
+use super::node_source::{NewNode, NodeSource};
 use super::not_checked::UncheckedInput;
 
 const FALLBACK_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
 
 /// Prepares `--new-cluster`: sets the cluster id and initial voters of each node that is not formatted by a container's entry point.
-pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
+pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)], later: &LaterNodes) {
     let container_cluster_id = |(source, _): &(&mut NodeSource, _)| {
         let default = || {
             source
@@ -56,8 +57,14 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
     let controllers = nodes
         .iter()
         .filter(|(_, config)| config.has_role(ProcessRole::Controller));
-    let voters = controllers.filter_map(voter).collect::<Vec<_>>().join(",");
-    for (source, _) in nodes
+    let (added, initial): (Vec<_>, Vec<_>) =
+        controllers.partition(|(_, config)| later.contains(config.node_id));
+    // A quorum needs a first voter, so the steps cannot add all of them.
+    let has_initial = !initial.is_empty();
+    let has_all = added.is_empty() || !has_initial;
+    let voters = if has_initial { initial } else { added };
+    let voters: Vec<String> = voters.into_iter().filter_map(voter).collect();
+    for (source, config) in nodes
         .iter_mut()
         .filter(|(source, _)| source.container_with_entry_point().is_none())
     {
@@ -66,7 +73,18 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
             .unwrap_or(&cluster_id)
             .to_owned();
         source.cluster_id.get_or_insert(id);
-        source.initial_controllers = Some(voters.clone());
+        source.new_node = Some(
+            if has_initial && later.formatted.contains(&config.node_id) {
+                NewNode::Unformatted
+            } else if has_initial && later.added.contains(&config.node_id) {
+                NewNode::Added
+            } else {
+                NewNode::Initial {
+                    voters: voters.join(","),
+                    has_all,
+                }
+            },
+        );
     }
 }
 
@@ -91,7 +109,9 @@ pub(super) fn format(
         ) {
             return Ok(());
         }
-    } else if image.is_none() && source.cluster_id.is_none() {
+    } else if image.is_none() && source.cluster_id.is_none()
+        || source.new_node == Some(NewNode::Unformatted)
+    {
         return Ok(());
     }
     // Read from a clone, so that the simulated disk's operation count does not change.
@@ -123,14 +143,16 @@ pub(super) fn format(
     plan.write(disk, &mut random)
         .map_err(|error| format_error(&error))?;
     disk.sync_all();
-    if source.initial_controllers.is_some() {
-        let voters_note = if flag_note.is_empty() {
-            ""
-        } else {
-            ", with all given controllers as the initial voters"
+    if let Some(new_node) = &source.new_node {
+        let note = match new_node {
+            _ if flag_note.is_empty() => "",
+            NewNode::Initial { has_all: true, .. } => {
+                ", with all given controllers as the initial voters"
+            }
+            _ => "; the initial voters are the given controllers that no step formats or adds",
         };
         source.notes.push(format!(
-            "--new-cluster formats in memory with {release}{voters_note}"
+            "--new-cluster formats in memory with {release}{note}"
         ));
         return Ok(());
     }
@@ -152,14 +174,20 @@ fn variable<'a>(source: &'a NodeSource, name: &str) -> Option<&'a str> {
 fn choose_quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
     let has_entry_point = source.container_with_entry_point().is_some();
     let from_variable = variable(source, "KAFKA_INITIAL_CONTROLLERS").filter(|_| has_entry_point);
-    match from_variable.or(source.initial_controllers.as_deref()) {
+    let of_new_cluster = match &source.new_node {
+        Some(NewNode::Initial { voters, .. }) => Some(voters.as_str()),
+        _ => None,
+    };
+    match from_variable.or(of_new_cluster) {
         Some(voters) => (
             QuorumFlag::InitialControllers(voters.to_owned()),
             ", with --initial-controllers",
         ),
         None if has_entry_point => (QuorumFlag::Standalone, ", with --standalone"),
         None => {
-            source.not_checked.push(UncheckedInput::QuorumFlag);
+            if source.new_node.is_none() {
+                source.not_checked.push(UncheckedInput::QuorumFlag);
+            }
             (
                 QuorumFlag::NoInitialControllers,
                 ", with --no-initial-controllers",

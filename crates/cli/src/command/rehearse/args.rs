@@ -6,14 +6,12 @@ use campaign::jobs::MAX_JOBS;
 use clap::{Args, ValueEnum};
 use node_input::given::NodesArgs;
 use rehearse::diagnose::Assumption;
-use rehearse::verdict;
+use rehearse::planning::Assignment;
+use rehearse::{DEFAULT_SEEDS, MAX_SEEDS, RunSettings, verdict};
 
-use super::assignment::Assignment;
 use super::steps::PathArgs;
 use crate::log_args::LogArgs;
 use crate::release_args::OverrideArgs;
-
-const MAX_SEEDS: u64 = 10_000;
 
 const AFTER_HELP: &str = "\
 A step ends when the nodes that run are registered and have converged, or after 12 s of simulated time; a broker gets one more session \
@@ -38,7 +36,8 @@ pub struct CopiesArgs {
         long,
         visible_alias = "kafka",
         value_name = "[ID=]RELEASE",
-        required = true
+        required = true,
+        value_parser = |text: &str| Assignment::parse(text, crate::builds::parse_release)
     )]
     pub on: Vec<Assignment>,
     /// The bug and rule overrides.
@@ -51,7 +50,7 @@ pub struct CopiesArgs {
     pub(in crate::command) defaulted: crate::defaulted_args::DefaultedArgs,
     /// Number of seeds, beginning with --seed; or a range: A..B without B, A..=B with it. Without it, fewer are
     /// tried if brokers with very many partitions restart
-    #[arg(long, value_name = "N|A..B", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
+    #[arg(long, value_name = "N|A..B", default_value_t = DEFAULT_SEEDS, value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
     pub seeds: u64,
     /// The directories were copied from running nodes at different moments: shorter logs catch up with the longest first
     #[arg(long)]
@@ -67,6 +66,14 @@ pub struct CopiesArgs {
 impl CopiesArgs {
     pub(super) fn override_args(&self) -> &OverrideArgs {
         &self.quirks
+    }
+
+    pub(in crate::command) fn run_settings(&self) -> RunSettings {
+        let is_default = self.defaulted.contains("seeds") && self.seeds == DEFAULT_SEEDS;
+        RunSettings {
+            seeds: (!is_default).then_some(self.seeds),
+            ..RunSettings::default()
+        }
     }
 }
 

@@ -6,7 +6,9 @@ use files::json;
 use files::json::Secrets;
 use node_input::given::node_files::{indexed_log, list, shown_batches};
 use node_input::given::subject::InputNode;
+use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
+use rehearse::Runs;
 use rehearse::diagnose::deduplicate;
 use rehearse::verdict::VerdictReport;
 use rehearse::{
@@ -16,9 +18,7 @@ use rehearse::{
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
-use super::cluster::LoadedCluster;
 use super::descriptions;
-use super::runner::Runs;
 use crate::builds::{Builds, JarsCaveats};
 use crate::output::{node_numbers, strings};
 

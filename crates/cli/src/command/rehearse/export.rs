@@ -11,13 +11,13 @@ use files::new_folder::{Access, NewFolder, WriteError};
 use files::scenarios::ScenarioText;
 use node_input::given::DataLocation;
 use records::NodeId;
+use rehearse::Runs;
 use rehearse::{Plan, PlannedNode, Rehearsal, RunGroup};
 use scenario::action::DiskAction;
 use scenario::{Command, Scenario, ScenarioLine, Spanned, Statement};
 use terminal::{Console, Diagnosis};
 
 use super::descriptions;
-use super::runner::Runs;
 use crate::command::run;
 use crate::command::run::html::{HtmlOptions, REPORT_FILE};
 use crate::command::run::keep;

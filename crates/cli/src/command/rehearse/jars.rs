@@ -2,11 +2,11 @@
 
 use config::ProcessRole;
 use rehearse::Plan;
+use rehearse::planning::StepArg;
 use releases::Release;
 use terminal::Diagnosis;
 
 use super::args::RehearseArgs;
-use super::step_arg::StepArg;
 use crate::builds::Builds;
 
 /// Collects the real Kafka builds (`jars:DIR`) in `args`, and rewrites `args` so that all uses of a build have the same release name.

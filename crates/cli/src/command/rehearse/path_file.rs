@@ -8,12 +8,12 @@ use clap::error::ErrorKind;
 use clap::{Arg, Args as _, Command};
 use files::limits::MAX_CONFIG_BYTES;
 use files::text_file;
+use rehearse::planning::scenario_steps::{self, SCENARIO_VERBS, SHARED_VERBS};
 use scenario::nearest;
 use scenario::rule_file::{is_rule_file, release_words};
 use terminal::Diagnosis;
 
 use super::args::{CopiesArgs, RehearseArgs};
-use super::scenario_steps::{self, SCENARIO_VERBS, SHARED_VERBS};
 use super::steps::{SCENARIO_STEP, STEP_LOCATION, is_step};
 
 /// Options whose values are file paths. In a path file, they are relative to its folder.

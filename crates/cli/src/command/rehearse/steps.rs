@@ -3,11 +3,11 @@
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use records::NodeId;
 use rehearse::StartEvent;
+use rehearse::planning::{Assignments, Group, RollOrderArg, StepArg, scenario_steps};
 use scenario::action::RELEASE_VERSION;
 use scenario::duration;
 
-use super::scenario_steps;
-use super::step_arg::{Group, RollOrderArg, StepArg};
+use crate::builds::parse_release;
 
 /// The hidden option through which the file of `--path` passes a line in scenario syntax.
 pub(super) const SCENARIO_STEP: &str = "scenario-step";
@@ -28,7 +28,7 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
         "then",
         "[ID=]RELEASE,…",
         "Stop all nodes cleanly, and start them on these releases; a node that is not named keeps its own",
-        |text| text.parse().map(StepArg::Then),
+        |text| Assignments::parse(text, parse_release).map(StepArg::Then),
     ),
     (
         "roll",
@@ -40,7 +40,7 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
         "roll-brokers",
         "RELEASE",
         "Restart the brokers one by one on this release: those that are given, and those that only the metadata name",
-        |text| crate::builds::parse_release(text).map(StepArg::RollBrokers),
+        |text| parse_release(text).map(StepArg::RollBrokers),
     ),
     (
         "then-config",
@@ -123,7 +123,7 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
     (
         "reformat",
         "ID",
-        "Stop a node, empty its directories, format them again, and start it",
+        "Stop a node, empty its directories, format them again, and start it, even after --stop",
         |text| parse_node(text).map(StepArg::Reformat),
     ),
     (
@@ -202,13 +202,13 @@ fn parse_roll(text: &str) -> Result<StepArg, String> {
     let ids: Result<Vec<NodeId>, _> = text.split(',').map(parse_node).collect();
     match ids {
         Ok(ids) => Ok(StepArg::RollOrder(RollOrderArg::Explicit(ids))),
-        Err(_) => text.parse().map(StepArg::Roll),
+        Err(_) => Assignments::parse(text, parse_release).map(StepArg::Roll),
     }
 }
 
 fn parse_start(text: &str) -> Result<StepArg, String> {
     let (id, release) = match text.split_once('=') {
-        Some((id, release)) => (id, Some(crate::builds::parse_release(release)?)),
+        Some((id, release)) => (id, Some(parse_release(release)?)),
         None => (text, None),
     };
     Ok(StepArg::Start(Group::Ids(vec![parse_node(id)?]), release))

@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use engine::describe::{self, escape_unprintable};
 use node_input::given::node_files::NodeFile;
 use node_input::given::subject::InputNode;
+use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
+use rehearse::Runs;
 use rehearse::diagnose::deduplicate;
 use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, run_noun};
 use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, RunGroup, RunResults};
 use terminal::console::Tone;
 
-use super::cluster::LoadedCluster;
 use super::descriptions;
-use super::runner::Runs;
 
 pub(in crate::command) const COUNTS_NOTE: &str =
     "counts are possibilities, not probabilities: real timing differs";

@@ -90,3 +90,53 @@ fn path_file_errors_show_line_numbers_and_version_names() {
     let output = case.expect(&format!("{command} --kill 9"), 2, &[]);
     assert!(!output.contains("plan:"));
 }
+
+#[test]
+fn a_changed_rule_does_not_hide_the_effect_of_a_step() {
+    let case = static_quorum();
+    let on = "--on 4.3.1 --rule raft.update_voter=AlsoToEveryLeader";
+    for steps in [
+        "--roll 4.4.0",
+        "--then 4.4.0",
+        "--stop 2 --start 2=4.4.0 --kill 1",
+    ] {
+        assert_effect(&case, &format!("{on} {steps}"), true);
+    }
+    assert_effect(&case, &format!("{on} --stop 2 --roll 2=4.4.0"), false);
+}
+
+#[test]
+fn a_controller_that_a_step_adds_is_no_initial_voter_of_a_new_cluster() {
+    let case = Case::with_controllers("bootstrap.servers=c1:9093,c2:9093");
+    case.write("add.path", "format 3\nstart 3\nadmin add-voter 3\n");
+    for steps in [
+        "--start 3 --add-voter 3",
+        "--start 2 --add-voter 2 --start 3 --add-voter 3",
+        "--add-voter 3",
+        "--path add.path",
+        "--remove-voter 3 --reformat 3 --add-voter 3",
+    ] {
+        assert_effect(&case, &format!("--on 4.4.0 {steps}"), true);
+    }
+    // The replaced voter was not removed, so Kafka refuses to add it.
+    let duplicate = format!("{REHEARSE} --on 4.4.0 --reformat 3 --add-voter 3 --require healthy");
+    case.expect(&duplicate, 1, &["DUPLICATE_VOTER"]);
+}
+
+#[test]
+fn a_release_version_is_a_name_and_no_level() {
+    let case = static_quorum();
+    case.write("a.path", "upgrade-feature release-version 33\n");
+    for (steps, status) in [
+        ("--release-version 4", 2),
+        ("--release-version 33", 2),
+        ("--downgrade-feature release-version=30", 2),
+        ("--path a.path", 2),
+        (
+            "--release-version 4.4 --upgrade-feature metadata.version=33",
+            0,
+        ),
+    ] {
+        case.expect(&format!("{REHEARSE} --on 4.4.0 {steps}"), status, &[]);
+    }
+}

@@ -1,56 +1,43 @@
-//! Converts the arguments of `rehearse` to plans: the initial nodes, and the upgrade steps to simulate on them.
-
-mod groups;
+//! Builds the steps of a plan from those that the user has typed.
 
 use std::collections::BTreeMap;
 
 use config::ProcessRole;
-use node::{AdvertisedRouting, NodeConfig};
-use node_input::given::{Image, InputNode, no_such_node};
+use node::NodeConfig;
 use records::NodeId;
-use rehearse::{NodeChanges, Plan, PlannedNode, RollOrder, StartEvent, StartOrder, Step};
-use releases::{Release, Rules};
+use releases::Release;
 use scenario::action::{RELEASE_VERSION, UpgradeType};
 use scenario::{Spanned, feature_level, known_feature};
-use terminal::Diagnosis;
 
-use super::args::CopiesArgs;
-use super::assignment::assign;
+use super::assignment::{Assignment, assign};
+use super::error::{PlanError, PlanErrorKind};
 use super::step_arg::{RollOrderArg, StepArg};
+use crate::{NodeChanges, Plan, RollOrder, StartEvent, StartOrder, Step};
 
-const MAX_PERMUTED_NODES: usize = 5;
+/// The most controllers that are rolled in every order.
+pub const MAX_PERMUTED_NODES: usize = 5;
 
-/// Builds a single plan, or one plan per node order for `--roll RELEASE every-order`.
-pub(super) fn plans(
-    args: &CopiesArgs,
+/// The content of the file of each [`StepArg::Config`], by its node and its name.
+pub type NextConfigs = BTreeMap<(NodeId, String), NodeConfig>;
+
+/// Adds the steps to a plan that only starts its nodes. Returns one plan, or one for each order of a roll in every order.
+pub fn plans(
+    mut plan: Plan,
     step_args: &[StepArg],
-    sources: &mut [InputNode],
-    rules: &[Rules],
-) -> Result<Vec<Plan>, Diagnosis> {
-    let nodes = distinct_ids(sources)?;
-    let controllers: Vec<NodeId> = sources
-        .iter()
-        .filter(|source| source.server().has_role(ProcessRole::Controller))
-        .map(InputNode::node)
+    next_configs: &NextConfigs,
+) -> Result<Vec<Plan>, PlanError> {
+    let nodes: Vec<NodeId> = plan.node_ids().collect();
+    let controllers: Vec<NodeId> = plan
+        .servers()
+        .filter(|server| server.has_role(ProcessRole::Controller))
+        .map(|server| server.node_id)
         .collect();
-    if controllers.is_empty() {
-        return Err(Diagnosis::new("no node is a controller")
-            .at(sources[0].config_path.as_str())
-            .expected("process.roles with controller")
-            .advice("add the configurations of the controllers with -c"));
-    }
-    let mut plan = Plan::new(planned_nodes(args, sources, &nodes)?);
-    plan.seed = args.seed;
-    plan.clock_ms = args.nodes.clock_ms();
-    *plan.bug_overrides_mut() = args.override_args().overrides()?;
     let mut builder = StepBuilder {
         initial_plan: &plan,
         releases_before_roll: None,
         nodes: &nodes,
         controllers: &controllers,
-        sources,
-        docker_image: args.nodes.image,
-        rules,
+        next_configs,
         node_releases: plan
             .nodes
             .iter()
@@ -69,13 +56,7 @@ pub(super) fn plans(
         return Ok(vec![plan]);
     };
     if controllers.len() > MAX_PERMUTED_NODES {
-        let message = format!(
-            "every order of {} nodes, and at most {MAX_PERMUTED_NODES} are permuted",
-            controllers.len()
-        );
-        return Err(
-            Diagnosis::new(message).advice("name some orders, one run each: --roll RELEASE 2,3,1")
-        );
+        return Err(PlanErrorKind::TooManyOrders(controllers.len()).into());
     }
     let plan_with_order = |order: Vec<NodeId>| {
         let mut plan = plan.clone();
@@ -90,79 +71,38 @@ pub(super) fn plans(
         .collect())
 }
 
-fn distinct_ids(sources: &[InputNode]) -> Result<Vec<NodeId>, Diagnosis> {
-    let nodes: Vec<NodeId> = sources.iter().map(InputNode::node).collect();
-    for (at, node) in nodes.iter().enumerate() {
-        if let Some(first) = nodes[..at].iter().position(|other| other == node) {
-            return Err(
-                Diagnosis::new(format!("two configurations are of node {node}"))
-                    .at(format!(
-                        "{} and {}",
-                        sources[first].config_path, sources[at].config_path
-                    ))
-                    .expected("one server.properties for each node, with the node.id of its meta.properties"),
-            );
-        }
-    }
-    Ok(nodes)
-}
-
-fn planned_nodes(
-    args: &CopiesArgs,
-    sources: &[InputNode],
-    nodes: &[NodeId],
-) -> Result<Vec<PlannedNode>, Diagnosis> {
-    let releases = assign(nodes, &BTreeMap::new(), &args.on)?;
-    if let Some(node) = nodes.iter().find(|node| !releases.contains_key(node)) {
-        return Err(
-            Diagnosis::new(format!("no release is given for node {node}")).expected(format!(
-                "--on RELEASE for all nodes, or --on {node}=RELEASE"
-            )),
-        );
-    }
-    let planned = sources.iter().map(|source| PlannedNode {
-        config: source.loaded.config.clone(),
-        disk: source.loaded.disk.clone(),
-        release: releases[&source.node()],
-    });
-    Ok(planned.collect())
-}
-
-struct StepBuilder<'a> {
-    initial_plan: &'a Plan,
-    nodes: &'a [NodeId],
-    controllers: &'a [NodeId],
-    sources: &'a mut [InputNode],
-    docker_image: Option<Image>,
-    rules: &'a [Rules],
+pub(super) struct StepBuilder<'a> {
+    pub(super) initial_plan: &'a Plan,
+    pub(super) nodes: &'a [NodeId],
+    pub(super) controllers: &'a [NodeId],
+    next_configs: &'a NextConfigs,
     /// The release of each node after the steps so far.
-    node_releases: BTreeMap<NodeId, Release>,
+    pub(super) node_releases: BTreeMap<NodeId, Release>,
     /// The releases before the last step, if that was a `--roll`. Nodes that the roll's order omits stay on these releases.
     releases_before_roll: Option<BTreeMap<NodeId, Release>>,
     /// Configurations that take effect at the next start.
-    pending_configs: BTreeMap<NodeId, NodeConfig>,
-    steps: Vec<Step>,
+    pub(super) pending_configs: BTreeMap<NodeId, NodeConfig>,
+    pub(super) steps: Vec<Step>,
     initial_start_order: StartOrder,
     permuted_roll_index: Option<usize>,
 }
 
 impl StepBuilder<'_> {
-    fn push_all(&mut self, step_args: &[StepArg]) -> Result<(), Diagnosis> {
-        let mut location = "";
+    fn push_all(&mut self, step_args: &[StepArg]) -> Result<(), PlanError> {
+        let mut location = None;
         for step in step_args {
             match step {
-                StepArg::Location(next) => location = next,
-                // A configuration error already has a location: the configuration file.
-                _ if location.is_empty() || matches!(step, StepArg::Config(..)) => {
-                    self.push(step)?;
-                }
-                _ => self.push(step).map_err(|error| error.at(location))?,
+                StepArg::Location(next) => location = Some(next).filter(|next| !next.is_empty()),
+                _ => self.push(step).map_err(|kind| PlanError {
+                    kind,
+                    location: location.cloned(),
+                })?,
             }
         }
         Ok(())
     }
 
-    fn push(&mut self, step: &StepArg) -> Result<(), Diagnosis> {
+    pub(super) fn push(&mut self, step: &StepArg) -> Result<(), PlanErrorKind> {
         match step {
             StepArg::Roll(_) => self.releases_before_roll = Some(self.node_releases.clone()),
             StepArg::RollOrder(_) | StepArg::Config(..) => {}
@@ -189,7 +129,7 @@ impl StepBuilder<'_> {
         self.translate(step)
     }
 
-    fn translate(&mut self, step: &StepArg) -> Result<(), Diagnosis> {
+    fn translate(&mut self, step: &StepArg) -> Result<(), PlanErrorKind> {
         let next = match step {
             StepArg::Then(releases) => Step::Restart(
                 self.take_node_changes(&releases.0, self.nodes)?,
@@ -202,19 +142,9 @@ impl StepBuilder<'_> {
             StepArg::RollBrokers(release) => Step::RollBrokers(*release),
             StepArg::RollOrder(order) => return self.set_roll_order(order),
             StepArg::Config(id, file) => {
-                let source = self.sources.iter_mut().find(|source| source.node() == *id);
-                let source = source.ok_or_else(|| no_such_node(self.nodes, *id))?;
-                let config = source.next_configuration(file, self.docker_image, self.rules)?;
-                if config.node_id != *id {
-                    return Err(Diagnosis::new(format!(
-                        "this is not a configuration of node {id}"
-                    ))
-                    .at(file.as_str())
-                    .expected(format!("node.id={id}"))
-                    .found(format!("node.id={}", config.node_id)));
-                }
-                let config = NodeConfig::new(config).with_advertised(AdvertisedRouting::AlsoMapped);
-                self.pending_configs.insert(*id, config);
+                let config = self.next_configs.get(&(*id, file.clone()));
+                let config = config.ok_or(PlanErrorKind::NoSuchNode(*id))?;
+                self.pending_configs.insert(*id, config.clone());
                 return Ok(());
             }
             StepArg::Upgrade(feature, level) => feature_step(feature, level, UpgradeType::Upgrade)?,
@@ -244,9 +174,9 @@ impl StepBuilder<'_> {
     /// Brokers to which no entry of `releases` applies get no release, because their current one is known only at run time.
     fn take_node_changes(
         &mut self,
-        releases: &[super::assignment::Assignment],
+        releases: &[Assignment],
         default_nodes: &[NodeId],
-    ) -> Result<NodeChanges, Diagnosis> {
+    ) -> Result<NodeChanges, PlanErrorKind> {
         let is_listed = |id: &NodeId| {
             releases.iter().any(|entry| {
                 entry
@@ -294,21 +224,20 @@ impl StepBuilder<'_> {
         }
     }
 
-    fn check_node_exists(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
+    pub(super) fn check_node_exists(&self, id: NodeId) -> Result<NodeId, PlanErrorKind> {
         if self.nodes.contains(&id) {
             Ok(id)
         } else {
-            Err(no_such_node(self.nodes, id))
+            Err(PlanErrorKind::NoSuchNode(id))
         }
     }
 
-    fn set_roll_order(&mut self, order: &RollOrderArg) -> Result<(), Diagnosis> {
+    fn set_roll_order(&mut self, order: &RollOrderArg) -> Result<(), PlanErrorKind> {
         let at = self.steps.len().checked_sub(1);
         let (Some(Step::Roll(changes, roll_order)), Some(before)) =
             (self.steps.last_mut(), &self.releases_before_roll)
         else {
-            return Err(Diagnosis::new("this order of nodes must follow a release")
-                .expected("--roll RELEASE ORDER"));
+            return Err(PlanErrorKind::OrderWithoutRoll);
         };
         let changed_nodes: Vec<NodeId> = changes
             .releases
@@ -318,8 +247,7 @@ impl StepBuilder<'_> {
             .collect();
         match order {
             RollOrderArg::Every if self.permuted_roll_index.is_some() => {
-                return Err(Diagnosis::new("two rolls are to be tried in every order")
-                    .advice("try them one after the other"));
+                return Err(PlanErrorKind::TwoRollsInEveryOrder);
             }
             RollOrderArg::Every => self.permuted_roll_index = at,
             RollOrderArg::Explicit(ids) => {
@@ -332,12 +260,7 @@ impl StepBuilder<'_> {
                     if !self.controllers.contains(&self.check_node_exists(*id)?)
                         && !changed_nodes.contains(id)
                     {
-                        return Err(Diagnosis::new(format!(
-                            "node {id} is only a broker, and this roll gives it no release"
-                        ))
-                        .advice(format!(
-                            "use --roll-brokers, or name it: --roll {id}=RELEASE {id}"
-                        )));
+                        return Err(PlanErrorKind::BrokerWithoutRelease(*id));
                     }
                 }
             }
@@ -345,18 +268,17 @@ impl StepBuilder<'_> {
         Ok(())
     }
 
-    fn mark_downgrade_unsafe(&mut self) -> Result<(), Diagnosis> {
+    fn mark_downgrade_unsafe(&mut self) -> Result<(), PlanErrorKind> {
         match self.steps.last_mut() {
             Some(Step::UpdateFeature { change, .. }) if *change == UpgradeType::Downgrade => {
                 *change = UpgradeType::UnsafeDowngrade;
                 Ok(())
             }
-            _ => Err(Diagnosis::new("--unsafe must follow a downgrade")
-                .expected("--downgrade-feature FEATURE=LEVEL --unsafe")),
+            _ => Err(PlanErrorKind::UnsafeWithoutDowngrade),
         }
     }
 
-    fn set_start_order(&mut self, entries: &[StartEvent]) -> Result<(), Diagnosis> {
+    fn set_start_order(&mut self, entries: &[StartEvent]) -> Result<(), PlanErrorKind> {
         for entry in entries {
             if let StartEvent::Start(id) = entry {
                 self.check_node_exists(*id)?;
@@ -366,11 +288,7 @@ impl StepBuilder<'_> {
             None => &mut self.initial_start_order,
             Some(Step::Restart(_, order)) => order,
             Some(_) => {
-                return Err(
-                    Diagnosis::new("--start-order must follow a start of all nodes").expected(
-                        "--on RELEASE --start-order …, or --then RELEASE --start-order …",
-                    ),
-                );
+                return Err(PlanErrorKind::StartOrderWithoutStart);
             }
         };
         *order = StartOrder::Given(entries.to_vec());
@@ -378,20 +296,18 @@ impl StepBuilder<'_> {
     }
 }
 
-fn feature_step(feature: &str, level: &str, change: UpgradeType) -> Result<Step, Diagnosis> {
+fn feature_step(feature: &str, level: &str, change: UpgradeType) -> Result<Step, PlanErrorKind> {
     let name_check = match feature {
-        RELEASE_VERSION => Ok(()),
+        // kafka-features takes only names here (`4.4:tools/src/main/java/org/apache/kafka/tools/FeatureCommand.java`).
+        RELEASE_VERSION => match level.parse() {
+            Ok(number) => return Err(PlanErrorKind::ReleaseVersionIsNumber(number)),
+            Err(_) => Ok(()),
+        },
         _ => known_feature(feature, &(0..0)),
     };
-    let parsed_level =
-        name_check.and_then(|()| feature_level(feature, &Spanned::unspanned(level.to_owned())));
-    let level = parsed_level.map_err(|problem| {
-        let error = Diagnosis::new(problem.message);
-        match problem.suggestion {
-            Some(advice) => error.advice(advice),
-            None => error,
-        }
-    })?;
+    let level = name_check
+        .and_then(|()| feature_level(feature, &Spanned::unspanned(level.to_owned())))
+        .map_err(PlanErrorKind::Feature)?;
     Ok(Step::UpdateFeature {
         feature: feature.to_owned(),
         level,

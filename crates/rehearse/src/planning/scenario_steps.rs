@@ -1,6 +1,6 @@
 //! Translates a command in scenario syntax to rehearsal steps.
 
-use protocol::controller::Execution;
+use quorum_controller::request::Execution;
 use records::NodeId;
 use scenario::action::{
     ClientAction, DiskAction, Format, FormatVoters, MetadataRequest, NodeSelector, Nodes,
@@ -12,10 +12,10 @@ use scenario::{Action, Command, Spanned, parse_command};
 use super::step_arg::{Group, StepArg};
 
 /// The scenario commands that are valid steps but have no `rehearse` option of the same name.
-pub(super) const SCENARIO_VERBS: [&str; 5] = ["restart", "upgrade", "crash", "format", "wipe"];
+pub const SCENARIO_VERBS: [&str; 6] = ["admin", "restart", "upgrade", "crash", "format", "wipe"];
 
 /// The scenario commands that are also options of `rehearse`.
-pub(super) const SHARED_VERBS: [&str; 10] = [
+pub const SHARED_VERBS: [&str; 10] = [
     "roll",
     "stop",
     "start",
@@ -31,7 +31,8 @@ pub(super) const SHARED_VERBS: [&str; 10] = [
 const ONLY_IN_SCENARIOS: &str =
     "only a scenario takes this form of the command; `rehearse --write` saves a run as one";
 
-pub(super) fn parse(line: &str) -> Result<Vec<StepArg>, String> {
+/// Translates one line. The error says why it is not a step of a rehearsal.
+pub fn parse(line: &str) -> Result<Vec<StepArg>, String> {
     let command = parse_command(line).map_err(|problem| match problem.suggestion {
         Some(advice) => format!("{}; {advice}", problem.message),
         None => problem.message,

@@ -1,12 +1,11 @@
 //! Parses `[ID=]RELEASE` arguments, and resolves them to a release for each node.
 
 use std::collections::BTreeMap;
-use std::str::FromStr;
 
-use node_input::given::no_such_node;
 use records::NodeId;
 use releases::Release;
-use terminal::Diagnosis;
+
+use super::error::PlanErrorKind;
 
 /// Assigns a release to one node or to all nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,10 +16,12 @@ pub struct Assignment {
     pub release: Release,
 }
 
-impl FromStr for Assignment {
-    type Err = String;
+/// Parses a release. Only the caller can read rule-set files and jars.
+type ReleaseParser = fn(&str) -> Result<Release, String>;
 
-    fn from_str(text: &str) -> Result<Self, String> {
+impl Assignment {
+    /// Parses `[ID=]RELEASE`.
+    pub fn parse(text: &str, parse_release: ReleaseParser) -> Result<Self, String> {
         let (node, release) = match text
             .split_once('=')
             .filter(|(id, _)| !id.contains(['+', '/', ':']))
@@ -31,7 +32,7 @@ impl FromStr for Assignment {
                 (Some(NodeId(id)), release)
             }
         };
-        let release = crate::builds::parse_release(release)?;
+        let release = parse_release(release)?;
         Ok(Assignment { node, release })
     }
 }
@@ -40,14 +41,25 @@ impl FromStr for Assignment {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assignments(pub Vec<Assignment>);
 
-impl FromStr for Assignments {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
+impl Assignments {
+    /// Parses `[ID=]RELEASE,…`.
+    pub fn parse(text: &str, parse_release: ReleaseParser) -> Result<Self, String> {
         text.split(',')
-            .map(str::parse)
+            .map(|entry| Assignment::parse(entry, parse_release))
             .collect::<Result<_, _>>()
             .map(Assignments)
+    }
+}
+
+/// The release on which each node first starts.
+pub fn initial_releases(
+    nodes: &[NodeId],
+    assignments: &[Assignment],
+) -> Result<BTreeMap<NodeId, Release>, PlanErrorKind> {
+    let releases = assign(nodes, &BTreeMap::new(), assignments)?;
+    match nodes.iter().find(|node| !releases.contains_key(node)) {
+        Some(node) => Err(PlanErrorKind::NoRelease(*node)),
+        None => Ok(releases),
     }
 }
 
@@ -56,7 +68,7 @@ pub(super) fn assign(
     nodes: &[NodeId],
     current: &BTreeMap<NodeId, Release>,
     assignments: &[Assignment],
-) -> Result<BTreeMap<NodeId, Release>, Diagnosis> {
+) -> Result<BTreeMap<NodeId, Release>, PlanErrorKind> {
     check_no_conflict(assignments)?;
     let mut assigned = current.clone();
     let default = assignments.iter().find(|entry| entry.node.is_none());
@@ -68,40 +80,30 @@ pub(super) fn assign(
             continue;
         };
         if !nodes.contains(&node) {
-            return Err(no_such_node(nodes, node));
+            return Err(PlanErrorKind::NoSuchNode(node));
         }
         assigned.insert(node, assignment.release);
     }
     if let Some(Assignment { release, .. }) = default
         && !assigned.values().any(|other| other == release)
     {
-        let message =
-            format!("{release} is given for all nodes, but every node has its own release");
-        return Err(Diagnosis::new(message)
-            .expected("a node without a release of its own")
-            .advice("remove one of them; for a release after a restart, add another --then"));
+        return Err(PlanErrorKind::UnusedRelease(*release));
     }
     Ok(assigned)
 }
 
-fn check_no_conflict(assignments: &[Assignment]) -> Result<(), Diagnosis> {
+fn check_no_conflict(assignments: &[Assignment]) -> Result<(), PlanErrorKind> {
     for (at, assignment) in assignments.iter().enumerate() {
         let mut earlier = assignments[..at].iter();
         let Some(other) = earlier.find(|other| other.node == assignment.node) else {
             continue;
         };
         if other.release != assignment.release {
-            let target = match assignment.node {
-                Some(node) => format!("node {node}"),
-                None => "all nodes".to_owned(),
-            };
-            let message = format!(
-                "two releases for {target} in one step: {} and {}",
-                other.release, assignment.release
-            );
-            return Err(Diagnosis::new(message)
-                .expected("one release for all nodes, and at most one for each node")
-                .advice("for a release after a restart, add another --then"));
+            return Err(PlanErrorKind::TwoReleases(
+                assignment.node,
+                other.release,
+                assignment.release,
+            ));
         }
     }
     Ok(())
@@ -111,13 +113,17 @@ fn check_no_conflict(assignments: &[Assignment]) -> Result<(), Diagnosis> {
 mod tests {
     use super::*;
 
+    fn parse(text: &str) -> Result<Assignments, String> {
+        Assignments::parse(text, |name| name.parse().map_err(|_| name.to_owned()))
+    }
+
     fn parse_assignments(text: &str) -> Vec<Assignment> {
-        text.parse::<Assignments>().unwrap().0
+        parse(text).unwrap().0
     }
 
     const NODES: [NodeId; 2] = [NodeId(1), NodeId(2)];
 
-    fn assign_initial(text: &str) -> Result<BTreeMap<NodeId, Release>, Diagnosis> {
+    fn assign_initial(text: &str) -> Result<BTreeMap<NodeId, Release>, PlanErrorKind> {
         assign(&NODES, &BTreeMap::new(), &parse_assignments(text))
     }
 
@@ -141,22 +147,22 @@ mod tests {
 
     #[test]
     fn an_unused_default_is_an_error() {
-        let error = assign_initial("4.0.2,1=4.4.0,2=4.3.1")
-            .unwrap_err()
-            .to_string();
-        assert!(error.contains("4.0.2 is given for all nodes"), "{error}");
+        assert_eq!(
+            assign_initial("4.0.2,1=4.4.0,2=4.3.1"),
+            Err(PlanErrorKind::UnusedRelease(Release::V4_0_2))
+        );
         assert!(assign_initial("4.0.2,1=4.4.0,2=4.0.2").is_ok());
     }
 
     #[test]
     fn a_node_without_a_configuration_is_an_error() {
         let error = assign_initial("7=4.4.0").unwrap_err();
-        assert!(error.to_string().contains("node 7"), "{error}");
+        assert_eq!(error, PlanErrorKind::NoSuchNode(NodeId(7)));
     }
 
     #[test]
     fn unknown_releases_and_ids_are_errors() {
-        assert!("x=4.4.0".parse::<Assignments>().is_err());
-        assert!("4.9.9".parse::<Assignments>().is_err());
+        assert!(parse("x=4.4.0").is_err());
+        assert!(parse("4.9.9").is_err());
     }
 }

@@ -1,11 +1,11 @@
 //! An upgrade step as the user typed it, on the command line or in the file of `--path`.
 
+use crate::StartEvent;
 use records::NodeId;
-use rehearse::StartEvent;
 use releases::Release;
-use terminal::Diagnosis;
 
-use super::assignment::Assignments;
+use super::assignment::{Assignment, Assignments};
+use super::error::PlanErrorKind;
 
 /// A step before validation, or a modifier of the previous step.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,6 +55,21 @@ impl StepArg {
             _ => None,
         }
     }
+
+    /// The releases that the step gives in the form `[ID=]RELEASE,…`.
+    fn assignments(&self) -> &[Assignment] {
+        match self {
+            StepArg::Then(releases) | StepArg::Roll(releases) => &releases.0,
+            _ => &[],
+        }
+    }
+
+    /// Every release that the steps name.
+    pub fn releases(steps: &[StepArg]) -> impl Iterator<Item = Release> {
+        let assignments = steps.iter().flat_map(StepArg::assignments);
+        let releases = assignments.map(|entry| entry.release);
+        releases.chain(steps.iter().filter_map(StepArg::release))
+    }
 }
 
 /// The order in which a rolling restart takes the nodes.
@@ -66,10 +81,9 @@ pub enum RollOrderArg {
 }
 
 impl RollOrderArg {
-    pub(super) fn check_distinct(ids: &[NodeId]) -> Result<(), Diagnosis> {
+    pub(super) fn check_distinct(ids: &[NodeId]) -> Result<(), PlanErrorKind> {
         match (1..ids.len()).find(|at| ids[..*at].contains(&ids[*at])) {
-            Some(at) => Err(Diagnosis::new(format!("node {} is rolled twice", ids[at]))
-                .expected("each node once")),
+            Some(at) => Err(PlanErrorKind::RolledTwice(ids[at])),
             None => Ok(()),
         }
     }

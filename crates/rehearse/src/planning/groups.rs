@@ -1,38 +1,32 @@
 //! Builds the plan steps that stop, start, restart or roll a group of nodes.
 
+use crate::{Inventory, NodeChanges, RollOrder, StartOrder, Step};
 use config::ProcessRole;
-use node_input::given::InputNode;
 use records::NodeId;
-use rehearse::{Inventory, NodeChanges, RollOrder, StartOrder, Step};
 use releases::Release;
-use terminal::Diagnosis;
 
-use super::StepBuilder;
-use crate::command::rehearse::step_arg::{Group, RollOrderArg, StepArg};
+use super::builder::StepBuilder;
+use super::error::PlanErrorKind;
+use super::step_arg::{Group, RollOrderArg, StepArg};
 
 impl StepBuilder<'_> {
     /// The members of `group` among the nodes whose configuration the user has supplied.
-    fn members(&self, group: &Group) -> Result<Vec<NodeId>, Diagnosis> {
+    fn members(&self, group: &Group) -> Result<Vec<NodeId>, PlanErrorKind> {
         match group {
             Group::All => Ok(self.nodes.to_vec()),
             Group::Controllers => Ok(self.controllers.to_vec()),
             Group::Brokers => {
-                let brokers = self
-                    .sources
-                    .iter()
-                    .filter(|source| source.server().has_role(ProcessRole::Broker));
-                Ok(brokers.map(InputNode::node).collect())
+                let servers = self.initial_plan.servers();
+                let brokers = servers.filter(|server| server.has_role(ProcessRole::Broker));
+                Ok(brokers.map(|server| server.node_id).collect())
             }
             Group::Ids(ids) => ids.iter().map(|id| self.check_node_exists(*id)).collect(),
         }
     }
 
-    fn nonempty_members(&self, group: &Group) -> Result<Vec<NodeId>, Diagnosis> {
+    fn nonempty_members(&self, group: &Group) -> Result<Vec<NodeId>, PlanErrorKind> {
         let members = Some(self.members(group)?).filter(|ids| !ids.is_empty());
-        members.ok_or_else(|| {
-            Diagnosis::new("this step names the brokers, and none is given")
-                .advice("give their configurations with -c, or remove the step")
-        })
+        members.ok_or(PlanErrorKind::NoBrokerGiven)
     }
 
     fn take_changes_for(&mut self, ids: &[NodeId], release: Option<Release>) -> NodeChanges {
@@ -53,7 +47,7 @@ impl StepBuilder<'_> {
         &mut self,
         ids: Vec<NodeId>,
         release: Option<Release>,
-    ) -> Result<(), Diagnosis> {
+    ) -> Result<(), PlanErrorKind> {
         if ids.is_empty() {
             return Ok(());
         }
@@ -68,7 +62,7 @@ impl StepBuilder<'_> {
         &mut self,
         group: &Group,
         release: Option<Release>,
-    ) -> Result<(), Diagnosis> {
+    ) -> Result<(), PlanErrorKind> {
         let (members, steps_before) = (self.members(group)?, self.steps.len());
         let (controllers, brokers): (Vec<NodeId>, Vec<NodeId>) =
             members.iter().partition(|id| self.controllers.contains(id));
@@ -104,7 +98,7 @@ impl StepBuilder<'_> {
         &mut self,
         group: &Group,
         release: Option<Release>,
-    ) -> Result<(), Diagnosis> {
+    ) -> Result<(), PlanErrorKind> {
         let ids = self.nonempty_members(group)?;
         if self.nodes.iter().all(|id| ids.contains(id)) {
             let changes = self.take_changes_for(&ids, release);
@@ -120,7 +114,7 @@ impl StepBuilder<'_> {
     }
 
     /// Adds a stop for each node. Ids are validated later, because a broker may be known only from the metadata log.
-    pub(super) fn stop(&mut self, group: &Group) -> Result<(), Diagnosis> {
+    pub(super) fn stop(&mut self, group: &Group) -> Result<(), PlanErrorKind> {
         let ids = match group {
             Group::Ids(ids) => ids.clone(),
             _ => self.nonempty_members(group)?,
@@ -135,7 +129,7 @@ impl StepBuilder<'_> {
         &mut self,
         group: &Group,
         release: Option<Release>,
-    ) -> Result<(), Diagnosis> {
+    ) -> Result<(), PlanErrorKind> {
         let ids = self.nonempty_members(group)?;
         let stops = self
             .steps
@@ -159,10 +153,7 @@ impl StepBuilder<'_> {
                     continue;
                 }
                 _ => {
-                    return Err(Diagnosis::new(format!(
-                        "node {id} is already running, so it cannot be started"
-                    ))
-                    .advice("`kill` and `reformat` start their node again; `stop` keeps it down"));
+                    return Err(PlanErrorKind::AlreadyRunning(id));
                 }
             }
             if self.pending_configs.contains_key(&id) {
@@ -176,21 +167,23 @@ impl StepBuilder<'_> {
     }
 
     /// Adds a start step for a node without files, which is formatted as it starts. Fails if the node has files.
-    pub(super) fn format(&mut self, id: NodeId, release: Option<Release>) -> Result<(), Diagnosis> {
+    pub(super) fn format(
+        &mut self,
+        id: NodeId,
+        release: Option<Release>,
+    ) -> Result<(), PlanErrorKind> {
         let mut nodes = self.initial_plan.nodes.iter();
         let has_files = nodes
             .any(|node| node.config.node_id() == id && node.disk.files_in("").next().is_some());
         if has_files && self.steps.last() != Some(&Step::Reformat(id)) {
-            return Err(Diagnosis::new(format!("node {id} is formatted already"))
-                .advice(format!("to replace its disk, write: format {id} again")));
+            return Err(PlanErrorKind::AlreadyFormatted(id));
         }
         self.start(&Group::Ids(vec![id]), release)
     }
 
-    pub(super) fn check_running(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
+    pub(super) fn check_running(&self, id: NodeId) -> Result<NodeId, PlanErrorKind> {
         if self.is_stopped(id) {
-            return Err(Diagnosis::new(format!("node {id} is stopped already"))
-                .advice(format!("start it first: --start {id}")));
+            return Err(PlanErrorKind::AlreadyStopped(id));
         }
         Ok(id)
     }

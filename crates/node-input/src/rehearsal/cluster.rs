@@ -1,0 +1,248 @@
+//! Loads the user's node files, and builds the plans (sequences of upgrade steps) to simulate on them.
+
+use config::ProcessRole;
+use engine::run::BugOverrides;
+use node::{AdvertisedRouting, NodeConfig};
+use records::NodeId;
+use rehearse::diagnose::Cause;
+use rehearse::planning::{self, Assignment, LaterNodes, NextConfigs, StepArg};
+use rehearse::verdict::{EarlyExit, Inputs, NodeInput};
+use rehearse::{Plan, PlannedNode, UnreadFolder};
+use releases::{Release, Rules};
+use terminal::Diagnosis;
+
+use super::plan_error::diagnosis;
+use crate::given::node_files::NodeFile;
+use crate::given::{EntryPointExit, InputNode, NodesArgs, UncheckedInput};
+use crate::segment_end::UnreadableReason;
+
+/// The files of a cluster's nodes, what is known about them, and the steps to rehearse.
+#[derive(Clone, Debug)]
+pub struct ClusterFiles {
+    pub nodes: NodesArgs,
+    /// Archives of `kraftsim collect`, each with one more node.
+    pub archives: Vec<String>,
+    /// The releases of the first start.
+    pub releases: Vec<Assignment>,
+    pub steps: Vec<StepArg>,
+    pub bugs: BugOverrides,
+    /// The first seed.
+    pub seed: u64,
+    /// Whether the directories were copied from running nodes. Archives know that themselves.
+    pub live_copies: bool,
+    /// The kinds of assumptions that the user confirms.
+    pub assumptions: Vec<String>,
+}
+
+/// The nodes that the user has supplied, and the plans to rehearse on them.
+pub struct LoadedCluster {
+    pub sources: Vec<InputNode>,
+    pub inputs: Inputs,
+    pub copied_while_running: bool,
+}
+
+impl LoadedCluster {
+    /// Reads the nodes, and builds the plans that start them and then apply the steps. `warnings` may explain an error, too.
+    pub fn read(files: &ClusterFiles, warnings: &mut Vec<String>) -> Result<Self, Diagnosis> {
+        let (rules, later) = (files.rules()?, LaterNodes::of(&files.steps));
+        let mut sources = files
+            .nodes
+            .read_nodes(&files.archives, &rules, &later, warnings)?;
+        let ids = distinct_ids(&sources)?;
+        let plan = files.first_start(&sources, &ids)?;
+        let next_configs = files.read_next_configs(&mut sources, &rules)?;
+        let plans = planning::plans(plan, &files.steps, &next_configs)
+            .map_err(|error| diagnosis(error, &ids))?;
+        let not_checked = sources.iter().flat_map(|source| &source.not_checked);
+        let unverified_services = not_checked.filter_map(|unchecked| match unchecked {
+            UncheckedInput::HostName { service, .. } => Some(service.clone()),
+            _ => None,
+        });
+        let unverified_services: Vec<String> = unverified_services.collect();
+        let nodes = sources
+            .iter_mut()
+            .map(|source| (source.node(), node_input(source, &unverified_services)))
+            .collect();
+        let mut collections = sources.iter().filter_map(|source| source.collection);
+        let copied_while_running =
+            files.live_copies || collections.any(|collection| collection.was_running);
+        let mut inputs = if copied_while_running {
+            Inputs::of_running(plans, nodes)
+        } else {
+            Inputs::of_stopped(plans, nodes)
+        };
+        planning::check_nodes(&inputs, &files.steps).map_err(|error| diagnosis(error, &ids))?;
+        for name in &files.assumptions {
+            inputs.confirm(name);
+        }
+        Ok(LoadedCluster {
+            sources,
+            inputs,
+            copied_while_running,
+        })
+    }
+}
+
+impl ClusterFiles {
+    /// The releases of the first start and of the steps.
+    pub fn all_releases(&self) -> impl Iterator<Item = Release> {
+        let initial = self.releases.iter().map(|entry| entry.release);
+        initial.chain(StepArg::releases(&self.steps))
+    }
+
+    fn rules(&self) -> Result<Vec<Rules>, Diagnosis> {
+        let rules_of = |release| {
+            let rules = self
+                .bugs
+                .rules(release)
+                .map_err(|error| error.to_string())?;
+            rules.check().map_err(|error| error.to_string())?;
+            Ok(rules)
+        };
+        let all: Result<_, String> = self.all_releases().map(rules_of).collect();
+        all.map_err(Diagnosis::new)
+    }
+
+    /// The plan that only starts the nodes.
+    fn first_start(&self, sources: &[InputNode], ids: &[NodeId]) -> Result<Plan, Diagnosis> {
+        let is_controller = |source: &InputNode| source.server().has_role(ProcessRole::Controller);
+        if !sources.iter().any(is_controller) {
+            return Err(Diagnosis::new("no node is a controller")
+                .at(sources[0].config_path.as_str())
+                .expected("process.roles with controller")
+                .advice("add the configurations of the controllers with -c"));
+        }
+        let releases = planning::initial_releases(ids, &self.releases)
+            .map_err(|error| diagnosis(error, ids))?;
+        let nodes = sources.iter().map(|source| PlannedNode {
+            config: source.loaded.config.clone(),
+            disk: source.loaded.disk.clone(),
+            release: releases[&source.node()],
+        });
+        let mut plan = Plan::new(nodes.collect());
+        plan.seed = self.seed;
+        plan.bug_overrides_mut().clone_from(&self.bugs);
+        let collections = sources.iter().filter_map(|source| source.collection);
+        let last_collected_ms = collections.map(|collection| collection.time_ms).max();
+        plan.clock_ms = match (self.nodes.now, last_collected_ms) {
+            // Round up to whole seconds, so that `--now` can reproduce the run.
+            (None, Some(ms)) => (ms + 999) / 1000 * 1000,
+            _ => self.nodes.clock_ms(),
+        };
+        Ok(plan)
+    }
+
+    /// Reads the configurations that the steps give to nodes. Planning reports a step that names an unknown node.
+    fn read_next_configs(
+        &self,
+        sources: &mut [InputNode],
+        rules: &[Rules],
+    ) -> Result<NextConfigs, Diagnosis> {
+        let mut configs = NextConfigs::new();
+        for step in &self.steps {
+            if let StepArg::Config(id, file) = step
+                && let Some(source) = sources.iter_mut().find(|source| source.node() == *id)
+            {
+                let config = source.next_configuration(file, self.nodes.image, rules)?;
+                if config.node_id != *id {
+                    let message = format!("this is not a configuration of node {id}");
+                    return Err(Diagnosis::new(message)
+                        .at(file.as_str())
+                        .expected(format!("node.id={id}"))
+                        .found(format!("node.id={}", config.node_id)));
+                }
+                let config = NodeConfig::new(config).with_advertised(AdvertisedRouting::AlsoMapped);
+                configs.insert((*id, file.clone()), config);
+            }
+        }
+        Ok(configs)
+    }
+}
+
+fn distinct_ids(sources: &[InputNode]) -> Result<Vec<NodeId>, Diagnosis> {
+    let nodes: Vec<NodeId> = sources.iter().map(InputNode::node).collect();
+    for (at, node) in nodes.iter().enumerate() {
+        if let Some(first) = nodes[..at].iter().position(|other| other == node) {
+            return Err(
+                Diagnosis::new(format!("two configurations are of node {node}"))
+                    .at(format!(
+                        "{} and {}",
+                        sources[first].config_path, sources[at].config_path
+                    ))
+                    .expected("one server.properties for each node, with the node.id of its meta.properties"),
+            );
+        }
+    }
+    Ok(nodes)
+}
+
+fn to_unread_folder(reason: UnreadableReason) -> UnreadFolder {
+    match reason {
+        UnreadableReason::SwapFile => UnreadFolder::SwapFile,
+        UnreadableReason::OldFormat => UnreadFolder::OldFormat,
+        UnreadableReason::WrongChecksum => UnreadFolder::WrongChecksum,
+        UnreadableReason::WrongIndex => UnreadFolder::WrongIndex,
+        _ => UnreadFolder::Unreadable,
+    }
+}
+
+/// Converts a node's files to input for the verdict. `unverified_services` are the Docker Compose services whose host name may not match
+/// their address in the quorum configuration.
+fn node_input(source: &mut InputNode, unverified_services: &[String]) -> NodeInput {
+    let mut node = NodeInput::default();
+    node.segments = std::mem::take(&mut source.segments);
+    let unreadable = std::mem::take(&mut source.unreadable_folders).into_iter();
+    node.unread_folders = unreadable
+        .map(|(folder, reason)| (folder, to_unread_folder(reason)))
+        .collect();
+    // A copy with a leftover lock file counts as complete: an unclean stop, not a partial copy, explains its missing clean-shutdown marker.
+    node.is_complete = source.collection.is_some() || source.has_lock_file;
+    node.was_stopped = source
+        .collection
+        .is_some_and(|collection| !collection.was_running);
+    node.notes = [source.notes.as_slice(), &source.loaded.notes].concat();
+    let service = source.setting("node.id").service;
+    node.is_vote_assumed = source.has_idle_command()
+        || service
+            .as_ref()
+            .is_some_and(|name| unverified_services.contains(name));
+    for unchecked in &source.not_checked {
+        node.not_checked
+            .push((unchecked.name(), unchecked.to_string()));
+        node.assumed
+            .extend(unchecked.is_assumption().then(|| unchecked.to_string()));
+        if let UncheckedInput::NoVolume { dir } = unchecked {
+            node.without_volume.push(dir.clone());
+        }
+        if let UncheckedInput::UnknownHost { host, service } = unchecked {
+            node.unknown_hosts.push((host.clone(), service.clone()));
+        }
+        // Unchecked log directories might make the broker exit, and on a combined node that also stops the controller's vote.
+        node.is_vote_assumed |= matches!(unchecked, UncheckedInput::LogDirEntries { .. });
+    }
+    node.exit = source.exit.as_ref().map(early_exit);
+    node.cluster_id_variable = source.cluster_id_variable();
+    node.has_links = source.has_links;
+    node.is_container = service.is_some();
+    let on_disk = source
+        .found
+        .iter()
+        .filter(|file| NodeFile::is_meta_properties(file));
+    let files = source.loaded.disk.files_in("");
+    let in_memory =
+        files.filter(|file| disk::path::file_name(file.name) == config::meta_properties::FILE_NAME);
+    node.is_formatted_in_memory =
+        in_memory.count() > on_disk.count() + source.other_directories.len();
+    node.other_directories.clone_from(&source.other_directories);
+    node
+}
+
+fn early_exit(exit: &EntryPointExit) -> EarlyExit {
+    let cause = match exit.name() {
+        "script-has-other-cluster-id" | "image-has-other-cluster-id" => Cause::OtherClusterId,
+        _ => Cause::Configuration,
+    };
+    let mut early = EarlyExit::new(cause, format!("{exit}; {}", exit.advice()));
+    early.is_container = exit.is_container();
+    early
+}

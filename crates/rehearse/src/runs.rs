@@ -1,0 +1,187 @@
+//! Chooses the seeds or crash points of a rehearsal, runs its plans with them, and gives the verdicts.
+
+use std::cmp::Reverse;
+
+use engine::describe::counted;
+use records::NodeId;
+
+use crate::crash::crash_points;
+use crate::outcome::Rehearsal;
+use crate::plan::{Plan, RollbackCheck};
+use crate::run::{first_leader, rehearse_against};
+use crate::run_results::{RunKey, RunResults};
+use crate::verdict::{Inputs, ProblemKind, Requirement, Verdict};
+
+/// The number of seeds, unless the user asks for another.
+pub const DEFAULT_SEEDS: u64 = 32;
+pub const MAX_SEEDS: u64 = 10_000;
+
+/// The number of extra seeds to search for runs in which the requested node wins the first election.
+const EXTRA_ELECTION_SEEDS: u64 = 64;
+
+/// The default number of seeds is reduced so that a plan's runs write at most about this many records in total.
+const MAX_RECORDS: u64 = 600_000;
+
+/// Which runs a rehearsal has, and what they must show.
+#[derive(Clone, Debug, Default)]
+pub struct RunSettings {
+    /// The number of seeds, from that of the plan on. `None` stands for [`DEFAULT_SEEDS`], or fewer if the runs are large.
+    pub seeds: Option<u64>,
+    /// Use only the seeds in which this node wins the first election, if there are any.
+    pub leader: Option<NodeId>,
+    /// Run the first plan with its own seed, and once more for each crash point.
+    pub crash_each: bool,
+    pub requirements: Vec<Requirement>,
+}
+
+/// Executes runs. The default methods use the calling thread; a program can add threads, a progress bar and Ctrl-C.
+pub trait Workers: Sync {
+    /// How many runs can be executed at once.
+    fn count(&self) -> usize {
+        1
+    }
+
+    /// Applies `run` to each key, and returns the results in order, without those that were interrupted.
+    fn map<T: Send>(&self, keys: &[RunKey], run: impl Fn(RunKey) -> T + Send + Sync) -> Vec<T> {
+        keys.iter().copied().map(run).collect()
+    }
+
+    /// Does `work` on the calling thread, where the caller's logging applies. `None` if it was interrupted.
+    fn run_here<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
+        Some(work())
+    }
+
+    /// Announces further runs.
+    fn expect_runs(&self, _count: u64) {}
+
+    fn run_ended(&self) {}
+
+    fn is_interrupted(&self) -> bool {
+        false
+    }
+}
+
+impl Workers for crate::recovery::Sequential {}
+
+/// The runs of all plans of a rehearsal.
+#[derive(Clone, Debug)]
+pub struct Runs {
+    /// The run with the first seed. It is the only one that tests rollbacks.
+    pub first: Rehearsal,
+    /// The results of each plan that started before an interruption.
+    pub per_plan: Vec<RunResults>,
+    /// The number of seeds, if it is lower than the default.
+    pub reduced_seed_count: Option<u64>,
+    is_interrupted: bool,
+    requirements: Vec<Requirement>,
+}
+
+impl Runs {
+    /// Runs the plans of `inputs`. Returns `None` if the first run is interrupted.
+    pub fn of(inputs: &Inputs, settings: &RunSettings, workers: &impl Workers) -> Option<Self> {
+        let plans = inputs.plans();
+        let keys_by_plan: Vec<Vec<RunKey>> = if settings.crash_each {
+            vec![workers.run_here(|| crash_keys(&plans[0]))?]
+        } else {
+            let select = |plan| select_seeds(plan, settings, workers);
+            plans.iter().map(select).collect()
+        };
+        workers.expect_runs(keys_by_plan.iter().map(|keys| keys.len() as u64).sum());
+        let run_once = |plan: &Plan, RunKey { seed, crash }, rollback| {
+            let plan = Plan {
+                seed,
+                crash,
+                way_back: rollback,
+                ..plan.clone()
+            };
+            let run = rehearse_against(&plan, inputs.inventory());
+            workers.run_ended();
+            run
+        };
+        let first_keys = &keys_by_plan[0];
+        let first =
+            workers.run_here(|| run_once(&plans[0], first_keys[0], RollbackCheck::Tried))?;
+        let may_reduce = settings.seeds.is_none() && !settings.crash_each;
+        let reduced_seed_count = Some((MAX_RECORDS / first.written_records.max(1)).max(1))
+            .filter(|reduced| may_reduce && *reduced < first_keys.len() as u64);
+        let per_plan = keys_by_plan.iter().enumerate().map(|(at, keys)| {
+            let mut results = RunResults::of((at == 0).then(|| first.clone()));
+            let end =
+                reduced_seed_count.map_or(keys.len(), |reduced| keys.len().min(reduced as usize));
+            // One key for each worker at a time bounds the memory.
+            for chunk in keys[results.count()..end].chunks(workers.count()) {
+                let run = |key| run_once(&plans[at], key, RollbackCheck::NotTried);
+                for rehearsal in workers.map(chunk, run) {
+                    results.add(rehearsal);
+                }
+            }
+            results
+        });
+        Some(Runs {
+            per_plan: per_plan.take_while(|results| results.count() > 0).collect(),
+            first,
+            reduced_seed_count,
+            is_interrupted: workers.is_interrupted(),
+            requirements: settings.requirements.clone(),
+        })
+    }
+
+    /// The verdict on each plan that ran. The first is the worst, and decides.
+    pub fn verdicts<'a>(&'a self, inputs: &'a Inputs) -> Vec<Verdict<'a>> {
+        let results = inputs.plans().iter().zip(&self.per_plan);
+        let verdicts = results.map(|(plan, results)| {
+            let mut verdict = Verdict::of(inputs, plan, results);
+            verdict.notes.extend(self.reduced_seeds_note());
+            verdict.add(self.is_interrupted.then(|| ProblemKind::Interrupted.into()));
+            for requirement in &self.requirements {
+                verdict.require(*requirement);
+            }
+            verdict
+        });
+        let mut verdicts: Vec<Verdict> = verdicts.collect();
+        verdicts.sort_by_key(|verdict| Reverse(verdict.status()));
+        verdicts
+    }
+
+    pub fn reduced_seeds_note(&self) -> Option<String> {
+        let seeds = counted(self.reduced_seed_count?, "seed");
+        let records = self.first.written_records;
+        Some(format!(
+            "one run writes {records} records, so only {seeds} ran; --seeds asks for more"
+        ))
+    }
+}
+
+fn crash_keys(plan: &Plan) -> Vec<RunKey> {
+    let (seed, points) = (plan.seed, crash_points(plan).into_iter().map(Some));
+    let crashes = std::iter::once(None).chain(points);
+    crashes.map(|crash| RunKey { seed, crash }).collect()
+}
+
+fn select_seeds(plan: &Plan, settings: &RunSettings, workers: &impl Workers) -> Vec<RunKey> {
+    let count = settings.seeds.unwrap_or(DEFAULT_SEEDS).max(1);
+    if settings.leader.is_none() || plan.nodes.len() == 1 {
+        return first_seeds(plan, count);
+    }
+    let key_if_elected = |key: RunKey| {
+        let plan = Plan {
+            seed: key.seed,
+            ..plan.clone()
+        };
+        (first_leader(&plan) == settings.leader).then_some(key)
+    };
+    let candidates = first_seeds(plan, count + EXTRA_ELECTION_SEEDS);
+    let chunks = candidates.chunks(workers.count());
+    let elected = chunks.flat_map(|keys| workers.map(keys, key_if_elected));
+    let elected: Vec<RunKey> = elected.flatten().take(count as usize).collect();
+    if elected.is_empty() {
+        first_seeds(plan, count)
+    } else {
+        elected
+    }
+}
+
+fn first_seeds(plan: &Plan, count: u64) -> Vec<RunKey> {
+    let seeds = (0..count).map(|at| plan.seed.wrapping_add(at));
+    seeds.map(|seed| RunKey { seed, crash: None }).collect()
+}
