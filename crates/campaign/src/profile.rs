@@ -3,6 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
+use files::invisible::Invisible;
 use files::limits::MAX_CONFIG_BYTES;
 use scenario::nearest;
 use search::explore::{FaultContract, Profile, Recipe};
@@ -122,9 +123,15 @@ impl ProfileKind {
 
     /// Parses the text of a profile file.
     pub fn from_toml(name: &str, text: &str) -> Result<Self, String> {
+        let recipe = parse_recipe(text).map_err(|error| {
+            let cause = Invisible::cause_of_error(text, |text| parse_recipe(text).err());
+            cause.map_or(error, |found| {
+                format!("line {} has {found}: {}", found.line, found.advice())
+            })
+        })?;
         Ok(ProfileKind::Recipe {
             name: name.to_owned(),
-            recipe: parse_recipe(text)?,
+            recipe,
         })
     }
 

@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 
 use clap::{CommandFactory as _, FromArgMatches as _};
+use files::invisible::Invisible;
 use terminal::guard::{Guard, Stream};
 use terminal::{CommandError, Console, Diagnosis, Exit, Style};
 
@@ -111,6 +112,11 @@ fn print_clap_message(error: &clap::Error, console: &mut Console) -> Exit {
     };
     if error.use_stderr() {
         let _ = console.err.write_all(text.as_bytes());
+        let invisible =
+            |(at, argument): (usize, &String)| Some((at, Invisible::first_in(argument)?));
+        if let Some((at, found)) = console.typed.iter().enumerate().skip(1).find_map(invisible) {
+            let _ = writeln!(console.err, "note: argument {at} has {found}");
+        }
         return Exit::BadInput;
     }
     let result = console

@@ -8,6 +8,7 @@ pub mod archive;
 mod compat;
 pub mod format_version;
 pub mod inspect;
+pub mod invisible;
 pub mod json;
 pub mod limits;
 pub mod loader;

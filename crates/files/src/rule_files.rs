@@ -7,6 +7,7 @@ use scenario::rule_file::{is_rule_file, parse_rule_set, release_words};
 use scenario::{LineColumn, Spanned};
 use terminal::Diagnosis;
 
+use crate::invisible::Invisible;
 use crate::limits::{MAX_CONFIG_BYTES, MAX_SCENARIO_BYTES};
 use crate::replace::folder_of;
 use crate::text_file;
@@ -38,6 +39,10 @@ fn read(path: &Path) -> Result<Release, String> {
     let text = text_file::read(path, MAX_CONFIG_BYTES)
         .map_err(|reason| format!("the rule set {name} cannot be read: {reason}"))?;
     parse_rule_set(&text).map_err(|problem| {
+        let error_of = |text: &str| Some(parse_rule_set(text).err()?.message);
+        if let Some(found) = Invisible::cause_of_error(&text, error_of) {
+            return found.describe_in(&name.to_string());
+        }
         let hint = problem.suggestion.as_ref().map(|hint| format!("; {hint}"));
         format!(
             "{name}:{}: {}{}",

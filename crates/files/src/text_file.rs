@@ -18,7 +18,7 @@ pub fn is_utf_16(bytes: &[u8]) -> bool {
 }
 
 /// Decodes UTF-8, or UTF-16 with a byte order mark, and removes the mark.
-pub(crate) fn decode(bytes: &[u8]) -> Result<String, String> {
+pub fn decode(bytes: &[u8]) -> Result<String, String> {
     if is_utf_16(bytes) {
         let to_code_unit = if bytes[0] == 0xff {
             u16::from_le_bytes

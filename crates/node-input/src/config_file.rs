@@ -10,6 +10,7 @@ use disk::regular;
 use releases::Rules;
 use terminal::Diagnosis;
 
+use files::invisible::Invisible;
 use files::limits::MAX_CONFIG_BYTES;
 use files::misplaced_secret::check_joined_lines;
 use files::{server_log, text_file};
@@ -52,6 +53,14 @@ pub(crate) fn byte_order_mark_problem(properties: &Properties) -> Option<String>
     ))
 }
 
+/// The first invisible character of a configuration.
+pub(crate) fn invisible_character(bytes: &[u8]) -> Option<Invisible> {
+    // Properties files are often ISO 8859-1, in which a no-break space is one byte.
+    let latin_1 = |_| bytes.iter().copied().map(char::from).collect();
+    let text = text_file::decode(bytes).unwrap_or_else(latin_1);
+    Invisible::first_in(&text)
+}
+
 /// Reads the configuration in a properties file. The outer error means that the file is unreadable, malformed or over
 /// kraftsim's size limits. The inner error means that the Kafka release described by `rules` rejects the configuration.
 pub fn read_config(
@@ -61,19 +70,23 @@ pub fn read_config(
     let properties = read_properties(path)?;
     check_joined_lines(properties.iter()).map_err(|error| error.at(path.display().to_string()))?;
     let values = resolve(properties.iter(), &mut RealSources);
+    let invisible = || {
+        let bytes = regular::read(path, MAX_CONFIG_BYTES).ok()?;
+        Some(invisible_character(&bytes)?.describe_in(&path.display().to_string()))
+    };
     match values.and_then(|values| ServerConfig::parse(rules, values)) {
         Err(error @ ConfigError::TooMuch { .. }) => {
             Err(Diagnosis::new(error.to_string()).at(path.display().to_string()))
         }
-        result => Ok(
-            result.map_err(|error| match byte_order_mark_problem(&properties) {
+        result => Ok(result.map_err(|error| {
+            match byte_order_mark_problem(&properties).or_else(invisible) {
                 Some(remedy) => ConfigError::Inconsistent {
                     problem: error.to_string(),
                     remedy,
                 },
                 None => error,
-            }),
-        ),
+            }
+        })),
     }
 }
 

@@ -12,6 +12,7 @@ use super::container::{compose, env_file};
 use super::node_source::{NodeSource, Participation};
 use super::not_checked::UncheckedInput;
 use super::validation::zookeeper_mode_error;
+use crate::config_file::invisible_character;
 use files::limits::MAX_CONFIG_BYTES;
 use files::{archive, server_log, text_file};
 
@@ -76,8 +77,29 @@ pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSourc
     })?;
     // Shells and Kafka accept comments in any encoding.
     let text = text_file::decode_lossy(&bytes);
-    match format_of(&text) {
-        Format::Compose => compose_nodes(file, &text, selected, image),
+    // Such a character rarely causes an error in its own line. It may also hide a property, which then has its default.
+    let found = invisible_character(&bytes);
+    let invisible = found.map(|found| found.describe_in(file));
+    let mut sources = parse(argument, (file, &text), selected, image).map_err(|error| {
+        let is_named = found.is_some_and(|found| error == found.diagnosis(file));
+        let details = invisible.iter().filter(|_| !is_named);
+        details.fold(error, Diagnosis::found)
+    })?;
+    for source in &mut sources {
+        source.invisible.clone_from(&invisible);
+        source.notes.extend(invisible.clone());
+    }
+    Ok(sources)
+}
+
+fn parse(
+    argument: &str,
+    (file, text): (&str, &str),
+    selected: Option<&str>,
+    image: Option<Image>,
+) -> Result<Vec<NodeSource>, Diagnosis> {
+    match format_of(text) {
+        Format::Compose => compose_nodes(file, text, selected, image),
         _ if selected.is_some() => {
             Err(Diagnosis::new("only a Compose file has services to select with #").at(argument))
         }
@@ -87,7 +109,7 @@ pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSourc
                 file: file.to_owned(),
                 ..Service::default()
             };
-            env_file::read(file, &text, &env_var, &mut service.environment)?;
+            env_file::read(file, text, &env_var, &mut service.environment)?;
             Ok(vec![NodeSource::from_service(service, image)?])
         }
         Format::Kubernetes => Err(Diagnosis::new(

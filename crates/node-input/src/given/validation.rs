@@ -83,6 +83,11 @@ pub(super) fn validate(
     source: &mut NodeSource,
     releases: &[Rules],
 ) -> Result<ServerConfig, Diagnosis> {
+    let config = accepted_config(source, releases);
+    config.map_err(|error| source.invisible.iter().fold(error, Diagnosis::found))
+}
+
+fn accepted_config(source: &mut NodeSource, releases: &[Rules]) -> Result<ServerConfig, Diagnosis> {
     let variables = source.service().into_iter();
     let variables = variables.flat_map(|service| &service.environment.variables);
     let variables = variables.map(|(name, variable)| (name.as_str(), variable.value.as_str()));

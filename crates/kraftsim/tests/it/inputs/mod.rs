@@ -10,6 +10,7 @@ mod configurations;
 mod data;
 mod errors;
 mod formatting;
+mod invisible;
 mod mistakes;
 mod next_restart;
 mod step_effects;

@@ -207,8 +207,8 @@ impl Parser<'_> {
             (start, end) = (end, line_end(end + 1));
         }
         let line = &raw[..comment(&raw[..end]).unwrap_or(end)];
-        let joined: String = line.split("\\\n").map(str::trim_start).collect();
-        Ok((interpolation.expand(joined.trim_end())?, &raw[end..]))
+        let joined: String = line.split("\\\n").map(str::trim_ascii_start).collect();
+        Ok((interpolation.expand(joined.trim_ascii_end())?, &raw[end..]))
     }
 }
 

@@ -186,7 +186,7 @@ fn add_variable(key: &str, value: &str, setting: Setting, properties: &mut NodeP
     }
     properties.set(
         key,
-        parsed_line.get("key").unwrap_or(value.trim_start()),
+        parsed_line.get("key").unwrap_or(value.trim_ascii_start()),
         Some(setting),
     );
 }

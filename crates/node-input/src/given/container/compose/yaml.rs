@@ -10,6 +10,7 @@ use libyaml_safer::{Event, EventData, Parser, ScalarStyle};
 use terminal::Diagnosis;
 
 use super::scalar;
+use files::invisible::Invisible;
 use files::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH};
 use files::misplaced_secret::masked_name;
 
@@ -129,6 +130,13 @@ impl Node {
 }
 
 pub(super) fn parse(origin: &Rc<Origin>, text: &str) -> Result<Vec<Node>, Diagnosis> {
+    parse_documents(origin, text).map_err(|error| {
+        let cause = Invisible::cause_of_error(text, |text| parse_documents(origin, text).err());
+        cause.map_or(error, |found| found.diagnosis(&origin.file))
+    })
+}
+
+fn parse_documents(origin: &Rc<Origin>, text: &str) -> Result<Vec<Node>, Diagnosis> {
     // The parser needs a line break after a block scalar.
     let text = format!("{text}\n");
     let mut events = Parser::new();
