@@ -85,7 +85,7 @@ pub const FIRST_BROKER: i32 = 11;
 
 const LONG_IDLE_INTERVAL: (&str, &str) = ("metadata.max.idle.interval.ms", "8000");
 
-/// Whether the release has the config key of [`SMALL_SEGMENTS`].
+/// Whether the release has the config key of `SMALL_SEGMENTS`.
 pub fn has_segment_key(rules: &Rules) -> bool {
     let definitions = Definitions::of(rules.release);
     definitions.get(SMALL_SEGMENTS.0).is_some()
@@ -339,7 +339,7 @@ impl ClusterShape {
 
     /// For some seeds, lowers the fetch size limits, and splits the bootstrap transaction into several batches.
     ///
-    /// Kafka cannot recover from a log that ends within the bootstrap transaction. So it is split only if all of [`TRANSACTION_BUGS`] are
+    /// Kafka cannot recover from a log that ends within the bootstrap transaction. So it is split only if all of `TRANSACTION_BUGS` are
     /// fixed, or if the user injected one of them in order to find it.
     #[must_use]
     pub fn with_random_chunk_sizes(mut self, rules: &[Rules]) -> Self {

@@ -79,7 +79,7 @@ impl ListedFile {
     }
 }
 
-/// Like [`files`], but returns only names and sizes, which avoids copying large segments.
+/// Like [`files()`], but returns only names and sizes, which avoids copying large segments.
 pub fn list(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> Vec<ListedFile> {
     let config_dir = config_path.rfind('/').map_or("", |at| &config_path[..=at]);
     let mut listing = Vec::new();
