@@ -114,15 +114,7 @@ pub(super) fn run_with(
     executor.agent.saver = saver;
     executor.run.shared_files = shared;
     executor.run.set_echo(echo);
-    let (mut journal_starts, mut printed) = (Vec::new(), Vec::new());
-    for (number, statement) in scenario.statements().enumerate() {
-        if let Some(saver) = &mut executor.agent.saver {
-            saver.statement = number;
-        }
-        journal_starts.push(executor.run.observer().journal().len());
-        executor.execute(statement)?;
-        printed.push(executor.agent.take_printed());
-    }
+    let (journal_starts, printed) = executor.execute_all(scenario)?;
     let saver = executor.agent.saver.take();
     Ok((
         executor.finish(scenario, options, journal_starts, printed),
@@ -176,11 +168,30 @@ impl<'l, 's> Executor<'l, 's> {
         })
     }
 
+    /// Executes a whole scenario. Returns the journal index at which each statement started, and its output.
+    pub(super) fn execute_all(
+        &mut self,
+        scenario: &Scenario,
+    ) -> Result<(Vec<usize>, Vec<Vec<String>>), Problem> {
+        let (mut journal_starts, mut printed) = (Vec::new(), Vec::new());
+        for (number, statement) in scenario.statements().enumerate() {
+            if let Some(saver) = &mut self.agent.saver {
+                saver.statement = number;
+            }
+            journal_starts.push(self.run.observer().journal().len());
+            self.execute(statement)?;
+            printed.push(self.agent.take_printed());
+        }
+        Ok((journal_starts, printed))
+    }
+
     pub(super) fn execute(&mut self, statement: &Statement) -> Result<(), Problem> {
         let span = &statement.command.span;
         self.agent.requirements.begin(statement);
+        let lap = self.begin_lap(&statement.command.value, span);
         let result = self.dispatch(&statement.command.value, span);
         self.agent.collect_effects(&mut self.run);
+        self.end_lap(lap, span);
         let point = match &statement.command.value {
             Command::Declaration(_)
             | Command::Timing(

@@ -35,9 +35,11 @@ mod saver;
 mod scenario_agent;
 mod session;
 mod show;
+pub(crate) mod stopwatch;
 mod table;
 #[cfg(test)]
 mod tests;
+pub(crate) mod timed_run;
 mod timing;
 pub mod trial;
 #[cfg(test)]

@@ -103,7 +103,10 @@ impl<'l, 's> Executor<'l, 's> {
                 let line = "an earlier attempt made this change, so the request has succeeded";
                 self.agent.print(&self.run, line);
             }
-            Outcome::GaveUp => self.agent.print(&self.run, "the admin client gives up"),
+            Outcome::GaveUp => {
+                self.agent.timeout_count += 1;
+                self.agent.print(&self.run, "the admin client gives up");
+            }
             Outcome::Response(_) | Outcome::NotSent => {}
         }
         self.run.conclude_request(request, outcome, span);

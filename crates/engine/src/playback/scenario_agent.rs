@@ -14,6 +14,7 @@ use super::pitfalls::weak_assertion_warning;
 use super::recorder::Recorder;
 use super::requirements::Requirements;
 use super::saver::{SavePoint, StateSaver};
+use super::stopwatch::Stopwatch;
 use super::violation_filter::ViolationFilter;
 use crate::describe::escape_unprintable;
 use crate::judge::{ExpectedFailures, Policy};
@@ -72,6 +73,10 @@ pub(super) struct ScenarioAgent {
     pub(super) saver: Option<Box<StateSaver<ScenarioAgent>>>,
     /// Records the changes of files and metadata for an HTML report, if enabled.
     pub(super) recorder: Option<Box<Recorder>>,
+    /// Measures waits, elections and outages, if enabled.
+    pub(super) stopwatch: Option<Box<Stopwatch>>,
+    /// Number of waits that have timed out.
+    pub(super) timeout_count: usize,
 }
 
 impl Agent for ScenarioAgent {
@@ -260,6 +265,9 @@ impl ScenarioAgent {
             run.effects.overlaps.on_step_end(steps);
             if let Some(recorder) = &mut self.recorder {
                 recorder.observe_step(run, steps);
+            }
+            if let Some(stopwatch) = &mut self.stopwatch {
+                stopwatch.observe(run);
             }
             let is_due = |deferred: &DeferredCommand| matches!(deferred.trigger, Trigger::After(step) if step <= steps);
             let Some(at) = self.deferred.iter().position(is_due) else {

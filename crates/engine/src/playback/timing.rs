@@ -117,6 +117,7 @@ impl Executor<'_, '_> {
         let Err(message) = result else {
             return self.agent.on_condition_met(&mut self.run, condition, span);
         };
+        self.agent.timeout_count += 1;
         self.agent.print_journal(&self.run);
         if invariant.is_none() {
             self.agent.print(&self.run, &message);
