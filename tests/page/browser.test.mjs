@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { after_keys, opened } from "./chromium.mjs";
+import { after_keys, opened, reportOf } from "./chromium.mjs";
 
 const { TOOLS, SHOTS } = process.env;
 const axe = readFileSync(join(TOOLS, "node_modules/axe-core/axe.min.js"), "utf8");
@@ -56,6 +56,44 @@ test("the first screen says what went wrong, why, and how to run it again", asyn
   assert.match(verdict, /kraftsim run --trace .*KAFKA-20839\.scenario/);
   const { y, height } = await page.locator("#lanes").boundingBox();
   assert.ok(y + height / 2 < 900, `the lanes begin at ${y}`);
+});
+
+const START = "version 3\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\nformat all\nstart all\nrun until quiescent within 10s\n";
+
+test("a single run has its own heading, and a change of a disk is among its causes", async (t) => {
+  const wipe = "isolate 3\nset-credential alice SCRAM-SHA-256\nrun until response NONE within 10s\ncrash 2\nformat 2 again\ncrash 1\nheal\nstart 2\n";
+  const page = await opened(t, reportOf(`${START}${wipe}run until writable within 30s\n`));
+  assert.match(await page.innerText("#result h1"), /^✗ Failed\s*given\.scenario$/);
+  assert.match(await page.innerText("#summary"), /^✗ failed/);
+  assert.match(await page.innerText(".why"), /crash 2[\s\S]*node 2's disk is changed from outside[\s\S]*node 2 is formatted[\s\S]*crash 1/);
+  assert.match(await page.innerText("#result"), /not checked: brokers/);
+});
+
+test("a run that passed says what was not checked", async (t) => {
+  const page = await opened(t, reportOf(START));
+  assert.equal((await page.innerText("header")).match(/not checked: brokers.*\s+partly checked: /g).length, 1);
+  assert.ok(await page.isHidden("#unchecked"));
+  const museum = await opened(t, "museum.html");
+  assert.match(await museum.innerText("#unchecked"), /^In this run, not checked: /);
+});
+
+test("the times of many seeds are drawn", async (t) => {
+  const page = await opened(t, reportOf(`${START}crash leader\nrun until writable within 3500ms\n`, "--seeds", "30"), { width: 400 });
+  const row = page.locator("#times tr", { hasText: "line 8: run until writable" });
+  const counts = (await row.locator("rect > title").allTextContents()).map((title) => Number(title.split(": ")[1]));
+  assert.equal(counts.reduce((sum, count) => sum + count), 30);
+  assert.equal(await row.locator(".failed rect").count(), 1);
+  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
+  await page.evaluate(axe);
+  assert.deepEqual(await page.evaluate(async () => (await axe.run("#times")).violations.map(({ id }) => id)), []);
+});
+
+test("a hazard opens its run", async (t) => {
+  const page = await opened(t, "hazards.html"), link = page.locator("#result a").last();
+  const [name] = (await link.innerText()).split(":");
+  assert.ok(!(await page.innerText("#title")).includes(name));
+  await link.click();
+  await page.locator("#title", { hasText: name }).waitFor();
 });
 
 test("the decision that differs between releases is marked", async (t) => {

@@ -20,6 +20,7 @@ pub mod log_args;
 mod output;
 pub mod output_args;
 pub mod release_args;
+mod report_file;
 mod secrets_arg;
 pub mod trace_args;
 

@@ -26,4 +26,5 @@ pub mod text_file;
 mod to_json;
 pub mod topic_data;
 
+pub use replace::{check_replaceable, replace_with};
 pub use to_json::to_json;

@@ -45,6 +45,26 @@ pub fn replace_file(path: &Path, text: &str) -> io::Result<()> {
     }
 }
 
+/// Like [`save_file`], for content that `fill` streams. The new file has only the permissions that both `mode` and the old one have.
+pub fn replace_with(
+    path: &Path,
+    mode: u32,
+    fill: impl FnOnce(&File) -> io::Result<()>,
+) -> io::Result<()> {
+    let (path, old) = open_target(path)?;
+    let old_mode = old.map_or(Ok(0o666), |old| old.metadata().map(|old| old.mode()))?;
+    let new = temp_builder(mode & old_mode).tempfile_in(folder_of(&path))?;
+    fill(new.as_file())?;
+    new.as_file().sync_all()?;
+    rename(new, &path)
+}
+
+/// Checks that [`replace_with`] has the rights that it needs. The file stays unchanged.
+pub fn check_replaceable(path: &Path) -> io::Result<()> {
+    let (path, _) = open_target(path)?;
+    temp_builder(0o600).tempfile_in(folder_of(&path))?.close()
+}
+
 /// Resolves symbolic links, and opens the file for writing. The file is `None` if it does not exist yet.
 fn open_target(path: &Path) -> io::Result<(PathBuf, Option<File>)> {
     let path = match fs::canonicalize(path) {
@@ -131,6 +151,25 @@ mod tests {
             });
         }
         assert_eq!(fs::read_dir(temp.path()).unwrap().count(), 8);
+    }
+
+    #[test]
+    fn a_streamed_replacement_is_complete_or_absent_and_never_less_private() {
+        let temp = tempfile::tempdir().unwrap();
+        let path = temp.path().join("report");
+        fs::write(&path, "old").unwrap();
+        let result = replace_with(&path, 0o666, |mut file| {
+            file.write_all(b"half")?;
+            Err(io::ErrorKind::StorageFull.into())
+        });
+        assert!(result.is_err());
+        assert_eq!(text(&path), "old");
+        assert_eq!(fs::read_dir(temp.path()).unwrap().count(), 1);
+        for mode in [0o600, 0o666] {
+            replace_with(&path, mode, |mut file| write!(file, "{mode}")).unwrap();
+            assert_eq!(text(&path), mode.to_string());
+            assert_eq!(fs::metadata(&path).unwrap().mode() & 0o777, 0o600);
+        }
     }
 
     #[test]

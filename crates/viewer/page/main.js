@@ -358,7 +358,11 @@ async function begin() {
   fillChoices();
   listen();
   listenAlive();
-  showGrids(ABOUT.grids, (number) => open(number).then(() => { goToResult(); by("title").scrollIntoView(); }));
+  const reveal = (number) => open(number).then(() => { goToResult(); by("title").scrollIntoView(); }, complain);
+  showGrids(ABOUT.grids, reveal);
+  for (const link of document.querySelectorAll("#result a")) {
+    link.onclick = (event) => { event.preventDefault(); reveal(Number(new URLSearchParams(link.hash.slice(1)).get("run"))); };
+  }
   // The distinct failures of random runs have nothing in common.
   const areUnrelated = ABOUT.made_by?.startsWith("kraftsim explore ");
   await follow(new URLSearchParams(location.hash.slice(1)), canCompareAll && !areUnrelated ? ALL : "");

@@ -58,7 +58,7 @@ function copied(nodes) {
 }
 
 // The text of an event, without its time.
-function words(run, [, node, kind, a, b]) {
+function words(run, [, node, kind, a, b, facts]) {
   const who = node ? `node ${node}` : "";
   const batch = kind === "append" ? run.batches[a] : [];
   switch (kind) {
@@ -84,7 +84,7 @@ function words(run, [, node, kind, a, b]) {
     case "receive": return `${who} receives ${b} from node ${a}`;
     case "disk": return `${who}'s disk: ${a} ${b}`;
     case "act": return `command: ${a}`;
-    case "disk-changed": return `${who}'s disk is changed from outside`;
+    case "disk-changed": return facts?.formatted ? `${who} is formatted` : `${who}'s disk is changed from outside`;
     case "violation": return `VIOLATION ${a}`;
     default: return kind;
   }

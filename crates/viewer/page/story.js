@@ -33,8 +33,8 @@ function headlines(run, { from, to }) {
   return placesOf(run, "role", ...HEADLINE_KINDS).filter((place) => from <= place && place < to && counts(run.events[place]));
 }
 
-// Links to events. If there are too many, the last ones are visible, because they are nearest to the result.
-function eventLinks(run, places, most, go) {
+// Links to events. If there are too many, the last ones are visible, because they are nearest to the result, and those that are `pinned`.
+function eventLinks(run, places, most, go, pinned = []) {
   const rows = (some) => some.map((place) => {
     const row = element("li", "", run.events[place][2] === "violation" ? "bad" : "");
     const link = button("", () => go(place), "link");
@@ -42,8 +42,9 @@ function eventLinks(run, places, most, go) {
     row.append(link);
     return row;
   });
-  const list = element("ul", "", "links"), hidden = places.length - most;
-  list.append(...rows(places.slice(Math.max(hidden, 0))));
+  const visible = places.filter((place, at) => at >= places.length - most || pinned.includes(place));
+  const list = element("ul", "", "links"), hidden = places.length - visible.length;
+  list.append(...rows(visible));
   if (hidden <= 0) return [list];
   const all = button(`Show ${hidden} earlier events`, () => { list.replaceChildren(...rows(places)); all.remove(); });
   return [all, list];

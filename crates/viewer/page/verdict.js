@@ -1,11 +1,15 @@
 // The first answers: whether the run is as it should be, what went wrong, why, and how to run it again.
 
-const MOST_CAUSES = 8;
+const MOST_CAUSES = 8, MOST_PINNED_CAUSES = 20;
 
 // The events that led to the first violation: first the decisions alone, on request also the messages between them.
 function showCause(run, go) {
-  const section = element("div", "", "why"), decisions = run.cause.filter((place) => levelOf(run.events[place]) === 3 && run.events[place][2] !== "start");
-  section.append(element("h3", `What led to it: ${decisions.length} of ${run.events.length} events`), ...eventLinks(run, decisions, MOST_CAUSES, go));
+  const section = element("div", "", "why"), kindOf = (place) => run.events[place][2];
+  const decisions = run.cause.filter((place) => kindOf(place) === "disk-changed" || (levelOf(run.events[place]) === 3 && kindOf(place) !== "start"));
+  // What was done to the cluster stays visible however early it was, except for the preparation of the disks before the first start.
+  const [firstStart = 0] = placesOf(run, "start");
+  const pinned = decisions.filter((place) => place > firstStart && ["act", "disk-changed"].includes(kindOf(place))).slice(-MOST_PINNED_CAUSES);
+  section.append(element("h3", `What led to it: ${decisions.length} of ${run.events.length} events`), ...eventLinks(run, decisions, MOST_CAUSES, go, pinned));
   if (decisions.length < run.cause.length) {
     const all = button("With the messages between them", () => {
       section.replaceChildren(element("h3", `The ${run.cause.length} events that led to it`), ...eventLinks(run, run.cause, run.cause.length, go));
@@ -73,6 +77,14 @@ function violationArticle(run, one, go) {
   return article;
 }
 
+// The notes of the page cover all runs of its command. One of them, or a changed run, can have checked less.
+function showUnchecked(run) {
+  const notes = [...by("notes").children].map((note) => note.textContent);
+  by("notes").hidden = Boolean(run.request);
+  by("unchecked").hidden = !run.notChecked.length || (!run.request && (Boolean(by("result")) || run.notChecked.every((line) => notes.includes(line))));
+  by("unchecked").textContent = `In this run, ${run.notChecked.join("; ")}`;
+}
+
 function showVerdict(run, go) {
   const [worst] = run.violations, title = run.title ?? (worst ? `${worst.id} is violated` : run.file);
   by("title").textContent = run.request ? nameOf(RUNS[numberOf(run)]) : title;
@@ -82,8 +94,10 @@ function showVerdict(run, go) {
   const isOther = run.request && !run.violations.length, failed = isOther ? "≠ differs from what the scenario expects" : "✗ failed";
   // The scenario of a rehearsal expects nothing, so it "holds" even if every node is down.
   const example = run.request ? "A changed run, which the result above does not cover" : "One of the runs behind the result above";
-  const verdict = by("result") ? example : element("strong", run.held ? `✓ ${shown}` : failed, run.held ? "good" : isOther ? "" : "bad");
+  const isExample = by("result") && (run.request || !("onlyRun" in by("result").dataset));
+  const verdict = isExample ? example : element("strong", run.held ? `✓ ${shown}` : failed, run.held ? "good" : isOther ? "" : "bad");
   by("summary").replaceChildren(verdict, ` · ${run.events.length} listed events in ${seconds(run.simulated)} · hash `, element("code", run.hash));
+  showUnchecked(run);
   by("omissions").textContent = run.omissions.join(" ");
   by("omissions").hidden = !run.omissions.length;
   const articles = run.violations.map((one) => violationArticle(run, one, go));

@@ -83,6 +83,7 @@ enum EventAttributes {
     Exit(&'static str),
     Command(&'static str),
     Invariant(&'static str),
+    Formatted(bool),
     #[serde(untagged)]
     Commit {
         first: i64,
@@ -150,6 +151,7 @@ fn attributes(entry: &JournalEntry) -> Option<EventAttributes> {
                 _ => return None,
             })
         }
+        (_, EventData::Format) => EventAttributes::Formatted(true),
         (_, EventData::Violation(id, _)) => EventAttributes::Invariant(id),
         _ => return None,
     })

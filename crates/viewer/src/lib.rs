@@ -14,6 +14,7 @@
 mod batches;
 mod budget;
 mod compat;
+mod distributions;
 mod embedded;
 mod events;
 #[cfg(target_arch = "wasm32")]
@@ -31,6 +32,7 @@ use std::io::{self, BufWriter, Write};
 
 use base64::prelude::BASE64_STANDARD;
 use base64::write::EncoderWriter;
+pub use distributions::{Bin, DistributionRow, DistributionTable};
 pub use embedded::Embedding;
 use engine::playback::{Options, States};
 use flate2::Compression;
@@ -50,9 +52,11 @@ use world::TraceOptions;
 #[doc(hidden)]
 pub use crate::compat::is_alive;
 
-const PLACEHOLDERS: [&str; 6] = [
+const PLACEHOLDERS: [&str; 8] = [
     "/*STYLE*/",
     "/*RESULT*/",
+    "/*TIMES*/",
+    "/*NOTES*/",
     "/*ABOUT*/",
     "/*RUNS*/",
     "/*SIMULATOR*/",
@@ -104,6 +108,17 @@ pub fn has_simulator() -> bool {
     !SIMULATOR.is_empty()
 }
 
+/// Whether a file that starts like this is a report of this or an earlier version of kraftsim. A playground is not one.
+pub fn is_report(start: &str) -> bool {
+    const HEAD: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
+        <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<title>kraftsim</title>\n";
+    let results = [
+        "\n<section id=\"result\" ",
+        "\n<script type=\"text/plain\" id=\"run-0\">",
+    ];
+    start.starts_with(HEAD) && results.iter().any(|result| start.contains(result))
+}
+
 /// A scenario in a playground, which is an HTML page that runs its scenarios in the browser.
 #[derive(Clone, Debug, Serialize)]
 pub struct PlaygroundScenario {
@@ -136,7 +151,7 @@ impl Report<'_> {
             .collect();
         let summaries: Vec<_> = runs.iter().map(ReportRun::summary).collect();
         let page_index = page_index(summaries.as_slice(), self.grids, self.made_by);
-        write_page(out, self.verdict, &page_index, |out| {
+        write_page(out, self, &page_index, |out| {
             runs.iter().enumerate().try_for_each(|(index, run)| {
                 write!(out, "<script type=\"text/plain\" id=\"run-{index}\">")?;
                 write_compressed(out, run)?;
@@ -148,12 +163,17 @@ impl Report<'_> {
 
 /// Writes a playground page. The build must include the simulator: see [`has_simulator`].
 pub fn write_playground(out: &mut impl Write, scenarios: &[PlaygroundScenario]) -> io::Result<()> {
-    write_page(out, None, &page_index(scenarios, &[], None), |_| Ok(()))
+    write_page(
+        out,
+        &Report::default(),
+        &page_index(scenarios, &[], None),
+        |_| Ok(()),
+    )
 }
 
 fn write_page<W: Write>(
     out: &mut W,
-    verdict: Option<&Verdict>,
+    report: &Report<'_>,
     page_index: &impl Serialize,
     mut write_runs: impl FnMut(&mut W) -> io::Result<()>,
 ) -> io::Result<()> {
@@ -166,7 +186,14 @@ fn write_page<W: Write>(
         rest = after;
         match placeholder {
             "/*STYLE*/" => out.write_all(STYLE.as_bytes())?,
-            "/*RESULT*/" => verdict.map_or(Ok(()), |verdict| verdict.write_html(out))?,
+            "/*RESULT*/" => report
+                .verdict
+                .map_or(Ok(()), |verdict| verdict.write_html(out))?,
+            "/*TIMES*/" => distributions::write_html(out, report.distributions)?,
+            "/*NOTES*/" => report
+                .notes
+                .iter()
+                .try_for_each(|note| write!(out, "<li>{}</li>", verdict::escape_html(note)))?,
             "/*ABOUT*/" => write_json(out, page_index)?,
             "/*RUNS*/" => write_runs(out)?,
             "/*SIMULATOR*/" => out.write_all(SIMULATOR.as_bytes())?,
@@ -229,6 +256,22 @@ mod tests {
         assert_eq!(out, br#"["\u003c/script>\u003cb>"]"#);
         let parsed: Vec<String> = serde_json::from_slice(&out).expect("it is JSON");
         assert_eq!(parsed, ["</script><b>"]);
+    }
+
+    #[test]
+    fn a_playground_is_not_a_report() {
+        let (mut playground, mut report) = (Vec::new(), Vec::new());
+        write_playground(&mut playground, &[]).expect("memory can be written");
+        let verdict = Verdict::new(Status::Passed, "");
+        let with_verdict = Report {
+            verdict: Some(&verdict),
+            ..Report::default()
+        };
+        with_verdict
+            .write(&mut report, &[])
+            .expect("memory can be written");
+        let results = [playground, report].map(|page| is_report(&String::from_utf8_lossy(&page)));
+        assert_eq!(results, [false, true]);
     }
 
     #[test]

@@ -173,6 +173,8 @@ impl Serialize for ReportRun<'_> {
         let failures = failures.chain(output_mismatches(text, scenario, outcome));
         map.serialize_entry("failures", &failures.collect::<Vec<_>>())?;
         map.serialize_entry("violations", &violations(self.recording))?;
+        let not_checked = judge::skip_notes(&outcome.judgement.checks(), "--json");
+        map.serialize_entry("notChecked", &not_checked)?;
         let activations = outcome.activations.iter();
         let rules = activations.map(|activation| activation.log_rule);
         map.serialize_entry("logRules", &rules.collect::<Vec<_>>())?;

@@ -1,4 +1,4 @@
-use crate::{Embedding, Grid, Verdict};
+use crate::{DistributionTable, Embedding, Grid, Verdict};
 
 /// The content and options of an HTML report that apply to all of its runs.
 #[derive(Clone, Copy, Debug, Default)]
@@ -6,7 +6,10 @@ use crate::{Embedding, Grid, Verdict};
 pub struct Report<'a> {
     /// The verdict at the top of the report. If it is set, the individual runs show no verdict.
     pub verdict: Option<&'a Verdict>,
+    /// Lines that qualify the result of all runs, such as what was not checked. They are plain text, and must hold no secrets.
+    pub notes: &'a [String],
     pub grids: &'a [Grid],
+    pub distributions: &'a [DistributionTable],
     /// The command line that generated the runs; `None` if they come from scenario files.
     pub made_by: Option<&'a str>,
     pub embedding: Embedding,

@@ -16,8 +16,10 @@ pub enum Status {
 pub struct Verdict {
     pub(crate) status: Status,
     headline: String,
-    details: Vec<String>,
+    /// Each line, with the index of the run that it links to.
+    details: Vec<(String, Option<usize>)>,
     not_checked: Vec<String>,
+    is_of_only_run: bool,
 }
 
 impl Verdict {
@@ -28,13 +30,29 @@ impl Verdict {
             headline: headline.into(),
             details: Vec::new(),
             not_checked: Vec::new(),
+            is_of_only_run: false,
         }
     }
 
     /// Adds lines below the headline. Their indentation is kept.
     #[must_use]
     pub fn details(mut self, lines: impl IntoIterator<Item = String>) -> Self {
-        self.details.extend(lines);
+        self.details
+            .extend(lines.into_iter().map(|line| (line, None)));
+        self
+    }
+
+    /// Adds a line below the headline that opens the run with this index.
+    #[must_use]
+    pub fn link(mut self, line: String, run: usize) -> Self {
+        self.details.push((line, Some(run)));
+        self
+    }
+
+    /// Marks this as the verdict of the report's only run, which is then not presented as one example of many.
+    #[must_use]
+    pub fn of_only_run(mut self) -> Self {
+        self.is_of_only_run = true;
         self
     }
 
@@ -54,11 +72,20 @@ impl Verdict {
         };
         write!(
             out,
-            r#"<section id="result" class="{class}" aria-label="Result"><h1><strong>{label}</strong> {}</h1>"#,
+            r#"<section id="result" class="{class}" aria-label="Result"{}><h1><strong>{label}</strong> {}</h1>"#,
+            if self.is_of_only_run {
+                " data-only-run"
+            } else {
+                ""
+            },
             escape_html(&self.headline)
         )?;
         if !self.details.is_empty() {
-            write!(out, "<pre>{}</pre>", escape_html(&self.details.join("\n")))?;
+            let lines = self.details.iter().map(|(line, run)| match run {
+                Some(run) => format!(r##"<a href="#run={run}">{}</a>"##, escape_html(line)),
+                None => escape_html(line),
+            });
+            write!(out, "<pre>{}</pre>", lines.collect::<Vec<_>>().join("\n"))?;
         }
         if !self.not_checked.is_empty() {
             write!(out, "<h2>Not checked</h2><ul>")?;
@@ -72,7 +99,7 @@ impl Verdict {
 }
 
 /// Escapes text for the content of an HTML element. The result is not safe in attributes.
-fn escape_html(text: &str) -> String {
+pub(crate) fn escape_html(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;")
 }
 
@@ -85,11 +112,14 @@ mod tests {
         for status in [Status::Passed, Status::Warning, Status::Failed] {
             let name = || "<b>&".to_owned();
             let verdict = Verdict::new(status, name());
-            let verdict = verdict.details([name()]).not_checked([name()]);
+            let verdict = verdict
+                .details([name()])
+                .not_checked([name()])
+                .link(name(), 0);
             let mut html = Vec::new();
             verdict.write_html(&mut html).expect("memory is writable");
             let html = String::from_utf8_lossy(&html);
-            assert_eq!(html.matches("&lt;b>&amp;").count(), 3, "{html}");
+            assert_eq!(html.matches("&lt;b>&amp;").count(), 4, "{html}");
             assert_eq!(html.contains('✓'), status == Status::Passed);
         }
     }

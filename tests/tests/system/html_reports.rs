@@ -39,7 +39,7 @@ fn events<'a>(run: &'a Value, kind: &str) -> Vec<&'a Value> {
 }
 
 #[test]
-fn a_report_embeds_its_runs_and_overwrites_no_file() {
+fn a_report_embeds_its_runs() {
     let folder = Workdir::new();
     let file = folder.arg("run.html");
     let scenario = root().join("simulations/museum/KAFKA-20839.scenario");
@@ -58,9 +58,121 @@ fn a_report_embeds_its_runs_and_overwrites_no_file() {
             "the page loads something: {pattern}"
         );
     }
+}
 
-    run_cli(&args).assert_err(2, "--report creates a new file");
-    assert_eq!(fs::read_to_string(&file).unwrap(), html);
+const PASSING: &str =
+    "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiescent within 10s\n";
+
+#[test]
+fn a_report_replaces_an_earlier_one_but_no_other_file() {
+    let folder = Workdir::new();
+    folder.write(
+        "a.scenario",
+        "version 3\ncontrollers 1\nformat 1\nstart 1\nrun 1s\n",
+    );
+    folder
+        .run("run @a.scenario --report @a.html")
+        .assert_code(0);
+    let first = folder.read("a.html");
+    std::os::unix::fs::symlink(folder.arg("a.html"), folder.arg("link.html")).unwrap();
+    let others = [
+        ("empty.html", String::new()),
+        (
+            "notes.html",
+            "<!doctype html>\n<title>kraftsim</title>\n".to_owned(),
+        ),
+        ("quoted.html", format!("<p>My notes</p>\n{first}")),
+    ];
+    for (name, content) in &others {
+        folder.write(name, content);
+    }
+    for command in [
+        "run @a.scenario --kafka 4.3.1",
+        "sweep @a.scenario --only crashes",
+        "matrix --kafka 4.4.0",
+        "explore --profile tiny --kafka 4.4.0 --seeds 1",
+        "explore --profile tiny --kafka 4.4.0 --seeds 1..3 --no-failures",
+    ] {
+        let earlier = folder.read("a.html");
+        for name in [
+            "empty.html",
+            "notes.html",
+            "quoted.html",
+            "link.html",
+            "a.scenario",
+        ] {
+            let content = folder.read(name);
+            let output = folder.run(&format!("{command} --report @{name}"));
+            output.assert_err(2, "not a report of kraftsim");
+            assert_eq!(
+                (folder.read(name), &*output.out),
+                (content, ""),
+                "{command}"
+            );
+        }
+        folder.run(&format!("{command} --report @a.html"));
+        let later = folder.read("a.html");
+        assert!(later != earlier && !runs(&later).is_empty(), "{command}");
+    }
+    let earlier = folder.read("a.html");
+    folder.write("bad.scenario", "no such command\n");
+    let output = folder.run("run @bad.scenario --report @a.html");
+    output.assert_err(2, "the earlier report remains");
+    assert!(folder.read("a.html") == earlier);
+}
+
+#[test]
+fn a_report_repeats_the_warnings_and_what_was_not_checked() {
+    let folder = Workdir::new();
+    folder.write("passing.scenario", PASSING);
+    folder.write("failing.scenario", format!("{PASSING}expect down 1\n"));
+    folder.write(
+        "warning.scenario",
+        "controllers 1\nformat 1\nstart 1\nstart 1\n",
+    );
+    for command in [
+        "run @passing.scenario",
+        "run @failing.scenario",
+        "run @warning.scenario",
+        "run @warning.scenario --deny-warnings",
+        "run @passing.scenario @failing.scenario --seeds 2",
+        "sweep @warning.scenario --only crashes",
+    ] {
+        let output = folder.run(&format!("{command} --report @a.html"));
+        let html = folder.read("a.html");
+        let notes = output
+            .out
+            .lines()
+            .filter(|line| line.contains(" checked: "));
+        let warnings = output.err.lines().filter(|_| command.starts_with("run"));
+        assert_ne!(notes.clone().count(), 0, "{command}");
+        assert_eq!(
+            warnings.clone().count() > 0,
+            command.starts_with("run @warning")
+        );
+        for line in notes.chain(warnings) {
+            assert!(html.contains(line), "{command}: {line}");
+        }
+    }
+}
+
+#[test]
+fn each_hazard_of_an_upgrade_links_to_its_run() {
+    let folder = Workdir::new();
+    let line =
+        "explore --from 4.3.1 --to 4.4.0 --seeds 1..13 --no-failures --json --report @a.html";
+    let result = folder.run(line).json();
+    let html = folder.read("a.html");
+    let runs = runs(&html);
+    assert!(elements(&result["hazards"]).len() > 1, "{result}");
+    for hazard in elements(&result["hazards"]) {
+        let (name, seed) = (text(&hazard["name"]), &hazard["first_seed"]);
+        let (before, _) = html.split_once(&format!("\">{name}: ")).unwrap();
+        let (_, index) = before.rsplit_once("<a href=\"#run=").unwrap();
+        let title = text(&runs[index.parse::<usize>().unwrap()]["title"]);
+        assert_contains(title, name);
+        assert_contains(title, &format!("Seed {seed} of"));
+    }
 }
 
 #[test]

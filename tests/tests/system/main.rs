@@ -58,6 +58,7 @@ mod rules_and_facts;
 mod scenario_pages;
 mod scenarios;
 mod secrets;
+mod seed_timings;
 mod served_rpcs;
 mod strict;
 mod support;

@@ -97,7 +97,7 @@ fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
         ("--coverage", &args.counting.coverage),
     ])?;
     check_output_file(args.write.as_deref(), "--write")?;
-    check_output_file(args.report.as_deref(), "--report")
+    crate::report_file::check(args.report.as_deref())
 }
 
 /// Runs the command.

@@ -16,6 +16,7 @@ use upgrade::matrix::{CellOutcome, Matrix};
 
 use self::jar_checks::JarCellChecks;
 use super::outcomes;
+use super::run::html::HtmlOptions;
 use crate::builds::{self, Builds};
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::release_or_jars_parser;
@@ -52,6 +53,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
         return Err(builds::overrides_on_jars_error().into());
     }
     let selected = args.selected_releases()?;
+    crate::report_file::check(args.report.as_deref())?;
     let releases = if selected.is_empty() {
         &Release::ALL[..]
     } else {
@@ -60,12 +62,19 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     let matrix = jobs.install(|| compute(releases));
     builds.check()?;
     let matrix = matrix.map_err(Diagnosis::new)?;
+    let jar_checks = JarCellChecks::new(&matrix);
+    let exit = Exit::failed_if(jar_checks.failures.len() as u64);
     if let Some(path) = &args.report {
-        jobs.install(|| report::save(path, &matrix, (&selected, builds.releases()), command_line))?;
+        let mut html = if builds.is_empty() {
+            HtmlOptions::with_verdict(None)
+        } else {
+            HtmlOptions::for_search(exit, jar_checks.failures.clone(), &jar_checks.checks)
+        };
+        html.command_line = Some(command_line);
+        jobs.install(|| report::save(path, &matrix, (&selected, builds.releases()), html))?;
     }
     outcomes::warn_unused_rules(console, &unused_rules(&matrix), "every cell is")?;
     builds.print_notes(console)?;
-    let jar_checks = JarCellChecks::new(&matrix);
     match args.output.format() {
         _ if args.csv => table::csv(&matrix, console.out)?,
         OutputFormat::Json => {
@@ -88,7 +97,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
             engine::describe::escape_unprintable(failure)
         )?;
     }
-    Ok(Exit::failed_if(jar_checks.failures.len() as u64))
+    Ok(exit)
 }
 
 impl MatrixArgs {

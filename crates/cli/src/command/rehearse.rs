@@ -19,7 +19,7 @@ mod verbose;
 
 use files::json;
 use files::json::Secrets;
-use files::new_folder::{check_different, check_new_file, check_new_folder};
+use files::new_folder::{check_different, check_new_folder};
 use node_input::given::{InputNode, no_such_node};
 use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
@@ -113,7 +113,7 @@ fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Dia
     }
     if let Some(file) = &args.report {
         export::check_outside_data("--report", file, data, plans)?;
-        check_new_file(file, "--report")?;
+        crate::report_file::check(Some(file))?;
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! Runs scenario files and prints a table of verdicts.
 
 pub(crate) mod baseline;
+mod distribution;
 pub(crate) mod document;
 pub(crate) mod html;
 pub(crate) mod insertion;
@@ -8,7 +9,9 @@ pub(crate) mod kafka_logs;
 pub(crate) mod keep;
 pub(crate) mod render;
 pub(crate) mod report;
+mod seed_timings;
 mod seeds;
+mod timings;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -34,7 +37,7 @@ use self::report::{RunReport, RunStatus};
 use super::outcomes;
 use crate::jars_args::{self, JarsArgs, JvmGuard};
 use crate::log_args::LogArgs;
-use crate::output::{check_output_file, overwrite};
+use crate::output::overwrite;
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
 use crate::trace_args::TraceArgs;
@@ -59,7 +62,7 @@ pub struct RunArgs {
     /// Let a scenario fail if it has a warning, such as a command without effect in a scenario of version 1
     #[arg(long)]
     pub deny_warnings: bool,
-    /// Also check the expectations with other seeds, each with random delays: 1 to N, A..B without B, or A..=B
+    /// Also check the expectations with other seeds, each with random delays, and print how long the waits take: 1 to N, A..B without B, or A..=B
     #[arg(long, value_name = "N|A..B", value_parser = seeds::parse_seeds)]
     pub seeds: Option<Seeds>,
     /// Number of worker threads; the default is the number of processors
@@ -134,7 +137,7 @@ pub(crate) fn run_sources(
     if let Some(dir) = &args.keep {
         keep::check(&sources, dir)?;
     }
-    check_output_file(args.report.as_deref(), "--report")?;
+    crate::report_file::check(args.report.as_deref())?;
     if args.baseline.is_some() && args.tested_jars().next().is_none() {
         let error = Diagnosis::new("--baseline compares two builds of Kafka");
         return Err(error
@@ -172,7 +175,7 @@ pub(crate) fn run_sources(
     )
     .max(Exit::interrupted_if(is_interrupted))
     .max(Exit::bad_input_if(unreadable_count as u64));
-    let save_result = save_html(args, &options, &reports, exit, console);
+    let save_result = save_html(args, &options, (&reports, &unused_rules), exit, console);
     match args.output.format() {
         OutputFormat::Json => {
             let include = document::Include {
@@ -288,18 +291,20 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
 fn save_html(
     args: &RunArgs,
     options: &Options,
-    reports: &[RunReport],
+    (reports, unused_rules): (&[RunReport], &[String]),
     exit: Exit,
     console: &mut Console,
 ) -> Result<(), CommandError> {
     let Some(file) = &args.report else {
         return Ok(());
     };
-    // Write no partial report: it would look complete, and would block a rerun, because `--report` never overwrites a file.
+    // Write no partial report: it would look complete.
     if exit == Exit::BadInput {
+        let earlier = crate::report_file::exists(file).then_some("; the earlier report remains");
         writeln!(
             console.err,
-            "--report is not written, because a scenario cannot be read"
+            "--report is not written, because a scenario cannot be read{}",
+            earlier.unwrap_or_default()
         )?;
         return Ok(());
     }
@@ -310,17 +315,10 @@ fn save_html(
         || !options.bug_overrides().is_empty();
     // `typed` is the command line as the user entered it.
     let command_line = needs_command_line.then(|| console.typed.clone());
-    let failures = reports.iter().flat_map(|report| {
-        let failed = report
-            .seed_runs
-            .iter()
-            .filter_map(|seed_runs| seed_runs.failed.first());
-        failed.map(|(seed, _)| format!("{} fails with --seed {seed}", report.source.name))
-    });
     let html_options = html::HtmlOptions {
         command_line: command_line.as_deref(),
         secrets: Secrets::shown_if(args.show_secrets),
-        ..html::HtmlOptions::new(exit, failures.collect())
+        ..html::HtmlOptions::for_scenarios(exit, reports, unused_rules)
     };
     html_options.save(file, reports)?.warn(file, console);
     Ok(())

@@ -28,7 +28,7 @@ use super::outcomes;
 use super::run::report::{RunReport, reproducer, with_text};
 use super::run::{self, html};
 use crate::builds::Builds;
-use crate::output::{check_output_file, reject};
+use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
 
@@ -97,7 +97,7 @@ pub(crate) fn run_with(
     if let Some(dir) = &args.write {
         check_new_folder(dir, "--write")?;
     }
-    check_output_file(args.report.as_deref(), "--report")?;
+    crate::report_file::check(args.report.as_deref())?;
     let source = scenarios::find_one(&args.scenario)?;
     let (jobs, options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
     let (scenario, loaded) = match parse_with_files(&source) {
@@ -161,7 +161,7 @@ fn output_results(
         let html_options = html::HtmlOptions {
             command_line: Some(&console.typed),
             secrets,
-            ..html::HtmlOptions::new(exit, details)
+            ..html::HtmlOptions::for_search(exit, details, &results.outcomes.checks)
         };
         html_options
             .save(file, &reports)

@@ -7,8 +7,10 @@ mod checks;
 mod evidence;
 mod judgement;
 mod policy;
+mod skip_notes;
 
 pub use checks::{CheckResult, Checks, NotChecked};
 pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
 pub use judgement::{JudgedViolation, Judgement, describe_causes};
 pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript};
+pub use skip_notes::skip_notes;

@@ -40,7 +40,7 @@ pub(super) fn run_and_write_outputs(
         let details = replay.description.lines().filter(|_| is_unreproduced);
         let html_options = html::HtmlOptions {
             command_line: Some(command_line),
-            ..html::HtmlOptions::new(exit, details.map(str::to_owned).collect())
+            ..html::HtmlOptions::for_run(exit, details.map(str::to_owned).collect(), &report)
         };
         html_options.save(path, std::slice::from_ref(&report))?;
     }

@@ -284,7 +284,7 @@ pub(super) fn write_folder(
         folder.file("original.scenario", scenario_text(original).as_bytes())?;
         folder.file(SHRUNK_NAME, scenario_text(shrunk).as_bytes())?;
         folder.file("events.txt", events.as_bytes())?;
-        let html_options = HtmlOptions::new(terminal::Exit::Failed, Vec::new());
+        let html_options = HtmlOptions::for_run(terminal::Exit::Failed, Vec::new(), shrunk);
         folder.file(
             REPORT_FILE,
             &html_options.render(std::slice::from_ref(shrunk)),

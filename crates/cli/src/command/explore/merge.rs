@@ -12,7 +12,6 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::{report, stored_options};
 use crate::command::shrink::EffortArgs;
-use crate::output::check_output_file;
 use crate::output_args::OutputArgs;
 
 const AFTER_HELP: &str = "\
@@ -100,7 +99,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     (args.report, args.output) = (merge.report.clone(), merge.output.clone());
     (args.verbose, args.defaulted) = (merge.verbose, merge.defaulted.clone());
     check_different(&[("--report", &merge.report), ("--coverage", &merge.coverage)])?;
-    check_output_file(merge.report.as_deref(), "--report")?;
+    crate::report_file::check(merge.report.as_deref())?;
     if args.writes_failures() {
         check_folder(&args.failures, "--failures")?;
     }

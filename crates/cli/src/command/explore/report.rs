@@ -11,6 +11,7 @@ use super::failures::{self, FailureFolder};
 use super::path_failures::{self, FailedPath};
 use super::{as_scenario, coverage, document, jars, render, upgrade, verdict};
 use crate::command::run::document::Trace;
+use crate::command::run::html::HtmlOptions;
 use crate::command::{checks, run};
 use crate::output_args::OutputFormat;
 
@@ -65,19 +66,17 @@ pub(super) fn conclude(
     ledger_result?;
     let exit = exit_status(summary, stop_reason, earlier_failures);
     if let Some(path) = args.campaign_report() {
-        let mut html_options = run::html::HtmlOptions::new(exit, Vec::new());
-        let runs = if args.runs_upgrade_paths() {
-            let banner = upgrade::html_verdict(args, (summary, stop_reason), &failed_paths);
-            html_options.verdict = Some(banner);
-            let replays = upgrade::replays(campaign, summary, failed_paths);
-            replays
-                .iter()
-                .map(|replay| as_scenario::run_as_scenario(args, replay))
-                .collect()
+        let (mut html_options, runs) = if args.runs_upgrade_paths() {
+            let (verdict, runs) =
+                upgrade::html(args, campaign, (summary, stop_reason), &failed_paths)?;
+            (HtmlOptions::with_verdict(Some(verdict)), runs)
         } else {
-            failures::runs_to_show(args, campaign, summary, folders, runner)
+            let runs = failures::runs_to_show(args, campaign, summary, folders, runner)?;
+            (
+                HtmlOptions::for_search(exit, Vec::new(), &summary.checks()),
+                runs,
+            )
         };
-        let runs = runs?;
         if runs.is_empty() {
             writeln!(console.err, "no seed ran, so --report writes no page")?;
         } else {

@@ -5,19 +5,21 @@ mod grid;
 use std::collections::BTreeSet;
 use std::io;
 
-use campaign::{Campaign, PathOutcome, Replay, Seeds, StopReason, Summary, Transition};
+use campaign::{Campaign, PathOutcome, Seeds, StopReason, Summary, Transition};
 use releases::Release;
 use serde::Serialize;
-use terminal::Console;
 use terminal::console::Tone;
+use terminal::{Console, Diagnosis};
 use upgrade::profile::{OutcomeKind, Table, UnsupportedOperation};
 
 use super::arguments::ExploreArgs;
+use super::as_scenario::run_as_scenario;
 use super::coverage::saturation;
 use super::path_failures::FailedPath;
 use super::upgrade_args::ReleaseList;
 use super::upgrade_table::{FaultCounts, UpgradeTable};
 use crate::command::checks;
+use crate::command::run::report::RunReport;
 use crate::output::{join, print_line};
 
 const OUTCOME_LABELS: [(PathOutcome, &str); 4] = [
@@ -103,18 +105,46 @@ fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> S
     format!("{}: {paths}: {result}", args.title())
 }
 
-fn details(args: &ExploreArgs, summary: &Summary, failures: &[FailedPath]) -> Vec<String> {
-    let mut sections: Vec<Vec<String>> =
-        failures.iter().map(|failure| failure.lines(args)).collect();
+/// The run that shows what a line of the result is about.
+#[derive(Clone, Copy)]
+enum Example {
+    /// The shrunk path of the failure with this index.
+    Failure(usize),
+    /// The path of this seed.
+    Seed(u64),
+}
+
+/// The lines below the headline. The first line of each failure and of each hazard has an example.
+fn details(
+    args: &ExploreArgs,
+    summary: &Summary,
+    failures: &[FailedPath],
+) -> Vec<(String, Option<Example>)> {
+    let section = |lines: Vec<String>, mut example: Option<Example>| {
+        lines
+            .into_iter()
+            .map(|line| (line, example.take()))
+            .collect::<Vec<_>>()
+    };
+    let failures = failures.iter().enumerate();
+    let mut sections: Vec<_> = failures
+        .map(|(index, failure)| section(failure.lines(args), Some(Example::Failure(index))))
+        .collect();
     if args.upgrade.sources_and_targets().is_some() {
         let table = UpgradeTable::new(summary);
-        sections.push(args.upgrade.untested_notes(args.quorum));
-        sections.push(table.hazard_lines());
-        sections.extend((summary.seed_count() > 1).then(|| table.rollback_lines()));
+        sections.push(section(args.upgrade.untested_notes(args.quorum), None));
+        let hazards = table.hazards.iter();
+        let hazards =
+            hazards.flat_map(|row| section(row.lines(), Some(Example::Seed(row.first_seed))));
+        sections.push(hazards.collect());
+        sections.extend((summary.seed_count() > 1).then(|| section(table.rollback_lines(), None)));
     }
-    sections.push(FaultCounts::new(summary).line().into_iter().collect());
+    sections.push(section(
+        Vec::from_iter(FaultCounts::new(summary).line()),
+        None,
+    ));
     sections.retain(|lines| !lines.is_empty());
-    sections.join(&String::new())
+    sections.join(&(String::new(), None))
 }
 
 pub(super) fn print_verdict(
@@ -135,18 +165,19 @@ pub(super) fn print_verdict(
     if args.upgrade.sources_and_targets().is_some() {
         writeln!(console.out)?;
     }
-    for line in details(args, summary, failures) {
+    for (line, _) in details(args, summary, failures) {
         writeln!(console.out, "{line}")?;
     }
     Ok(())
 }
 
-/// The banner of the HTML report. A known Kafka problem is a warning, so the banner is green only if every path passed.
-pub(super) fn html_verdict(
+/// The banner and the runs of the HTML report. A known Kafka problem is a warning, so the banner is green only if every path passed.
+pub(super) fn html(
     args: &ExploreArgs,
+    campaign: &Campaign,
     (summary, stop_reason): (&Summary, StopReason),
     failures: &[FailedPath],
-) -> viewer::Verdict {
+) -> Result<(viewer::Verdict, Vec<RunReport>), Diagnosis> {
     let status = match summary.failed {
         0 if summary.has_no_verdict()
             || stop_reason == StopReason::Interrupted
@@ -157,31 +188,46 @@ pub(super) fn html_verdict(
         0 => viewer::Status::Passed,
         _ => viewer::Status::Failed,
     };
-    let mut lines = details(args, summary, failures);
-    lines.extend(super::comparison::lines(args, summary));
-    viewer::Verdict::new(status, headline(args, summary, stop_reason))
-        .details(lines)
-        .not_checked(checks::skip_notes(&summary.checks(), "--json"))
-}
-
-/// Selects the runs for the HTML report: each failure, and one path per accepted cause of failure. If there are none, the last path.
-pub(super) fn replays(
-    campaign: &Campaign,
-    summary: &Summary,
-    failures: Vec<FailedPath>,
-) -> Vec<Replay> {
-    let mut seeds: BTreeSet<u64> = summary
-        .excused
-        .iter()
-        .map(|(_, count)| count.first_seed)
+    let hazards = args
+        .upgrade
+        .sources_and_targets()
+        .map(|_| UpgradeTable::new(summary).hazards);
+    let hazards = hazards.unwrap_or_default();
+    // The report has each failure, and one path for each hazard and each accepted cause. If there are none, it has the last path.
+    let accepted = summary.excused.iter().map(|(_, count)| count.first_seed);
+    let mut seeds: BTreeSet<u64> = accepted
+        .chain(hazards.iter().map(|row| row.first_seed))
         .collect();
     if seeds.is_empty() && failures.is_empty() {
         seeds.extend(summary.last_seed());
     }
-    let shrunk = failures.into_iter().map(|failure| failure.replay);
-    shrunk
-        .chain(seeds.into_iter().map(|seed| campaign.replay(seed)))
-        .collect()
+    let mut runs = Vec::new();
+    for failure in failures {
+        runs.push(run_as_scenario(args, &failure.replay)?);
+    }
+    for seed in &seeds {
+        let mut run = run_as_scenario(args, &campaign.replay(*seed))?;
+        let shown = hazards.iter().filter(|row| row.first_seed == *seed);
+        let names = join(shown.map(|row| row.name), ", ");
+        if let Some(title) = run.outcome.title.as_mut().filter(|_| !names.is_empty()) {
+            *title = format!("{names}: {title}");
+        }
+        runs.push(run);
+    }
+    let mut verdict = viewer::Verdict::new(status, headline(args, summary, stop_reason));
+    for (line, example) in details(args, summary, failures) {
+        verdict = match example {
+            None => verdict.details([line]),
+            Some(Example::Failure(index)) => verdict.link(line, index),
+            Some(Example::Seed(seed)) => {
+                verdict.link(line, failures.len() + seeds.range(..seed).count())
+            }
+        };
+    }
+    let verdict = verdict
+        .details(super::comparison::lines(args, summary))
+        .not_checked(checks::skip_notes(&summary.checks(), "--json"));
+    Ok((verdict, runs))
 }
 
 #[derive(Clone, Serialize)]

@@ -14,7 +14,7 @@ pub(super) struct UpgradeTable {
     pub(super) passed_count: u64,
     /// The number of upgrade paths whose failures all have accepted causes.
     pub(super) hazard_count: u64,
-    hazards: Vec<HazardRow>,
+    pub(super) hazards: Vec<HazardRow>,
     rollbacks: Vec<RollbackRow>,
     /// The last standard stage up to which rollbacks were supported, never failed, and mostly passed; `None` if there is none.
     last_reversible_step: Option<&'static str>,
@@ -23,10 +23,10 @@ pub(super) struct UpgradeTable {
 }
 
 #[derive(Serialize)]
-struct HazardRow {
-    name: &'static str,
+pub(super) struct HazardRow {
+    pub(super) name: &'static str,
     paths: u64,
-    first_seed: u64,
+    pub(super) first_seed: u64,
     precondition: &'static str,
     workaround: Option<&'static str>,
 }
@@ -60,6 +60,17 @@ impl FaultCounts {
     pub(super) fn line(&self) -> Option<String> {
         let FaultCounts { fired, unfired } = self;
         (fired + unfired > 0).then(|| format!("faults: {fired} fired, {unfired} did not"))
+    }
+}
+
+impl HazardRow {
+    pub(super) fn lines(&self) -> Vec<String> {
+        let (name, paths, seed) = (self.name, counted(self.paths, "path"), self.first_seed);
+        let mut lines = vec![format!("{name}: {paths}, such as --seeds {seed}")];
+        lines.extend(wrap_with_label("  when:        ", self.precondition));
+        let workaround = self.workaround.unwrap_or("None is recorded.");
+        lines.extend(wrap_with_label("  workaround:  ", workaround));
+        lines
     }
 }
 
@@ -135,24 +146,6 @@ impl UpgradeTable {
             rollbacks,
             made_dynamic: summary.path_events.times(&PathEvent::MadeDynamic),
         }
-    }
-
-    pub(super) fn hazard_lines(&self) -> Vec<String> {
-        let mut lines = Vec::new();
-        for row in &self.hazards {
-            lines.push(format!(
-                "{}: {}, such as --seeds {}",
-                row.name,
-                counted(row.paths, "path"),
-                row.first_seed
-            ));
-            lines.extend(wrap_with_label("  when:        ", row.precondition));
-            lines.extend(wrap_with_label(
-                "  workaround:  ",
-                row.workaround.unwrap_or("None is recorded."),
-            ));
-        }
-        lines
     }
 
     pub(super) fn rollback_lines(&self) -> Vec<String> {

@@ -1,7 +1,7 @@
 //! `kraftsim live --replay`: replays the recorded inputs of a controller that ran on real sockets, and compares the outputs.
 
 use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader, BufWriter, Write as _};
+use std::io::{BufRead, BufReader};
 use std::path::Path;
 
 use config::ServerConfig;
@@ -9,7 +9,7 @@ use determinism::Digest;
 use engine::describe::{counted, escape_unprintable};
 use engine::playback::{ExternalRun, Files, Options, ScenarioOutcome};
 use engine::run::BugOverrides;
-use files::new_folder::{discard_partial_file, new_file};
+use files::new_folder::Access;
 use live::recording::{Reader, RecordedStep, RecordingError, Start};
 use node::{NodeStart, Termination};
 use scenario::Scenario;
@@ -19,7 +19,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 use viewer::{Recording, Report, Status, Verdict};
 
 use super::args::LiveArgs;
-use crate::output::{check_output_file, print_line};
+use crate::output::print_line;
 
 const NOT_CHECKED_NOTE: &str = "Invariants: they need the state of all nodes, and a recording has only the messages of the others.";
 
@@ -44,7 +44,7 @@ pub(super) fn run(
             .found(escape_unprintable(&reason))
     };
     let corruption_error = |error: RecordingError| read_error(error.to_string());
-    check_output_file(args.report.as_deref(), "--report")?;
+    crate::report_file::check(args.report.as_deref())?;
     let file = disk::regular::open(path)
         .map_err(|error| read_error(error.to_string()))?
         .file;
@@ -201,9 +201,5 @@ fn write_report(
     };
     let mut report = Report::default();
     (report.verdict, report.made_by) = (Some(verdict), Some(command_line.as_str()));
-    let mut out = BufWriter::new(new_file(report_path, "--report")?);
-    report
-        .write(&mut out, &[run])
-        .and_then(|()| out.flush())
-        .map_err(|error| discard_partial_file(report_path, &error))
+    crate::report_file::save(report_path, Access::Umask, |out| report.write(out, &[run]))
 }

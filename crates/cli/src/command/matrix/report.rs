@@ -34,7 +34,7 @@ pub(super) fn save(
     path: &Path,
     matrix: &Matrix,
     (selected, jar_releases): (&[Release], &[Release]),
-    command_line: &[String],
+    options: html::HtmlOptions<'_>,
 ) -> Result<(), Diagnosis> {
     let releases = if selected.is_empty() {
         latest_patches()
@@ -88,8 +88,7 @@ pub(super) fn save(
     let grids: Vec<Grid> = grids.collect();
     let html_options = html::HtmlOptions {
         grids: &grids,
-        command_line: Some(command_line),
-        ..html::HtmlOptions::new(terminal::Exit::SUCCESS, Vec::new())
+        ..options
     };
     html_options.save(path, &reports?).map(drop)
 }

@@ -222,10 +222,9 @@ fn replay_outcomes<'a>(
         verdict = verdict.details([note]);
     }
     let options = HtmlOptions {
-        verdict: Some(verdict),
-        grids: &[],
         command_line: Some(html.command_line),
         secrets: html.secrets,
+        ..HtmlOptions::with_verdict(Some(verdict))
     };
     (reports, options)
 }

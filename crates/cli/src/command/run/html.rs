@@ -1,29 +1,71 @@
 //! Writes runs as an HTML report.
 
-use std::io::{self, BufWriter, Write};
+use std::io::{self, Write};
 use std::path::Path;
 
+use engine::judge::{Checks, skip_notes};
 use files::json::Secrets;
-use files::new_folder::{Access, discard_partial_file};
+use files::new_folder::Access;
+use scenario::Problem;
 use terminal::{Diagnosis, Exit};
 use viewer::{Embedding, Grid, Recording, Report, Status, Verdict};
 
-use super::report::RunReport;
+use super::report::{RunReport, RunStatus};
 
 pub(crate) const REPORT_FILE: &str = "report.html";
 
 /// The banner for a command that did not succeed, else `None`. It is needed because the report may contain only runs that passed.
-fn banner(exit: Exit, details: Vec<String>) -> Option<Verdict> {
-    let verdict = match exit {
-        Exit::SUCCESS => return None,
-        Exit::Interrupted => Verdict::new(Status::Warning, "interrupted before the last run"),
-        _ => Verdict::new(Status::Failed, "some runs failed"),
+fn banner(exit: Exit, failure: &str) -> Option<Verdict> {
+    match exit {
+        Exit::SUCCESS => None,
+        Exit::Interrupted => Some(Verdict::new(
+            Status::Warning,
+            "interrupted before the last run",
+        )),
+        _ => Some(Verdict::new(Status::Failed, failure)),
+    }
+}
+
+/// What the terminal says about a scenario, and the page of its first run does not: warnings, and the less visible reasons of a failure.
+fn remarks(report: &RunReport) -> Vec<String> {
+    let (name, text) = (&report.source.name, report.display_text());
+    let warning = |problem: &Problem| {
+        let line = problem.position(&text).line;
+        format!("{name}:{line}: warning: {}", problem.message)
     };
-    Some(verdict.details(details))
+    let mut lines: Vec<String> = report.outcome.warnings.iter().map(warning).collect();
+    if let Some(seeds) = &report.seed_runs {
+        let printed = &report.outcome.warnings;
+        for (seed, problem, _) in seeds.warnings_by_offset.values() {
+            if printed
+                .iter()
+                .all(|old| old.span.start != problem.span.start)
+            {
+                lines.push(format!("{} (first with --seed {seed})", warning(problem)));
+            }
+        }
+        if let Some((seed, failure)) = seeds.failed.first() {
+            let (count, total, message) = (seeds.failed.len(), seeds.run_count, &failure.message);
+            lines.push(format!(
+                "{name}: fails in {count} of {total} seeds, first with --seed {seed}: {message}"
+            ));
+        }
+    }
+    if report.only_output_differs() {
+        lines.push(format!(
+            "{name}: only the transcript differs; all expectations and invariants hold"
+        ));
+    }
+    if report.has_denied_warnings() {
+        lines.push(format!("{name}: fails because of --deny-warnings"));
+    }
+    lines
 }
 
 pub(crate) struct HtmlOptions<'a> {
     pub(crate) verdict: Option<Verdict>,
+    /// Lines that qualify a result without a verdict, such as what was not checked.
+    pub(crate) notes: Vec<String>,
     pub(crate) grids: &'a [Grid],
     /// The command line that produced the runs; `None` if the scenario files alone reproduce them.
     pub(crate) command_line: Option<&'a [String]>,
@@ -31,25 +73,75 @@ pub(crate) struct HtmlOptions<'a> {
 }
 
 impl HtmlOptions<'_> {
-    /// Creates the default options, with a banner that shows `details` unless `exit` is a success.
-    pub(crate) fn new(exit: Exit, details: Vec<String>) -> Self {
+    /// Creates the default options, with this banner.
+    pub(crate) fn with_verdict(verdict: Option<Verdict>) -> Self {
         HtmlOptions {
-            verdict: banner(exit, details),
+            verdict,
+            notes: Vec::new(),
             grids: &[],
             command_line: None,
             secrets: Secrets::Redacted,
         }
     }
 
-    /// Writes the report to a new file, and returns the permissions of the file.
+    /// The options for a search, whose report shows only some runs. `checks` covers all of them. A banner shows `details` unless `exit` is a success.
+    pub(crate) fn for_search(exit: Exit, details: Vec<String>, checks: &Checks) -> Self {
+        let banner = banner(exit, "some runs failed");
+        Self::with_banner(
+            banner.map(|banner| banner.details(details)),
+            Vec::new(),
+            checks,
+        )
+    }
+
+    /// The options for a report that has the only run of its command.
+    pub(crate) fn for_run(exit: Exit, details: Vec<String>, report: &RunReport) -> Self {
+        let banner = banner(exit, &report.source.name).map(Verdict::of_only_run);
+        Self::with_banner(banner, details, &report.checks())
+    }
+
+    /// The options for the scenarios of `kraftsim run`.
+    pub(super) fn for_scenarios(
+        exit: Exit,
+        reports: &[RunReport],
+        unused_rules: &[String],
+    ) -> Self {
+        let unused = unused_rules
+            .iter()
+            .map(|id| format!("warning: {id} was not consulted, or changed nothing"));
+        let remarks = reports.iter().flat_map(remarks).chain(unused).collect();
+        let failed = RunStatus::Failed.count(reports);
+        let headline = match reports {
+            [report] if report.seed_runs.is_none() => return Self::for_run(exit, remarks, report),
+            [report] => report.source.name.clone(),
+            _ if failed == 0 => "because of --deny-warnings".to_owned(),
+            _ => format!("{failed} of {} scenarios", reports.len()),
+        };
+        let mut checks = Checks::default();
+        for report in reports {
+            checks.merge(report.checks());
+        }
+        Self::with_banner(banner(exit, &headline), remarks, &checks)
+    }
+
+    fn with_banner(banner: Option<Verdict>, remarks: Vec<String>, checks: &Checks) -> Self {
+        let skipped = skip_notes(checks, "--json");
+        match banner {
+            Some(banner) => Self::with_verdict(Some(banner.details(remarks).not_checked(skipped))),
+            None => HtmlOptions {
+                notes: [remarks, skipped].concat(),
+                ..Self::with_verdict(None)
+            },
+        }
+    }
+
+    /// Writes the file of `--report`, and returns the permissions that its content needs.
     pub(crate) fn save(&self, path: &Path, reports: &[RunReport]) -> Result<Access, Diagnosis> {
         let access = match self.secrets {
             Secrets::Shown => Access::OwnerOnly,
             Secrets::Redacted => Access::Umask,
         };
-        let mut out = BufWriter::new(access.new_file(path, "--report")?);
-        let result = write(&mut out, reports, self).and_then(|()| out.flush());
-        result.map_err(|error| discard_partial_file(path, &error))?;
+        crate::report_file::save(path, access, |out| write(out, reports, self))?;
         Ok(access)
     }
 
@@ -101,7 +193,13 @@ fn write(out: &mut impl Write, reports: &[RunReport], options: &HtmlOptions<'_>)
     });
     let recordings: Vec<Recording<'_>> = recordings.collect();
     let generating_command = options.command_line.map(repeat_command);
+    let distributions = reports
+        .iter()
+        .filter_map(super::timings::table)
+        .collect::<Vec<_>>();
     let mut report = Report::default();
+    report.notes = &options.notes;
+    report.distributions = &distributions;
     report.verdict = options.verdict.as_ref();
     report.grids = options.grids;
     report.made_by = generating_command.as_deref();

@@ -4,7 +4,8 @@ use std::ops::ControlFlow;
 
 use campaign::Seeds;
 use campaign::jobs::Jobs;
-use engine::playback::{Options, ScenarioOutcome, run};
+use engine::playback::{Files, Options, ScenarioOutcome, run};
+use engine::{Timings, run_timed};
 use scenario::{Problem, Scenario};
 use search::ScenarioInputs;
 use terminal::Diagnosis;
@@ -47,10 +48,11 @@ pub(super) fn run_all(
                 seed_runs
                     .failed
                     .extend(failure.map(|failure| (seed, failure)));
-                let Some(outcome) = outcome else {
+                let Some((outcome, timings)) = outcome else {
                     return ControlFlow::Continue(());
                 };
                 seed_runs.outcomes.add(&outcome, seed);
+                seed_runs.timings.add(&timings);
                 seed_runs.warning_count += outcome.warnings.len();
                 for warning in outcome.warnings {
                     seed_runs
@@ -100,27 +102,35 @@ pub(super) fn rerun(
     scenario: &Scenario,
     options: &Options,
 ) -> Result<ScenarioOutcome, Problem> {
-    let options = Options {
+    run(scenario, &without_tracing(options), &mut loader(report))
+}
+
+fn without_tracing(options: &Options) -> Options {
+    Options {
         release: options.release,
         wire: options.wire,
         ..Options::default().with_bug_overrides(options.bug_overrides().clone())
-    };
-    let mut load = |path: &str| {
-        report
-            .loaded
-            .get(path)
-            .cloned()
-            .ok_or_else(|| "the first run did not read it".to_owned())
-    };
-    run(scenario, &options, &mut load)
+    }
 }
 
-/// Runs one seed. Returns its failure, if any, and its outcome, which is `None` if a command cannot be executed.
-fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<ScenarioOutcome>) {
+/// Loads the files that the first run has read.
+fn loader(report: &RunReport) -> impl FnMut(&str) -> Result<Files, String> {
+    |path| {
+        let files = report.loaded.get(path).cloned();
+        files.ok_or_else(|| "the first run did not read it".to_owned())
+    }
+}
+
+/// Runs one seed. Returns its failure, if any, and its results, which are `None` if a command cannot be executed.
+fn run_seed(
+    report: &RunReport,
+    seed: u64,
+) -> (Option<SeedFailure>, Option<(ScenarioOutcome, Timings)>) {
     let describe = |problem: &Problem| problem.clone().with_line(&report.source.text).to_string();
     let scenario = report.scenario.with_schedule(seed);
-    let mut outcome = match rerun(report, &scenario, &report.options) {
-        Ok(outcome) => outcome,
+    let options = without_tracing(&report.options);
+    let (mut outcome, timings) = match run_timed(&scenario, &options, &mut loader(report)) {
+        Ok(results) => results,
         Err(problem) => {
             let (message, causes) = (describe(&problem), Vec::new());
             return (Some(SeedFailure { message, causes }), None);
@@ -138,7 +148,7 @@ fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<Scena
     let causes = Vec::from_iter(judgement.causes());
     (
         message.map(|message| SeedFailure { message, causes }),
-        Some(outcome),
+        Some((outcome, timings)),
     )
 }
 
