@@ -18,6 +18,7 @@ mod exhaust;
 mod explore;
 mod explore_verdict;
 mod explored_paths;
+mod failover;
 mod file_round_trip;
 mod first_use;
 mod format_accepted;
