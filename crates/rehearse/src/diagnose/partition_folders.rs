@@ -72,6 +72,7 @@ pub(super) fn damaged_replica(
     );
     Finding::for_node(Cause::DamagedFile, node, &fact)
         .with_node_and_tag(Some(node), Finding::DAMAGED_REPLICA)
+        .with_procedures([RecoveryProcedure::default()])
 }
 
 pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {

@@ -47,6 +47,8 @@ impl fmt::Display for FileDamage {
 pub(super) struct Gap {
     pub(super) reason: String,
     pub(super) is_torn_tail: bool,
+    /// Whether only zeros are left in the file. A power loss leaves them if it keeps the file's size and not its last pages.
+    pub(super) is_zeroed_tail: bool,
 }
 
 pub(super) fn batches_and_gaps<'a>(
@@ -67,6 +69,7 @@ pub(super) fn batches_and_gaps<'a>(
         let suffix = next.map_or("", |_| "; valid batches follow");
         Some(Err(Gap {
             is_torn_tail: next.is_none() && is_torn(&corrupt, &bytes[from..]),
+            is_zeroed_tail: bytes[from..].iter().all(|byte| *byte == 0),
             reason: format!(
                 "byte {}: expected {}, found {}{suffix}",
                 corrupt.position, corrupt.expected, corrupt.found

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
 
-use super::log::UNKNOWN;
+use super::log::{Log, UNKNOWN};
 use super::partition::{Origin, Partition};
 use super::partitions::Partitions;
 use super::placement::Placement;
@@ -28,19 +28,23 @@ pub(crate) enum Candidacy {
     EligibleIfClean,
 }
 
+/// A replica that could be elected at its broker's start, although its log is damaged or its end is unknown.
+#[derive(Clone, Debug)]
+pub(crate) struct UnsafeStart {
+    pub(crate) node: NodeId,
+    pub(crate) partition: String,
+    /// Whether the segments were read. If not, another copy of the files can show that the start is safe.
+    pub(crate) is_damaged: bool,
+}
+
 /// A partition in which a replica that lacks records can be elected without an unclean election.
 struct PartitionAtRisk<'a> {
     partition: &'a Partition,
-    /// The replicas that lack records of the most complete replica, each with whether those records are known to be committed.
+    /// The replicas that lack records of the most complete replica, or may, each with whether committed records are known to be missing.
     behind: BTreeMap<NodeId, bool>,
 }
 
 impl PartitionAtRisk<'_> {
-    fn can_be_elected_cleanly(&self, broker: NodeId) -> bool {
-        let mut last_known = self.partition.record.last_known_elr.iter().flatten();
-        self.partition.is_electable(broker) || last_known.any(|id| *id == broker.0)
-    }
-
     /// Whether an unclean election, which picks the first running replica in assignment order, picks one with all records.
     fn elects_best_replica(&self, started: impl Fn(NodeId) -> bool) -> bool {
         let elected = self.partition.replicas().find(|id| started(*id));
@@ -51,11 +55,68 @@ impl PartitionAtRisk<'_> {
     fn is_harmed_by(&self, broker: NodeId) -> bool {
         let is_candidate = |id| id == broker || !self.behind.contains_key(&id);
         self.behind.contains_key(&broker)
-            && (self.can_be_elected_cleanly(broker) || !self.elects_best_replica(is_candidate))
+            && (self.partition.can_be_elected_cleanly(broker)
+                || !self.elects_best_replica(is_candidate))
     }
 }
 
 impl Partitions {
+    /// The brokers that start with a replica which is known to have every committed record of the partition.
+    pub(super) fn intact_replicas(
+        &self,
+        partition: &Partition,
+        placement: &Placement,
+    ) -> impl Iterator<Item = NodeId> {
+        let is_intact = move |id: &NodeId| {
+            let origin = self.origin(partition, *id, placement);
+            partition.is_electable(*id) && partition.log(origin).is_intact()
+        };
+        partition.replicas().filter(is_intact)
+    }
+
+    /// The replicas that must not start in this order, because no intact replica has become the leader by then. The simulation
+    /// cannot show the harm, since it does not know what Kafka's log recovery leaves of their logs.
+    pub(crate) fn unsafe_starts(
+        &self,
+        placement: &Placement,
+        stages: &[Stage],
+    ) -> Vec<UnsafeStart> {
+        let mut starts = Vec::new();
+        for partition in &self.all {
+            for broker in partition.replicas() {
+                let Some((node, _)) = placement.brokers.get(&broker) else {
+                    continue;
+                };
+                let origin = self.origin(partition, broker, placement);
+                let log = partition.log(origin);
+                let is_damaged = log.is_unreadable() || log.has_lost_records();
+                let is_unread = match origin {
+                    Origin::Unknown => self.not_copied.contains(node),
+                    _ => !log.has_segment_offsets(),
+                };
+                let has_intact_leader = || {
+                    let key = (partition.topic.clone(), partition.record.partition_id);
+                    let mut earlier = stages
+                        .iter()
+                        .take_while(|stage| !stage.brokers.contains(node));
+                    earlier.any(|stage| stage.elect.contains(&key))
+                        && self.intact_replicas(partition, placement).next().is_some()
+                };
+                if (is_damaged || is_unread)
+                    && partition.can_be_elected_cleanly(broker)
+                    && !has_intact_leader()
+                {
+                    starts.push(UnsafeStart {
+                        node: *node,
+                        partition: partition.name(),
+                        is_damaged,
+                    });
+                }
+            }
+        }
+        starts
+    }
+
     fn at_risk<'a>(&'a self, placement: &Placement) -> Vec<PartitionAtRisk<'a>> {
         let risk_of = |partition: &'a Partition| {
             let origins = partition
@@ -65,7 +126,12 @@ impl Partitions {
             let has_empty = origins.clone().any(|(_, origin)| origin == Origin::Empty);
             let origins = origins.filter(|(_, origin)| has_empty || *origin != Origin::Unknown);
             let logs = origins.clone().map(|(_, origin)| partition.log(origin));
-            let best = logs.max_by_key(|log| log.position())?;
+            // An unreadable log may end anywhere, so an intact one is always the better leader.
+            let has_intact = self.intact_replicas(partition, placement).next().is_some();
+            let is_suspect = |log: &Log| has_intact && log.is_unreadable();
+            let best = logs
+                .filter(|log| !is_suspect(log))
+                .max_by_key(|log| log.position())?;
             let behind = origins.filter_map(|(id, origin)| {
                 if placement.emptied.contains(&id) {
                     return Some((id, false));
@@ -73,6 +139,7 @@ impl Partitions {
                 let missing = best.missing_from(partition.log(origin));
                 match missing.iter().find(|offsets| best.holds(offsets)) {
                     Some(first) => Some((id, first.start < best.high_watermark)),
+                    None if is_suspect(partition.log(origin)) => Some((id, false)),
                     // The follower of an empty partition has a folder without epochs, and is not behind.
                     None => (origin == Origin::Empty && best.is_end_unknown())
                         .then(|| (id, *best == UNKNOWN)),
@@ -84,7 +151,7 @@ impl Partitions {
             };
             risk.behind
                 .keys()
-                .any(|id| risk.can_be_elected_cleanly(*id))
+                .any(|id| partition.can_be_elected_cleanly(*id))
                 .then_some(risk)
         };
         self.all.iter().filter_map(risk_of).collect()

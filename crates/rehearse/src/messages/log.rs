@@ -110,6 +110,27 @@ impl Log {
         self.known.is_ok()
     }
 
+    /// Whether the files were read, but are damaged or leave open where the log ends after the broker has loaded it.
+    pub(super) fn is_unreadable(&self) -> bool {
+        match self.known {
+            Err(UnknownReason::Unread(_)) => true,
+            // The files of a running broker can contradict each other without any damage.
+            Err(UnknownReason::WrongLogStart) => !self.is_live_copy,
+            _ => false,
+        }
+    }
+
+    /// Whether the replica is known to have every committed record, so that it can lead whatever the other replicas hold.
+    pub(super) fn is_intact(&self) -> bool {
+        self.is_known() && self.is_in_sync
+    }
+
+    /// Whether the segments lack records that the replica's own checkpoint shows as committed, or records before its last segment.
+    pub(super) fn has_lost_records(&self) -> bool {
+        let is_committed = |offsets: &Range<i64>| offsets.start < self.high_watermark;
+        self.holes().next().is_some() || self.missing_from(self).iter().any(is_committed)
+    }
+
     pub(super) fn has_epoch_after(&self, epoch: i32) -> bool {
         self.epochs
             .iter()

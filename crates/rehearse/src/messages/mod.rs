@@ -25,7 +25,7 @@ use records::NodeId;
 
 pub(crate) use self::copies::CopySummaries;
 pub use self::copies::Segments;
-pub(crate) use self::elections::{Candidacy, Stage};
+pub(crate) use self::elections::{Candidacy, Stage, UnsafeStart};
 pub(crate) use self::partitions::{
     Metadata, Partitions, has_new_disks, mismatched_disk_owner, owner_of,
 };

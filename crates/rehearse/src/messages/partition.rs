@@ -82,6 +82,12 @@ impl Partition {
         self.record.isr.contains(&broker.0) || self.is_in_elr(broker)
     }
 
+    /// Like [`Self::is_electable`], but includes the last known leader, which Kafka elects if the ISR and the ELR are empty.
+    pub(super) fn can_be_elected_cleanly(&self, broker: NodeId) -> bool {
+        let mut last_known = self.record.last_known_elr.iter().flatten();
+        self.is_electable(broker) || last_known.any(|id| *id == broker.0)
+    }
+
     /// Whether `leader` lacks only records that were in flight when a broker stopped: they are above the high watermark, and either
     /// an in-sync replica never got them or a later epoch replaced them. Barring undetected damage, only `acks=1` acknowledged them.
     pub(super) fn has_uncommitted_tail(&self, replica: &ReplicaFiles, leader: &Log) -> bool {

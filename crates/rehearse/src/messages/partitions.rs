@@ -292,10 +292,15 @@ impl Partitions {
     ) -> Vec<(NodeId, String)> {
         let mut unread = Vec::new();
         for partition in &self.all {
+            let has_intact = self.intact_replicas(partition, placement).next().is_some();
             let on_disk = partition.on_disk.iter().map(|replica| {
                 let is_read =
                     replica.log.has_segment_offsets() && replica.catches_up_with.is_none();
-                (replica.node, is_read)
+                // The end of an unreadable log does not matter if an intact replica leads in its place.
+                (
+                    replica.node,
+                    is_read || has_intact && replica.log.is_unreadable(),
+                )
             });
             let assigned = partition.replicas().filter_map(|broker| {
                 let (node, _) = placement.brokers.get(&broker)?;
@@ -310,6 +315,16 @@ impl Partitions {
             }
         }
         unread
+    }
+
+    /// The node and partition name of each replica whose files were read, but are damaged or do not show where the log ends.
+    pub(crate) fn unreadable_replicas(&self) -> BTreeSet<(NodeId, String)> {
+        let replicas = self.all.iter().flat_map(|partition| {
+            let on_disk = partition.on_disk.iter();
+            let unreadable = on_disk.filter(|replica| replica.log.is_unreadable());
+            unreadable.map(|replica| (replica.node, partition.name()))
+        });
+        replicas.collect()
     }
 
     /// The replicas of these partitions whose brokers are not in the input, and not declared lost.

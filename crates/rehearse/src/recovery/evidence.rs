@@ -13,18 +13,36 @@ use records::NodeId;
 use super::schedule::Schedule;
 use super::search::VerifiedProcedure;
 use super::step::ProcedureStep;
-use crate::diagnose::Trial;
-use crate::messages::{Placement, UnknownReason};
+use crate::diagnose::{ProcedureKind, Trial};
+use crate::messages::{Placement, UnknownReason, UnsafeStart};
 use crate::plan::{Edit, PlannedNode};
 use crate::verdict::{Inputs, named_brokers};
 
-/// Removes each procedure that affects a partition with an unknown log end offset, and returns those partitions by node. This runs after
-/// the search has chosen the least destructive procedures, so that a withheld procedure is not replaced by a worse one.
+type PartitionsByNode = BTreeMap<NodeId, BTreeSet<String>>;
+
+/// The replicas because of which procedures are withheld.
+pub(super) struct Obstacles {
+    /// Their log end offsets are not in the input.
+    pub(super) unread: PartitionsByNode,
+    /// Their files are in the input, and are damaged or unreadable.
+    pub(super) damaged: PartitionsByNode,
+}
+
+fn by_node(replicas: impl IntoIterator<Item = (NodeId, String)>) -> PartitionsByNode {
+    let mut by_node = PartitionsByNode::new();
+    for (node, partition) in replicas {
+        by_node.entry(node).or_default().insert(partition);
+    }
+    by_node
+}
+
+/// Removes each procedure that affects a partition with an unknown log end offset, or lets a damaged replica stand for election. This
+/// runs after the search has chosen the least destructive procedures, so that a withheld procedure is not replaced by a worse one.
 pub(super) fn remove_unverifiable(
     inputs: &Inputs,
     baseline: &Trial,
     procedures: &mut Vec<VerifiedProcedure>,
-) -> BTreeMap<NodeId, BTreeSet<String>> {
+) -> Obstacles {
     let (partitions, mut unread) = (&inputs.inventory.partitions, Vec::new());
     if procedures.is_empty() {
         // A wrong estimate may also be the reason why no procedure prevented the loss.
@@ -46,22 +64,46 @@ pub(super) fn remove_unverifiable(
         };
         procedures.retain(|verified| !verified.procedure.edits.iter().any(is_unsafe));
     }
-    procedures.retain(|VerifiedProcedure { schedule, .. }| {
+    let mut damaged = Vec::new();
+    procedures.retain(|verified| {
+        let schedule = &verified.schedule;
         let affected = AffectedPartitions::new(schedule);
         let mut missing = partitions.unread_replicas(&schedule.placement, |name, node| {
             affected.includes(name, node)
         });
         // An unclean election picks the first live replica, and the log of a replica that is not in the input is unknown.
         missing.extend(partitions.absent_replicas(&schedule.placement, &affected.elected));
-        let is_verifiable = missing.is_empty();
+        // After a reformat of the cluster, there is no ISR.
+        let mut starts = partitions.unsafe_starts(&schedule.placement, &schedule.stages);
+        starts.retain(|_| verified.kind() != ProcedureKind::Reformat);
+        let is_verifiable = missing.is_empty() && starts.is_empty();
         unread.extend(missing);
+        for UnsafeStart {
+            node,
+            partition,
+            is_damaged,
+        } in starts
+        {
+            let replicas = if is_damaged {
+                &mut damaged
+            } else {
+                &mut unread
+            };
+            replicas.push((node, partition));
+        }
         is_verifiable
     });
-    let mut by_node = BTreeMap::<_, BTreeSet<_>>::new();
-    for (node, partition) in unread {
-        by_node.entry(node).or_default().insert(partition);
+    let unreadable = partitions.unreadable_replicas();
+    damaged.extend(
+        unread
+            .iter()
+            .filter(|replica| unreadable.contains(replica))
+            .cloned(),
+    );
+    Obstacles {
+        unread: by_node(unread),
+        damaged: by_node(damaged),
     }
-    by_node
 }
 
 /// What the operator must check first. This includes the brokers outside the input, whose damaged replicas could be elected.
@@ -81,7 +123,8 @@ pub(super) fn precondition(verified: &VerifiedProcedure, baseline: &Trial) -> Op
     all.reduce(|first, second| format!("{first}, and {second}"))
 }
 
-/// The partitions whose leaders or files a procedure changes. A repair of the metadata log alone affects none.
+/// The partitions whose leaders or files a procedure changes. A repair of the metadata log alone affects none, but it still starts
+/// brokers, which `Partitions::unsafe_starts` checks.
 #[derive(Default)]
 struct AffectedPartitions {
     /// All partitions of these nodes: they start late, or their log directories change as a whole.

@@ -48,6 +48,8 @@ pub struct Diagnosis<'a> {
     pub procedures: Vec<Procedure>,
     /// For each node, the partitions whose log end offsets could not be read. Procedures that depend on those offsets are withheld.
     pub unread_replicas: BTreeMap<NodeId, BTreeSet<String>>,
+    /// For each node, the partitions whose logs are damaged or unreadable. Procedures that could make them leaders are withheld.
+    pub damaged_replicas: BTreeMap<NodeId, BTreeSet<String>>,
     /// The commands that stop and back up all nodes, for use when no recovery procedure was found.
     pub backup: Vec<Instruction>,
 }
@@ -105,7 +107,7 @@ impl<'a> Diagnosis<'a> {
         let can_start =
             inputs.nodes_with(|node| node.exit.is_some()).is_empty() && results.count() > 0;
         let mut verified = search.verified_procedures(if can_start { &findings } else { &[] });
-        let unread_replicas = evidence::remove_unverifiable(inputs, &baseline, &mut verified);
+        let obstacles = evidence::remove_unverifiable(inputs, &baseline, &mut verified);
         let procedures = verified.iter().map(|candidate| {
             let VerifiedProcedure {
                 procedure,
@@ -145,7 +147,8 @@ impl<'a> Diagnosis<'a> {
             backup: commands(plan, &steps),
             findings: causes::sorted_findings(&findings, &verdict, &baseline),
             procedures,
-            unread_replicas,
+            unread_replicas: obstacles.unread,
+            damaged_replicas: obstacles.damaged,
             verdict,
             now: baseline,
             facts,

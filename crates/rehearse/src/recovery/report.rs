@@ -18,6 +18,7 @@ struct Report<'a> {
     ways_out: Vec<ProcedureReport<'a>>,
     procedures: Vec<ProcedureReport<'a>>,
     unread_replicas: BTreeMap<i32, &'a BTreeSet<String>>,
+    damaged_replicas: BTreeMap<i32, &'a BTreeSet<String>>,
     backup: &'a [Instruction],
     nodes: Vec<NodeReport<'a>>,
     majority_holds_up_to: i64,
@@ -111,6 +112,11 @@ impl Diagnosis<'_> {
             procedures: self.procedures.iter().map(procedure_report).collect(),
             unread_replicas: self
                 .unread_replicas
+                .iter()
+                .map(|(id, partitions)| (id.0, partitions))
+                .collect(),
+            damaged_replicas: self
+                .damaged_replicas
                 .iter()
                 .map(|(id, partitions)| (id.0, partitions))
                 .collect(),
@@ -227,6 +233,7 @@ mod tests {
                 lost_brokers: Vec::new(),
             }],
             unread_replicas: [].into(),
+            damaged_replicas: [].into(),
             backup: Vec::new(),
         };
         let report = diagnosis.report();

@@ -33,7 +33,7 @@ pub(super) struct Schedule {
     pub(super) placement: Placement,
     pub(super) steps: Vec<ProcedureStep>,
     /// The groups of brokers that start one after the other, each followed by its elections. Empty if the order does not matter.
-    stages: Vec<Stage>,
+    pub(super) stages: Vec<Stage>,
     abandoned_brokers: Vec<NodeId>,
     /// The configurations after the edits.
     servers: BTreeMap<NodeId, ServerConfig>,

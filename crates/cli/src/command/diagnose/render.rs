@@ -1,9 +1,10 @@
 //! Prints a diagnosis as text: the state of the quorum, the causes, the risks, and the recovery procedures.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use engine::describe::{self, counted, escape_unprintable};
+use records::NodeId;
 use rehearse::diagnose::{Cause, NodeFacts};
 use rehearse::recovery::{Diagnosis, Instruction, Procedure};
 use rehearse::verdict::{ProblemKind, Status};
@@ -158,7 +159,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, line_budget: usize) -> Vec<Summa
             lines.extend(script_lines(&procedure.commands));
         }
     }
-    if let Some(instruction) = missing_logs_message(diagnosis) {
+    if let Some(instruction) = withholding_reason(diagnosis) {
         let warning = format!("another procedure is withheld: {instruction}");
         lines.push(line(Tone::Warning, warning));
     }
@@ -172,24 +173,41 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, line_budget: usize) -> Vec<Summa
     lines
 }
 
-/// Instructions for collecting the replica logs that a recovery procedure needs; `None` if no log is missing.
-fn missing_logs_message(diagnosis: &Diagnosis) -> Option<String> {
-    let missing_logs = &diagnosis.unread_replicas;
-    let partitions: BTreeSet<&String> = missing_logs.values().flatten().collect();
-    let example = escape_unprintable(partitions.first()?);
-    Some(format!(
-        "the given files do not show the log ends of {} (such as {example}) on {}; stop these brokers, and run `kraftsim collect` on them",
-        counted(partitions.len() as u64, "partition"),
-        describe::nodes(&missing_logs.keys().copied().collect::<Vec<_>>()),
-    ))
+/// Why recovery procedures are withheld, and what to do about it; `None` if no replica is in their way.
+fn withholding_reason(diagnosis: &Diagnosis) -> Option<String> {
+    let describe = |replicas: &BTreeMap<NodeId, BTreeSet<String>>| {
+        let partitions: BTreeSet<&String> = replicas.values().flatten().collect();
+        let example = escape_unprintable(partitions.first()?);
+        Some(format!(
+            "{} (such as {example}) on {}",
+            counted(partitions.len() as u64, "partition"),
+            describe::nodes(&replicas.keys().copied().collect::<Vec<_>>()),
+        ))
+    };
+    // Another collection would show the same damage.
+    let mut missing = diagnosis.unread_replicas.clone();
+    missing.retain(|id, partitions| {
+        if let Some(damaged) = diagnosis.damaged_replicas.get(id) {
+            partitions.retain(|name| !damaged.contains(name));
+        }
+        !partitions.is_empty()
+    });
+    let damaged = describe(&diagnosis.damaged_replicas).map(|replicas| format!(
+        "the logs of {replicas} are damaged or unreadable, and no order of starts lets an intact replica lead each of them first; a damaged leader makes the other replicas truncate their logs, so repair or restore those folders before any broker starts"
+    ));
+    let missing = describe(&missing).map(|replicas| format!(
+        "the given files do not show the log ends of {replicas}; stop these brokers, and run `kraftsim collect` on them"
+    ));
+    let reasons = damaged.into_iter().chain(missing);
+    reasons.reduce(|first, second| format!("{first}; {second}"))
 }
 
 fn no_procedure_message(diagnosis: &Diagnosis) -> String {
     let (verdict, facts) = (&diagnosis.verdict, &diagnosis.facts);
-    let has_facts = |id: &records::NodeId| facts.iter().any(|facts| facts.node == *id);
+    let has_facts = |id: &NodeId| facts.iter().any(|facts| facts.node == *id);
     let hint = if verdict.has(|kind| matches!(kind, ProblemKind::Interrupted)) {
         return "the search for a recovery procedure was interrupted".to_owned();
-    } else if let Some(instruction) = missing_logs_message(diagnosis) {
+    } else if let Some(instruction) = withholding_reason(diagnosis) {
         &format!(": {instruction}")
     } else if has_cause(diagnosis, Cause::Configuration)
         || verdict.has(ProblemKind::is_start_script_exit)

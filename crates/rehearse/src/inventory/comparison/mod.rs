@@ -80,6 +80,11 @@ pub(super) fn compare_with_leader(
                 break;
             }
         }
+        let status = &mut results[index].status;
+        if log.has_zeroed_tail && logs.iter().all(|other| other.end <= log.end) {
+            let unknown = LogStatus::Unknown(Uncertainty::ZeroedTail, BTreeSet::new());
+            *status = status.clone().max(unknown);
+        }
     }
     results
 }

@@ -28,6 +28,8 @@ pub(crate) enum Uncertainty {
     NoOrigin,
     UnloadedCopy,
     Gap,
+    /// A log ends in zeros, which may have replaced records that no other log has.
+    ZeroedTail,
     AllLogsTorn,
     UnsafeRestart,
     OtherElection,
@@ -50,6 +52,7 @@ impl fmt::Display for Uncertainty {
             Self::NoOrigin => "the leader has deleted the given records before the comparison",
             Self::UnloadedCopy => "a copy of log files was not read",
             Self::Gap => "a gap prevents the comparison of the logs",
+            Self::ZeroedTail => "a log ends in zeros, which may have been records",
             Self::AllLogsTorn => "no log is complete",
             Self::UnsafeRestart => "a restart can replay the log wrongly",
             Self::OtherElection => "another election can end differently",

@@ -1,0 +1,103 @@
+//! Tests that `diagnose` starts a damaged member of an ISR only after an intact replica leads. On real Kafka 3.9.2, a procedure that
+//! started all brokers together destroyed 170 of 2,210 acknowledged messages, all of which one replica had.
+
+use serde_json::{Value, json};
+
+use super::evidence::strip_segments;
+use super::{Incident, list};
+
+const DIAGNOSE: &str = "diagnose --on 4.4.0 --now 2026-12-30 --seeds 2";
+const ZERO_THE_TAIL: &str = "truncate -s -30 $log; truncate -s +30 $log";
+
+/// Three combined nodes that were killed under load, and are all in the ISR of `orders-0`. `damage` runs on the active segment `$log`
+/// of each of `nodes`. Node 1 also has a fault whose repair does not touch any partition.
+fn cluster_with(damage: &str, nodes: &[i32]) -> Incident {
+    let incident = Incident::new("killed-under-load");
+    incident.shell("mkdir data-1/a/lost+found");
+    for node in nodes {
+        incident.shell(&format!(
+            "log=$(ls data-{node}/*/orders-0/*10.log); {damage}"
+        ));
+    }
+    incident
+}
+
+/// Whether the procedure waits until the broker is fenced and the partitions have leaders, and only then starts it for the last time.
+fn starts_after_election(procedure: &Value, node: i32) -> bool {
+    let mut commands = list(&procedure["commands"]).iter();
+    commands.any(|command| {
+        command["until"] == "fenced" && list(&command["nodes"]).contains(&json!(node))
+    }) && commands.any(|command| command["until"] == "partition-leaders")
+        && commands.any(|command| command["action"] == "start" && command["node"] == node)
+}
+
+#[test]
+fn a_damaged_broker_starts_after_an_intact_replica_leads() {
+    let undamaged = cluster_with("true", &[]).json(DIAGNOSE);
+    assert_eq!(undamaged["procedures"][0]["kind"], "move-aside");
+    assert!(!starts_after_election(&undamaged["procedures"][0], 2));
+    for (damage, nodes) in [
+        (ZERO_THE_TAIL, &[2, 3][..]),
+        (ZERO_THE_TAIL, &[1]),
+        ("truncate -s 30 $log", &[2, 3]),
+        ("touch $log.swap", &[3]),
+        (r"printf '\1' | dd of=$log bs=1 seek=16 conv=notrunc", &[2]),
+    ] {
+        let document = cluster_with(damage, nodes).json(DIAGNOSE);
+        assert_ne!(document["procedures"], json!([]), "{damage} on {nodes:?}");
+        for procedure in list(&document["procedures"]) {
+            let is_delayed = |node: &i32| starts_after_election(procedure, *node);
+            assert!(nodes.iter().all(is_delayed), "{damage}: {procedure}");
+        }
+    }
+}
+
+#[test]
+fn without_an_intact_replica_there_is_no_procedure() {
+    let incident = cluster_with(ZERO_THE_TAIL, &[1, 2, 3]);
+    let document = incident.json(DIAGNOSE);
+    assert_eq!(document["procedures"], json!([]));
+    let partitions = json!(["orders-0"]);
+    assert_eq!(
+        document["damaged_replicas"],
+        json!({ "1": partitions, "2": partitions, "3": partitions })
+    );
+    // Another collection would show the same files.
+    assert!(!incident.text(DIAGNOSE).contains("kraftsim collect"));
+}
+
+#[test]
+fn no_order_helps_if_each_broker_has_a_damaged_replica() {
+    let incident = cluster_with(ZERO_THE_TAIL, &[2, 3]);
+    incident.shell(&format!(
+        "log=$(ls data-1/*/orders-1/*10.log); {ZERO_THE_TAIL}"
+    ));
+    let document = incident.json(DIAGNOSE);
+    assert_eq!(document["procedures"], json!([]));
+    assert_ne!(document["damaged_replicas"], json!({}));
+}
+
+#[test]
+fn a_copy_without_segments_cannot_hide_the_damage() {
+    let incident = cluster_with(ZERO_THE_TAIL, &[2]);
+    strip_segments(&incident, "data-2");
+    let document = incident.json(DIAGNOSE);
+    assert_eq!(document["procedures"], json!([]));
+    assert!(list(&document["unread_replicas"]["2"]).contains(&json!("orders-0")));
+}
+
+/// A power loss can add zeros to a file. They do not show whether they stand for records.
+#[test]
+fn zeros_after_the_longest_metadata_log_are_unknown() {
+    let verdict_with_zeros_on = |nodes: &str| {
+        let incident = Incident::new("empty-partitions");
+        incident.shell(&format!(
+            "for dir in n{nodes}/data/__cluster_metadata-0; do truncate -s +512 $(ls $dir/*.log | tail -1); done"
+        ));
+        incident.json("diagnose --on 4.3.1 --seeds 2")["verdict"].take()
+    };
+    let verdict = verdict_with_zeros_on("?");
+    assert_eq!(verdict["metadata"]["state"], "unknown");
+    assert_eq!(verdict["lossless"], false);
+    assert_eq!(verdict["status"], "failed");
+}
