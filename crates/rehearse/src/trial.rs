@@ -22,7 +22,7 @@ pub struct Trial {
     pub losses: Vec<Loss>,
     /// The metadata entities, such as topics and configs, that are lost in some run.
     pub missing: BTreeSet<Entity>,
-    /// The topic messages that any run loses or leaves unchecked.
+    /// The topic messages that any run loses, or leaves unchecked. A partition that is offline only before the last phase is checked.
     pub messages: Messages,
     /// The largest number of partitions without a leader at the end of a run.
     pub offline: usize,
@@ -44,9 +44,12 @@ impl Trial {
         });
         let final_leaders = results.active.last().into_iter().flatten();
         let mut messages = Messages::default();
-        runs()
-            .flatten()
-            .for_each(|phase| messages.add(&phase.audit.messages));
+        for (last, earlier) in runs().filter_map(|phases| phases.split_last()) {
+            for phase in earlier {
+                messages.add(&phase.audit.messages.without_offline_partitions());
+            }
+            messages.add(&last.audit.messages);
+        }
         let offline = |phase: &PhaseOutcome| phase.audit.brokers.at_end.offline.count;
         Trial {
             messages,

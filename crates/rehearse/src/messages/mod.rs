@@ -98,6 +98,20 @@ impl Messages {
         self.lacks_broker |= other.lacks_broker;
     }
 
+    /// What remains of this result after a later phase. That phase compares each partition with the input again, so it does not matter
+    /// that one has no leader now.
+    pub(crate) fn without_offline_partitions(&self) -> Messages {
+        let partition_count = |unknown: &BTreeSet<UnknownReplica>| {
+            let names = unknown.iter().map(|replica| &replica.partition);
+            names.collect::<BTreeSet<_>>().len()
+        };
+        let mut rest = self.clone();
+        rest.unknown
+            .retain(|replica| replica.reason != UnknownReason::NoLeader);
+        rest.unchecked -= partition_count(&self.unknown) - partition_count(&rest.unknown);
+        rest
+    }
+
     /// The number of partitions that lose records which an input directory still holds.
     pub(crate) fn lossy_partition_count(&self) -> usize {
         let recoverable = self.losses.iter().filter(|loss| !loss.held_by.is_empty());
@@ -129,7 +143,7 @@ impl fmt::Display for MessageLoss {
         }
         match self.held_by.as_slice() {
             [] => f.write_str(" (on no given replica)"),
-            ids => write!(f, " (now on {})", nodes(ids)),
+            ids => write!(f, " (in the given files of {})", nodes(ids)),
         }
     }
 }

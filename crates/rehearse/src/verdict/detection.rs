@@ -15,7 +15,7 @@ use super::problem::{Problem, ProblemKind};
 use super::text::LostRange;
 use crate::diagnose::deduplicate;
 use crate::facts::underlying_feature;
-use crate::{DamageKind, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder, Step};
+use crate::{DamageKind, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder, Step};
 
 pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
     let damage = inputs.inventory.damage().iter();
@@ -107,12 +107,12 @@ pub(super) fn majority_behind(inputs: &Inputs, results: &RunResults) -> Option<P
     is_possible.then_some(ProblemKind::MajorityBehind(behind))
 }
 
-pub(super) fn run_problems(plan: &Plan, results: &RunResults) -> Vec<Problem> {
+pub(super) fn run_problems(plan: &Plan, results: &RunResults, messages: &Messages) -> Vec<Problem> {
     let mut problems: Vec<Problem> = Vec::new();
     let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
     for (index, step) in steps.enumerate() {
         problems.extend(metadata_loss(results, index));
-        problems.extend(message_loss(results, index));
+        problems.extend(message_loss(results, messages, index));
         for group in results.groups() {
             let phases = &group.example.phases;
             let mut kinds = phase_problems(step, &phases[index]);
@@ -168,12 +168,13 @@ fn metadata_loss(results: &RunResults, index: usize) -> Option<Problem> {
     })
 }
 
-fn message_loss(results: &RunResults, index: usize) -> Option<Problem> {
+fn message_loss(results: &RunResults, messages: &Messages, index: usize) -> Option<Problem> {
     let phases = results.phase_outcomes(index);
     let mut losses: BTreeSet<_> = phases
         .flat_map(|phase| phase.audit.messages.losses.clone())
         .collect();
-    crate::MessageLoss::dedup(&mut losses);
+    // A loss that is possible after this step is reported only at the step that makes it certain.
+    losses.retain(|loss| loss.certain || messages.losses.contains(loss));
     let is_certain = losses.iter().map(|loss| loss.certain).max()?;
     let runs = results.count_where(|run| {
         let losses = &run.phases[index].audit.messages.losses;

@@ -83,7 +83,7 @@ impl<'a> Verdict<'a> {
             fails_from: Status::Failed,
         };
         verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
-        verdict.add(detection::run_problems(plan, results));
+        verdict.add(detection::run_problems(plan, results, &verdict.messages));
         verdict.add(detection::input_problems(inputs, plan));
         let observers = inputs.observers_finding(plan, results);
         verdict.add(observers.map(|finding| ProblemKind::Irregularity(finding).into()));

@@ -9,6 +9,7 @@ mod evidence;
 mod identical_damage;
 mod incomplete_input;
 mod library;
+mod offline_partitions;
 mod pitfalls;
 mod recorded;
 mod replicas;

@@ -1,0 +1,106 @@
+//! Tests that a partition which is offline in the middle of a plan is judged at its end.
+
+use std::collections::BTreeSet;
+
+use determinism::Rng;
+use serde_json::Value;
+
+use super::{Incident, list, strings_at};
+
+const BROKERS: [i32; 3] = [11, 12, 13];
+
+/// Three controllers and three brokers, each of which has a replica of `orders-0`.
+fn rehearse(incident: &Incident, release: &str, plan: &str) -> Value {
+    let line = format!("rehearse --on {release} --now 2026-12-30 --seeds 1 {plan}");
+    incident.json(&line)["verdict"].take()
+}
+
+#[test]
+fn a_partition_that_recovers_is_kept() {
+    let incident = Incident::new("seed-1059");
+    let stops = "--require messages --stop 11 --stop 12 --stop 13";
+    for (starts, state, exit_status) in [
+        ("--start 13 --start 11 --start 12", "kept", 0),
+        ("--start 11 --start 12 --start 13", "kept", 0),
+        ("--start 13 --start 11", "unchecked", 1),
+    ] {
+        let verdict = rehearse(&incident, "4.4.0", &format!("{stops} {starts}"));
+        assert_eq!(verdict["messages"]["state"], state, "{starts}");
+        assert_eq!(verdict["exit_status"], exit_status, "{starts}");
+    }
+}
+
+/// An upper bound on where the records of a fully replicated partition can be: it assumes that a running holder always passes them on.
+struct Holders {
+    running: BTreeSet<i32>,
+    with_records: BTreeSet<i32>,
+}
+
+impl Holders {
+    fn apply(&mut self, step: &str, broker: i32) {
+        if step == "stop" {
+            self.running.remove(&broker);
+        } else {
+            self.running.insert(broker);
+        }
+        if step == "reformat" {
+            self.with_records.remove(&broker);
+        }
+        if !self.running.is_disjoint(&self.with_records) {
+            self.with_records.extend(&self.running);
+        }
+    }
+}
+
+/// Each plan stops all brokers, takes random steps, and in most cases starts all brokers again.
+#[test]
+fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
+    let incident = Incident::new("seed-1059");
+    let count = std::env::var_os("KRAFTSIM_LONG").map_or(24, |_| 300);
+    let (mut kept_count, mut destroyed_count) = (0, 0);
+    for seed in 0..count {
+        let mut rng = Rng::from_seed(seed);
+        let mut holders = Holders {
+            running: BROKERS.into(),
+            with_records: BROKERS.into(),
+        };
+        let mut steps = Vec::new();
+        let first = rng.below(3) as usize;
+        let last_stopped = BROKERS[(first + 2) % 3];
+        for index in 0..7 + 3 * usize::from(seed % 4 != 0) {
+            let broker = match index {
+                3..7 => BROKERS[rng.below(3) as usize],
+                _ => BROKERS[(first + index) % 3],
+            };
+            let step = match (index, holders.running.contains(&broker)) {
+                (0..3, _) => "stop",
+                (3..7, _) if rng.below(4) < seed % 3 * 2 => "reformat",
+                (3..7, true) => "stop",
+                (_, true) => continue,
+                (_, false) => "start",
+            };
+            holders.apply(step, broker);
+            steps.push((step, broker));
+        }
+        let words = steps.iter().map(|(step, id)| format!("--{step} {id}"));
+        let plan = words.collect::<Vec<_>>().join(" ");
+        let messages = &rehearse(&incident, "4.4.0", &plan)["messages"];
+        let mentions = |key: &str| strings_at(&messages[key], "partition").contains(&"orders-0");
+        let is_kept = !mentions("losses") && !mentions("unknown");
+        let is_served = !holders.running.is_disjoint(&holders.with_records);
+        assert!(is_served || !is_kept, "{plan}");
+        // Without ELR, the last member of the ISR leads with its empty log, and the others truncate theirs.
+        assert!(steps[3] != ("reformat", last_stopped) || !is_kept, "{plan}");
+        if steps.iter().all(|(step, _)| *step != "reformat") {
+            let are_all_running = holders.running.len() == BROKERS.len();
+            assert_eq!(messages["state"] == "kept", are_all_running, "{plan}");
+            assert!(list(&messages["losses"]).is_empty(), "{plan}");
+        }
+        kept_count += usize::from(is_kept);
+        destroyed_count += usize::from(holders.with_records.is_empty());
+    }
+    assert!(
+        kept_count >= 5 && destroyed_count >= 1,
+        "{kept_count} {destroyed_count}"
+    );
+}
