@@ -46,6 +46,8 @@ pub struct Messages {
     pub lacks_broker: bool,
     /// Whether the replicas were compared with their leaders. The state cannot be [`MessageState::Kept`] otherwise.
     is_compared: bool,
+    /// Whether a partition lost records in the phase in which a directory assignment emptied its eligible leader replicas.
+    pub(crate) has_cleared_elr: bool,
 }
 
 /// A summary of [`Messages`], ordered from the best to the worst.
@@ -95,6 +97,7 @@ impl Messages {
         self.unchecked = self.unchecked.max(other.unchecked);
         self.unknown.extend(other.unknown.iter().cloned());
         self.is_compared |= other.is_compared;
+        self.has_cleared_elr |= other.has_cleared_elr;
         self.lacks_broker |= other.lacks_broker;
     }
 

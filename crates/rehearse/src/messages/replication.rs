@@ -11,6 +11,7 @@ use node::{BrokerState, NodeView};
 use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use records::metadata::PartitionRecord;
+use releases::replication::EligibleLeadersAtAssignment;
 
 use super::comparison::Comparison;
 use super::first_image::FirstImages;
@@ -35,6 +36,8 @@ pub(crate) struct Replication {
     stray_in_isr: BTreeSet<usize>,
     /// For each partition name, the replicas that lack committed records but can still be elected.
     behind: BTreeMap<String, Vec<(NodeId, Candidacy)>>,
+    /// The eligible leader replicas (ELR) that were down at the last comparison, by partition index and broker id.
+    stopped_eligible: BTreeSet<(usize, NodeId)>,
 }
 
 impl Replication {
@@ -203,7 +206,37 @@ impl Replication {
         messages
             .losses
             .retain(|loss| self.reported_losses.insert(loss.clone()));
+        let cleared = self.partitions_with_cleared_elr(run);
+        let mut losses = messages.losses.iter();
+        messages.has_cleared_elr = losses.any(|loss| cleared.contains(&loss.partition));
         messages
+    }
+
+    /// The partitions whose ELR has lost a stopped replica since the last call, on a release whose directory assignments empty the ELR.
+    fn partitions_with_cleared_elr(&mut self, run: &Run) -> BTreeSet<String> {
+        let Some(active) = run.active_process() else {
+            return BTreeSet::new();
+        };
+        let all = &self.initial_partitions.all;
+        let is_stopped = |id| run.world().machine(id).is_some() && !run.is_up(id);
+        let mut stopped_eligible = BTreeSet::new();
+        for (index, partition) in all.iter().enumerate() {
+            let record = record_in(active.image(), partition);
+            let eligible = record.and_then(|record| record.eligible_leader_replicas.as_ref());
+            let ids = eligible.into_iter().flatten().copied().map(NodeId);
+            stopped_eligible.extend(ids.filter(|id| is_stopped(*id)).map(|id| (index, id)));
+        }
+        let before = std::mem::replace(&mut self.stopped_eligible, stopped_eligible);
+        let rule = active.rules().replication.eligible_leaders_at_assignment;
+        let is_wiped = |id| self.placement.emptied.contains(&id);
+        let cleared = before
+            .difference(&self.stopped_eligible)
+            .filter(|(index, id)| {
+                rule == EligibleLeadersAtAssignment::Cleared
+                    && is_stopped(*id)
+                    && all[*index].replicas().any(is_wiped)
+            });
+        cleared.map(|(index, _)| all[*index].name()).collect()
     }
 }
 
