@@ -15,7 +15,7 @@ use workload::{Cluster, Faults, Supervision};
 use world::{Machine, World};
 
 use super::broker_outcome::BrokerMonitor;
-use super::facts::{quorum_needs, unused_brokers};
+use super::facts::quorum_needs;
 use super::loss::LogsByNode;
 use super::messages::Replication;
 use super::plan::{
@@ -23,7 +23,7 @@ use super::plan::{
     update_request,
 };
 use super::preamble;
-use super::quiet::{QuiescenceDetector, brokers_to_start, time_to_register};
+use super::quiet::{Goal, Instability};
 use super::step_audit::StepAudit;
 
 /// The longest time between the first node's start and the last node's, if the order is random.
@@ -37,6 +37,11 @@ pub(super) struct PlanRunner<'a> {
     pub(super) stopped_after: Option<NodeId>,
     /// The time of the last state change, not counting no-op records, fetches and timers.
     pub(super) quiet_since: Time,
+    pub(super) goal: Goal,
+    /// Why the last wait has timed out although a controller was active.
+    pub(super) instability: Option<Instability>,
+    /// Whether this phase had to wait for the new endpoints of a voter that reports them only by chance.
+    pub(super) has_late_voter: bool,
     /// The nodes whose shutdown in this phase left the quorum without a majority.
     pub(super) no_quorum_without: BTreeSet<NodeId>,
     pub(super) brokers: BrokerMonitor,
@@ -86,6 +91,9 @@ impl<'a> PlanRunner<'a> {
             cluster,
             stopped_after: None,
             quiet_since: Time::ZERO,
+            goal: Goal::Stable,
+            instability: None,
+            has_late_voter: false,
             no_quorum_without: BTreeSet::new(),
             brokers: BrokerMonitor::default(),
             replication: Replication::default(),
@@ -181,7 +189,6 @@ impl<'a> PlanRunner<'a> {
             Step::RollBrokers(release) => self.roll_brokers(&self.broker_only_nodes(), *release),
             Step::UpdateFeature { feature, level, .. }
                 if !self.roll_old_brokers(feature, *level) => {}
-            Step::UpdateFeature { .. } => self.update_features(step),
             Step::Kill(id) => self.kill(*id),
             Step::Reformat(id) => self.reformat(*id),
             Step::Stop(id) => self.keep_stopped(*id),
@@ -355,35 +362,6 @@ impl<'a> PlanRunner<'a> {
                 self.cluster.director.fault_count() > faults_before
             }
         }
-    }
-
-    /// Runs the simulation until the cluster is quiet or the phase times out. Returns whether the cluster is quiet.
-    pub(super) fn settle(&mut self) -> bool {
-        let mut quiet = QuiescenceDetector::default();
-        let limit = self.plan.phase_limit;
-        let planned_ids = self.plan.node_ids();
-        let excluded: Vec<NodeId> = planned_ids.chain(self.abandoned_brokers.clone()).collect();
-        let mut is_quiet = false;
-        // The registered brokers that are not in the plan can be started only once an active controller has loaded the metadata.
-        self.run_until(limit, |run| {
-            is_quiet = quiet.observe_and_check_quiet(run);
-            is_quiet || !brokers_to_start(run, &excluded).is_empty()
-        });
-        let unstarted = brokers_to_start(self.run(), &excluded);
-        if !unstarted.is_empty() {
-            self.unused_brokers = unused_brokers(self.run(), &unstarted);
-            for id in unstarted {
-                self.cluster.act(ClientAction::StartBroker(id, None));
-            }
-            self.cluster.run_for(Time::ZERO);
-            quiet = QuiescenceDetector::default();
-            is_quiet = self.run_until(limit, |run| quiet.observe_and_check_quiet(run));
-        }
-        if let Some(extra_time) = time_to_register(self.run()).filter(|_| !is_quiet) {
-            is_quiet = self.run_until(extra_time, |run| quiet.observe_and_check_quiet(run));
-        }
-        self.quiet_since = quiet.since();
-        is_quiet
     }
 
     pub(super) fn logs(&self) -> LogsByNode {

@@ -9,7 +9,7 @@ use records::{NodeId, Uuid};
 use workload::{Cluster, SCRIPTED_BROKERS};
 use world::{DownReason, Machine, SimDisk, World};
 
-use super::diagnose::findings;
+use super::diagnose::{findings, short_fetch_timeout};
 use super::facts::{QuorumFacts, has_running_leader, replaced_voters};
 use super::inventory::{Audit, Auditor, Inventory, losses};
 use super::loss::LogsByNode;
@@ -17,8 +17,9 @@ use super::messages::{Placement, Replication};
 use super::outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal,
 };
-use super::plan::{PhaseFault, Plan, RollbackCheck};
+use super::plan::{PhaseFault, Plan, RollbackCheck, Step};
 use super::plan_runner::PlanRunner;
+use super::quiet::{Goal, Instability};
 use super::rollback::{rollbacks, running_releases};
 use super::step_audit::StepAudit;
 use super::tools;
@@ -36,6 +37,7 @@ pub fn rehearse_against(plan: &Plan, inventory: &Inventory) -> Rehearsal {
 /// Runs the plan's steps in a cluster that the caller prepared. The plan's nodes are ignored.
 pub fn rehearse_in(cluster: Cluster, plan: &Plan, audit: Option<StepAudit>) -> Rehearsal {
     let mut runner = PlanRunner::with_cluster(plan, cluster);
+    runner.goal = Goal::Quiet;
     if audit.is_some() {
         runner.abandoned_brokers.extend(SCRIPTED_BROKERS);
     }
@@ -184,12 +186,15 @@ fn run_phase(
     outcome.troubled =
         has_fired && (!is_crash || runner.run().observer().crashes_at_disk() > crashes_before);
     let (brokers, old_brokers) = runner.brokers.end_phase(&runner.cluster.run);
+    let changes = step.and_then(Step::node_changes);
     outcome.audit = Audit {
         brokers,
         no_quorum_without: std::mem::take(&mut runner.no_quorum_without),
         old_brokers,
         stopped: runner.stopped.clone(),
         missing_effect: runner.missing_effect(phase),
+        has_late_voter: std::mem::take(&mut runner.has_late_voter)
+            && changes.is_some_and(|changes| !changes.configs.is_empty()),
         leftovers: runner.leftovers(step),
         messages: runner.replication.compare(&runner.cluster.run),
         ..auditor.compare(runner.run(), &mut outcome.losses)
@@ -200,10 +205,22 @@ fn run_phase(
             .findings
             .extend(crate::diagnose::resignation_finding(runner.run().world()));
     }
+    if let Some(instability) = runner.instability.take() {
+        record_instability(&mut outcome, instability, runner.run().world());
+    }
     if let Some(audit) = &mut runner.audit {
         audit.after_step(&mut runner.cluster, phase == runner.plan.steps.len());
     }
     outcome
+}
+
+/// Records why the cluster has not settled, unless a node that is down or a finding explains that already.
+fn record_instability(outcome: &mut PhaseOutcome, instability: Instability, world: &World) {
+    let is_explained = outcome.leader.is_none()
+        || outcome.unhealthy().next().is_some()
+        || !outcome.findings.is_empty();
+    outcome.audit.instability = (!is_explained).then_some(instability);
+    outcome.findings.extend(short_fetch_timeout(world));
 }
 
 /// Removes the directory id after a replica id, as in `2@…`, because it is random and differs between runs.

@@ -1,5 +1,7 @@
-//! Findings about a leader that is elected but makes no progress.
+//! Findings about a leader that is elected but makes no progress, or does not last.
 
+use engine::describe::nodes;
+use records::NodeId;
 use world::{Machine, World};
 
 use super::cause::Cause;
@@ -7,6 +9,50 @@ use super::facts::NodeFacts;
 use super::finding::Finding;
 use super::quorum::Quorum;
 use super::shared_procedures::missing_version_procedures;
+use crate::plan::Edit;
+
+const FETCH_TIMEOUT: &str = "controller.quorum.fetch.timeout.ms";
+const DEFAULT_FETCH_TIMEOUT_MS: i32 = 2_000;
+/// What a fetch can take beyond the time for which the leader holds it.
+const FETCH_MARGIN_MS: i32 = 100;
+
+/// Reports the voters whose fetch timeout can expire while an idle leader holds their fetch. This matters only if the cluster does
+/// not settle.
+pub(crate) fn short_fetch_timeout(world: &World) -> Option<Finding> {
+    let processes = || world.machines().filter_map(Machine::process);
+    let hold_ms = processes().map(|node| {
+        let idle_ms = node.config().server().metadata_log.max_idle_interval_ms;
+        let max_wait_ms = node.rules().max_fetch_wait_ms;
+        // A no-op record ends the wait.
+        Some(idle_ms.min(max_wait_ms))
+            .filter(|ms| *ms > 0)
+            .unwrap_or(max_wait_ms)
+    });
+    let hold_ms = hold_ms.max()?;
+    let too_short = processes().filter(|node| {
+        node.voters().len() > 1
+            && node.voters().voter(node.id()).is_some()
+            && node.config().server().quorum.fetch_timeout_ms < hold_ms + FETCH_MARGIN_MS
+    });
+    let ids: Vec<NodeId> = too_short.map(node::NodeView::id).collect();
+    ids.first()?;
+    let named = nodes(&ids);
+    let description = format!(
+        "{FETCH_TIMEOUT} of {named} is too short: an idle leader holds a fetch for {hold_ms} ms, so the timeout expires and an election begins"
+    );
+    let title =
+        format!("set {FETCH_TIMEOUT}={DEFAULT_FETCH_TIMEOUT_MS} in the configuration of {named}");
+    let value = Some(DEFAULT_FETCH_TIMEOUT_MS.to_string());
+    let edits = ids
+        .iter()
+        .map(|id| Edit::set(*id, FETCH_TIMEOUT, value.clone()));
+    let finding = Finding::new(Cause::Configuration, description);
+    Some(
+        finding
+            .with_node_and_tag(None, FETCH_TIMEOUT)
+            .with_edits(title, edits),
+    )
+}
 
 /// Reports an active controller whose log has metadata but no metadata.version (KAFKA-20839).
 pub(super) fn missing_version_finding(world: &World) -> Option<Finding> {

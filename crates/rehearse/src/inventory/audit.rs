@@ -37,6 +37,9 @@ pub struct Audit {
     /// The nodes that are down because the plan has stopped them or not yet started them.
     pub stopped: BTreeSet<NodeId>,
     pub(crate) missing_effect: Option<crate::effect::MissingEffect>,
+    pub(crate) instability: Option<crate::quiet::Instability>,
+    /// Whether the step changes configurations, and had to wait for a voter that reports its endpoints only by chance.
+    pub(crate) has_late_voter: bool,
     /// The status of each input log, in the first phase that ends with a leader.
     pub(crate) logs: Vec<LogStatus>,
     /// The registrations of stopped or missing nodes.

@@ -62,6 +62,7 @@ pub(super) fn is_healthy(results: &RunResults) -> bool {
             && has_version
             && phase.unhealthy().next().is_none()
             && phase.findings.is_empty()
+            && phase.audit.instability.is_none()
     })
 }
 

@@ -213,6 +213,9 @@ fn lasting_problems(
     if !audit.removed_configs.is_empty() {
         kinds.push(ProblemKind::RemovedConfigs(audit.removed_configs.clone()));
     }
+    if audit.has_late_voter {
+        kinds.push(ProblemKind::Irregularity(crate::late_voters::warning()));
+    }
     let blocked_earlier_step = |id: NodeId| {
         let mut earlier = phases[..index]
             .iter()
@@ -246,7 +249,9 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind>
     } else {
         kinds.extend((!has_version).then_some(ProblemKind::NoMetadataVersion));
         kinds.extend((!audit.is_compared).then_some(ProblemKind::NotCompared));
-        if down.is_empty() {
+        if let Some(instability) = &audit.instability {
+            kinds.push(ProblemKind::Unstable(instability.clone()));
+        } else if down.is_empty() {
             let cause = phase.findings.first().map(|finding| finding.cause);
             kinds.extend(cause.map(ProblemKind::Degraded));
         } else {

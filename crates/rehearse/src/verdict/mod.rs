@@ -35,6 +35,7 @@ use crate::diagnose::{Assumption, Cause, Trial};
 pub use crate::effect::MissingEffect;
 use crate::inventory::{LogStatus, Obligation, Uncertainty};
 pub use crate::leftover::LeftoverRegistration;
+pub use crate::quiet::Instability;
 use crate::{Messages, Plan, RunResults, entity_list};
 
 /// The overall result of the runs of one plan.
@@ -146,6 +147,7 @@ impl<'a> Verdict<'a> {
                     | Kind::NotCompared
                     | Kind::RollStopped
                     | Kind::Degraded(Cause::Configuration)
+                    | Kind::Unstable(Instability::LeaderChanges)
             ),
             (Requirement::Healthy, kind) => kind.status() >= Status::Unhealthy,
         };

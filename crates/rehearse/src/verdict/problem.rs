@@ -15,6 +15,7 @@ use super::text::{self, LostRange};
 use crate::diagnose::{Assumption, Cause, Finding};
 use crate::effect::MissingEffect;
 use crate::leftover::LeftoverRegistration;
+use crate::quiet::Instability;
 use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, RunResults, entity_list};
 
 const DYNAMIC_QUORUM_WARNING: &str = "the static quorum becomes dynamic, and this cannot be undone: controller.quorum.voters no longer \
@@ -105,6 +106,8 @@ pub enum ProblemKind {
     NoEffect(MissingEffect),
     /// The input cannot prove that the leader has every change in the logs of these nodes.
     UnknownLogs(Vec<NodeId>),
+    /// Every node runs and knows a leader, but the cluster does not settle.
+    Unstable(Instability),
 }
 
 impl From<ProblemKind> for Problem {
@@ -171,6 +174,7 @@ impl ProblemKind {
             Self::UnknownLogs(_) => ("unknown-logs", Status::Warning, 0),
             Self::Refused => ("refused", Status::Unhealthy, 5),
             Self::Degraded(_) => ("degraded", Status::Unhealthy, 6),
+            Self::Unstable(_) => ("unstable", Status::Unhealthy, 6),
             Self::Interrupted => ("interrupted", Status::Incomplete, 0),
             Self::OldBrokers { .. } => ("old-brokers", Status::Warning, 1),
             Self::Outage(_) => ("quorum-unavailable", Status::Warning, 2),
@@ -335,6 +339,11 @@ fn missing_log_end_headline(node: NodeId, folder: &str) -> String {
     )
 }
 
+fn interruption_headline(results: &RunResults) -> String {
+    let (count, unit) = (results.count(), text::run_noun(results));
+    format!("interrupted after {count} of the {unit}")
+}
+
 fn early_exit_headline(node: NodeId, exit: &EarlyExit) -> String {
     let launcher = if exit.is_container {
         "container"
@@ -405,10 +414,8 @@ impl Problem {
                 let cause = cause.description();
                 format!("the quorum is degraded {when}{in_runs}: {cause}")
             }
-            Kind::Interrupted => {
-                let (count, unit) = (results.count(), text::run_noun(results));
-                format!("interrupted after {count} of the {unit}")
-            }
+            Kind::Unstable(why) => why.headline(&format!("{when}{in_runs}")),
+            Kind::Interrupted => interruption_headline(results),
             Kind::BrokersDown(all) => format!(
                 "no client is served by {} {when}{in_runs}",
                 brokers::named_brokers(&all.iter().map(|(id, _)| *id).collect::<Vec<_>>())

@@ -13,6 +13,7 @@ mod offline_partitions;
 mod pitfalls;
 mod recorded;
 mod replicas;
+mod stable_steps;
 
 use std::fs;
 use std::process::Output;

@@ -104,3 +104,18 @@ fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
         "{kept_count} {destroyed_count}"
     );
 }
+
+/// Brokers 11 and 12 stay eligible to lead when they stop. Only a bug keeps 11 from being elected after 12 has lost its disk.
+#[test]
+fn an_emptied_elr_is_named_as_the_cause_of_a_loss() {
+    let incident = Incident::new("seed-1059");
+    incident.shell("for file in *.properties; do echo min.insync.replicas=2 >> $file; done");
+    let plan = "--release-version 4.2 --stop 13 --stop 11 --stop 12 --reformat 12 --start 11";
+    for (release, has_bug) in [("4.2.1", true), ("4.3.1", false)] {
+        let verdict = rehearse(&incident, release, plan);
+        let lost = strings_at(&verdict["messages"]["losses"], "partition");
+        assert_eq!(lost.contains(&"orders-0"), has_bug, "{release}");
+        let names_cause = verdict["problems"].to_string().contains("before Kafka 4.3");
+        assert_eq!(names_cause, has_bug, "{release}");
+    }
+}

@@ -1,0 +1,99 @@
+//! Tests that each step of a rehearsal waits until the cluster is stable, and that one which never is counts as unhealthy.
+
+use serde_json::Value;
+
+use super::{Workdir, causes, list};
+
+const SERVERS: &str = "c1:PORT,c2:PORT,c3:PORT";
+
+/// Writes `{name}1.properties` to `{name}3.properties`, and returns an option for each. `ID` stands for the node id in all texts.
+fn controllers(dir: &Workdir, name: &str, lines: &str, option: &str) -> String {
+    let options = ["1", "2", "3"].map(|id| {
+        let text = format!("process.roles=controller\nnode.id=ID\nlog.dirs=data-ID\n{lines}\n");
+        dir.write(&format!("{name}{id}.properties"), &text.replace("ID", id));
+        format!("{option}{name}ID.properties").replace("ID", id)
+    });
+    options.join(" ")
+}
+
+fn with_fetch_timeout(command: &str, release: &str, lines: &str) -> Value {
+    let dir = Workdir::new();
+    let lines = format!(
+        "controller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093\ncontroller.listener.names=CONTROLLER\n\
+         listeners=CONTROLLER://cID:9093\ncontroller.quorum.fetch.timeout.ms={lines}"
+    );
+    let nodes = controllers(&dir, "", &lines, "-c ");
+    dir.json(&format!(
+        "{command} --new-cluster --on {release} --seeds 4 {nodes}"
+    ))
+}
+
+/// With a timeout of 400 ms, real Kafka 3.9.2 had 41 leaders in 50 s.
+#[test]
+fn a_leader_that_does_not_last_is_unhealthy_in_every_seed() {
+    for (release, timeout) in [("3.9.2", "400"), ("3.9.2", "200"), ("4.4.0", "400")] {
+        let document = with_fetch_timeout("rehearse", release, timeout);
+        let problems = list(&document["verdict"]["problems"]).iter();
+        let unstable = problems.filter(|problem| problem["kind"] == "unstable");
+        let runs: u64 = unstable
+            .map(|problem| problem["runs"].as_u64().unwrap())
+            .sum();
+        assert_eq!(runs, 4, "{release} {timeout}: {}", document["verdict"]);
+        assert_eq!(document["verdict"]["status"], "unhealthy");
+
+        let diagnosis = with_fetch_timeout("diagnose", release, timeout);
+        assert_eq!(causes(&diagnosis), ["configuration"]);
+        let commands = diagnosis["procedures"][0]["commands"].to_string();
+        assert!(
+            commands.contains("controller.quorum.fetch.timeout.ms=2000"),
+            "{commands}"
+        );
+    }
+}
+
+#[test]
+fn a_fetch_timeout_that_outlasts_the_fetches_is_healthy() {
+    for lines in ["700", "400\nmetadata.max.idle.interval.ms=100", "30000"] {
+        for release in ["3.9.2", "4.4.0"] {
+            let document = with_fetch_timeout("rehearse", release, lines);
+            assert_eq!(document["verdict"]["status"], "passed", "{release} {lines}");
+        }
+    }
+}
+
+/// KIP-853 changes the controller listener in three rolls. The second needs the endpoints that the voters report after the first.
+#[test]
+fn a_step_waits_for_the_voters_to_report_their_endpoints() {
+    let dir = Workdir::new();
+    let stage = |name: &str, listeners: &[(&str, &str)], option: &str| {
+        let names: Vec<&str> = listeners.iter().map(|(name, _)| *name).collect();
+        let addresses = listeners
+            .iter()
+            .map(|(name, port)| format!("{name}://cID:{port}"));
+        let lines = format!(
+            "controller.quorum.bootstrap.servers={}\ncontroller.listener.names={}\nlisteners={}\n\
+             listener.security.protocol.map=OLD:PLAINTEXT,NEW:PLAINTEXT",
+            SERVERS.replace("PORT", listeners[0].1),
+            names.join(","),
+            addresses.collect::<Vec<_>>().join(",")
+        );
+        controllers(&dir, name, &lines, option)
+    };
+    let (old, new) = (("OLD", "9093"), ("NEW", "9094"));
+    let nodes = stage("a", &[old], "-c ");
+    let rolls = [("b", &[old, new][..]), ("c", &[new, old]), ("d", &[new])];
+    let rolls = rolls.map(|(name, listeners)| stage(name, listeners, "--then-config ID="));
+    for (release, status) in [
+        ("3.9.2", "warning"),
+        ("4.0.2", "warning"),
+        ("4.4.0", "passed"),
+    ] {
+        let steps = rolls
+            .iter()
+            .map(|configs| format!("{configs} --roll {release}"));
+        let steps = steps.collect::<Vec<_>>().join(" ");
+        let line = format!("rehearse --new-cluster --on {release} --seeds 4 {nodes} {steps}");
+        let verdict = &dir.json(&line)["verdict"];
+        assert_eq!(verdict["status"], status, "{release}: {verdict}");
+    }
+}
