@@ -75,7 +75,7 @@ impl Partitions {
     }
 
     /// The replicas that must not start in this order, because no intact replica has become the leader by then. The simulation
-    /// cannot show the harm, since it does not know what Kafka's log recovery leaves of their logs.
+    /// may not show the harm, since it does not know what Kafka's log recovery leaves of an unreadable log.
     pub(crate) fn unsafe_starts(
         &self,
         placement: &Placement,
@@ -89,27 +89,38 @@ impl Partitions {
                 };
                 let origin = self.origin(partition, broker, placement);
                 let log = partition.log(origin);
-                let is_damaged = log.is_unreadable() || log.has_lost_records();
                 let is_unread = match origin {
                     Origin::Unknown => self.not_copied.contains(node),
                     _ => !log.has_segment_offsets(),
                 };
-                let has_intact_leader = || {
+                let starts_after_election = || {
                     let key = (partition.topic.clone(), partition.record.partition_id);
-                    let mut earlier = stages
-                        .iter()
-                        .take_while(|stage| !stage.brokers.contains(node));
+                    let is_earlier = |stage: &&Stage| !stage.brokers.contains(node);
+                    let mut earlier = stages.iter().take_while(is_earlier);
                     earlier.any(|stage| stage.elect.contains(&key))
+                };
+                let has_intact_leader = || {
+                    starts_after_election()
                         && self.intact_replicas(partition, placement).next().is_some()
                 };
-                if (is_damaged || is_unread)
-                    && partition.can_be_elected_cleanly(broker)
-                    && !has_intact_leader()
-                {
+                let is_unsafe = if log.is_unreadable() {
+                    !has_intact_leader()
+                } else if is_unread {
+                    // Without a sign of damage, only the records of another replica are in danger.
+                    partition.record.replicas.len() > 1
+                        && (origin == Origin::Unknown || partition.shows_records())
+                        && !has_intact_leader()
+                } else {
+                    // The end is known, so the elected replica has more, or no replica does.
+                    log.has_lost_records()
+                        && partition.has_more_than(log)
+                        && !starts_after_election()
+                };
+                if is_unsafe && partition.can_be_elected_cleanly(broker) {
                     starts.push(UnsafeStart {
                         node: *node,
                         partition: partition.name(),
-                        is_damaged,
+                        is_damaged: log.is_unreadable() || !is_unread,
                     });
                 }
             }

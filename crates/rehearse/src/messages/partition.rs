@@ -88,6 +88,20 @@ impl Partition {
         self.is_electable(broker) || last_known.any(|id| *id == broker.0)
     }
 
+    /// Whether some replica has a record, a high watermark or a leader epoch. A replica writes an epoch before its first record.
+    pub(super) fn shows_records(&self) -> bool {
+        let mut logs = self.on_disk.iter().map(|replica| &replica.log);
+        logs.any(|log| log.max_known_offset() > 0 || log.has_epoch_after(-1))
+    }
+
+    /// Whether the files of some replica hold, or may hold, records that `log` lacks.
+    pub(super) fn has_more_than(&self, log: &Log) -> bool {
+        self.on_disk.iter().any(|other| {
+            let missing = other.log.missing_from(log);
+            other.log.is_end_unknown() || missing.iter().any(|offsets| other.log.holds(offsets))
+        })
+    }
+
     /// Whether `leader` lacks only records that were in flight when a broker stopped: they are above the high watermark, and either
     /// an in-sync replica never got them or a later epoch replaced them. Barring undetected damage, only `acks=1` acknowledged them.
     pub(super) fn has_uncommitted_tail(&self, replica: &ReplicaFiles, leader: &Log) -> bool {

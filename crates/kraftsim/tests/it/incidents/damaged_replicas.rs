@@ -6,18 +6,16 @@ use serde_json::{Value, json};
 use super::evidence::strip_segments;
 use super::{Incident, list};
 
-const DIAGNOSE: &str = "diagnose --on 4.4.0 --now 2026-12-30 --seeds 2";
+const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-30 --seeds 2";
 const ZERO_THE_TAIL: &str = "truncate -s -30 $log; truncate -s +30 $log";
 
-/// Three combined nodes that were killed under load, and are all in the ISR of `orders-0`. `damage` runs on the active segment `$log`
-/// of each of `nodes`. Node 1 also has a fault whose repair does not touch any partition.
+/// Three combined nodes that were killed, and are all in the ISR of `orders-0`. `damage` runs on its only segment, `$log`,
+/// on each of `nodes`. Node 1 also has a fault whose repair does not touch any partition.
 fn cluster_with(damage: &str, nodes: &[i32]) -> Incident {
-    let incident = Incident::new("killed-under-load");
-    incident.shell("mkdir data-1/a/lost+found");
+    let incident = Incident::new("empty-partitions");
+    incident.shell("mkdir n1/data/lost+found");
     for node in nodes {
-        incident.shell(&format!(
-            "log=$(ls data-{node}/*/orders-0/*10.log); {damage}"
-        ));
+        incident.shell(&format!("log=$(ls n{node}/data/orders-0/*.log); {damage}"));
     }
     incident
 }
@@ -70,17 +68,27 @@ fn without_an_intact_replica_there_is_no_procedure() {
 fn no_order_helps_if_each_broker_has_a_damaged_replica() {
     let incident = cluster_with(ZERO_THE_TAIL, &[2, 3]);
     incident.shell(&format!(
-        "log=$(ls data-1/*/orders-1/*10.log); {ZERO_THE_TAIL}"
+        "log=$(ls n1/data/orders-1/*.log); {ZERO_THE_TAIL}"
     ));
     let document = incident.json(DIAGNOSE);
     assert_eq!(document["procedures"], json!([]));
     assert_ne!(document["damaged_replicas"], json!({}));
 }
 
+/// The ends of these logs are known, so the procedure can say exactly what is lost.
+#[test]
+fn equally_truncated_replicas_cannot_harm_each_other() {
+    let document = cluster_with("truncate -s 311 $log", &[1, 2, 3]).json(DIAGNOSE);
+    assert_eq!(
+        document["procedures"][0]["then"]["messages"]["state"],
+        "lost"
+    );
+}
+
 #[test]
 fn a_copy_without_segments_cannot_hide_the_damage() {
     let incident = cluster_with(ZERO_THE_TAIL, &[2]);
-    strip_segments(&incident, "data-2");
+    strip_segments(&incident, "n2");
     let document = incident.json(DIAGNOSE);
     assert_eq!(document["procedures"], json!([]));
     assert!(list(&document["unread_replicas"]["2"]).contains(&json!("orders-0")));

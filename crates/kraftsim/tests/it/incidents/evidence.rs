@@ -64,25 +64,22 @@ fn the_live_copies_option_does_not_change_procedures_for_a_replica_outside_the_i
 }
 
 #[test]
-fn without_segments_only_procedures_that_affect_partitions_are_withheld() {
-    for (script, is_withheld) in [
-        (
-            "mkdir extra; echo log.dirs=data-1,extra >> 1.properties",
-            true,
-        ),
-        ("rm data-1/meta.properties", true),
-        ("rm data-1/orders-0/partition.metadata", true),
-        ("mv data-1/logs-0 data-1/logs-0.bak", true),
-        ("echo x > data-1/replication-offset-checkpoint", true),
-        ("mkdir data-1/lost+found", false),
-        ("touch data-1/__cluster_metadata-0/dump.log", false),
+fn without_segments_no_procedure_starts_a_member_of_an_isr() {
+    for script in [
+        "mkdir extra; echo log.dirs=data-1,extra >> 1.properties",
+        "rm data-1/meta.properties",
+        "rm data-1/orders-0/partition.metadata",
+        "mv data-1/logs-0 data-1/logs-0.bak",
+        "echo x > data-1/replication-offset-checkpoint",
+        "mkdir data-1/lost+found",
+        "touch data-1/__cluster_metadata-0/dump.log",
     ] {
         let incident = cluster_after(script);
         let has_procedure =
             || incident.json("diagnose --on 4.4.0 --seeds 1")["procedures"] != json!([]);
         assert!(has_procedure(), "{script}");
         strip_segments(&incident, ".");
-        assert_eq!(has_procedure(), !is_withheld, "{script}");
+        assert!(!has_procedure(), "{script}");
     }
 }
 
@@ -117,7 +114,7 @@ fn a_corrupt_batch_does_not_block_the_repair_of_another_fault() {
     let incident = Incident::new("empty-partitions");
     incident.shell(r"printf '\245' | dd of=$(ls n1/data/orders-0/*.log) bs=1 seek=30 conv=notrunc");
     let diagnose = || incident.json("diagnose --on 4.3.1 --seeds 1");
-    assert!(diagnose()["ways_out"][0].is_null());
+    assert_eq!(diagnose()["ways_out"][0]["kind"], "elect-leaders");
     incident.shell("mkdir n2/data/lost+found");
     let procedure = &diagnose()["ways_out"][0];
     assert_eq!(procedure["kind"], "move-aside");

@@ -119,9 +119,11 @@ fn check_incident(name: &str) -> Option<bool> {
     }
 
     let (procedure, real_repair) = (&document["ways_out"][0], &recording["procedure"]);
+    // The recorded procedure let a damaged replica lead, and real Kafka lost messages that another replica had.
+    let is_withheld = name == "seed-3009";
     assert_eq!(
         procedure.is_null(),
-        real_repair.is_null(),
+        real_repair.is_null() || is_withheld,
         "{name}: record it again"
     );
     if !procedure.is_null() {
@@ -183,7 +185,10 @@ fn clusters_that_stopped_under_load_raise_no_alarm() {
 /// Broker 12 was down while `events` was recreated. With the new id in its old folder, real Kafka lost the new topic's messages.
 #[test]
 fn a_folder_gets_no_topic_id_that_its_broker_never_replayed() {
-    let document = Incident::new("seed-3009").json("diagnose --on 4.3.1 --now 2026-12-30");
+    let incident = Incident::new("seed-3009");
+    // Undo the other mistake of this incident, because of which no procedure is offered.
+    incident.shell("cp data-12/*/orders-1/*00.log $(echo data-11/*/orders-1)");
+    let document = incident.json("diagnose --on 4.3.1 --now 2026-12-30");
     let procedures = document["ways_out"].to_string();
     assert!(
         procedures.contains("orders-0/partition.metadata")
