@@ -109,6 +109,18 @@ impl PlanRunner<'_> {
     }
 }
 
+/// Only error exits and hangs count: a process that was killed or never ran is about to be started.
+fn has_exited(machine: &Machine) -> bool {
+    let down = machine.down_reason();
+    down.is_some_and(|down| down.is_error_exit() || down.hangs())
+}
+
+/// Whether the cluster is unhealthy for a reason that no wait removes, and that the verdict names.
+fn is_broken(run: &Run) -> bool {
+    let lacks_version = |node: NodeView<'_>| node.image().features().metadata_version().is_none();
+    run.world().machines().any(has_exited) || run.active_process().is_some_and(lacks_version)
+}
+
 fn has_followed_leader(run: &Run) -> bool {
     let mut nodes = run.world().machines().filter_map(Machine::process);
     run.active_process().is_some_and(NodeView::has_loaded)
@@ -150,7 +162,7 @@ impl QuiescenceDetector {
         self.last.all_exited
             || (self.last.settled
                 && run.now().since(self.since) >= QUIET_PERIOD
-                && (self.goal == Goal::Quiet || run.holds(&Fact::Stable.into())))
+                && (self.goal == Goal::Quiet || is_broken(run) || run.holds(&Fact::Stable.into())))
     }
 }
 
@@ -175,11 +187,6 @@ impl ClusterState {
             settled |= node.is_active();
             node.digest_stable_state(&mut digest);
         }
-        // Only error exits and hangs count: a process that was killed or never ran is about to be started.
-        let has_exited = |machine: &Machine| {
-            let down = machine.down_reason();
-            down.is_some_and(|down| down.is_error_exit() || down.hangs())
-        };
         settled &= nodes().all(|node| {
             node.registration_state() != RegistrationState::Pending && !node.waits_to_join()
         });
