@@ -34,6 +34,7 @@ mod run;
 mod run_results;
 mod runs;
 mod serial;
+mod settling;
 mod step_audit;
 mod text;
 mod tools;

@@ -45,8 +45,8 @@ pub(crate) struct StoredLog {
     pub(crate) end: i64,
     /// Whether an index, a snapshot or an empty segment suggests that records followed the last batch. A crash can cause that too.
     pub(super) may_lack_last_segment: bool,
-    /// Whether the last segment ends in zeros, so that the log may have reached beyond `end`.
-    pub(super) has_zeroed_tail: bool,
+    /// The offset after the last batch, if only zeros follow it. The log may have reached beyond that.
+    pub(super) zeros_from: Option<i64>,
     /// The epoch in `quorum-state`, if that file records another node as the leader.
     pub(super) followed_epoch: Option<i32>,
     pub(super) last_append_ms: i64,
@@ -222,7 +222,7 @@ impl StoredLog {
                 }
                 // The zeros may stand for lost batches, or for none.
                 Err(gap) if gap.is_zeroed_tail && is_last => {
-                    self.has_zeroed_tail = true;
+                    self.zeros_from = Some(next);
                     return self.add_damage(file, DamageKind::Corrupt, gap.reason);
                 }
                 Err(gap) => {

@@ -97,14 +97,9 @@ fn a_copy_without_segments_cannot_hide_the_damage() {
 /// A power loss can add zeros to a file. They do not show whether they stand for records.
 #[test]
 fn zeros_after_the_longest_metadata_log_are_unknown() {
-    let verdict_with_zeros_on = |nodes: &str| {
-        let incident = Incident::new("empty-partitions");
-        incident.shell(&format!(
-            "for dir in n{nodes}/data/__cluster_metadata-0; do truncate -s +512 $(ls $dir/*.log | tail -1); done"
-        ));
-        incident.json("diagnose --on 4.3.1 --seeds 2")["verdict"].take()
-    };
-    let verdict = verdict_with_zeros_on("?");
+    let incident = Incident::new("empty-partitions");
+    incident.shell("truncate -s +512 n?/data/__cluster_metadata-0/*.log");
+    let verdict = &incident.json(DIAGNOSE)["verdict"];
     assert_eq!(verdict["metadata"]["state"], "unknown");
     assert_eq!(verdict["lossless"], false);
     assert_eq!(verdict["status"], "failed");

@@ -73,9 +73,8 @@ fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
                 _ => BROKERS[(first + index) % 3],
             };
             let step = match (index, holders.running.contains(&broker)) {
-                (0..3, _) => "stop",
                 (3..7, _) if rng.below(4) < seed % 3 * 2 => "reformat",
-                (3..7, true) => "stop",
+                (0..7, true) => "stop",
                 (_, true) => continue,
                 (_, false) => "start",
             };

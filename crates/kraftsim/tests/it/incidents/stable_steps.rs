@@ -10,7 +10,7 @@ const SERVERS: &str = "c1:PORT,c2:PORT,c3:PORT";
 fn controllers(dir: &Workdir, name: &str, lines: &str, option: &str) -> String {
     let options = ["1", "2", "3"].map(|id| {
         let text = format!("process.roles=controller\nnode.id=ID\nlog.dirs=data-ID\n{lines}\n");
-        dir.write(&format!("{name}{id}.properties"), &text.replace("ID", id));
+        dir.write(&format!("{name}{id}.properties"), text.replace("ID", id));
         format!("{option}{name}ID.properties").replace("ID", id)
     });
     options.join(" ")

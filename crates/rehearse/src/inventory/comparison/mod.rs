@@ -81,7 +81,7 @@ pub(super) fn compare_with_leader(
             }
         }
         let status = &mut results[index].status;
-        if log.has_zeroed_tail && logs.iter().all(|other| other.end <= log.end) {
+        if log.zeros_from >= logs.iter().map(|other| other.end).max() {
             let unknown = LogStatus::Unknown(Uncertainty::ZeroedTail, BTreeSet::new());
             *status = status.clone().max(unknown);
         }
