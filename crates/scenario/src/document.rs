@@ -146,17 +146,17 @@ impl Scenario {
         all
     }
 
-    /// A hash of the top-level commands. Ignores `version`, `try` and `refused`, comments, expected output and `repeat` bodies.
+    /// A hash of the commands. Ignores `version`, `try` and `refused`, comments and expected output.
+    pub fn full_digest(&self) -> u64 {
+        let mut digest = Digest::new();
+        digest_lines(&self.lines, true, &mut digest);
+        digest.value()
+    }
+
+    /// Like [`Self::full_digest`], but also ignores the body of each `repeat`. Recordings up to kraftsim 0.1.3 have this one.
     pub fn digest(&self) -> u64 {
         let mut digest = Digest::new();
-        for statement in self.statements() {
-            if !matches!(
-                statement.command.value,
-                Command::Declaration(Declaration::Version(_))
-            ) {
-                digest.write_bytes(statement.command.value.to_string().as_bytes());
-            }
-        }
+        digest_lines(&self.lines, false, &mut digest);
         digest.value()
     }
 
@@ -207,6 +207,18 @@ pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
         ScenarioLine::Statement(statement) => Some(statement),
         ScenarioLine::Blank | ScenarioLine::Comment(_) => None,
     })
+}
+
+fn digest_lines(lines: &[ScenarioLine], includes_bodies: bool, digest: &mut Digest) {
+    for command in statements(lines).map(|statement| &statement.command.value) {
+        if !matches!(command, Command::Declaration(Declaration::Version(_))) {
+            digest.write_bytes(command.to_string().as_bytes());
+        }
+        if includes_bodies && let Command::Timing(Timing::Repeat(_, body)) = command {
+            digest_lines(body, includes_bodies, digest);
+            digest.write_bytes(b"end");
+        }
+    }
 }
 
 fn statement_line(command: Command) -> ScenarioLine {
@@ -291,6 +303,23 @@ fn print(f: &mut fmt::Formatter<'_>, lines: &[ScenarioLine], depth: usize) -> fm
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn the_digest_covers_the_body_of_a_repeat_and_its_end() {
+        let digests = [
+            "repeat 2\nrun 1s\nend\nrun 2s",
+            "repeat 2\nrun 3s\nend\nrun 2s",
+            "repeat 2\nrun 1s\nrun 2s\nend",
+            "repeat 2\nrepeat 2\nrun 1s\nend\nend\nrun 2s",
+            "repeat 2\nrepeat 2\nrun 3s\nend\nend\nrun 2s",
+        ]
+        .map(|lines| {
+            crate::parse(&format!("controllers 1\n{lines}\n"))
+                .unwrap()
+                .full_digest()
+        });
+        assert_eq!(std::collections::BTreeSet::from(digests).len(), 5);
+    }
+
     #[test]
     fn the_path_of_a_scheduled_load_is_rewritten() {
         let text = "controllers 1\nat 1s load 1 from old\n";

@@ -111,6 +111,25 @@ fn a_recording_of_another_scenario_is_refused() {
 }
 
 #[test]
+fn a_recording_of_a_repeat_is_recognized_by_its_present_and_its_earlier_digest() {
+    let root = Workdir::new();
+    let text = "version 3\ncontrollers 1\nformat all\nstart all\nrepeat 2\nrun 1s\nend\n";
+    root.write("one.scenario", text);
+    root.write("other.scenario", text.replace("1s", "2s"));
+    let recording = run_in(&root, &["run", "--trace", "--json", "one.scenario"]).out;
+    root.write("run.json", &recording);
+    let replay = |file| run_in(&root, &["replay", file, "--recorded", "run.json"]);
+    assert_eq!(replay("one.scenario").code, 0);
+    replay("other.scenario").assert_err(2, "another scenario");
+
+    let mut recording: serde_json::Value = serde_json::from_str(&recording).unwrap();
+    // This is what kraftsim 0.1.3 records.
+    recording["scenarios"][0]["scenario"] = "5d1de9ee94267cd1".into();
+    root.write("run.json", recording.to_string());
+    assert_eq!(replay("one.scenario").code, 0);
+}
+
+#[test]
 fn replay_uses_the_recorded_trace_level_and_reports_release_differences() {
     let root = Workdir::new();
     let text = "release 4.3.0\ncontrollers 1 2\nformat all\nstart all\nrun 2s\n";

@@ -62,6 +62,9 @@ pub struct ReplayArgs {
 struct RunTrace {
     /// A digest of the commands of the scenario.
     scenario: String,
+    /// The digest that recordings of kraftsim 0.1.3 and earlier have for this scenario.
+    #[serde(skip)]
+    earlier_digest: Option<String>,
     hash: String,
     trace: Vec<TraceEvent>,
     warnings: Vec<LineMessage>,
@@ -150,6 +153,7 @@ pub(crate) fn run_with(
     };
     if let Some(path) = &args.recorded
         && first.scenario != second.scenario
+        && second.earlier_digest.as_ref() != Some(&first.scenario)
     {
         let message = "this is a recording of another scenario, or the scenario was changed since";
         let error = Diagnosis::new(message).at(path.display().to_string());
@@ -176,13 +180,17 @@ impl RunTrace {
             trace: true,
             transcript: false,
         };
+        let earlier_digest = report.scenario.digest();
         let reports = [report];
         let document = document(&reports, 0, Vec::new(), include);
         let document = serde_json::to_value(&document).expect("a report can be written as JSON");
         let recorded: Recording =
             serde_json::from_value(document).expect("a report has what is compared");
         let mut runs = recorded.scenarios.into_iter();
-        runs.next().expect("there is one report")
+        RunTrace {
+            earlier_digest: Some(format!("{earlier_digest:016x}")),
+            ..runs.next().expect("there is one report")
+        }
     }
 }
 

@@ -159,7 +159,7 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
     let has_jars = !report.jar_releases().is_empty();
     ScenarioResult {
         file: &report.source.name,
-        scenario: format!("{:016x}", report.scenario.digest()),
+        scenario: format!("{:016x}", report.scenario.full_digest()),
         title: outcome.title.as_deref(),
         verdict: match report.status() {
             RunStatus::Passed => "held",
