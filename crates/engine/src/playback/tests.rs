@@ -200,3 +200,18 @@ fn an_injected_bug_is_a_violation_that_fails_unless_it_is_expected() {
     assert_eq!(result.unexpected_violations().count(), 0);
     assert!(result.failures.is_empty());
 }
+
+#[test]
+fn only_the_backup_of_a_running_node_lacks_unsynced_files() {
+    let has_file = |lines: &str| {
+        let text = format!(
+            "version 3\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
+             create-topic orders partitions 1\nrun 3s\n{lines}\ntry restore b to 11\n\
+             expect file 11:orders-0/partition.metadata\n"
+        );
+        outcome(&text).failures.is_empty()
+    };
+    assert!(has_file("stop 11\nback-up 11 as b"));
+    assert!(has_file("crash 11\nback-up 11 as b"));
+    assert!(!has_file("back-up 11 as b\nstop 11"));
+}

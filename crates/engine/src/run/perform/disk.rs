@@ -11,7 +11,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use scenario::action::{DiskAction, FileRef, TruncateTo};
 use scenario::{Problem, Span, Spanned, nearest};
-use world::{DiskState, Machine, SimDisk};
+use world::{DiskState, DownReason, Machine, SimDisk};
 
 use crate::observer::DiskChange;
 use crate::run::Run;
@@ -106,11 +106,7 @@ impl Run {
                 self.replace_disk(b.value, disk_a, span)
             }
             DiskAction::BackUp { node, name } => {
-                let mut disk = self.disk_of(node.value);
-                disk.power_loss();
-                disk.disarm();
-                disk.set_disk_state(DiskState::HEALTHY);
-                disk.recover();
+                let disk = self.back_up(node.value);
                 self.backups.insert(name.value.clone(), disk);
                 Ok(())
             }
@@ -123,6 +119,25 @@ impl Run {
                 self.replace_disk(to.value, disk, span)
             }
         }
+    }
+
+    fn back_up(&self, id: NodeId) -> SimDisk {
+        let mut disk = self.disk_of(id);
+        // The seeds of random runs, and their scenarios in versions 1 and 2, depend on what a killed process loses here.
+        let down = self.machine(id).and_then(Machine::down_reason);
+        let was_killed = self.spec.version < 3
+            && down.is_some_and(|down| {
+                *down == DownReason::Killed || down.crashed_at_disk() || down.is_error_exit()
+            });
+        if self.is_up(id) || was_killed {
+            disk.power_loss();
+        } else {
+            disk.sync_all();
+        }
+        disk.disarm();
+        disk.set_disk_state(DiskState::HEALTHY);
+        disk.recover();
+        disk
     }
 
     fn disk_of(&self, id: NodeId) -> SimDisk {
