@@ -7,6 +7,15 @@ use scenario::secrets::is_same_output;
 /// Marks a line that reports a fault from Kafka's own log. The model has no such line.
 const LOG_MARKER: &str = " warns: Kafka logs ";
 const EXIT_MARKER: &str = " exits with ";
+/// How scenario version 1 reports a fatal fault. It names the thread, but not the exception.
+const VERSION_1_EXIT_MARKER: &str = " ends: fatal fault in the ";
+/// How a response is reported: from scenario version 2 on, and in version 1.
+const RESPONSE_MARKERS: [&str; 2] = [" responds to `", " answers `"];
+/// The text between a node and the epoch that it renounces: from scenario version 2 on, and in version 1.
+const RENOUNCE_MARKERS: [&str; 2] = [
+    " renounces epoch ",
+    " is no longer active, which it was in epoch ",
+];
 const EXITS_AT_STARTUP: &str = " exits at startup";
 /// After each of these markers, the text that follows the next colon is an exception message.
 const EXCEPTION_MESSAGE_MARKERS: [&str; 7] = [
@@ -76,11 +85,11 @@ fn is_producer_snapshot(line: &str) -> bool {
 /// Whether two adjacent lines show a controller renouncing an epoch before its activation completed. This is a race: if raft
 /// resigns slightly earlier, the controller never claims the epoch.
 fn is_aborted_claim(line: &str, next: &str) -> bool {
-    let renounced = line
-        .split(',')
-        .next()
-        .and_then(|start| start.split_once(" renounces epoch "));
-    renounced.is_some_and(|(node, epoch)| {
+    let renounced = RENOUNCE_MARKERS
+        .iter()
+        .find_map(|marker| line.split_once(marker));
+    renounced.is_some_and(|(node, rest)| {
+        let epoch = rest.split(',').next().unwrap_or_default();
         next.starts_with(&format!("{node} is active in epoch {epoch}:"))
     })
 }
@@ -90,15 +99,27 @@ fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
         // The model omits the exception class if Kafka could throw one of several.
         return rest.starts_with(':') && real.starts_with(&format!("{node}{EXITS_AT_STARTUP}"));
     }
+    let faults_of = |node: &str| -> Vec<&str> {
+        let logged = format!("{node}{LOG_MARKER}");
+        let lines = printed.iter();
+        lines
+            .filter_map(|line| line.strip_prefix(&logged))
+            .collect()
+    };
+    // The controller and the loader can both fail at the same record, and either can be first.
+    if let Some((node, _)) = model.split_once(VERSION_1_EXIT_MARKER) {
+        let is_in_replay = |line: &str| {
+            let mut threads = ["controller", "loader"].into_iter();
+            threads.any(|thread| {
+                line.starts_with(&format!("{node}{VERSION_1_EXIT_MARKER}{thread} thread"))
+            })
+        };
+        return is_in_replay(model) && is_in_replay(real) && faults_of(node).len() > 1;
+    }
     let Some((node, rest)) = model.split_once(EXIT_MARKER) else {
         return false;
     };
-    // The controller and the loader can both fail at the same record, and either can be first.
-    let logged = format!("{node}{LOG_MARKER}");
-    let faults: Vec<&str> = printed
-        .iter()
-        .filter_map(|line| line.strip_prefix(&logged))
-        .collect();
+    let faults = faults_of(node);
     real.starts_with(&format!("{node}{EXIT_MARKER}"))
         && faults.len() > 1
         && faults
@@ -108,7 +129,7 @@ fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
 
 fn without_error_message(line: &str) -> &str {
     let up_to_colon = |from: usize| line[from..].find(':').map_or(line, |at| &line[..from + at]);
-    if line.contains(" responds to `")
+    if RESPONSE_MARKERS.iter().any(|marker| line.contains(marker))
         && let Some((_, outcome)) = line.split_once("`: ")
     {
         let code = outcome.split(':').next().unwrap_or_default();
@@ -138,7 +159,11 @@ pub(super) fn matches_line_by_line(expected: &[String], printed: &[String]) -> b
 
 #[cfg(test)]
 mod tests {
+    use determinism::Time;
+    use records::NodeId;
+
     use super::*;
+    use crate::observer::{EventData, JournalEntry, JournalEvent};
 
     fn agree(model: &str, real: &str) -> bool {
         let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
@@ -178,6 +203,62 @@ mod tests {
             "node 1 exits at startup with A: one",
             "node 1 exits at startup with B: one"
         ));
+    }
+
+    /// Whether these events of node 1 agree, in the wording of scenario version 1 and in the current one.
+    fn agree_in_each_version(model: &[JournalEvent], real: &[JournalEvent]) -> [bool; 2] {
+        [false, true].map(|is_version_2| {
+            let line = |what: &JournalEvent| {
+                let entry = JournalEntry {
+                    at: Time::ZERO,
+                    node: Some(NodeId(1)),
+                    what: what.clone(),
+                    data: EventData::None,
+                    exception: None,
+                };
+                entry.transcript_line(is_version_2)
+            };
+            let [model, real] =
+                [model, real].map(|events| events.iter().filter_map(line).collect::<Vec<_>>());
+            matches_normalized(&model, &real)
+        })
+    }
+
+    #[test]
+    fn every_scenario_version_ignores_the_same_differences() {
+        let response = |outcome: &str| {
+            let (command, outcome) = ("x".to_owned(), outcome.to_owned());
+            [JournalEvent::Answered { command, outcome }]
+        };
+        let model = response("A_B: one");
+        assert_eq!(
+            agree_in_each_version(&model, &response("A_B: another")),
+            [true; 2]
+        );
+        assert_eq!(
+            agree_in_each_version(&model, &response("A_C: one")),
+            [false; 2]
+        );
+
+        let claim = |epoch| {
+            [
+                JournalEvent::Renounced(3),
+                JournalEvent::Active(epoch, "log empty".to_owned()),
+            ]
+        };
+        assert_eq!(agree_in_each_version(&[], &claim(3)), [true; 2]);
+        assert_eq!(agree_in_each_version(&[], &claim(4)), [false; 2]);
+    }
+
+    #[test]
+    fn version_1_accepts_either_thread_that_fails_at_a_record() {
+        let exit = |thread| format!("node 1{VERSION_1_EXIT_MARKER}{thread} thread: one");
+        let race = format!(
+            "node 1{LOG_MARKER}A in f\nnode 1{LOG_MARKER}B in g\n{}",
+            exit("loader")
+        );
+        assert!(agree(&exit("controller"), &race));
+        assert!(!agree(&exit("raft"), &race) && !agree(&exit("controller"), &exit("loader")));
     }
 
     #[test]
