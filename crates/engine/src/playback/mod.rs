@@ -12,6 +12,7 @@ pub(crate) mod continued;
 pub(crate) mod convert;
 #[cfg(test)]
 mod effect_tests;
+mod exact_counts;
 mod executor;
 mod expected;
 mod external;

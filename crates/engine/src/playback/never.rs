@@ -5,6 +5,7 @@ use node::BrokerState;
 use scenario::condition::{Fact, Polarity};
 use scenario::{Condition, Problem, Span, duration};
 
+use super::exact_counts::SkippedCount;
 use super::pitfalls::weak_assertion_warning;
 use crate::run::{Run, Truth};
 
@@ -21,12 +22,14 @@ pub(super) struct NeverAssertion {
     /// The total time for which the condition could not be evaluated, and the latest reason.
     unknown_time_and_reason: (Time, &'static str),
     /// A warning if the assertion is weaker than it looks, such as `never exited all`, which passes unless every node exits.
-    pub(super) pitfall: Option<Problem>,
+    pitfall: Option<Problem>,
+    exact_counts: Vec<SkippedCount>,
 }
 
 impl NeverAssertion {
     pub(super) fn new(condition: Condition, span: Span) -> Self {
         NeverAssertion {
+            exact_counts: SkippedCount::all_of(&condition),
             condition,
             text: String::new(),
             span,
@@ -53,6 +56,9 @@ impl NeverAssertion {
         if self.pitfall.is_none() {
             self.pitfall = weak_assertion_warning(run, condition, Polarity::POSITIVE, &self.span);
         }
+        for count in &mut self.exact_counts {
+            count.observe(run);
+        }
         self.was_known |= !matches!(truth, Truth::Unknown(_));
         (truth == Truth::True).then(|| {
             format!(
@@ -72,6 +78,13 @@ impl NeverAssertion {
             }
             _ => None,
         }
+    }
+
+    /// The warning to report at the end of the run, if the assertion was weaker than it looks.
+    pub(super) fn pitfall(&self) -> Option<Problem> {
+        let skipped = self.exact_counts.iter().find_map(SkippedCount::warning);
+        let skipped = skipped.map(|message| Problem::new(self.span.clone(), message));
+        self.pitfall.clone().or(skipped)
     }
 
     /// The warning to report at the end of the run, if the condition was unknown for part of the time.

@@ -12,6 +12,7 @@ use scenario::{
     Command, Condition, ExpectedOutcome, Problem, Scenario, Span, VersionDefault, quantifier,
 };
 
+use super::exact_counts::exceeded_count_warning;
 use crate::run::Run;
 
 /// The conditions of a command, including those of the command that it defers.
@@ -166,7 +167,10 @@ pub(super) fn weak_assertion_warning(
     let message = condition.clauses.iter().find_map(|clause| {
         trimmed_log_warning(run, &clause.fact).or_else(|| {
             if clause.polarity() == forbidden {
+                // A `never` watches its counts over the whole run.
+                let is_negated = forbidden == Polarity::NEGATIVE;
                 implicit_all_warning(run, &clause.fact)
+                    .or_else(|| is_negated.then(|| exceeded_count_warning(run, &clause.fact))?)
             } else {
                 no_quorum_warning(run, &clause.fact)
                     .filter(|_| !checks_writable)

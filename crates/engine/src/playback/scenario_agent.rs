@@ -327,7 +327,7 @@ impl ScenarioAgent {
                 self.fail(run, &never.span, &message);
             }
             self.warnings.extend(never.warning());
-            self.warnings.extend(never.pitfall);
+            self.warnings.extend(never.pitfall());
         }
     }
 
