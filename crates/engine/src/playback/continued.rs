@@ -100,6 +100,7 @@ impl PendingChecks {
             end_times.push((executor.run.now(), statement.command.span.clone()));
         }
         let Executor { run, mut agent, .. } = executor;
+        run.check_configs()?;
         // An invariant reports only its first violation, so an expected violation would mask later ones. Expected exits mask nothing.
         let expected = &agent.expected.invariants;
         let masks_later_violations =

@@ -182,6 +182,7 @@ impl<'l, 's> Executor<'l, 's> {
             self.execute(statement)?;
             printed.push(self.agent.take_printed());
         }
+        self.run.check_configs()?;
         Ok((journal_starts, printed))
     }
 
@@ -277,7 +278,7 @@ impl<'l, 's> Executor<'l, 's> {
                 .collect::<Vec<_>>()
         };
         let old_config = properties(&self.run);
-        self.run.declare(declaration, span)?;
+        self.run.declare_for_next_start(declaration, span)?;
         self.run
             .track_declaration(declaration, span, old_config != properties(&self.run));
         Ok(())

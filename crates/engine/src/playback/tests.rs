@@ -215,3 +215,34 @@ fn only_the_backup_of_a_running_node_lacks_unsynced_files() {
     assert!(has_file("crash 11\nback-up 11 as b"));
     assert!(!has_file("back-up 11 as b\nstop 11"));
 }
+
+#[test]
+fn properties_that_depend_on_each_other_are_validated_by_the_next_start() {
+    let start =
+        "version 3\ncontrollers 1\nformat 1 standalone\nstart 1\nrun until writable within 10s\n";
+    let lines = [
+        "set listener.security.protocol.map CONTROLLER:PLAINTEXT,SECURE:PLAINTEXT\n",
+        "set 1 controller.listener.names CONTROLLER,SECURE\n",
+        "set 1 listeners CONTROLLER://node-1:9093,SECURE://node-1:9094\n",
+    ];
+    let end = "restart 1\nrun until voter 1 port 9094 within 10s\n";
+    for order in [[0, 1, 2], [0, 2, 1], [2, 1, 0]] {
+        let changes = order.map(|index| lines[index]).join("run 1s\n");
+        assert_eq!(outcome(&format!("{start}{changes}{end}")).failures, []);
+    }
+    for end in [end, ""] {
+        let text = format!("{start}{}{}{end}", lines[0], lines[2]);
+        assert_eq!(input_error(&text).position(&text).line, 7, "{end}");
+    }
+}
+
+#[test]
+fn a_value_that_no_release_accepts_is_refused_at_once() {
+    let mut load = no_files;
+    let mut session = super::Session::begin("controllers 1\nformat 1\n", &mut load).unwrap();
+    assert!(
+        session
+            .execute("set controller.quorum.fetch.timeout.ms soon")
+            .is_err()
+    );
+}

@@ -28,6 +28,7 @@ mod perform;
 mod phrase;
 mod placeholders;
 mod real_nodes;
+mod reconfiguration;
 mod registered_brokers;
 mod requests;
 mod responses;

@@ -78,7 +78,11 @@ impl Run {
         looping_machines.any(is_real) && self.observer.reported_violations().next().is_some()
     }
 
-    fn release_at_start(&self, id: NodeId, explicit_release: Option<Release>) -> Release {
+    pub(super) fn release_at_start(
+        &self,
+        id: NodeId,
+        explicit_release: Option<Release>,
+    ) -> Release {
         let started = self.machine(id).filter(|machine| machine.starts() > 0);
         self.spec
             .process_release(explicit_release.or(started.map(|machine| machine.rules().release)))

@@ -1,4 +1,4 @@
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use determinism::{Digest, Fingerprint, Time};
@@ -44,6 +44,8 @@ pub struct Run {
     pub(super) world: World,
     pub(super) observer: Observer,
     pub(super) spec: ClusterSpec,
+    /// The nodes whose declared properties are not valid yet. Their machines keep the last valid configuration.
+    pub(super) unconfigured: BTreeSet<NodeId>,
     pub(super) placeholders: IdPlaceholders,
     /// The file contents saved by `copy`, by name.
     pub(super) copies: BTreeMap<String, Bytes>,
@@ -113,6 +115,7 @@ impl Run {
                 Observer::new()
             },
             spec,
+            unconfigured: BTreeSet::new(),
             placeholders,
             copies: BTreeMap::new(),
             backups: BTreeMap::new(),
@@ -160,6 +163,7 @@ impl Run {
     /// Fails if the action is impossible in the current state, such as a change of the disk of a running process.
     pub fn perform(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
         self.check_real_nodes(action, span)?;
+        self.configure_readers(action)?;
         self.check_pending_effects();
         self.effects.begin(span);
         self.record_outages();
@@ -233,20 +237,6 @@ impl Run {
     /// Provides the files that a `load` or `write` command with this `path` reads.
     pub fn add_input_files(&mut self, path: &str, files: Files) {
         self.input_files.insert(path.to_owned(), files);
-    }
-
-    /// Configures all machines. Running processes keep the configuration of their start.
-    fn configure_all(&mut self) -> Result<(), Problem> {
-        for id in self.spec.nodes() {
-            let release = match self.world.machine(id) {
-                Some(machine) => machine.rules().release,
-                None => self.spec.process_release(None),
-            };
-            let config = self.spec.config(id, release)?;
-            self.world.add(config, self.spec.rules(release));
-            self.world.set_wall_clock(id, self.spec.clock_ms);
-        }
-        Ok(())
     }
 
     // ── Observation ─────────────────────────────────────────────────────────────────────────────────────────────────
