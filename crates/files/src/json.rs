@@ -73,6 +73,9 @@ struct ViolationJson<'a> {
     invariant: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     known_bugs: Option<&'a [&'a str]>,
+    /// Why Kafka exits by design, if this is an exit that the invariant permits and the scenario does not expect.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    permitted_because: Option<&'a str>,
 }
 
 pub(crate) fn header(batch: &Batch) -> BatchHeader {
@@ -174,6 +177,10 @@ fn violation_json(violation: &Violation, known_bugs: Option<&[&str]>) -> Value {
         details: &violation.what,
         invariant: violation.statement(),
         known_bugs,
+        permitted_because: violation
+            .breach
+            .exit_justification()
+            .map(invariants::ExitJustification::explanation),
     })
 }
 

@@ -12,6 +12,7 @@ use records::NodeId;
 use releases::Release;
 
 use super::compat::standard_wording;
+use super::exit_justification::ExitJustification;
 use super::observation::AdminChange;
 use super::one_line::joined;
 
@@ -24,6 +25,8 @@ macro_rules! breaches {
             $(#[doc = $name] $variant { $($field: $kind),* },)*
             /// Like [`Self::ImageDiffers`], with the differing record. Used in runs with real Kafka nodes.
             RecordDiffers { offset: i64, difference: String },
+            /// An exit that EXIT-1 permits. It fails only a scenario that does not expect it.
+            PermittedExit { reason: ExitReason, justification: ExitJustification, description: String },
         }
 
         /// A [`Breach`] without its data. Failing runs are grouped by it.
@@ -47,6 +50,7 @@ macro_rules! breaches {
                 match self {
                     $(Breach::$variant { .. } => Symptom::$variant,)*
                     Breach::RecordDiffers { .. } => Symptom::ImageDiffers,
+                    Breach::PermittedExit { .. } => Symptom::ProcessExits,
                 }
             }
         }
@@ -62,6 +66,7 @@ macro_rules! breaches {
                         write!(f, $($text)+)
                     })*
                     Breach::RecordDiffers { offset, .. } => fmt::Display::fmt(&Breach::ImageDiffers { offset: *offset }, f),
+                    Breach::PermittedExit { description, .. } => write!(f, "it exits: {}", standard_wording(description)),
                 }
             }
         }
@@ -254,7 +259,17 @@ impl Breach {
     /// The reason of a process exit; `None` for any other breach.
     pub fn exit_reason(&self) -> Option<ExitReason> {
         match self {
-            Breach::ProcessExits { reason, .. } => Some(*reason),
+            Breach::ProcessExits { reason, .. } | Breach::PermittedExit { reason, .. } => {
+                Some(*reason)
+            }
+            _ => None,
+        }
+    }
+
+    /// Why Kafka is right to exit; `None` unless this is a [`Self::PermittedExit`].
+    pub fn exit_justification(&self) -> Option<ExitJustification> {
+        match self {
+            Breach::PermittedExit { justification, .. } => Some(*justification),
             _ => None,
         }
     }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use crate::breach::Breach;
+use crate::exit_justification::ExitJustification;
 use crate::known_failures::Precondition;
 use crate::violation::Violation;
 
@@ -16,18 +18,22 @@ pub struct ProcessExit {
     pub justification: Option<ExitJustification>,
     /// The preconditions of known Kafka bugs that held for this process when it exited.
     pub preconditions: BTreeSet<Precondition>,
+    pub(crate) description: String,
 }
 
-/// Why an exit does not violate EXIT-1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum ExitJustification {
-    /// A disk error or an external change of the node's files, of a kind that can cause this exit.
-    DiskFault,
-    /// A broker could not register, because it was formatted for another cluster.
-    OtherCluster,
-    /// A broker could not register while the quorum was unavailable to it.
-    Outage,
-    /// The log has a feature level that is too new for the release.
-    UnsupportedLevel,
+impl ProcessExit {
+    /// The exit for a verdict: [`Self::violation`], with a [`Breach::PermittedExit`] if EXIT-1 permits it.
+    pub fn for_verdict(&self) -> Violation {
+        let mut violation = self.violation.clone();
+        if let (Some(justification), Some(reason)) =
+            (self.justification, violation.breach.exit_reason())
+        {
+            violation.breach = Breach::PermittedExit {
+                reason,
+                justification,
+                description: self.description.clone(),
+            };
+        }
+        violation
+    }
 }

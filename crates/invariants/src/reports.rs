@@ -93,6 +93,7 @@ impl Reports {
             is_refused_start: exit.is_refused_start,
             justification: justification(exit),
             preconditions: exit.preconditions.clone(),
+            description: exit.description.clone(),
         });
     }
 

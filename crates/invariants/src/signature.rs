@@ -27,12 +27,14 @@ fn details(breach: &Breach) -> Vec<String> {
         [request, found].into_iter().chain(expected).collect()
     };
     match breach {
-        Breach::ProcessExits { reason, .. } => vec![match reason {
-            // Drop digits, because javac's numbering of lambdas varies between builds.
-            ExitReason::Thrown(method) => method.replace(char::is_numeric, ""),
-            ExitReason::Assertion(assertion) => assertion.name().to_owned(),
-            _ => reason.name().to_owned(),
-        }],
+        Breach::ProcessExits { reason, .. } | Breach::PermittedExit { reason, .. } => {
+            vec![match reason {
+                // Drop digits, because javac's numbering of lambdas varies between builds.
+                ExitReason::Thrown(method) => method.replace(char::is_numeric, ""),
+                ExitReason::Assertion(assertion) => assertion.name().to_owned(),
+                _ => reason.name().to_owned(),
+            }]
+        }
         Breach::UnexpectedError { error, .. } => {
             let words: Vec<_> = error.split(' ').take(3).collect();
             vec![words.join(" ").replace(char::is_numeric, "")]

@@ -56,6 +56,10 @@ impl Violation {
 
 impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let (Breach::PermittedExit { description, .. }, Some(node)) = (&self.breach, self.node) {
+            let description = crate::standard_wording(description);
+            return write!(f, "unexpected exit of node {node}: {description}");
+        }
         write!(f, "{} violated", self.id)?;
         if let Some(node) = self.node {
             write!(f, " on node {node}")?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use determinism::Time;
-use engine::judge::{JudgedViolation, Judgement, Status, describe_causes};
+use engine::judge::{JudgedViolation, Judgement, Status, describe_causes_of};
 use records::feature::KRAFT_VERSION;
 use scenario::action::RELEASE_VERSION;
 use scenario::{Command, Scenario};
@@ -185,7 +185,7 @@ impl fmt::Display for Verdict {
             write!(f, "\n  {}", entry.violation)?;
             if !self.path.has_jars() {
                 let causes = entry.causes.as_deref().unwrap_or_default();
-                write!(f, "; {}", describe_causes(causes))?;
+                write!(f, "; {}", describe_causes_of(&entry.violation, causes))?;
             } else if let likely @ [_, ..] = &self
                 .judgement
                 .likely_causes(&entry.violation, &self.path.releases())[..]

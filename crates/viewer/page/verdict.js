@@ -61,8 +61,8 @@ function violationArticle(run, one, go) {
   const article = element("article", "", one.expected ? "expected" : ""), what = element("div");
   const where = one.node ? ` on node ${one.node}` : "";
   const place = run.events.findIndex((event) => factsOf(event).invariant === one.id);
-  const rule = element("p", `This violates invariant ${one.id}: ${one.rule} `);
-  rule.append(element("small", one.source ? `Source: ${one.source}` : "", "soft"));
+  const rule = element("p", one.permittedBecause ? sentence(one.permittedBecause) : `This violates invariant ${one.id}: ${one.rule} `);
+  rule.append(element("small", one.source && !one.permittedBecause ? `Source: ${one.source}` : "", "soft"));
   const tools = element("p", "", "tools");
   tools.append(button("Show the event", () => { go(Math.max(place, 0)); by("lanes").focus(); }));
   if (savedOf(run).text) tools.append(button("Save the scenario", () => exportRun("scenario", run)));
@@ -72,7 +72,7 @@ function violationArticle(run, one, go) {
     const bug = ABOUT.quirks.find(([known]) => known === id);
     return bug ? `This is the known bug ${id}. ${sentence(bug[1])}` : `This is the known finding ${id}.`;
   };
-  if (one.knownBugs) rule.before(element("p", one.knownBugs.map(summary).join(" ") || "No known bug explains this."));
+  if (one.knownBugs && (one.knownBugs.length || !one.permittedBecause)) rule.before(element("p", one.knownBugs.map(summary).join(" ") || "No known bug explains this."));
   article.append(what);
   return article;
 }
@@ -86,7 +86,7 @@ function showUnchecked(run) {
 }
 
 function showVerdict(run, go) {
-  const [worst] = run.violations, title = run.title ?? (worst ? `${worst.id} is violated` : run.file);
+  const [worst] = run.violations, title = run.title ?? (worst && !worst.permittedBecause ? `${worst.id} is violated` : run.file);
   by("title").textContent = run.request ? nameOf(RUNS[numberOf(run)]) : title;
   document.title = `${by("result")?.querySelector("h1").textContent ?? title} – kraftsim`;
   const shown = run.violations.length ? "passed, with the violation that the scenario expects" : run.request ? "passed: no invariant is violated" : "passed";

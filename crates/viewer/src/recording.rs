@@ -97,6 +97,9 @@ struct ViolationJson {
     rule: &'static str,
     source: &'static str,
     expected: bool,
+    /// Why Kafka exits by design, if this is an exit that the invariant permits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    permitted_because: Option<&'static str>,
 }
 
 /// The indexes in the journal (the run's event log) of the events that the report includes, in ascending order.
@@ -282,6 +285,10 @@ fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
             message: violation.message(),
             rule: violation.statement(),
             source: violation.source,
+            permitted_because: violation
+                .breach
+                .exit_justification()
+                .map(invariants::ExitJustification::explanation),
             expected: judgement.status(entry) == judge::Status::Expected,
         }
     });

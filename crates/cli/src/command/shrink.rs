@@ -9,7 +9,7 @@ use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use engine::ViolationFilter;
 use engine::describe::{counted, escape_unprintable};
-use engine::judge::{Checks, Status, describe_causes};
+use engine::judge::{Checks, Status, describe_causes, describe_causes_of};
 use engine::playback::Options;
 use files::json::Secrets;
 use files::new_folder::Access;
@@ -108,6 +108,11 @@ impl ShrinkResult {
             text: with_violation_comment(shrunk),
             verdict: if shrunk.scenario.has_jars() {
                 format!("{id}: known bugs are not identified in jars")
+            } else if shrunk.violation.breach.exit_justification().is_some() {
+                format!(
+                    "unexpected exit: {}",
+                    describe_causes_of(&shrunk.violation, &bugs)
+                )
             } else {
                 format!("{id}: {}", describe_causes(&bugs))
             },
@@ -430,11 +435,14 @@ pub(crate) fn run_shrunk_scenario(
 
 fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
     let (violation, scenario) = (&shrunk.violation, &shrunk.scenario);
+    let rule = match violation.breach.exit_justification() {
+        Some(justification) => format!("{}.", justification.explanation()),
+        None => format!("{}: {}", violation.id, violation.statement()),
+    };
+    let violation = violation.to_string();
     format!(
-        "# {}.\n# {}: {}\n{scenario}",
-        escape_unprintable(&violation.to_string()),
-        violation.id,
-        violation.statement()
+        "# {}.\n# {rule}\n{scenario}",
+        escape_unprintable(&violation)
     )
 }
 

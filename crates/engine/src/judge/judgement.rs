@@ -10,9 +10,6 @@ use super::checks::Checks;
 use super::evidence::{ExpectedFailures, FailedLine, Origin, candidates, exit_of};
 use super::policy::{AddedFaults, Policy, Status, Transcript};
 
-/// The rule text shown for an exit that the invariant EXIT-1 (no process exits) does not report.
-const UNEXPECTED_EXIT: &str = "A process exits only if a line injects that, or expects it with `expect exited NODE` or `refused start NODE`.";
-
 /// A violation, or the exit of a process, with its known causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -76,12 +73,11 @@ impl Judgement {
                     || *origin != Origin::OtherExit
             })
             .map(|(violation, origin)| {
-                let mut violation = violation.clone();
-                if origin == Origin::OtherExit {
-                    violation.sentence = UNEXPECTED_EXIT;
-                }
+                let mut exits = summary.process_exits.iter();
+                let exit =
+                    exits.find(|exit| origin == Origin::OtherExit && exit.violation == *violation);
                 JudgedViolation {
-                    violation,
+                    violation: exit.map_or_else(|| violation.clone(), ProcessExit::for_verdict),
                     causes: None,
                     origin,
                 }
@@ -218,9 +214,10 @@ impl Judgement {
     pub fn checks(&self) -> Checks {
         let mut checks = Checks::of(&self.summary);
         for entry in &self.violations {
-            // An exit that EXIT-1 has not reported says nothing about that invariant, unless it fails the run.
+            // An exit that EXIT-1 has not reported counts against it only if it fails the run, and EXIT-1 does not permit it.
             let status = self.status(entry);
-            if entry.origin != Origin::OtherExit || status >= Status::Accepted {
+            let is_permitted = entry.violation.breach.exit_justification().is_some();
+            if entry.origin != Origin::OtherExit || status >= Status::Accepted && !is_permitted {
                 checks.add_violated(
                     entry.violation.id,
                     status,
@@ -287,7 +284,7 @@ impl fmt::Display for Judgement {
             let (status, violation) = (self.status(entry).name(), &entry.violation);
             write!(f, "\n{status}: {violation} (after {})", violation.at)?;
             if let Some(causes) = &entry.causes {
-                write!(f, "; {}", describe_causes(causes))?;
+                write!(f, "; {}", describe_causes_of(violation, causes))?;
             }
         }
         for problem in self.failed_lines().chain(self.output_mismatches()) {
@@ -308,5 +305,13 @@ pub fn describe_causes<S: std::borrow::Borrow<str>>(causes: &[S]) -> String {
     match causes {
         [] => "no known bug".to_owned(),
         causes => format!("this is {}", causes.join(", ")),
+    }
+}
+
+/// Like [`describe_causes`], but an exit that Kafka makes by design gets its reason, because it cannot be a new bug.
+pub fn describe_causes_of(violation: &Violation, causes: &[&str]) -> String {
+    match violation.breach.exit_justification() {
+        Some(justification) if causes.is_empty() => justification.explanation().to_owned(),
+        _ => describe_causes(causes),
     }
 }

@@ -11,6 +11,6 @@ mod skip_notes;
 
 pub use checks::{CheckResult, Checks, NotChecked};
 pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
-pub use judgement::{JudgedViolation, Judgement, describe_causes};
+pub use judgement::{JudgedViolation, Judgement, describe_causes, describe_causes_of};
 pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript};
 pub use skip_notes::skip_notes;

@@ -1,6 +1,8 @@
 //! Tests the verdicts of hand-written scenarios. `version N` selects the version of the scenario language.
 
+use invariants::{ExitJustification, StrictProperty};
 use kraftsim::judge::{CheckResult, NotChecked, Status};
+use kraftsim_tests::cli::run_cli;
 use serde_json::{Value, json};
 
 use super::entry_points::{ScenarioFile, run_json_command};
@@ -37,6 +39,35 @@ fn an_unexpected_exit_is_a_warning_in_version_2_and_fails_in_version_3() {
             .cross_checked_verdict()
             .passed()
     );
+}
+
+#[test]
+fn an_exit_that_exit_1_permits_fails_with_its_reason_and_violates_nothing() {
+    let file = ScenarioFile::new(&format!("version 3\n{THREE_VOTERS}{ROLLBACK}"));
+    let judgement = file.cross_checked_verdict();
+    let exit = &judgement.first_failure().unwrap().violation;
+    assert_eq!(
+        exit.breach.exit_justification(),
+        Some(ExitJustification::UnsupportedLevel)
+    );
+    assert_eq!(exit.statement(), StrictProperty::NoExit.definition().1);
+    assert!(matches!(
+        judgement.checks().result("EXIT-1"),
+        CheckResult::Passed { .. }
+    ));
+    let path = file.folder.path().join("input.scenario");
+    for command in [&["run"][..], &["shrink", "--effort", "0"]] {
+        let output = run_cli(&[command, &[path.to_str().unwrap()]].concat());
+        let text = output.out + &output.err;
+        assert!(
+            text.contains("unexpected exit") && text.contains("rollback"),
+            "{text}"
+        );
+        assert!(
+            !text.contains("EXIT-1") && !text.contains("no known bug"),
+            "{text}"
+        );
+    }
 }
 
 #[test]

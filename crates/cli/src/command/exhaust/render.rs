@@ -212,7 +212,11 @@ pub(super) fn print(
             escape_unprintable(&example.violation.to_string())
         )?;
         let causes = known_bugs(report);
-        writeln!(console.out, "{}", engine::judge::describe_causes(causes))?;
+        writeln!(
+            console.out,
+            "{}",
+            engine::judge::describe_causes_of(&example.violation, causes)
+        )?;
         writeln!(
             console.out,
             "These commands at the end of the scenario repeat it:"

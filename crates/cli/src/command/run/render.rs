@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use engine::describe::{counted, escape_unprintable, shell};
-use engine::judge::{Checks, Status, describe_causes};
+use engine::judge::{Checks, Status, describe_causes, describe_causes_of};
 use engine::observer::ActivationRow;
 use engine::playback::Mismatch;
 use files::problems::render;
@@ -328,9 +328,12 @@ fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Resul
         let violation = &failure.violation;
         let line = format!("{name}: {violation} (after {})", violation.at);
         print_line(console, Tone::Bad, &escape_unprintable(&line))?;
-        writeln!(console.out, "  {}: {}", violation.id, violation.statement())?;
+        match violation.breach.exit_justification().and(violation.node) {
+            Some(node) => writeln!(console.out, "  to allow it, add `expect exited {node}`")?,
+            None => writeln!(console.out, "  {}: {}", violation.id, violation.statement())?,
+        }
         if let Some(causes) = &failure.causes {
-            writeln!(console.out, "  {}", describe_causes(causes))?;
+            writeln!(console.out, "  {}", describe_causes_of(violation, causes))?;
             for later in failures.extract_if(.., |later| {
                 !causes.is_empty() && later.causes == failure.causes
             }) {
