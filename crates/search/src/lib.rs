@@ -62,7 +62,7 @@ pub use shrink::{
 pub use signature::Signature;
 pub use sweep::{Sweep, SweepOutcome, SweepPoint, SweepRun};
 #[doc(hidden)]
-pub use {judge::ScenarioInputs, shrink::shrink_until, sweep::SweepTrial};
+pub use {judge::ScenarioInputs, shrink::shrink_until, sweep::LostRequests, sweep::SweepTrial};
 
 #[doc(hidden)]
 pub use crate::compat::{

@@ -1,27 +1,31 @@
 //! Reruns a scenario with one fault at a time: a crash at each disk operation, and the loss of each message.
 
+mod lost_requests;
+mod planner;
 mod point;
 mod recovery;
 #[cfg(test)]
 mod tests;
+mod trial;
 
 use engine::describe::without_numbers;
 use engine::judge::{AddedFaults, Judgement, Policy};
-use engine::playback::{Options, ScenarioOutcome, run};
+use engine::playback::{Options, ScenarioOutcome};
 use engine::run::CrashOverlaps;
-use engine::{Continuation, run_continued};
+use engine::run_continued;
 use scenario::action::{Action, ProcessAction};
 use scenario::document::{ScenarioLine, Statement, statements};
 use scenario::{Command, Problem, Scenario};
 use world::TraceOptions;
 
+pub use self::lost_requests::LostRequests;
+use self::planner::Planner;
 pub use self::point::SweepPoint;
-use self::point::{DOWNTIME, Restart, points};
+use self::point::{DOWNTIME, Restart};
 use self::recovery::Recovery;
 use super::expectation::without_time;
 use super::failure::Failure;
 use super::judge::ScenarioInputs;
-use super::removable::Removable;
 use super::script::action_of;
 use super::shrink::file_loader;
 use crate::InputFiles;
@@ -39,6 +43,8 @@ pub enum SweepOutcome {
     Stuck(String),
     /// Never produced; kept for compatibility.
     BeforeRestart,
+    /// The fault cost a request its response, and everything held that does not depend on that request. This is no failure.
+    Unacknowledged,
 }
 
 /// The result of a run with one fault.
@@ -75,6 +81,8 @@ pub struct SweepTrial {
     pub recovery: Vec<Command>,
     /// The source position at which [`Self::recovery`] is inserted; `None` for the end of the scenario.
     pub recovery_position: Option<usize>,
+    /// The requests that the fault has cost their responses. [`Self::outcome`] does not judge them, nor what depends on them.
+    pub lost: LostRequests,
     /// The injected crashes that happened during a shutdown, or blocked a command of the scenario.
     overlaps: CrashOverlaps,
 }
@@ -95,6 +103,7 @@ pub struct Sweep<'a> {
     /// The verdict on the fault-free run.
     pub judgement: Judgement,
     policy: Policy,
+    planner: Planner,
     recovery: Recovery,
 }
 
@@ -140,8 +149,19 @@ impl<'a> Sweep<'a> {
             detail,
             ..options.clone()
         };
-        let mut outcome = run(scenario, &traced, &mut file_loader(files))?;
+        let mut overlaps = CrashOverlaps::with_edits();
+        let (mut outcome, _) = run_continued(
+            scenario,
+            (&traced, &Policy::of(scenario)),
+            &mut file_loader(files),
+            0,
+            &mut overlaps,
+            |_| Ok(()),
+        )?;
         outcome.ignore_transcript();
+        let first_entry = outcome.began[statements(&scenario.lines[..start_line]).count()];
+        let edits = overlaps.edits.unwrap_or_default();
+        let (planner, points) = Planner::of(&outcome.journal, &edits, first_entry);
         ScenarioInputs::new(scenario, options, files)
             .attribute(&mut outcome.judgement, outcome.events);
         Ok(Sweep {
@@ -149,7 +169,8 @@ impl<'a> Sweep<'a> {
             files,
             options: options.clone(),
             start_line,
-            points: points(&outcome.journal),
+            points,
+            planner,
             without: classify(&outcome.judgement),
             recovery: Recovery::of(scenario, options, files, &outcome)?,
             policy: outcome
@@ -183,7 +204,8 @@ impl<'a> Sweep<'a> {
 
     /// The scenario with a fault at this point.
     pub fn scenario_with_fault(&self, point: &SweepPoint) -> Scenario {
-        self.with_commands(point.commands())
+        let restart = Restart::At(point.at() + DOWNTIME);
+        self.with_commands(self.planner.commands(point, restart))
     }
 
     fn with_commands(&self, fault: Vec<Command>) -> Scenario {
@@ -218,104 +240,6 @@ impl<'a> Sweep<'a> {
         }
         trial
     }
-
-    fn trial(&self, point: &SweepPoint, options: &Options) -> SweepTrial {
-        let SweepPoint::Crash { node, at, .. } = *point else {
-            return self.run_with_recovery(point, Restart::Never, 0, options);
-        };
-        let trial = self.run_with_recovery(point, Restart::At(at + DOWNTIME), 0, options);
-        // `Removable::of` returns `Faults` exactly for liveness violations.
-        let has_no_safety_violation = trial
-            .outcome
-            .iter()
-            .flat_map(ScenarioOutcome::unexpected_violations)
-            .all(|violation| Removable::of(&Failure::of(violation)) == Removable::Faults);
-        let fails_while_down = |outcome: &ScenarioOutcome| {
-            outcome.simulated < at + DOWNTIME && !outcome.judgement.passed()
-        };
-        let mut blocked_commands = trial
-            .overlaps
-            .blocked_commands
-            .range((node, at)..=(node, at + DOWNTIME));
-        if trial.overlaps.in_shutdown.contains(&(node, at)) {
-            // The crash happened during a planned shutdown, so leave the restart to the scenario.
-            self.run_with_recovery(point, Restart::Never, 0, options)
-        } else if has_no_safety_violation && let Some((_, &crash_step)) = blocked_commands.next() {
-            // Restart immediately, because a `stop` or `roll` command would otherwise skip the crashed node.
-            self.run_with_recovery(point, Restart::AfterStep(crash_step), 0, options)
-        } else if has_no_safety_violation && trial.outcome.as_ref().is_some_and(fails_while_down) {
-            // Let the cluster recover before the final expectations are checked.
-            let lines = self.scenario.lines.iter().rev();
-            let checks = lines.take_while(|line| match line {
-                ScenarioLine::Statement(statement) => {
-                    let command = &statement.command.value;
-                    command.as_assertion().is_some() || command.as_inspection().is_some()
-                }
-                _ => true,
-            });
-            self.run_with_recovery(point, Restart::At(at + DOWNTIME), checks.count(), options)
-        } else {
-            trial
-        }
-    }
-
-    /// Runs with the fault; a crashed node restarts at `restart`. Waits for recovery before the last `trailing_line_count` lines.
-    fn run_with_recovery(
-        &self,
-        point: &SweepPoint,
-        restart: Restart,
-        trailing_line_count: usize,
-        options: &Options,
-    ) -> SweepTrial {
-        let fault = point.commands_with(restart);
-        let (scenario, mut overlaps) =
-            (self.with_commands(fault.clone()), CrashOverlaps::default());
-        let (before, after) = scenario
-            .lines
-            .split_at(scenario.lines.len() - trailing_line_count);
-        let (statement_count, load) = (statements(before).count(), &mut file_loader(self.files));
-        let recover = |cluster: &mut Continuation<'_, '_, '_>| {
-            if after.is_empty() && cluster.has_failed() {
-                return Ok(());
-            }
-            let restart_time = match restart {
-                Restart::At(time) => time,
-                Restart::Never | Restart::AfterStep(_) => point.at(),
-            };
-            self.recovery.await_recovery(cluster, restart_time)
-        };
-        let result = run_continued(
-            &scenario,
-            (options, &self.policy),
-            load,
-            statement_count,
-            &mut overlaps,
-            recover,
-        );
-        let (run, outcome, recovery) = match result {
-            Ok((outcome, recovery)) => (classify(&outcome.judgement), Some(outcome), recovery),
-            Err(problem) => {
-                let stuck = SweepOutcome::Stuck(without_numbers(&problem.message));
-                let text = format!("cannot continue: {}", problem.message);
-                (SweepRun::new(stuck, text), None, Vec::new())
-            }
-        };
-        let added = recovery
-            .iter()
-            .cloned()
-            .map(Statement::new)
-            .map(ScenarioLine::Statement);
-        let lines = [before, &added.collect::<Vec<_>>(), after].concat();
-        SweepTrial {
-            run,
-            outcome,
-            scenario: Scenario { lines },
-            fault,
-            overlaps,
-            recovery,
-            recovery_position: statements(after).next().map(|next| next.command.span.start),
-        }
-    }
 }
 
 fn classify(judgement: &Judgement) -> SweepRun {
@@ -337,6 +261,9 @@ impl SweepOutcome {
 
     /// Whether the scenario failed under the injected fault.
     pub fn is_failure(&self) -> bool {
-        !matches!(self, SweepOutcome::Held | SweepOutcome::BeforeRestart)
+        !matches!(
+            self,
+            SweepOutcome::Held | SweepOutcome::BeforeRestart | SweepOutcome::Unacknowledged
+        )
     }
 }

@@ -35,7 +35,8 @@ use crate::release_args::{OverrideArgs, release_or_jars_parser};
 const AFTER_HELP: &str = "\
 Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. After \
 the last line, the run continues until the cluster has recovered. A cluster or a node that stays down fails, unless it does so without \
-the fault too. The transcript (the `|` lines) is not checked, because a fault changes it.\n\n\
+the fault too. A request that loses its response to the fault is no failure: such runs have the row `not acknowledged`, which lists the \
+lines that depend on the request and were not judged. The transcript (the `|` lines) is not checked, because a fault changes it.\n\n\
 Runs with the same result and the same known causes share a row, and the rarest failure comes last. Each failure is followed by its \
 first run, and by the command that repeats it. To try combinations of faults in one short phase, use `kraftsim exhaust`.\n\n\
 Exit status: 0 no run failed, nor did the one without a fault; 1 some failed, or there is no fault to try; 2 the scenario cannot \
@@ -232,6 +233,11 @@ fn reports(
             outcome.judgement.policy = sweep
                 .judgement
                 .policy_with(AddedFaults::RequestsMustSucceed);
+            if group.is_unacknowledged() {
+                // The sweep has excused every line that fails in this run.
+                let reference = outcome.judgement.clone();
+                outcome.judgement.excuse_lost_requests(&[], &reference);
+            }
             outcome.failures = outcome.judgement.failed_lines().cloned().collect();
             report
         });

@@ -6,7 +6,7 @@ use determinism::Time;
 use invariants::{ExitJustification, ProcessExit, StrictProperty, Violation};
 use node::ExitReason;
 use records::NodeId;
-use scenario::Problem;
+use scenario::{Problem, Span};
 
 /// The source of a violation. The [`Exits`](super::Exits) policy selects the sources that fail a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,6 +69,32 @@ pub(crate) struct FailedLine {
     pub(crate) problem: Problem,
     /// The requirement that the command did not meet; `None` if the line is an assertion or a wait.
     pub(crate) requirement: Option<UnmetRequirement>,
+    /// The indexes of the clauses of the line's condition that were not true; `None` if it failed in another way.
+    pub(crate) unmet_clauses: Option<BTreeSet<usize>>,
+}
+
+impl FailedLine {
+    /// Whether `other` is a failure of the same line that includes this one.
+    pub(super) fn is_part_of(&self, other: &FailedLine) -> bool {
+        self.problem.span == other.problem.span
+            && self.requirement == other.requirement
+            && match (&self.unmet_clauses, &other.unmet_clauses) {
+                (Some(clauses), Some(others)) => clauses.is_subset(others),
+                (clauses, others) => clauses == others,
+            }
+    }
+}
+
+/// A request that was not sent, or whose response does not say whether the change is committed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct UnacknowledgedRequest {
+    /// The position of the command.
+    pub span: Span,
+    /// When the command was executed.
+    pub at: Time,
+    /// Whether the request still waits for a response, and its connection is open.
+    pub is_pending: bool,
 }
 
 /// A command that was rejected or had no effect, or that was expected to be rejected and was not.

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use invariants::{CheckSummary, ProcessExit, Violation};
-use scenario::Problem;
+use scenario::{Problem, Span};
 
 use super::checks::Checks;
-use super::evidence::{ExpectedFailures, FailedLine, Origin, candidates, exit_of};
+use super::evidence::{
+    ExpectedFailures, FailedLine, Origin, UnacknowledgedRequest, candidates, exit_of,
+};
 use super::policy::{AddedFaults, Policy, Status, Transcript};
 
 /// A violation, or the exit of a process, with its known causes.
@@ -39,6 +41,7 @@ pub struct Judgement {
     /// The ids of the bugs that were injected into the run.
     injected: Vec<String>,
     pub(crate) failed_lines: Vec<FailedLine>,
+    pub(crate) unacknowledged: Vec<UnacknowledgedRequest>,
     /// The commands whose output differs from the transcript, each with `true` if it has any expected output (`|` lines).
     pub(crate) mismatches: Vec<(Problem, bool)>,
     pub(crate) warnings: Vec<Problem>,
@@ -173,6 +176,32 @@ impl Judgement {
             .iter()
             .filter(|line| line.requirement.is_some() && self.policy.fails(line));
         failed.map(|line| &line.problem)
+    }
+
+    /// The requests without a definite response, with or without `try`.
+    #[doc(hidden)]
+    pub fn unacknowledged_requests(&self) -> &[UnacknowledgedRequest] {
+        &self.unacknowledged
+    }
+
+    /// Stops judging the `lost` requests, and whatever fails in `reference` too: a run in which nothing else went wrong. Returns the
+    /// positions of the other lines that no longer fail.
+    #[doc(hidden)]
+    pub fn excuse_lost_requests(&mut self, lost: &[Span], reference: &Judgement) -> Vec<Span> {
+        self.failed_lines.retain(|line| {
+            let is_undecided = line
+                .requirement
+                .is_some_and(|requirement| !requirement.is_outcome_known);
+            !(is_undecided && lost.contains(&line.problem.span))
+        });
+        let dependent = self.failed_lines.extract_if(.., |line| {
+            self.policy.fails(line)
+                && reference
+                    .failed_lines
+                    .iter()
+                    .any(|other| line.is_part_of(other))
+        });
+        dependent.map(|line| line.problem.span).collect()
     }
 
     /// The commands that fail the run because their output differs from the transcript.

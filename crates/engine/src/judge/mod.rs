@@ -10,6 +10,7 @@ mod policy;
 mod skip_notes;
 
 pub use checks::{CheckResult, Checks, NotChecked};
+pub use evidence::UnacknowledgedRequest;
 pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
 pub use judgement::{JudgedViolation, Judgement, describe_causes, describe_causes_of};
 pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript};

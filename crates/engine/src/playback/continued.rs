@@ -28,6 +28,12 @@ impl Continuation<'_, '_, '_> {
         !self.executor.agent.judge(self.run(), &[]).assertions_hold()
     }
 
+    /// Whether a request has got no definite response so far.
+    pub fn has_unacknowledged_request(&self) -> bool {
+        self.run().world().pending_admin_requests() > 0
+            || !self.executor.agent.requirements.unacknowledged.is_empty()
+    }
+
     /// Executes a command, and adds it to the list that `run_continued` returns.
     pub fn execute(&mut self, command: Command) -> Result<(), Problem> {
         self.commands.push(command.clone());
@@ -54,6 +60,7 @@ pub fn run_continued(
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
     executor.agent.policy = policy.clone();
+    executor.run.effects.overlaps.clone_from(overlaps);
     let (mut journal_starts, mut printed, mut added) = (Vec::new(), Vec::new(), Vec::new());
     for statement in scenario.statements() {
         journal_starts.push(executor.run.observer().journal().len());

@@ -24,8 +24,13 @@ impl ScenarioAgent {
             self.fail(run, &(0..0), &why);
         }
         self.finish_never(run);
+        self.collect_effects(run);
+        let closed_count = self.requirements.unacknowledged.len();
         run.finish_pending_effects();
         self.collect_effects(run);
+        for request in &mut self.requirements.unacknowledged[closed_count..] {
+            request.is_pending = true;
+        }
         for deferred in std::mem::take(&mut self.deferred) {
             self.warn_if_unevaluated(&deferred.command, &deferred.span);
             self.failures.extend(
@@ -60,6 +65,9 @@ impl ScenarioAgent {
             self.expected.clone(),
         );
         judgement.failed_lines = self.requirements.failed_lines(&self.failures, ineffective);
+        judgement
+            .unacknowledged
+            .clone_from(&self.requirements.unacknowledged);
         judgement.warnings.clone_from(&self.warnings);
         judgement
     }

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use determinism::Time;
 use scenario::condition::{Fact, Polarity};
 use scenario::{Condition, ExpectedOutcome, Problem, Span, Statement};
 
-use crate::judge::{FailedLine, UnmetRequirement};
+use crate::judge::{FailedLine, UnacknowledgedRequest, UnmetRequirement};
 use crate::run::{Effect, Refusal, Run};
 
 /// A command that was refused or had no effect, although its statement does not allow that.
@@ -54,6 +55,11 @@ pub(super) struct Requirements {
     not_refused: Vec<IneffectiveCommand>,
     /// The positions of the commands that send an admin request.
     requests: BTreeSet<usize>,
+    /// When each command that sends a request was last executed, by position.
+    request_times: BTreeMap<usize, Time>,
+    pub(super) unacknowledged: Vec<UnacknowledgedRequest>,
+    /// The clauses that were not true when a condition failed, by the index of that failure.
+    pub(super) unmet_clauses: BTreeMap<usize, BTreeSet<usize>>,
     /// The source position of the statement that is being executed.
     pub(super) current: Span,
 }
@@ -78,7 +84,7 @@ impl Requirements {
             is_request: self.requests.contains(&command.problem.span.start),
             is_outcome_known: matches!(command.effect, Effect::Succeeded | Effect::Refused(_)),
         };
-        let failed = failures.iter().map(|problem| {
+        let failed = failures.iter().enumerate().map(|(index, problem)| {
             let command = self
                 .not_refused
                 .iter()
@@ -86,11 +92,13 @@ impl Requirements {
             FailedLine {
                 problem: problem.clone(),
                 requirement: command.map(|command| requirement(command, true)),
+                unmet_clauses: self.unmet_clauses.get(&index).cloned(),
             }
         });
         let ineffective = ineffective.iter().map(|command| FailedLine {
             problem: command.failure(),
             requirement: Some(requirement(command, false)),
+            unmet_clauses: None,
         });
         failed.chain(ineffective).collect()
     }
@@ -107,8 +115,24 @@ impl Requirements {
         };
     }
 
+    /// Records that the command at `span` is executed now, if it sends a request.
+    pub(super) fn record_sending(&mut self, span: &Span, now: Time) {
+        if self.requests.contains(&span.start) {
+            self.request_times.insert(span.start, now);
+        }
+    }
+
     /// Records a command's result. Returns a failure if the command was expected to be refused but was not.
     pub(super) fn record_effect(&mut self, effect: Effect, problem: Problem) -> Option<Problem> {
+        if let Some(&at) = self.request_times.get(&problem.span.start)
+            && !matches!(effect, Effect::Succeeded | Effect::Refused(_))
+        {
+            self.unacknowledged.push(UnacknowledgedRequest {
+                span: problem.span.clone(),
+                at,
+                is_pending: false,
+            });
+        }
         match (self.by_position.get(&problem.span.start), effect) {
             (Some(ExpectedOutcome::Refusal), _) if !matches!(effect, Effect::Refused(_)) => {
                 let message = format!("expected a refusal, but {}", problem.message);

@@ -1,5 +1,7 @@
 //! [`ScenarioAgent`] runs a scenario's deferred commands, checks its `never` assertions, and collects its output.
 
+use std::collections::BTreeSet;
+
 use determinism::Time;
 use records::NodeId;
 use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
@@ -249,6 +251,7 @@ impl ScenarioAgent {
                 .push(Problem::new(unknown.span, unknown.message + &hint));
         }
         self.action_count += 1;
+        self.requirements.record_sending(span, run.now());
         run.perform(action, span)?;
         self.check_never(run);
         Ok(())
@@ -324,6 +327,10 @@ impl ScenarioAgent {
             .collect();
         for never in finished {
             if let Some(message) = never.failure() {
+                // No clause is to blame, which distinguishes this failure from a condition that held.
+                self.requirements
+                    .unmet_clauses
+                    .insert(self.failures.len(), BTreeSet::new());
                 self.fail(run, &never.span, &message);
             }
             self.warnings.extend(never.warning());
@@ -367,6 +374,14 @@ impl ScenarioAgent {
             Truth::Unknown(why) => format!("{message}; it cannot be evaluated, because {why}"),
             _ => message.to_owned(),
         };
+        let is_unmet = |index: &usize| {
+            let clauses = vec![condition.clauses[*index].clone()];
+            !run.holds(&Condition { clauses })
+        };
+        let unmet = (0..condition.clauses.len()).filter(is_unmet).collect();
+        self.requirements
+            .unmet_clauses
+            .insert(self.failures.len(), unmet);
         self.fail(run, span, &run.placeholders().replace(&message));
     }
 

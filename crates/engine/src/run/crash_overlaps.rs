@@ -6,6 +6,8 @@ use determinism::Time;
 use records::NodeId;
 use world::Machine;
 
+use super::Edit;
+
 /// Records when a crash injected at a disk operation overlaps a scenario's commands, so that a search over crash points can allow for it.
 #[derive(Clone, Debug, Default)]
 pub struct CrashOverlaps {
@@ -19,16 +21,31 @@ pub struct CrashOverlaps {
     pub in_shutdown: BTreeSet<(NodeId, Time)>,
     /// The node and the time of each command that needed a running process after that process had crashed, with the step of the crash.
     pub blocked_commands: BTreeMap<(NodeId, Time), u64>,
+    /// The commands that interfere with planned faults; `None` unless the caller asks for them with [`Self::with_edits`].
+    pub edits: Option<Vec<Edit>>,
 }
 
 impl CrashOverlaps {
+    /// A value that also collects [`Self::edits`]. The journal then lacks the disk operations that are listed there.
+    pub fn with_edits() -> Self {
+        CrashOverlaps {
+            edits: Some(Vec::new()),
+            ..CrashOverlaps::default()
+        }
+    }
+
+    pub(super) fn current_step(&self) -> u64 {
+        self.completed_steps + 1
+    }
+
     /// If the machine's process has crashed at a disk operation, records the step in which that was first seen, and returns it.
     fn record_crash(&mut self, machine: &Machine) -> Option<u64> {
         machine
             .down_reason()
             .filter(|reason| reason.crashed_at_disk())?;
+        let current_step = self.current_step();
         let step = self.crash_steps.entry((machine.id(), machine.starts()));
-        Some(*step.or_insert(self.completed_steps + 1))
+        Some(*step.or_insert(current_step))
     }
 
     pub(crate) fn on_step_end(&mut self, steps: u64) {

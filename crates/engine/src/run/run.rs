@@ -167,7 +167,13 @@ impl Run {
         self.check_pending_effects();
         self.effects.begin(span);
         self.record_outages();
-        let result = match action {
+        let result = self.record_edits(action, |run| run.dispatch(action, span));
+        self.check_pending_effects();
+        result
+    }
+
+    fn dispatch(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
+        match action {
             Action::Disk(disk) => self.change_disks(disk, span),
             Action::Process(process) => {
                 self.perform_process(process, span);
@@ -183,9 +189,7 @@ impl Run {
                 Ok(())
             }
             Action::Client(client) => self.perform_client(client, span),
-        };
-        self.check_pending_effects();
-        result
+        }
     }
 
     /// Applies a declaration to the cluster specification. Running processes keep their configuration until they restart.

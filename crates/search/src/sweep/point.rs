@@ -1,17 +1,14 @@
 //! [`SweepPoint`]: where a sweep injects a fault, and the commands that do it.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use determinism::Time;
-use engine::observer::{JournalEntry, JournalEvent};
 use records::NodeId;
 use scenario::Command;
 use scenario::action::{
-    Action, DiskPoint, MessageFault, MessageKind, MessageRange, NetworkAction, Nodes, ProcessAction,
+    DiskPoint, MessageFault, MessageKind, MessageRange, NetworkAction, Nodes, ProcessAction,
 };
 use scenario::verbs::time::Timing;
-use world::TraceEvent;
 
 /// How long a process that crashed stays down.
 pub(super) const DOWNTIME: Time = Time::from_secs(1);
@@ -19,7 +16,7 @@ pub(super) const DOWNTIME: Time = Time::from_secs(1);
 /// A point in a run at which a fault is injected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SweepPoint {
-    /// The process crashes just before this operation, and starts again a second later.
+    /// The process crashes just before this operation, and starts again a second later. If it is `kafka-storage format`, it runs again.
     Crash {
         node: NodeId,
         /// The one-based index of this operation among the node's mutating disk operations.
@@ -39,54 +36,6 @@ pub enum SweepPoint {
     },
 }
 
-/// Lists the fault injection points of a run. The run's journal must include messages and disk operations.
-pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
-    let mut operation_counts: BTreeMap<NodeId, u32> = BTreeMap::new();
-    let (mut message_count, mut points) = (0, Vec::new());
-    let mut edited_by_scenario: Vec<NodeId> = Vec::new();
-    for entry in journal {
-        if entry.what == JournalEvent::DiskChanged {
-            edited_by_scenario.extend(entry.node);
-        }
-        let (Some(node), Some(trace_event)) = (entry.node, entry.what.as_trace()) else {
-            continue;
-        };
-        let at = entry.at;
-        match trace_event {
-            TraceEvent::Disk { operation, path } if operation.changes_disk() => {
-                let number = operation_counts.entry(node).or_default();
-                *number += 1;
-                // Skip removals made by a scenario command. Unlike those of a process, they follow `DiskChanged` with no read in between.
-                if *operation == disk::Operation::Remove && edited_by_scenario.contains(&node) {
-                    continue;
-                }
-                let (number, operation) = (*number, format!("{} of {path}", operation.name()));
-                points.push(SweepPoint::Crash {
-                    node,
-                    number,
-                    operation,
-                    at,
-                });
-            }
-            TraceEvent::Sent { to, kind, .. } => {
-                message_count += 1;
-                let (from, to, number) = (node, *to, message_count);
-                points.push(SweepPoint::Loss {
-                    from,
-                    to,
-                    kind,
-                    number,
-                    at,
-                });
-            }
-            TraceEvent::Lost { .. } => message_count += 1,
-            TraceEvent::Disk { .. } => edited_by_scenario.retain(|other| *other != node),
-            TraceEvent::Arrived { .. } => {}
-        }
-    }
-    points
-}
-
 /// When the sweep restarts a crashed node.
 #[derive(Clone, Copy)]
 pub(super) enum Restart {
@@ -102,47 +51,52 @@ impl SweepPoint {
         }
     }
 
-    /// The commands that schedule the fault before the first process starts.
+    /// The commands that schedule the fault before the first process starts. Use [`Sweep::scenario_with_fault`](super::Sweep::scenario_with_fault)
+    /// if the scenario has a later `format`, or a command that cancels planned faults, such as `heal` or `wipe`.
     pub fn commands(&self) -> Vec<Command> {
-        self.commands_with(Restart::At(self.at() + DOWNTIME))
+        let restart = self.restart(Restart::At(self.at() + DOWNTIME));
+        [self.fault(0)].into_iter().chain(restart).collect()
     }
 
-    /// Like [`Self::commands`], but a crashed process restarts at `restart`.
-    pub(super) fn commands_with(&self, restart: Restart) -> Vec<Command> {
-        match self {
+    /// The command that plans the fault, once `past` of the operations or messages that the point's number counts have happened.
+    pub(super) fn fault(&self, past: u32) -> Command {
+        Command::Action(match self {
             SweepPoint::Crash { node, number, .. } => {
-                let node = || Nodes::single(*node);
                 let point = DiskPoint {
                     what: None,
-                    nth: *number,
+                    nth: number - past,
                 };
-                let start: Action = ProcessAction::Start(node(), None).into();
-                let crash = Command::Action(ProcessAction::CrashAt(node(), point).into());
-                let start = Box::new(Command::Action(start));
-                let restart = match restart {
-                    Restart::Never => None,
-                    Restart::At(time) => Some(Timing::At(time, start).into()),
-                    Restart::AfterStep(step) => {
-                        Some(Timing::After(step.try_into().unwrap_or(u32::MAX), start).into())
-                    }
-                };
-                std::iter::once(crash).chain(restart).collect()
+                ProcessAction::CrashAt(Nodes::single(*node), point).into()
             }
-            SweepPoint::Loss { number, .. } => {
-                let which = MessageRange::Next {
+            SweepPoint::Loss { number, .. } => NetworkAction::Single {
+                fate: MessageFault::Dropped,
+                kind: MessageKind::Any,
+                link: None,
+                which: MessageRange::Next {
                     count: 1,
-                    after: number - 1,
-                };
-                let drop = NetworkAction::Single {
-                    fate: MessageFault::Dropped,
-                    kind: MessageKind::Any,
-                    link: None,
-                    which,
-                };
-                vec![Command::Action(drop.into())]
+                    after: number - past - 1,
+                },
             }
+            .into(),
+        })
+    }
+
+    /// The command that starts the crashed process again, if there is one.
+    pub(super) fn restart(&self, restart: Restart) -> Option<Command> {
+        let SweepPoint::Crash { node, .. } = self else {
+            return None;
+        };
+        let start = Command::Action(ProcessAction::Start(Nodes::single(*node), None).into());
+        match restart {
+            Restart::Never => None,
+            Restart::At(time) => Some(Timing::At(time, Box::new(start)).into()),
+            Restart::AfterStep(step) => Some(after_step(step, start)),
         }
     }
+}
+
+pub(super) fn after_step(step: u64, command: Command) -> Command {
+    Timing::After(step.try_into().unwrap_or(u32::MAX), Box::new(command)).into()
 }
 
 impl fmt::Display for SweepPoint {

@@ -1,6 +1,12 @@
-use engine::observer::{JournalEntry, JournalEvent};
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use engine::observer::{EventData, JournalEntry, JournalEvent};
+use engine::playback::{IneffectiveCommand, run};
+use records::NodeId;
 use scenario::parse;
 use scenario::verbs::time::Timing;
+use world::TraceEvent;
 
 use super::*;
 
@@ -40,18 +46,204 @@ fn every_point_injects_its_fault() {
     }
 }
 
-#[test]
-fn a_request_that_a_fault_prevents_is_a_failure() {
-    let text = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 3s\nalter-config cluster set log.retention.ms 1\nrun 3s\n";
+/// Sweeps the points of a scenario that `is_selected` chooses.
+fn trials(text: &str, is_selected: impl Fn(&SweepPoint) -> bool) -> Vec<(SweepPoint, SweepTrial)> {
     let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    assert_eq!(*sweep.without.outcome(), SweepOutcome::PASSED);
-    assert!(
-        sweep
-            .points
-            .iter()
-            .any(|point| matches!(sweep.run(point).outcome(), SweepOutcome::Unmet(_)))
+    assert_eq!(*sweep.without.outcome(), SweepOutcome::PASSED, "{text}");
+    let points = sweep.points.iter().filter(|point| is_selected(point));
+    points
+        .map(|point| (point.clone(), sweep.trial(point, sweep.options())))
+        .collect()
+}
+
+fn failures(trials: &[(SweepPoint, SweepTrial)]) -> Vec<String> {
+    let failed = trials
+        .iter()
+        .filter(|(_, trial)| trial.run.outcome().is_failure());
+    failed
+        .map(|(point, trial)| format!("{point}: {}", trial.run.text))
+        .collect()
+}
+
+const SOLE_VOTER: &str = "version 3\ncontrollers 1\nformat 1\nstart 1\nrun 1200ms\n";
+
+#[test]
+fn a_lost_response_excuses_only_the_lines_that_depend_on_the_request() {
+    let (request, wait) = (
+        "set-credential a SCRAM-SHA-256",
+        "run until requests-completed and quiescent within 5s",
     );
+    let expect = "expect scram-user a";
+    for (lines, unjudged) in [
+        (format!("{request}\n{wait}\n{expect}"), vec![wait, expect]),
+        (
+            format!("try {request}\n{wait}\n{expect}"),
+            vec![wait, expect],
+        ),
+        (
+            format!("at 1300ms {request}\nrun 2s\n{expect}"),
+            vec![expect],
+        ),
+        (
+            format!("repeat 1\n{request}\nend\nrun 2s\n{expect}"),
+            vec![expect],
+        ),
+        (format!("{request}\nrun 2s"), vec![]),
+    ] {
+        let text = format!("{SOLE_VOTER}{lines}\n");
+        let trials = trials(&text, |point| point.at() >= Time::from_millis(1_200));
+        assert_eq!(failures(&trials), [""; 0], "{text}");
+        let lost = trials.iter().map(|(_, trial)| trial);
+        let lost: Vec<_> = lost
+            .filter(|trial| *trial.run.outcome() == SweepOutcome::Unacknowledged)
+            .collect();
+        // The request or the response is lost, or the node crashes before the append or before the sync.
+        assert_eq!(lost.len(), 4, "{text}");
+        let excused = lost.iter().flat_map(|trial| &trial.lost.unjudged);
+        let excused: BTreeSet<&str> = excused.map(|span| &text[span.clone()]).collect();
+        assert_eq!(excused, unjudged.into_iter().collect(), "{text}");
+        assert!(
+            lost.iter().all(|trial| !trial.recovery.is_empty()),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_lost_response_does_not_excuse_another_clause_of_the_same_line() {
+    let text = format!(
+        "{SOLE_VOTER}set-credential a SCRAM-SHA-256\nrun 3s\nexpect scram-user a and epoch 1\n"
+    );
+    let trials = trials(&text, |point| point.at() >= Time::from_millis(1_200));
+    let lost = trials
+        .iter()
+        .filter(|(_, trial)| !trial.lost.requests.is_empty());
+    let (crashes, losses): (Vec<_>, Vec<_>) = lost
+        .cloned()
+        .partition(|(point, _)| matches!(point, SweepPoint::Crash { .. }));
+    assert_eq!(
+        [&crashes, &losses].map(|trials| (trials.len(), failures(trials).len())),
+        [(2, 2), (2, 0)]
+    );
+}
+
+#[test]
+fn an_acknowledged_change_that_is_missing_fails() {
+    // In version 2, no invariant covers credentials, so only the expectation can notice the loss.
+    let lines = "format 1\nstart 1\nrun 1200ms\nset-credential a SCRAM-SHA-256\nrun until response NONE within 5s\nrun 3s\n\
+                 set-credential b SCRAM-SHA-256\nrun 3s\nexpect scram-user a and scram-user b\n";
+    let sweep = |mutant: &str| {
+        let text = format!("version 2\ncontrollers 1\n{mutant}\n{lines}");
+        let trials = trials(&text, |point| point.at() >= Time::from_millis(1_200));
+        let outcomes = trials.into_iter().map(|(_, trial)| trial.run.ending);
+        outcomes
+            .filter(SweepOutcome::is_failure)
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(sweep(""), []);
+    let failed = sweep("with MUTANT-ANSWER-BEFORE-COMMIT");
+    assert!(
+        matches!(failed[..], [SweepOutcome::Unmet(_), SweepOutcome::Unmet(_)]),
+        "{failed:?}"
+    );
+}
+
+/// Asserts that the fault of a run has struck at its point, and no other one.
+fn assert_struck(point: &SweepPoint, trial: &SweepTrial, text: &str) {
+    let detail = TraceOptions {
+        messages: true,
+        ..TraceOptions::default()
+    };
+    let options = Options {
+        detail,
+        ..Options::default()
+    };
+    let outcome = run(
+        &trial.scenario,
+        &options,
+        &mut file_loader(&InputFiles::new()),
+    )
+    .unwrap();
+    let mut entries = outcome
+        .journal
+        .iter()
+        .filter(|entry| entry.at == point.at());
+    let has_struck = match *point {
+        SweepPoint::Crash { node, .. } => {
+            let is_exit = |entry: &JournalEntry| {
+                entry.node == Some(node) && entry.data == EventData::Exit(None)
+            };
+            let is_format_failure = |command: &IneffectiveCommand| {
+                text[command.problem.span.clone()].starts_with("format")
+            };
+            entries.any(is_exit) || outcome.ineffective.iter().any(is_format_failure)
+        }
+        SweepPoint::Loss { from, to, kind, .. } => entries.any(|entry| {
+            entry.node == Some(from)
+                && entry.what.as_trace() == Some(&TraceEvent::Lost { to, kind })
+        }),
+    };
+    assert!(has_struck, "{point}\n{}", trial.scenario);
+}
+
+#[test]
+fn an_interrupted_format_is_repeated_and_the_server_keeps_its_crash_points() {
+    let operations = |lines: &str| {
+        let text = format!(
+            "version 3\ncontrollers 1 2 3\n{lines}\nstart 3\nrun until converged within 30s\n"
+        );
+        let trials = trials(&text, |point| {
+            matches!(
+                point,
+                SweepPoint::Crash {
+                    node: NodeId(3),
+                    ..
+                }
+            )
+        });
+        assert_eq!(failures(&trials), [""; 0], "{text}");
+        for (point, trial) in &trials {
+            assert_struck(point, trial, &text);
+        }
+        let is_format = |trial: &SweepTrial| {
+            matches!(
+                trial.fault[1].deferred(),
+                Some(Command::Action(Action::Disk(_)))
+            )
+        };
+        let formats = trials.iter().filter(|(_, trial)| is_format(trial)).count();
+        (formats, trials.len() - formats)
+    };
+    let wait = "start 1 2\nrun until writable within 10s";
+    let (early, late) = (
+        operations(&format!("format all\n{wait}")),
+        operations(&format!("format 1 2\n{wait}\nformat 3")),
+    );
+    assert_eq!((early.0, late.0, late.1), (0, 15, early.1));
+}
+
+#[test]
+fn no_command_of_the_scenario_cancels_the_fault() {
+    let start = "version 3\ncontrollers 1\nobservers 2\nformat 1 standalone\nformat 2 no-initial-controllers\nstart all\nrun 1s\n";
+    for lines in [
+        "isolate 2\nrun 600ms\nheal",
+        "try disarm all",
+        "crash 2\nwipe 2\nformat 2 no-initial-controllers\nstart 2",
+        "crash 2\nformat 2 no-initial-controllers again\nstart 2",
+        "back-up 2 as old\ncrash 2\ntry restore old to 2\nstart 2",
+        "crash all\nswap 1 2\nswap 1 2\nback-up 2 as old\nclone 1 to 2\nrestore old to 2\nstart all",
+    ] {
+        let text = format!("{start}{lines}\nrun 3s\n");
+        let trials = trials(&text, |point| {
+            let (SweepPoint::Crash { number, .. } | SweepPoint::Loss { number, .. }) = point;
+            point.at() >= Time::from_secs(1) && number % 3 == 0
+        });
+        assert!(trials.len() > 4, "{text}");
+        for (point, trial) in &trials {
+            assert_struck(point, trial, &text);
+        }
+    }
 }
 
 #[test]

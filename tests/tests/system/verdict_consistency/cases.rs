@@ -183,12 +183,25 @@ fn a_sweep_requires_liveness_only_if_the_fault_free_run_is_live() {
 }
 
 #[test]
-fn a_dropped_request_fails_a_sweep_unless_prefixed_with_try() {
-    for (prefix, status) in [("try ", 0), ("", 1)] {
+fn a_dropped_request_has_its_own_row_in_a_sweep() {
+    for prefix in ["try ", ""] {
         let file = ScenarioFile::new(&format!(
-            "version 3\n{SOLE_VOTER}{prefix}set-credential a SCRAM-SHA-256\nrun 1s\n"
+            "version 3\n{SOLE_VOTER}{prefix}set-credential a SCRAM-SHA-256\nrun 1s\nexpect scram-user a\n"
         ));
-        assert_eq!(file.run_json("sweep --only losses").0, status);
+        let (status, sweep) = file.run_json("sweep --only losses");
+        let row = sweep["endings"].as_array().unwrap().last().unwrap();
+        assert_eq!(
+            (
+                status,
+                json!([
+                    row["runs"],
+                    row["unacknowledged_lines"],
+                    row["unjudged_lines"]
+                ])
+            ),
+            (0, json!([2, [8], {"10": 1}])),
+            "{sweep}"
+        );
     }
 }
 

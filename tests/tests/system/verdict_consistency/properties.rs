@@ -12,7 +12,7 @@ use releases::Mutant;
 use simulator::explore::{Exploration, Profile};
 use simulator::run::BugOverrides;
 use simulator::scenario::parse;
-use simulator::search::{InputFiles, Sweep};
+use simulator::search::{InputFiles, Sweep, SweepOutcome};
 
 use super::entry_points::{ScenarioFile, assert_same, json_results, results, run_json_command};
 use super::generator::{GeneratedScenario, scenarios};
@@ -202,15 +202,19 @@ fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
             judgement.policy = sweep
                 .judgement
                 .policy_with(AddedFaults::RequestsMustSucceed);
-            assert_eq!(
-                trial.run.outcome().is_failure(),
-                !judgement.passed(),
-                "{text}"
-            );
+            if *trial.run.outcome() == SweepOutcome::Unacknowledged {
+                assert!(judgement.first_failure().is_none(), "{text}");
+            } else {
+                assert_eq!(
+                    trial.run.outcome().is_failure(),
+                    !judgement.passed(),
+                    "{text}"
+                );
+            }
             assert_eq!(sweep_judgement.causes(), judgement.causes(), "{text}");
             if is_healthy {
                 assert_eq!(sweep_judgement.checks(), judgement.checks(), "{text}");
-                // If the sweep run passed, the cluster must recover. Otherwise, a known bug, a request or an assertion must be the cause.
+                // If the sweep run passed, the cluster must recover. Otherwise, a known bug or an assertion must be the cause.
                 let extended_text = format!("{text}run 20s\nexpect running all and writable\n");
                 let failures = kraftsim::play(&extended_text).unwrap().failures;
                 let has_failed = |verb| {
@@ -226,9 +230,7 @@ fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
                     );
                 } else {
                     assert!(
-                        !sweep_judgement.causes().is_empty()
-                            || has_failed("alter-config")
-                            || has_failed("expect working"),
+                        !sweep_judgement.causes().is_empty() || has_failed("expect working"),
                         "{text}{sweep_judgement}"
                     );
                 }

@@ -1,5 +1,6 @@
 //! Prints the results of a sweep (one run per injected fault) as text or JSON.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use engine::describe::{counted, escape_unprintable};
@@ -51,6 +52,7 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
 fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) -> io::Result<()> {
     let (tone, text) = match (group.has_failed(), group.has_exit_warning) {
         (true, _) => (Tone::Bad, group.description()),
+        (false, _) if group.is_unacknowledged() => (Tone::Warning, group.description()),
         (false, true) => (
             Tone::Warning,
             "passed, with an exit that fails in version 3",
@@ -62,7 +64,10 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
     if !group.causes.is_empty() {
         writeln!(console.out, "         {}", describe_causes(&group.causes))?;
     }
-    if group.has_failed() || group.has_exit_warning {
+    if group.is_unacknowledged() {
+        writeln!(console.out, "         {}", describe_lost_requests(group))?;
+    }
+    if group.has_failed() || group.has_exit_warning || group.is_unacknowledged() {
         let fault = group.first_fault.to_string();
         let command = results.repeat_command(&group.trial);
         writeln!(
@@ -73,6 +78,19 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
         writeln!(console.out, "         {}", escape_unprintable(&command))?;
     }
     Ok(())
+}
+
+fn describe_lost_requests(group: &Group<'_>) -> String {
+    let lines = strings(&group.lost_requests).join(" or ");
+    let unjudged = group.unjudged_lines.iter();
+    let unjudged = strings(
+        unjudged.map(|(line, runs)| format!("line {line} in {}", counted(*runs as u64, "run"))),
+    );
+    let excused = match &unjudged[..] {
+        [] => String::new(),
+        lines => format!("; not judged for that reason: {}", lines.join(", ")),
+    };
+    format!("the fault cost the response to line {lines}, which is no failure{excused}")
 }
 
 #[derive(Serialize)]
@@ -91,6 +109,8 @@ struct GroupDocument<'a> {
     recovery: Vec<String>,
     known_bugs: &'a [&'static str],
     exit_warning: bool,
+    unacknowledged_lines: &'a BTreeSet<usize>,
+    unjudged_lines: &'a BTreeMap<usize, usize>,
     #[serde(rename = "again")]
     repeat_command: String,
 }
@@ -130,6 +150,8 @@ pub(super) fn document(
         recovery: strings(&group.trial.recovery),
         known_bugs: &group.causes,
         exit_warning: group.has_exit_warning,
+        unacknowledged_lines: &group.lost_requests,
+        unjudged_lines: &group.unjudged_lines,
         repeat_command: results.repeat_command(&group.trial),
     });
     let fault_free_run = &results.sweep.without;

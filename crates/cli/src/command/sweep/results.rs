@@ -1,14 +1,14 @@
 //! Runs a scenario once for each fault injection point, and groups the results.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use campaign::jobs::Jobs;
 use engine::describe::escape_unprintable;
 use engine::judge::Status;
 use files::scenarios::ScenarioText;
 use releases::Release;
-use scenario::{LineColumn, Problem, Scenario};
-use search::{Sweep, SweepPoint, SweepTrial};
+use scenario::{LineColumn, Problem, Scenario, Span};
+use search::{Sweep, SweepOutcome, SweepPoint, SweepTrial};
 use terminal::progress_bar;
 
 use crate::command::outcomes::{self, Tally};
@@ -25,6 +25,10 @@ pub(super) struct Group<'a> {
     pub(super) causes: Vec<&'static str>,
     /// Whether a process exits unexpectedly, which is only a warning before version 3 of the scenario language.
     pub(super) has_exit_warning: bool,
+    /// The line numbers of the requests that lost their responses in any of the runs.
+    pub(super) lost_requests: BTreeSet<usize>,
+    /// For each line that depends on such a request, the number of runs in which its failure was excused.
+    pub(super) unjudged_lines: BTreeMap<usize, usize>,
 }
 
 impl Group<'_> {
@@ -32,8 +36,12 @@ impl Group<'_> {
         self.trial.run.outcome().is_failure()
     }
 
+    pub(super) fn is_unacknowledged(&self) -> bool {
+        *self.trial.run.outcome() == SweepOutcome::Unacknowledged
+    }
+
     pub(super) fn description(&self) -> &str {
-        if self.has_failed() {
+        if self.has_failed() || self.is_unacknowledged() {
             &self.trial.run.text
         } else {
             "passed"
@@ -88,15 +96,27 @@ impl<'a> Results<'a> {
                     group.causes.clone(),
                     group.has_exit_warning,
                 );
-                groups.entry(key).or_insert(group).count += 1;
+                let lost = &group.trial.lost;
+                let [requests, unjudged] =
+                    [&lost.requests, &lost.unjudged].map(|spans| results.line_numbers(spans));
+                let group = groups.entry(key).or_insert(group);
+                group.count += 1;
+                group.lost_requests.extend(requests);
+                for line in unjudged {
+                    *group.unjudged_lines.entry(line).or_default() += 1;
+                }
             }
             progress.inc(chunk.len() as u64);
         }
         progress.finish_and_clear();
         results.groups = groups.into_values().collect();
-        results
-            .groups
-            .sort_by_key(|group| (group.has_failed(), std::cmp::Reverse(group.count)));
+        results.groups.sort_by_key(|group| {
+            (
+                group.has_failed(),
+                group.is_unacknowledged(),
+                std::cmp::Reverse(group.count),
+            )
+        });
         results
     }
 
@@ -121,7 +141,14 @@ impl<'a> Results<'a> {
             trial,
             causes,
             has_exit_warning,
+            lost_requests: BTreeSet::new(),
+            unjudged_lines: BTreeMap::new(),
         }
+    }
+
+    fn line_numbers(&self, spans: &[Span]) -> BTreeSet<usize> {
+        let line = |span: &Span| LineColumn::from_offset(&self.source.text, span.start).line;
+        spans.iter().map(line).collect()
     }
 
     pub(super) fn outcome_rows(&self) -> Vec<outcomes::Row> {
