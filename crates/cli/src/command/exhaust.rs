@@ -15,11 +15,10 @@ use files::parsed::parse_with_files;
 use files::problems::LocatedProblem;
 use files::scenarios::{self, ScenarioText};
 use releases::Release;
-use scenario::LineColumn;
 use search::exhaust::{Bounds, Counterexample, ExhaustiveSearch, Reductions, StartError};
 use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt, progress_bar};
 
-use self::render::{Limit, SearchSummary};
+use self::render::{Limit, ScenarioChanges, SearchSummary};
 use super::bench::process::peak_rss_bytes;
 use super::outcomes;
 use super::run::render::print_search_warnings;
@@ -30,7 +29,7 @@ use crate::release_args::{OverrideArgs, release_parser};
 
 const AFTER_HELP: &str = "\
 The scenario runs first; then the nodes that are down are started. From there, the search tries every path with at most the given \
-numbers of faults, those with the fewest first. A path ends when a controller is active and every node has caught up, which must \
+numbers of faults, those with the fewest first. A path ends when a controller is active and every node that can reach it has caught up, which must \
 happen within 60 s after its last fault, and again after one more record. All invariants and `never` lines are checked, and at the end of every path \
 the `expect` lines that end the scenario. The distinct outcomes are listed. docs/exhaustive-search.md explains the bounds. To try \
 single faults over a whole scenario, use `kraftsim sweep`.\n\n\
@@ -146,10 +145,8 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let mut summary = search_by_depth(args, &search, &jobs, started_at, args.bounds().depth());
     let warnings = &summary.results.warnings;
     print_search_warnings(console, (&source, &scenario), &search.warnings, warnings)?;
-    let expect_line = search
-        .expectations
-        .first()
-        .map(|expectation| LineColumn::from_offset(&source.text, expectation.span.start).line);
+    summary.changes = ScenarioChanges::of(&search, &source.text);
+    let expect_line = summary.changes.moved_lines.first().copied();
     summary.rows = render::rows(&summary.results, &source.masked_text(), |commands| {
         outcomes::insert_command((&source, &scenario), &options, &[(expect_line, commands)])
     });
@@ -201,7 +198,14 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
 }
 
 fn start_error(source: &ScenarioText, reason: &StartError) -> Diagnosis {
-    let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
+    let advice = match reason {
+        StartError::NoMajority => {
+            "add `heal` or `resume` at the end; `kraftsim sweep` also accepts a cluster that does not recover"
+        }
+        _ => {
+            "end the scenario just before what you want to test, such as a request without `admin`; in a cluster at rest, --window 600ms covers one idle write"
+        }
+    };
     Diagnosis::new(reason.to_string())
         .at(source.name.clone())
         .advice(advice)

@@ -4,11 +4,13 @@ use determinism::Time;
 use engine::PendingChecks;
 use engine::judge::AddedFaults;
 use engine::playback::Options;
+use records::NodeId;
 use scenario::verbs::assertion::Assertion;
 use scenario::{Command, Condition, Problem, Scenario, ScenarioLine, Spanned};
 
 use super::bounds::{Bounds, Budget};
 use super::deviation::look_ahead;
+use super::goal::Goal;
 use super::walk::{Reductions, SearchResult, State, Walk};
 use crate::InputFiles;
 use crate::shrink::file_loader;
@@ -26,6 +28,10 @@ pub enum StartError {
     Settled,
     #[error("without any fault, the cluster neither settles nor fails within {MAX_TASKS} steps")]
     TooLong,
+    #[error(
+        "the scenario leaves no majority of the voters connected, so no path can end with a leader"
+    )]
+    NoMajority,
 }
 
 /// The number of steps between two stored states. A long path has too many states to keep them all.
@@ -45,6 +51,9 @@ pub struct ExhaustiveSearch {
     pub warnings: Vec<Problem>,
     /// The `expect` lines at the end of the scenario. They are checked at the end of every path.
     pub expectations: Vec<Spanned<Condition>>,
+    /// The nodes that are down at the end of the scenario. The search starts them.
+    pub started: Vec<NodeId>,
+    goal: Goal,
     /// Every [`STORED_STATE_INTERVAL`]th state of the path without deviations.
     stored_states: Vec<State>,
     task_count: usize,
@@ -118,14 +127,11 @@ impl ExhaustiveSearch {
             false
         });
         cluster.director.set_restart_delay(bounds.restart_after);
-        for id in cluster.ids() {
-            if !cluster.run.is_up(id) {
-                // Delay the start, so that the search can schedule a crash during startup.
-                cluster
-                    .director
-                    .start_at(start_time + Time::from_millis(1), id);
-            }
+        let goal = Goal::of(&cluster.run);
+        if !goal.is_reachable(&cluster.run) {
+            return Err(StartError::NoMajority);
         }
+        let started = start_stopped_nodes(&mut cluster);
         let budget = Budget {
             counts: bounds.counts(),
             total: 0,
@@ -146,6 +152,8 @@ impl ExhaustiveSearch {
             keeps_ends: false,
             warnings,
             expectations,
+            started,
+            goal,
             stored_states: Vec::new(),
             task_count: 0,
             window_end,
@@ -198,12 +206,17 @@ impl ExhaustiveSearch {
             reductions: self.reductions,
             keeps_ends: self.keeps_ends,
             window_end: self.window_end,
-            settled: super::walk::settled(),
+            goal: self.goal.clone(),
             expectations,
             should_stop,
             visited: BTreeSet::new(),
             result: SearchResult::default(),
         }
+    }
+
+    /// Whether the scenario leaves nodes cut off or paused. Paths do not wait for those that cannot reach the leader.
+    pub fn is_partitioned(&self) -> bool {
+        !self.goal.impaired.is_empty()
     }
 
     /// The number of tasks.
@@ -231,6 +244,17 @@ impl ExhaustiveSearch {
         }
         walk.result
     }
+}
+
+fn start_stopped_nodes(cluster: &mut Cluster) -> Vec<NodeId> {
+    let mut stopped = cluster.ids();
+    stopped.retain(|id| !cluster.run.is_up(*id));
+    // Delay the start, so that the search can schedule a crash during startup.
+    let at = cluster.run.now() + Time::from_millis(1);
+    for id in &stopped {
+        cluster.director.start_at(at, *id);
+    }
+    stopped
 }
 
 fn step(state: &mut State) {

@@ -4,11 +4,12 @@
 //! delayed message or an early timeout. Each is an ordinary action, so every path is a scenario.
 //!
 //! Reading order: [`Bounds`], `deviation` (what is possible in a state), [`ExhaustiveSearch`] (the start, and the division into tasks),
-//! `walk` (the depth-first search and its pruning of equivalent paths).
+//! `goal` (where a path ends), `walk` (the depth-first search and its pruning of equivalent paths).
 
 mod bounds;
 mod deviation;
 mod exhaustion;
+mod goal;
 #[cfg(test)]
 mod tests;
 mod walk;

@@ -96,11 +96,8 @@ fn a_counterexample_is_a_scenario_with_the_same_hash() {
 fn an_unhealed_scenario_fault_is_a_counterexample_without_deviations() {
     let window = determinism::Time::from_millis(2);
     for (fault, invariant) in [
-        ("isolate 1\nisolate 2", "LIVE-1"),
-        ("isolate 3", "LIVE-3"),
-        ("pause 3", "LIVE-3"),
         ("drop fetch-response 1 to 3", "LIVE-3"),
-        ("isolate 3\ncreate-acl allow User:a read topic t", "LIVE-3"),
+        ("isolate 1\ndrop vote-request", "LIVE-1"),
     ] {
         let bounds = drops_within(0, window);
         let search = search(&format!("{THREE_NODES}{fault}\n"), bounds);
@@ -108,6 +105,68 @@ fn an_unhealed_scenario_fault_is_a_counterexample_without_deviations() {
         let example = example.map(|example| (example.violation.id, example.deviations.len()));
         assert_eq!(example, Some((invariant, 0)), "{fault}");
     }
+}
+
+#[test]
+fn a_search_covers_the_failover_from_a_leader_that_cannot_commit() {
+    for fault in [
+        "isolate leader",
+        "split 1 | 2 3",
+        "pause leader",
+        "pause leader for 5s",
+        "drop any 1 to 2\ndrop any 1 to 3",
+    ] {
+        let search = search(
+            &format!("{THREE_NODES}{fault}\nexpect writable and epoch at-least 2\n"),
+            bounds(0, 1),
+        );
+        assert!(search.tasks() > 10, "{fault}");
+        if search.is_partitioned() {
+            let last_tasks = search.tasks() - 8..search.tasks();
+            let results = [0, 1].map(|depth| search_tasks(&search, depth, last_tasks.clone()));
+            for result in results {
+                assert!(
+                    result.paths > 0 && result.counterexample.is_none(),
+                    "{fault}: {result:?}"
+                );
+                assert!(
+                    result
+                        .outcomes
+                        .keys()
+                        .all(|end| end.failed_lines.is_empty()),
+                    "{fault}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_path_waits_only_for_the_nodes_that_can_reach_the_leader() {
+    let violation = |lines: &str| {
+        let text = format!(
+            "controllers 1 2 3\nbrokers 11 12\nset 1 controller.quorum.election.timeout.ms 100\nformat all\nstart all\n\
+                            run until stable\n{lines}\n"
+        );
+        let search = search(&text, drops_within(0, determinism::Time::from_millis(2)));
+        counterexample(&search, 0).map(|example| example.violation.id)
+    };
+    for lines in [
+        "isolate 3",
+        "pause 3",
+        "isolate 11",
+        "isolate 3\ncreate-acl allow User:a read topic t",
+    ] {
+        assert_eq!(violation(lines), None, "{lines}");
+    }
+    assert_eq!(
+        violation(
+            "isolate 11\nset 3 controller.quorum.voters 1@node-1:1,2@node-2:1,3@node-3:9093\nrestart 3"
+        ),
+        Some("LIVE-3")
+    );
+    let refusal = try_search(&format!("{THREE_NODES}isolate 1\npause 2\n"), bounds(0, 0)).err();
+    assert_eq!(refusal, Some(StartError::NoMajority));
 }
 
 #[test]
@@ -123,7 +182,14 @@ fn a_stalled_node_in_an_idle_cluster_is_a_counterexample() {
     };
     let without_no_ops = "set metadata.max.idle.interval.ms 0";
     assert_eq!(violation(without_no_ops, "", 1), None);
-    assert_eq!(violation(without_no_ops, "pause 3", 0), Some("LIVE-3"));
+    assert_eq!(
+        violation(
+            without_no_ops,
+            "drop any 3 to 1\ndrop any 3 to 2\ndrop any 1 to 3\ndrop any 2 to 3",
+            0
+        ),
+        Some("LIVE-3")
+    );
     // With the clock set back, the timer that would retry a lost fetch does not expire.
     assert_eq!(violation("", "clock 3 back 1h", 0), None);
     assert_eq!(violation("", "clock 3 back 1h", 1), Some("LIVE-3"));

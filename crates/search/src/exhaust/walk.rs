@@ -16,6 +16,7 @@ use scenario::{Command, Condition, Problem, Spanned};
 
 use super::bounds::Budget;
 use super::deviation::{Deviation, look_ahead, next_instant};
+use super::goal::Goal;
 use crate::explore::LIVENESS_BOUND;
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
 use workload::Cluster;
@@ -146,21 +147,11 @@ pub(super) struct Walk<'a> {
     pub(super) reductions: Reductions,
     pub(super) keeps_ends: bool,
     pub(super) window_end: Time,
-    pub(super) settled: Condition,
+    pub(super) goal: Goal,
     pub(super) expectations: &'a [Spanned<Condition>],
     pub(super) should_stop: &'a dyn Fn() -> bool,
     pub(super) visited: BTreeSet<u128>,
     pub(super) result: SearchResult,
-}
-
-/// The condition for a settled cluster. `caught-up` alone is not enough: it holds for a node that does not know that it lags.
-pub(super) fn settled() -> Condition {
-    Condition::all([
-        Fact::READY,
-        Fact::CaughtUp(Nodes::all()),
-        Fact::REQUESTS_COMPLETED,
-        Fact::QUIESCENT,
-    ])
 }
 
 fn fingerprint(cluster: &Cluster) -> Fingerprint {
@@ -183,7 +174,7 @@ impl Walk<'_> {
     }
 
     pub(super) fn has_settled(&self, state: &State) -> bool {
-        state.cluster.run.holds(&self.settled)
+        state.cluster.run.holds(&self.goal.settled)
     }
 
     fn deadline(&self, state: &State) -> Time {
@@ -274,7 +265,7 @@ impl Walk<'_> {
     /// Waits until the cluster has settled again, and returns the deadline for that.
     fn settle(&self, state: &mut State) -> Time {
         let deadline = state.cluster.run.now() + LIVENESS_BOUND;
-        state.advance(deadline, |run| run.holds(&self.settled));
+        state.advance(deadline, |run| run.holds(&self.goal.settled));
         // A scenario cannot stop within an instant.
         state.advance(state.cluster.run.now(), |_| false);
         deadline
@@ -328,7 +319,7 @@ impl Walk<'_> {
         let length = now.since(std::mem::replace(&mut state.recorded_until, now));
         state.cluster.director.record(Timing::RunFor(length).into());
         state.require(Fact::READY.into(), "LIVE-1");
-        state.require(settled(), "LIVE-3");
+        state.require(self.goal.settled.clone(), "LIVE-3");
     }
 
     /// Requires that every node commits one more record.
@@ -354,7 +345,7 @@ impl Walk<'_> {
             state.advance(state.cluster.run.now() + ALL_TIMEOUTS, |_| false);
             deadline = self.settle(&mut state);
         }
-        let brokers = state.cluster.run.spec().brokers.clone();
+        let brokers = self.goal.reachable_brokers(&state.cluster.run);
         let unfenced = (!brokers.is_empty())
             .then(|| Condition::from(Fact::Unfenced(Nodes::from_ids(brokers))));
         if let Some(unfenced) = &unfenced

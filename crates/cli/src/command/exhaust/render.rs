@@ -1,8 +1,9 @@
 //! Prints the result of an exhaustive search as text or JSON. A path is one combination of faults.
 
 use engine::describe::{counted, escape_unprintable};
-use scenario::Command;
-use search::exhaust::{Bounds, SearchResult};
+use records::NodeId;
+use scenario::{Command, LineColumn};
+use search::exhaust::{Bounds, ExhaustiveSearch, SearchResult};
 use serde::Serialize;
 use serde_json::Value;
 use terminal::console::Tone;
@@ -36,8 +37,57 @@ impl Limit {
     }
 }
 
+/// How the search differs from a run of the scenario.
+#[derive(Default, Serialize)]
+pub(super) struct ScenarioChanges {
+    started_nodes: Vec<i32>,
+    /// The line numbers of the `expect` lines that are checked at the end of every path.
+    pub(super) moved_lines: Vec<usize>,
+    partitioned: bool,
+}
+
+impl ScenarioChanges {
+    pub(super) fn of(search: &ExhaustiveSearch, text: &str) -> Self {
+        let expectations = search.expectations.iter();
+        ScenarioChanges {
+            started_nodes: search.started.iter().map(|id| id.0).collect(),
+            moved_lines: expectations
+                .map(|expectation| LineColumn::from_offset(text, expectation.span.start).line)
+                .collect(),
+            partitioned: search.is_partitioned(),
+        }
+    }
+
+    fn describe(&self) -> Vec<String> {
+        let mut notes = Vec::new();
+        if !self.started_nodes.is_empty() {
+            let ids: Vec<NodeId> = self.started_nodes.iter().copied().map(NodeId).collect();
+            notes.push(format!(
+                "started by the search: {}, which the scenario leaves down",
+                engine::describe::nodes(&ids)
+            ));
+        }
+        if !self.moved_lines.is_empty() {
+            let noun = if self.moved_lines.len() == 1 {
+                "line"
+            } else {
+                "lines"
+            };
+            let lines = strings(&self.moved_lines).join(", ");
+            notes.push(format!(
+                "moved to the end of every path: `expect` in {noun} {lines}"
+            ));
+        }
+        if self.partitioned {
+            notes.push("not awaited: the nodes that the scenario leaves paused, or cut off from the leader".to_owned());
+        }
+        notes
+    }
+}
+
 #[derive(Default)]
 pub(super) struct SearchSummary {
+    pub(super) changes: ScenarioChanges,
     /// One table row for each distinct final state.
     pub(super) rows: Vec<Row>,
     /// The ids of the behaviour overrides (such as `--rule`) that affected no path.
@@ -132,6 +182,8 @@ struct Document<'a> {
     file: &'a str,
     result: &'static str,
     bounds: BoundsDocument,
+    #[serde(flatten)]
+    changes: &'a ScenarioChanges,
     states: u64,
     paths: u64,
     pruned: u64,
@@ -167,6 +219,7 @@ fn document<'a>(
             restart_after_us: bounds.restart_after.as_micros(),
             window_us: bounds.window.as_micros(),
         },
+        changes: &summary.changes,
         states: results.states,
         paths: results.paths,
         pruned: results.pruned,
@@ -200,6 +253,9 @@ pub(super) fn print(
     let size = format!("{}, {}", counted(states, "state"), counted(paths, "path"));
     print_line(console, Tone::Strong, &escape_unprintable(name))?;
     writeln!(console.out, "bounds: {}", bounds_text(bounds))?;
+    for note in summary.changes.describe() {
+        writeln!(console.out, "{note}")?;
+    }
     if let Some(example) = &summary.results.counterexample {
         let heading = format!(
             "a counterexample with {}, and none with fewer; {size}",

@@ -1,0 +1,91 @@
+//! [`Goal`]: the state in which a path ends. It depends on the faults that the scenario leaves in force.
+
+use config::ProcessRole;
+use engine::run::Run;
+use records::NodeId;
+use scenario::Condition;
+use scenario::action::Nodes;
+use scenario::condition::Fact;
+use world::{Direction, LinkState, Machine};
+
+#[derive(Clone, Debug)]
+pub(super) struct Goal {
+    /// The condition for a settled cluster.
+    pub(super) settled: Condition,
+    /// The nodes that stay paused, or that have a link that stays cut.
+    pub(super) impaired: Vec<NodeId>,
+    paused: Vec<NodeId>,
+}
+
+impl Goal {
+    /// The goal for a search that begins in this state.
+    pub(super) fn of(run: &Run) -> Self {
+        let machines = run.world().machines();
+        let stays_paused =
+            |machine: &&Machine| machine.is_paused() && !run.world().will_resume(machine.id());
+        let paused: Vec<NodeId> = machines.filter(stays_paused).map(Machine::id).collect();
+        let ids = || run.world().machines().map(Machine::id);
+        let is_impaired =
+            |id: &NodeId| paused.contains(id) || ids().any(|other| is_cut(run, *id, other));
+        let impaired: Vec<NodeId> = ids().filter(is_impaired).collect();
+        // `caught-up` alone is not enough: it holds for a node that does not know that it lags.
+        let mut facts = vec![
+            Fact::READY,
+            Fact::CaughtUp(Nodes::all()),
+            Fact::REQUESTS_COMPLETED,
+            Fact::QUIESCENT,
+        ];
+        if !impaired.is_empty() {
+            // `stable` leaves out the nodes that cannot reach the leader, and also those that are down.
+            facts = vec![
+                Fact::Running(Nodes::all()),
+                Fact::Stable,
+                Fact::REQUESTS_COMPLETED,
+            ];
+        } else if run.holds(&Condition::all(facts.clone())) && !run.holds(&Fact::Writable.into()) {
+            // The scenario has just taken the majority away, and the leader has not noticed yet.
+            facts.push(Fact::Writable);
+        }
+        Goal {
+            settled: Condition::all(facts),
+            impaired,
+            paused,
+        }
+    }
+
+    /// Whether the cuts and pauses leave some voter connected to a majority. Otherwise, no implementation could elect a leader.
+    pub(super) fn is_reachable(&self, run: &Run) -> bool {
+        let voters: Vec<NodeId> = match run.leading_process() {
+            Some(leader) => leader.voters().voter_keys().map(|voter| voter.id).collect(),
+            None => run.spec().controllers.clone(),
+        };
+        let has_majority = |id: &NodeId| {
+            let connected = voters
+                .iter()
+                .filter(|other| self.is_connected(run, *id, **other));
+            connected.count() > voters.len() / 2
+        };
+        self.impaired.is_empty() || voters.iter().any(has_majority)
+    }
+
+    fn is_connected(&self, run: &Run, a: NodeId, b: NodeId) -> bool {
+        !self.paused.contains(&a) && !self.paused.contains(&b) && !is_cut(run, a, b)
+    }
+
+    /// The brokers that can reach the leader, and must therefore be unfenced.
+    pub(super) fn reachable_brokers(&self, run: &Run) -> Vec<NodeId> {
+        let mut brokers = run.spec().brokers.clone();
+        if let Some(leader) = run.leader().filter(|_| !self.impaired.is_empty()) {
+            brokers.retain(|id| {
+                run.has_role(*id, ProcessRole::Broker) && self.is_connected(run, *id, leader)
+            });
+        }
+        brokers
+    }
+}
+
+/// Whether the link between two nodes is cut in either direction.
+fn is_cut(run: &Run, a: NodeId, b: NodeId) -> bool {
+    let state = |from, to| run.world().network().state(Direction { from, to });
+    state(a, b) == LinkState::Cut || state(b, a) == LinkState::Cut
+}
