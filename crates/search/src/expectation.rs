@@ -11,7 +11,7 @@ use engine::observer::{EventData, JournalEvent, ResponseCode};
 use engine::playback::{InputFiles, Options, Trial};
 use engine::{ViolationFilter, run_partially};
 use records::NodeId;
-use scenario::action::{Action, ClientAction, Declaration};
+use scenario::action::{ClientAction, Declaration};
 use scenario::condition::Fact;
 use scenario::document::{ScenarioLine, Statement, statements};
 use scenario::verbs::assertion::Assertion;
@@ -32,6 +32,8 @@ pub struct ShrunkExpectation {
     pub scenario: Scenario,
     /// What was expected, and what was found.
     pub failure: String,
+    /// Whether what fails is an `admin` line.
+    pub is_request: bool,
     /// The number of commands before shrinking, without those that only print or check.
     pub commands_before: usize,
     pub commands: usize,
@@ -54,11 +56,7 @@ pub fn shrink_expectation(
     event_budget: u64,
 ) -> Result<Option<ShrunkExpectation>, Problem> {
     let original = run(scenario, u64::MAX, files)?;
-    let Some(failure) = original
-        .failures
-        .first()
-        .filter(|_| !is_violated(&original))
-    else {
+    let Some(failure) = first_failure(&original).filter(|_| !is_violated(&original)) else {
         return Ok(None);
     };
     let mut search = Search {
@@ -85,6 +83,7 @@ pub fn shrink_expectation(
         commands: command_count(&scenario),
         scenario,
         failure: search.message,
+        is_request: original.failures.is_empty(),
         commands_before,
         runs: search.runs,
         is_given: is_original,
@@ -100,6 +99,11 @@ pub(super) fn without_time(message: &str) -> &str {
 fn run(scenario: &Scenario, max_events: u64, files: &InputFiles) -> Result<Trial, Problem> {
     let (options, stop_condition) = (Options::default(), (ViolationFilter::Nothing, max_events));
     run_partially(scenario, &options, stop_condition, &mut file_loader(files))
+}
+
+/// The first failed expectation or wait, or else the first failed `admin` line.
+fn first_failure(trial: &Trial) -> Option<&Problem> {
+    trial.failures.first().or(trial.failed_requests.first())
 }
 
 fn is_violated(trial: &Trial) -> bool {
@@ -158,7 +162,7 @@ impl FailureContext {
     fn has_no_new_failure_cause(&self, original: &Self, statements: &[Statement]) -> bool {
         let actions = statements
             .iter()
-            .filter_map(|statement| action_of(&statement.command.value));
+            .filter_map(|statement| statement.command.value.client_action());
         let actions: BTreeSet<String> = actions.map(ToString::to_string).collect();
         let mut missing_responses = original.responses.difference(&self.responses);
         let was_down = |(id, reason)| original.down.get(id) == Some(reason);
@@ -243,7 +247,7 @@ impl Search<'_> {
     fn reproduce(&self, statements: &[Statement]) -> Option<Trial> {
         let max_events = self.events * 4 + 10_000;
         let trial = run(&scenario_of(statements), max_events, self.files).ok()?;
-        let failure = trial.failures.first()?;
+        let failure = first_failure(&trial)?;
         let is_same = failure.span == self.span && without_time(&failure.message) == self.message;
         let is_comparable =
             |original| FailureContext::of(&trial).has_no_new_failure_cause(original, statements);
@@ -298,12 +302,13 @@ impl Search<'_> {
             .find(|statement| self.is_failed_expectation(statement))?;
         let is_removed = |index: usize, statement: &Statement| {
             let command = &statement.command.value;
-            let is_needed = |action| ends_fault(action) || relies_on(&failed.command.value, action);
+            let is_needed = |request| relies_on(&failed.command.value, request);
             range.contains(&index)
                 && !self.is_failed_expectation(statement)
                 && is_ever_removable(command)
                 && (!is_wait(command) || (may_remove_waits && index < last_action))
-                && !action_of(command).is_some_and(is_needed)
+                && !action_of(command).is_some_and(ends_fault)
+                && !command.client_action().is_some_and(is_needed)
         };
         let remaining = self.best.iter().enumerate();
         let remaining = remaining.filter(|(index, statement)| !is_removed(*index, statement));
@@ -373,14 +378,15 @@ fn is_ever_removable(command: &Command) -> bool {
 
 /// Whether the expectation may check the effect of this request. Such a request must be kept: without it, the expectation would fail
 /// trivially, with the same message.
-fn relies_on(expectation: &Command, action: &Action) -> bool {
+fn relies_on(expectation: &Command, request: &ClientAction) -> bool {
+    if let Command::Timing(Timing::Admin(failed)) = expectation {
+        // Without the request that creates a topic, for example, a later one would be refused for a trivial reason.
+        return failed != request;
+    }
     let (Command::Judging(Assertion::Expect(condition, _))
     | Command::Timing(Timing::RunUntil(condition, ..) | Timing::RunWhile(condition, ..))) =
         expectation.deferred().unwrap_or(expectation)
     else {
-        return false;
-    };
-    let Action::Client(request) = action else {
         return false;
     };
     condition

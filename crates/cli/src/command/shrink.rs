@@ -10,7 +10,7 @@ use clap::Args;
 use engine::ViolationFilter;
 use engine::describe::{counted, escape_unprintable};
 use engine::judge::{Checks, Status, describe_causes, describe_causes_of};
-use engine::playback::Options;
+use engine::playback::{Options, Refusals};
 use files::json::Secrets;
 use files::new_folder::Access;
 use files::parsed::parse_with_files;
@@ -91,6 +91,8 @@ struct ShrinkResult {
     violation: Value,
     bugs: Vec<&'static str>,
     expectation: Option<String>,
+    /// Whether a refused request still fails the result. It must if it is the failure that was shrunk.
+    refusals: Refusals,
     commands_before: usize,
     commands: usize,
     runs: u64,
@@ -120,6 +122,7 @@ impl ShrinkResult {
             violation: files::json::violation_with_bugs(&shrunk.violation, &bugs),
             bugs,
             expectation: None,
+            refusals: Refusals::Allowed,
             commands_before: shrunk.commands_before,
             commands: shrunk.commands,
             runs: shrunk.runs,
@@ -147,6 +150,11 @@ impl ShrinkResult {
             violation: Value::Null,
             bugs,
             expectation: Some(shrunk.failure.clone()),
+            refusals: if shrunk.is_request {
+                Refusals::OfRequestsFail
+            } else {
+                Refusals::Allowed
+            },
             commands_before: shrunk.commands_before,
             commands: shrunk.commands,
             runs: shrunk.runs,
@@ -185,7 +193,7 @@ pub(crate) fn run_with(
     let text = if shrunk.is_unchanged {
         source.text.clone()
     } else {
-        run_text(source, jar_releases, &shrunk.text)?.file_text()
+        run_text(source, jar_releases, &shrunk.text)?.file_text_with(shrunk.refusals)
     };
     let write_result = match &args.write {
         Some(path) => rebase_paths(&text, &source.path, path)

@@ -2,9 +2,11 @@
 
 use determinism::Time;
 use scenario::check::check;
-use scenario::{Problem, Scenario};
+use scenario::verbs::time::Timing;
+use scenario::{Command, Problem, Scenario, Span};
 
 use super::executor::{Executor, LoadFiles, Options};
+use super::requirements::IneffectiveCommand;
 use super::violation_filter::ViolationFilter;
 use crate::judge::Judgement;
 use crate::run::Run;
@@ -16,6 +18,8 @@ pub struct Trial {
     pub run: Run,
     /// The commands and expectations that failed before the run ended.
     pub failures: Vec<Problem>,
+    /// The `admin` lines that got an error which no later line expects.
+    pub failed_requests: Vec<Problem>,
     /// The time at which each command began.
     pub began: Vec<Time>,
     /// The verdict on the executed part of the scenario.
@@ -42,7 +46,17 @@ pub fn run_partially(
         result?;
         executor.agent.take_printed();
     }
+    let statements = scenario.all_statements();
+    let is_admin = |span: &Span| {
+        let mut commands = statements.iter().map(|statement| &statement.command);
+        commands.any(|command| {
+            command.span == *span && matches!(command.value, Command::Timing(Timing::Admin(_)))
+        })
+    };
+    let unmet = executor.agent.requirements.unmet.iter();
+    let failed_requests = unmet.filter(|unmet| is_admin(&unmet.problem.span));
     Ok(Trial {
+        failed_requests: failed_requests.map(IneffectiveCommand::failure).collect(),
         judgement: executor.agent.judge(&executor.run, &[]),
         run: executor.run,
         failures: executor.agent.failures,

@@ -127,8 +127,12 @@ impl RunReport {
 
     /// The scenario text to save as a new file, converted to the current version of the scenario language.
     pub(crate) fn file_text(&self) -> String {
+        self.file_text_with(Refusals::Allowed)
+    }
+
+    pub(crate) fn file_text_with(&self, refusals: Refusals) -> String {
         let text = &self.source.text;
-        to_current_version(text, &self.options, &self.loaded, Refusals::Allowed)
+        to_current_version(text, &self.options, &self.loaded, refusals)
             .unwrap_or_else(|| with_version_line(&self.blessed()))
     }
 
