@@ -1,5 +1,6 @@
 //! Reruns a scenario with one fault at a time: a crash at each disk operation, and the loss of each message.
 
+mod handling;
 mod lost_requests;
 mod planner;
 mod point;
@@ -8,10 +9,11 @@ mod recovery;
 mod tests;
 mod trial;
 
+use determinism::Time;
 use engine::describe::without_numbers;
 use engine::judge::{AddedFaults, Judgement, Policy};
 use engine::playback::{Options, ScenarioOutcome};
-use engine::run::CrashOverlaps;
+use engine::run::{CrashOverlaps, DownAfterStatement};
 use engine::run_continued;
 use scenario::action::{Action, ProcessAction};
 use scenario::document::{ScenarioLine, Statement, statements};
@@ -81,6 +83,10 @@ pub struct SweepTrial {
     pub recovery: Vec<Command>,
     /// The source position at which [`Self::recovery`] is inserted; `None` for the end of the scenario.
     pub recovery_position: Option<usize>,
+    /// The waits and the repeated request in the middle of the scenario, each with the source position before which it is inserted.
+    pub insertions: Vec<(Option<usize>, Command)>,
+    /// The time at which the last line ended, if the run had failed by then.
+    failed_at: Option<Time>,
     /// The requests that the fault has cost their responses. [`Self::outcome`] does not judge them, nor what depends on them.
     pub lost: LostRequests,
     /// The injected crashes that happened during a shutdown, or blocked a command of the scenario.
@@ -104,6 +110,8 @@ pub struct Sweep<'a> {
     pub judgement: Judgement,
     policy: Policy,
     planner: Planner,
+    /// The processes that are down after each statement of the fault-free run.
+    outages: Vec<DownAfterStatement>,
     recovery: Recovery,
 }
 
@@ -171,6 +179,7 @@ impl<'a> Sweep<'a> {
             start_line,
             points,
             planner,
+            outages: overlaps.outages.unwrap_or_default(),
             without: classify(&outcome.judgement),
             recovery: Recovery::of(scenario, options, files, &outcome)?,
             policy: outcome
@@ -205,11 +214,13 @@ impl<'a> Sweep<'a> {
     /// The scenario with a fault at this point.
     pub fn scenario_with_fault(&self, point: &SweepPoint) -> Scenario {
         let restart = Restart::At(point.at() + DOWNTIME);
-        self.with_commands(self.planner.commands(point, restart))
+        self.with_commands(
+            self.scenario.lines.clone(),
+            self.planner.commands(point, restart),
+        )
     }
 
-    fn with_commands(&self, fault: Vec<Command>) -> Scenario {
-        let mut lines = self.scenario.lines.clone();
+    fn with_commands(&self, mut lines: Vec<ScenarioLine>, fault: Vec<Command>) -> Scenario {
         let fault = fault.into_iter();
         let fault = fault.map(|command| ScenarioLine::Statement(Statement::new(command)));
         lines.splice(self.start_line..self.start_line, fault);

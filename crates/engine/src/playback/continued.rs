@@ -65,18 +65,19 @@ pub fn run_continued(
     for statement in scenario.statements() {
         journal_starts.push(executor.run.observer().journal().len());
         let result = executor.execute(statement);
-        overlaps.clone_from(&executor.run.effects.overlaps);
-        result?;
+        result.inspect_err(|_| overlaps.clone_from(&executor.run.effects.overlaps))?;
         if journal_starts.len() == statement_count {
             let mut continuation = Continuation {
                 executor: &mut executor,
                 commands: Vec::new(),
             };
-            add_commands(&mut continuation)?;
+            let result = add_commands(&mut continuation);
             added = continuation.commands;
+            result.inspect_err(|_| overlaps.clone_from(&executor.run.effects.overlaps))?;
         }
         printed.push(executor.agent.take_printed());
     }
+    *overlaps = std::mem::take(&mut executor.run.effects.overlaps);
     Ok((
         executor.finish(scenario, options, journal_starts, printed),
         added,

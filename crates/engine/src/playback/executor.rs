@@ -193,6 +193,7 @@ impl<'l, 's> Executor<'l, 's> {
         let result = self.dispatch(&statement.command.value, span);
         self.agent.collect_effects(&mut self.run);
         self.end_lap(lap, span);
+        self.run.record_statement_end(span);
         let point = match &statement.command.value {
             Command::Declaration(_)
             | Command::Timing(

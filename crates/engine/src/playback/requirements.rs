@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use scenario::condition::{Fact, Polarity};
-use scenario::{Condition, ExpectedOutcome, Problem, Span, Statement};
+use scenario::verbs::time::Timing;
+use scenario::{Command, Condition, ExpectedOutcome, Problem, Span, Statement};
 
 use crate::judge::{FailedLine, UnacknowledgedRequest, UnmetRequirement};
 use crate::run::{Effect, Refusal, Run};
@@ -22,6 +23,12 @@ impl IneffectiveCommand {
     /// Whether a format, a start or a request was refused.
     pub fn is_refusal(&self) -> bool {
         matches!(self.effect, Effect::Refused(_) | Effect::Undecided(_))
+    }
+
+    /// Like [`Self::is_refusal`], but false for an error after which the change can still be committed.
+    #[doc(hidden)]
+    pub fn is_definite_refusal(&self) -> bool {
+        matches!(self.effect, Effect::Refused(_))
     }
 
     /// The scenario failure for this command, with a suggested fix.
@@ -55,8 +62,8 @@ pub(super) struct Requirements {
     not_refused: Vec<IneffectiveCommand>,
     /// The positions of the commands that send an admin request.
     requests: BTreeSet<usize>,
-    /// When each command that sends a request was last executed, by position.
-    request_times: BTreeMap<usize, Time>,
+    /// When each request was last executed, by position. `admin` lines are left out, because they must outlast a lost response.
+    request_times: BTreeMap<usize, Option<Time>>,
     pub(super) unacknowledged: Vec<UnacknowledgedRequest>,
     /// The clauses that were not true when a condition failed, by the index of that failure.
     pub(super) unmet_clauses: BTreeMap<usize, BTreeSet<usize>>,
@@ -108,6 +115,10 @@ impl Requirements {
         self.current = statement.command.span.clone();
         self.requests
             .extend(statement.command.value.is_request().then_some(position));
+        let command = &statement.command.value;
+        if command.is_request() && !matches!(command, Command::Timing(Timing::Admin(_))) {
+            self.request_times.entry(position).or_default();
+        }
         let expected_outcome = statement.expected_outcome();
         match expected_outcome {
             ExpectedOutcome::Effect => self.by_position.remove(&position),
@@ -117,14 +128,14 @@ impl Requirements {
 
     /// Records that the command at `span` is executed now, if it sends a request.
     pub(super) fn record_sending(&mut self, span: &Span, now: Time) {
-        if self.requests.contains(&span.start) {
-            self.request_times.insert(span.start, now);
+        if let Some(time) = self.request_times.get_mut(&span.start) {
+            *time = Some(now);
         }
     }
 
     /// Records a command's result. Returns a failure if the command was expected to be refused but was not.
     pub(super) fn record_effect(&mut self, effect: Effect, problem: Problem) -> Option<Problem> {
-        if let Some(&at) = self.request_times.get(&problem.span.start)
+        if let Some(&Some(at)) = self.request_times.get(&problem.span.start)
             && !matches!(effect, Effect::Succeeded | Effect::Refused(_))
         {
             self.unacknowledged.push(UnacknowledgedRequest {

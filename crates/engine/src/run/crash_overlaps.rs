@@ -1,12 +1,14 @@
 //! [`CrashOverlaps`]: injected crashes that coincide with commands that need a running process, such as `stop`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use determinism::Time;
+use disk::Operation;
 use records::NodeId;
-use world::Machine;
-
-use super::Edit;
+use scenario::Span;
+use scenario::action::Format;
+use world::{DownReason, Machine};
 
 /// Records when a crash injected at a disk operation overlaps a scenario's commands, so that a search over crash points can allow for it.
 #[derive(Clone, Debug, Default)]
@@ -21,16 +23,66 @@ pub struct CrashOverlaps {
     pub in_shutdown: BTreeSet<(NodeId, Time)>,
     /// The node and the time of each command that needed a running process after that process had crashed, with the step of the crash.
     pub blocked_commands: BTreeMap<(NodeId, Time), u64>,
+    /// The processes that are down after each statement; `None` unless the caller asks for them with [`Self::with_outages`].
+    pub outages: Option<Vec<DownAfterStatement>>,
     /// The commands that interfere with planned faults; `None` unless the caller asks for them with [`Self::with_edits`].
     pub edits: Option<Vec<Edit>>,
 }
 
+/// A process that was stopped or killed, and is down at the end of a statement.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct DownAfterStatement {
+    pub statement: Span,
+    pub node: NodeId,
+    pub at: Time,
+    /// The last step of the statement.
+    pub step: u64,
+    /// The step in which the process crashed, if it did so at a disk operation.
+    pub crash_step: Option<u64>,
+}
+
+/// A command of a scenario that a search has to allow for when it plans a fault at the N-th disk operation or message.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Edit {
+    /// The step of the command, as `after step` counts it.
+    pub step: u64,
+    /// The number of journal entries before the command.
+    pub journal_position: usize,
+    pub at: Time,
+    pub kind: EditKind,
+}
+
+/// How a command interferes with planned faults.
+#[derive(Clone, Debug)]
+pub enum EditKind {
+    /// The faults that are planned for messages are removed.
+    ResetsNetwork,
+    /// The faults that are planned on this node's disk are removed, or passed on to another node.
+    ResetsDisk(NodeId),
+    /// The command itself, and no process, performs these disk operations.
+    UsesDisk {
+        node: NodeId,
+        operations: Vec<(Operation, Arc<str>)>,
+        format: Option<Box<Format>>,
+    },
+}
+
 impl CrashOverlaps {
-    /// A value that also collects [`Self::edits`]. The journal then lacks the disk operations that are listed there.
+    /// A value that also collects [`Self::outages`].
+    pub fn with_outages() -> Self {
+        CrashOverlaps {
+            outages: Some(Vec::new()),
+            ..CrashOverlaps::default()
+        }
+    }
+
+    /// Like [`Self::with_outages`], but also collects [`Self::edits`]. The journal then lacks the disk operations that are listed there.
     pub fn with_edits() -> Self {
         CrashOverlaps {
             edits: Some(Vec::new()),
-            ..CrashOverlaps::default()
+            ..CrashOverlaps::with_outages()
         }
     }
 
@@ -50,6 +102,23 @@ impl CrashOverlaps {
 
     pub(crate) fn on_step_end(&mut self, steps: u64) {
         self.completed_steps = steps;
+    }
+
+    pub(super) fn on_statement_end(&mut self, machine: &Machine, statement: &Span, at: Time) {
+        if self.outages.is_none()
+            || machine.starts() == 0
+            || machine.down_reason().is_none_or(DownReason::is_error_exit)
+        {
+            return;
+        }
+        let outage = DownAfterStatement {
+            statement: statement.clone(),
+            node: machine.id(),
+            at,
+            step: self.completed_steps,
+            crash_step: self.record_crash(machine),
+        };
+        self.outages.get_or_insert_default().push(outage);
     }
 
     pub(super) fn on_command(&mut self, machine: &Machine, now: Time) {

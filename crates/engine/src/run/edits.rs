@@ -1,40 +1,21 @@
-//! [`Edit`]: a command that would cancel, copy or trigger a fault that was planned before it.
+//! Records for a search what the commands of a scenario do to planned faults, and which processes they leave down.
 
-use std::sync::Arc;
-
-use disk::Operation;
 use records::NodeId;
-use scenario::action::{Action, DiskAction, Format, NetworkAction, ProcessAction, ReformatPolicy};
+use scenario::Span;
+use scenario::action::{Action, DiskAction, NetworkAction, ProcessAction, ReformatPolicy};
 
 use super::Run;
-
-/// A command of a scenario that a search has to allow for when it plans a fault at the N-th disk operation or message.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Edit {
-    /// The step of the command, as `after step` counts it.
-    pub step: u64,
-    /// The number of journal entries before the command.
-    pub journal_position: usize,
-    pub at: determinism::Time,
-    pub kind: EditKind,
-}
-
-#[derive(Clone, Debug)]
-pub enum EditKind {
-    /// The faults that are planned for messages are removed.
-    ResetsNetwork,
-    /// The faults that are planned on this node's disk are removed, or passed on to another node.
-    ResetsDisk(NodeId),
-    /// The command itself, and no process, performs these disk operations.
-    UsesDisk {
-        node: NodeId,
-        operations: Vec<(Operation, Arc<str>)>,
-        format: Option<Box<Format>>,
-    },
-}
+use super::crash_overlaps::{Edit, EditKind};
 
 impl Run {
+    pub(crate) fn record_statement_end(&mut self, statement: &Span) {
+        for machine in self.world.machines() {
+            self.effects
+                .overlaps
+                .on_statement_end(machine, statement, self.world.now());
+        }
+    }
+
     /// Performs an action with `perform`, and lists it among the edits if they are wanted.
     pub(super) fn record_edits<T>(
         &mut self,

@@ -37,7 +37,7 @@ pub enum SweepPoint {
 }
 
 /// When the sweep restarts a crashed node.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(super) enum Restart {
     Never,
     At(Time),

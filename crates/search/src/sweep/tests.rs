@@ -149,6 +149,70 @@ fn an_acknowledged_change_that_is_missing_fails() {
     );
 }
 
+#[test]
+fn the_lines_after_stable_and_admin_find_the_crashed_process_running() {
+    let start = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+    let (request, expect) = (
+        "admin set-credential a SCRAM-SHA-256",
+        "expect running all and scram-user a",
+    );
+    for lines in [
+        format!("{request}\n{expect}\nrun 1s"),
+        format!("repeat 1\n{request}\nrun until stable\n{expect}\nend"),
+    ] {
+        let trials = trials(
+            &format!("{start}{lines}\n"),
+            |point| matches!(point, SweepPoint::Crash { number, .. } if number % 3 == 0),
+        );
+        let is_adapted = |trial: &SweepTrial| {
+            !trial.insertions.is_empty()
+                || matches!(trial.fault[1], Command::Timing(Timing::After(..)))
+        };
+        assert!(trials.iter().any(|(_, trial)| is_adapted(trial)), "{lines}");
+        assert_eq!(failures(&trials), [""; 0], "{lines}");
+    }
+}
+
+#[test]
+fn a_request_that_a_new_leader_refuses_at_first_is_repeated_once_the_cluster_is_stable() {
+    let start = "version 3\ncontrollers 1 2 3\nformat all with 3.9.2\nstart all on 3.9.2\nadmin create-acl allow User:alice read topic orders\n\
+                 roll to 4.4.0\nrun until stable\n";
+    let text = format!(
+        "{start}admin upgrade-feature release-version 4.4\nrun until stable\nexpect feature kraft.version=1\n"
+    );
+    let trials = trials(
+        &text,
+        |point| matches!(point, SweepPoint::Crash { at, .. } if *at > Time::from_millis(4_500)),
+    );
+    assert_eq!(failures(&trials), [""; 0]);
+    let mut added = trials.iter().flat_map(|(_, trial)| &trial.insertions);
+    assert!(added.any(|(_, command)| command.is_request()));
+}
+
+#[test]
+fn the_restart_does_not_undo_a_later_stop_of_the_scenario() {
+    let text =
+        format!("{SOLE_VOTER}run 400ms\ntry start 1\nrun 100ms\ncrash 1\nrun 2s\nexpect down 1\n");
+    let trials = trials(
+        &text,
+        |point| matches!(point, SweepPoint::Crash { at, .. } if *at > Time::from_secs(1)),
+    );
+    assert_eq!(failures(&trials), [""; 0]);
+    assert!(trials.iter().any(|(_, trial)| trial.fault.len() == 1));
+}
+
+#[test]
+fn a_further_election_does_not_make_start_old_leader_miss_its_node() {
+    let text = "version 3\nseed 2\ncontrollers 1 2 3 4 5\nformat all\nstart all\nrun until stable\ncrash leader\nrun until stable\nrun 6s\n\
+                start old-leader\nrun until stable\nexpect running all\n";
+    let trials = trials(text, |point| {
+        matches!(point, SweepPoint::Crash { operation, at, .. }
+        if operation.starts_with("append") && (Time::from_secs(8)..Time::from_secs(10)).contains(at))
+    });
+    assert_eq!(failures(&trials), [""; 0]);
+    assert!(trials.iter().any(|(_, trial)| trial.fault.len() == 3));
+}
+
 /// Asserts that the fault of a run has struck at its point, and no other one.
 fn assert_struck(point: &SweepPoint, trial: &SweepTrial, text: &str) {
     let detail = TraceOptions {

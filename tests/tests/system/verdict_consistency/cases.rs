@@ -43,7 +43,9 @@ fn an_unexpected_exit_is_a_warning_in_version_2_and_fails_in_version_3() {
 
 #[test]
 fn an_exit_that_exit_1_permits_fails_with_its_reason_and_violates_nothing() {
-    let file = ScenarioFile::new(&format!("version 3\n{THREE_VOTERS}{ROLLBACK}"));
+    let file = ScenarioFile::new(&format!(
+        "version 3\nrelease 3.9.2\n{THREE_VOTERS}roll to 4.0.1\nadmin upgrade-feature metadata.version 4.0-IV3\nrestart 2 on 3.9.2\nrun 5s\n"
+    ));
     let judgement = file.cross_checked_verdict();
     let exit = &judgement.first_failure().unwrap().violation;
     assert_eq!(
@@ -227,6 +229,43 @@ fn a_broker_config_fails_a_scenario_without_brokers() {
         let text =
             format!("version 3\nset broker.heartbeat.interval.ms 100\n{THREE_VOTERS}{last_lines}");
         assert_eq!(kraftsim::judge(&text).unwrap().passed(), passes, "{text}");
+    }
+}
+
+#[test]
+fn exhaust_says_which_nodes_it_starts_and_which_lines_it_moves() {
+    let file = ScenarioFile::new(&format!(
+        "version 3\n{THREE_VOTERS}crash 2 3\nrun 10s\nexpect writable\n"
+    ));
+    let (status, report) = file.run_json("exhaust --crashes 0 --drops 0");
+    assert_eq!((file.run_json("run").0, status), (1, 0));
+    assert_eq!(
+        json!([report["started_nodes"], report["moved_lines"]]),
+        json!([[2, 3], [8]])
+    );
+}
+
+#[test]
+fn shrinking_keeps_the_admin_lines_that_a_failure_depends_on() {
+    let acl = "admin create-acl allow User:a read topic t";
+    let (set, delete) = (
+        "admin set-credential a SCRAM-SHA-256",
+        "admin delete-credential a SCRAM-SHA-256",
+    );
+    for (last_lines, kept) in [
+        (format!("{acl}\nexpect acl allow User:b read topic t"), acl),
+        (format!("{set}\n{delete}\n{delete}"), set),
+    ] {
+        let file = ScenarioFile::new(&format!(
+            "version 3\n{THREE_VOTERS}roll\nrun until stable\n{last_lines}\n"
+        ));
+        let (status, shrunk) = file.run_json("shrink");
+        let text = shrunk["scenario"].as_str().unwrap();
+        assert!(
+            status == 0 && text.contains(kept) && !text.contains("\nroll"),
+            "{text}"
+        );
+        assert_eq!(ScenarioFile::new(text).run_json("run").0, 1, "{text}");
     }
 }
 

@@ -45,6 +45,16 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
     for group in &results.groups {
         print_group(console, results, group)?;
     }
+    if results.waiting_runs > 0 {
+        let runs = counted(results.waiting_runs as u64, "run");
+        let retries = match results.retrying_runs {
+            0 => String::new(),
+            count => format!(", and {count} of them a second attempt of a refused `admin`"),
+        };
+        let note =
+            format!("{runs} needed a wait for the recovery after `stable` or `admin`{retries}");
+        print_line(console, Tone::Faint, &note)?;
+    }
     checks::print_skip_notes(console, &results.outcomes.checks)?;
     outcomes::print(console, "outcomes", &results.outcome_rows())
 }
@@ -127,6 +137,8 @@ struct Document<'a> {
     checks: checks::Document,
     #[serde(flatten)]
     jars: Option<JarsCaveats>,
+    runs_with_added_wait: usize,
+    runs_with_repeated_request: usize,
     interrupted: bool,
     rules_not_consulted: Vec<String>,
     passed: bool,
@@ -163,6 +175,8 @@ pub(super) fn document(
         outcomes: results.outcome_rows(),
         checks: checks::document(&results.outcomes.checks),
         jars,
+        runs_with_added_wait: results.waiting_runs,
+        runs_with_repeated_request: results.retrying_runs,
         interrupted: results.run_count() < results.planned,
         rules_not_consulted: unused_rules,
         passed: exit == Exit::SUCCESS,

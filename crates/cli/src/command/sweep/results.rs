@@ -59,6 +59,10 @@ pub(super) struct Results<'a> {
     pub(super) outcomes: Tally<SweepTrial>,
     /// The first warning that each scenario command produced in any run, keyed by the command's byte offset.
     pub(super) warnings: BTreeMap<usize, Problem>,
+    /// The number of runs that pass only because they wait for the recovery after a `stable` or an `admin`.
+    pub(super) waiting_runs: usize,
+    /// How many of these also repeat a refused `admin`.
+    pub(super) retrying_runs: usize,
     /// The number of planned runs. If Ctrl-C interrupts the sweep, `run_count` is lower.
     pub(super) planned: usize,
 }
@@ -80,6 +84,8 @@ impl<'a> Results<'a> {
             groups: Vec::new(),
             outcomes: Tally::default(),
             warnings: BTreeMap::new(),
+            waiting_runs: 0,
+            retrying_runs: 0,
             planned: points.len(),
         };
         results.outcomes.checks = sweep.judgement.checks();
@@ -96,6 +102,12 @@ impl<'a> Results<'a> {
                     group.causes.clone(),
                     group.has_exit_warning,
                 );
+                let added = &group.trial.insertions;
+                if !added.is_empty() && !group.has_failed() {
+                    results.waiting_runs += 1;
+                    results.retrying_runs +=
+                        usize::from(added.iter().any(|(_, command)| command.is_request()));
+                }
                 let lost = &group.trial.lost;
                 let [requests, unjudged] =
                     [&lost.requests, &lost.unjudged].map(|spans| results.line_numbers(spans));
@@ -162,13 +174,13 @@ impl<'a> Results<'a> {
     pub(super) fn repeat_command(&self, trial: &SweepTrial) -> String {
         let text = &self.source.text;
         let line_at = |position| LineColumn::from_offset(text, position).line;
-        let recovery_line = trial
-            .recovery_position
-            .map_or(text.lines().count() + 1, line_at);
-        let insertions = [
-            (Some(line_at(self.sweep.position())), &trial.fault[..]),
-            (Some(recovery_line), &trial.recovery),
-        ];
+        let line_before =
+            |position: Option<usize>| position.map_or(text.lines().count() + 1, line_at);
+        let mut insertions = vec![(Some(line_at(self.sweep.position())), &trial.fault[..])];
+        for (position, command) in &trial.insertions {
+            insertions.push((Some(line_before(*position)), std::slice::from_ref(command)));
+        }
+        insertions.push((Some(line_before(trial.recovery_position)), &trial.recovery));
         outcomes::insert_command(
             (self.source, self.scenario),
             self.sweep.options(),

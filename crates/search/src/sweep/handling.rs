@@ -1,0 +1,285 @@
+//! [`Handling`]: what an operator would do about the injected fault, so that the rest of the scenario still means the same.
+
+use determinism::Time;
+use engine::observer::JournalEvent;
+use engine::playback::ScenarioOutcome;
+use engine::run::DownAfterStatement;
+use records::NodeId;
+use scenario::action::{Action, NodeSelector, Nodes, ProcessAction};
+use scenario::condition::{Fact, Polarity};
+use scenario::document::{ScenarioLine, Statement};
+use scenario::verbs::time::Timing;
+use scenario::{Command, Condition, ExpectedOutcome, Span};
+
+use super::point::{DOWNTIME, Restart, after_step};
+use super::{Sweep, SweepPoint, SweepTrial};
+use crate::explore::LIVENESS_BOUND;
+use crate::failure::Failure;
+use crate::removable::Removable;
+
+#[derive(Debug)]
+pub(super) struct Handling {
+    pub(super) restart: Restart,
+    /// The index of a line, and the wait for the crashed process that follows it.
+    wait: Option<(usize, Command)>,
+    /// The index of an `admin` line that may be refused, and the wait and the second attempt that follow it.
+    retry: Option<(usize, [Statement; 2])>,
+    /// Starts of the nodes that a `start old-leader` misses.
+    pub(super) starts: Vec<Command>,
+    /// The number of lines at the end of the scenario that come after the recovery.
+    pub(super) trailing_line_count: usize,
+}
+
+impl Handling {
+    pub(super) fn new(restart: Restart) -> Self {
+        Handling {
+            restart,
+            wait: None,
+            retry: None,
+            starts: Vec::new(),
+            trailing_line_count: 0,
+        }
+    }
+
+    /// The statements that are added to the scenario, each with the index of the line that it follows, in order.
+    pub(super) fn insertions(&self) -> Vec<(usize, Statement)> {
+        let wait = self
+            .wait
+            .iter()
+            .map(|(line, wait)| (*line, Statement::new(wait.clone())));
+        let retry = self
+            .retry
+            .iter()
+            .flat_map(|(line, added)| added.clone().map(|statement| (*line, statement)));
+        let mut insertions: Vec<_> = wait.chain(retry).collect();
+        insertions.sort_by_key(|(line, _)| *line);
+        insertions
+    }
+
+    /// The lines of the scenario, with the insertions.
+    pub(super) fn apply_to(&self, lines: &[ScenarioLine]) -> Vec<ScenarioLine> {
+        let mut lines = lines.to_vec();
+        if let Some((line, _)) = self.retry
+            && let ScenarioLine::Statement(statement) = &mut lines[line]
+        {
+            statement.demand.value = ExpectedOutcome::Any;
+        }
+        for (line, statement) in self.insertions().into_iter().rev() {
+            lines.insert(line + 1, ScenarioLine::Statement(statement));
+        }
+        lines
+    }
+}
+
+impl Sweep<'_> {
+    /// Changes `handling` if the run that it has led to should be repeated, and returns whether it did. Each change is made only once.
+    pub(super) fn adapt(
+        &self,
+        handling: &mut Handling,
+        point: &SweepPoint,
+        trial: &SweepTrial,
+    ) -> bool {
+        // `Removable::of` returns `Faults` exactly for liveness violations. Any other violation stands, whatever has led to it.
+        let mut violations = trial
+            .outcome
+            .iter()
+            .flat_map(ScenarioOutcome::unexpected_violations);
+        let is_safe =
+            violations.all(|violation| Removable::of(&Failure::of(violation)) == Removable::Faults);
+        let crash = match (point, handling.restart) {
+            (SweepPoint::Crash { node, at, .. }, Restart::At(_)) => Some((*node, *at)),
+            _ => None,
+        };
+        if let Some(restart) = crash.and_then(|crash| other_restart(trial, crash, is_safe)) {
+            *handling = Handling::new(restart);
+            return true;
+        }
+        if !is_safe || !trial.run.outcome().is_failure() {
+            return false;
+        }
+        if handling.starts.is_empty() {
+            handling.starts = self.missed_starts(trial, crash.map(|(node, _)| node));
+            if !handling.starts.is_empty() {
+                return true;
+            }
+        }
+        crash.is_some_and(|crash| self.wait_for_process(handling, trial, crash))
+            || self.repeat_refused_request(handling, trial, point.at())
+            || crash.is_some_and(|(_, at)| self.postpone_final_checks(handling, trial, at))
+    }
+
+    /// `stable` and `admin` do not wait for a process that is down, but the lines after them count on the one that the sweep has killed.
+    fn wait_for_process(
+        &self,
+        handling: &mut Handling,
+        trial: &SweepTrial,
+        (node, at): (NodeId, Time),
+    ) -> bool {
+        let mut outages = trial.overlaps.outages.iter().flatten();
+        let early_end = outages.find(|outage| {
+            outage.node == node
+                && outage.crash_step.is_some()
+                && (at..=at + DOWNTIME).contains(&outage.at)
+                && self
+                    .command_at(&outage.statement)
+                    .is_some_and(waits_for_cluster)
+        });
+        let Some(DownAfterStatement {
+            statement,
+            crash_step: Some(step),
+            ..
+        }) = early_end.filter(|_| handling.wait.is_none())
+        else {
+            return false;
+        };
+        if let Some(line) = self.line_at(statement) {
+            let condition = Condition::all([Fact::Running(Nodes::single(node)), Fact::Stable]);
+            handling.wait = Some((
+                line,
+                Timing::RunUntil(condition, LIVENESS_BOUND, None).into(),
+            ));
+        } else {
+            // A wait inside a `repeat` would apply to every round.
+            *handling = Handling::new(Restart::AfterStep(*step));
+        }
+        true
+    }
+
+    /// A new leader refuses some requests until every node has reported to it. An operator would wait, and try again.
+    fn repeat_refused_request(
+        &self,
+        handling: &mut Handling,
+        trial: &SweepTrial,
+        at: Time,
+    ) -> bool {
+        let Some(outcome) = trial.outcome.as_ref().filter(|_| handling.retry.is_none()) else {
+            return false;
+        };
+        let fault_position = outcome.journal.partition_point(|entry| entry.at <= at);
+        let during_fault = outcome
+            .began
+            .partition_point(|began| *began < fault_position);
+        // Once `stable` has held again, the fault is no excuse.
+        let later = trial
+            .scenario
+            .statements()
+            .skip(during_fault.saturating_sub(1));
+        let mut unsettled =
+            later.take_while(|statement| !waits_until_stable(&statement.command.value));
+        let refused = unsettled.find(|statement| {
+            matches!(statement.command.value, Command::Timing(Timing::Admin(_)))
+                && outcome.ineffective.iter().any(|command| {
+                    command.is_definite_refusal() && command.problem.span == statement.command.span
+                })
+        });
+        let Some((line, refused)) =
+            refused.and_then(|refused| Some((self.line_at(&refused.command.span)?, refused)))
+        else {
+            return false;
+        };
+        let mut again = Statement::new(refused.command.value.clone());
+        // A statement is identified by where it starts.
+        again.command.span = refused.command.span.start + 1..refused.command.span.end;
+        let wait = Timing::RunUntil(Fact::Stable.into(), LIVENESS_BOUND, None);
+        handling.retry = Some((line, [Statement::new(wait.into()), again]));
+        true
+    }
+
+    /// The index of the top-level line with this command.
+    fn line_at(&self, span: &Span) -> Option<usize> {
+        let mut lines = self.scenario.lines.iter();
+        lines.position(
+            |line| matches!(line, ScenarioLine::Statement(other) if other.command.span == *span),
+        )
+    }
+
+    /// Lets the cluster recover before the final expectations are checked, if they have failed during the downtime.
+    fn postpone_final_checks(&self, handling: &mut Handling, trial: &SweepTrial, at: Time) -> bool {
+        let lines = self.scenario.lines.iter().rev();
+        let checks = lines.take_while(|line| match line {
+            ScenarioLine::Statement(statement) => {
+                let command = &statement.command.value;
+                command.as_assertion().is_some() || command.as_inspection().is_some()
+            }
+            _ => true,
+        });
+        let count = checks.count();
+        let is_down = trial.failed_at.is_some_and(|end| end < at + DOWNTIME);
+        is_down && std::mem::replace(&mut handling.trailing_line_count, count) != count
+    }
+
+    /// The fault can cause one more election. `old-leader` is then another node than the one that the scenario has stopped.
+    fn missed_starts(&self, trial: &SweepTrial, crashed: Option<NodeId>) -> Vec<Command> {
+        let is_missed = |outage: &&DownAfterStatement| {
+            (Some(outage.node) != crashed || outage.crash_step.is_none())
+                && self
+                    .command_at(&outage.statement)
+                    .is_some_and(starts_old_leader)
+                && self
+                    .outages
+                    .iter()
+                    .all(|usual| usual.statement != outage.statement)
+        };
+        let missed = trial.overlaps.outages.iter().flatten().find(is_missed);
+        let start = |outage: &DownAfterStatement| {
+            let start = ProcessAction::Start(Nodes::single(outage.node), None);
+            after_step(outage.step, Command::Action(start.into()))
+        };
+        missed.map(start).into_iter().collect()
+    }
+
+    fn command_at(&self, span: &Span) -> Option<&Command> {
+        let mut commands = self
+            .scenario
+            .all_statements()
+            .into_iter()
+            .map(|statement| &statement.command);
+        let command = commands.find(|command| !span.is_empty() && command.span == *span)?;
+        Some(&command.value)
+    }
+}
+
+/// When to restart the process instead, if its downtime collides with the scenario's own stops and starts.
+fn other_restart(trial: &SweepTrial, (node, at): (NodeId, Time), is_safe: bool) -> Option<Restart> {
+    if trial.overlaps.in_shutdown.contains(&(node, at)) {
+        // The crash happened during a planned shutdown, so leave the restart to the scenario.
+        return Some(Restart::Never);
+    }
+    if !is_safe {
+        return None;
+    }
+    let downtime = (node, at)..=(node, at + DOWNTIME);
+    if let Some((_, &crash_step)) = trial.overlaps.blocked_commands.range(downtime).next() {
+        // Restart immediately, because a `stop` or `roll` command would otherwise skip the crashed node.
+        return Some(Restart::AfterStep(crash_step));
+    }
+    // If the process ends again, the scenario has started it, and a restart would undo the scenario's own stop.
+    let mut entries = trial.outcome.iter().flat_map(|outcome| &outcome.journal);
+    let ends_again = entries.any(|entry| {
+        entry.node == Some(node)
+            && (at < entry.at && entry.at < at + DOWNTIME)
+            && matches!(entry.what, JournalEvent::Ended(_))
+    });
+    ends_again.then_some(Restart::Never)
+}
+
+fn waits_for_cluster(command: &Command) -> bool {
+    matches!(command, Command::Timing(Timing::Admin(_))) || waits_until_stable(command)
+}
+
+fn waits_until_stable(command: &Command) -> bool {
+    match command {
+        Command::Timing(Timing::RunUntil(condition, ..)) => {
+            let mut clauses = condition.clauses.iter();
+            clauses.any(|clause| {
+                clause.fact == Fact::Stable && clause.polarity() == Polarity::POSITIVE
+            })
+        }
+        _ => false,
+    }
+}
+
+fn starts_old_leader(command: &Command) -> bool {
+    matches!(command, Command::Action(Action::Process(ProcessAction::Start(nodes, None)))
+        if nodes.0.iter().any(|node| node.value == NodeSelector::OldLeader))
+}
