@@ -41,6 +41,7 @@ mod metadata_requests;
 mod misconfigurations;
 mod museum_page;
 mod mutants;
+mod natural_scenarios;
 mod new_releases;
 mod opened_by_kafka;
 mod output_files;
