@@ -1,6 +1,8 @@
 //! Backward compatibility: the API names of earlier releases, and the wording that their transcripts and run hashes contain.
 //! Each alias reads `old name => current name`.
 
+pub(crate) mod rolling_restart;
+
 use crate::observer::{ActivationDecision, BootstrapOutcome, Importance, Observer};
 use crate::playback::{ExternalRun, Session};
 use crate::run::{Agent, BugOverrides, ClusterSpec, Files, IdPlaceholders, Phrase, Run};

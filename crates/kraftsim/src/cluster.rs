@@ -6,7 +6,6 @@ mod typed;
 use std::time::Duration;
 
 use determinism::Time;
-use engine::operator::{Operator, Pacing};
 use records::NodeId;
 use releases::{Release, Rules};
 use simulator::DownReason;
@@ -18,7 +17,6 @@ use simulator::scenario::run::{Files, Session};
 use simulator::scenario::verbs::assertion::Assertion;
 use simulator::scenario::{Command, Problem, parse_command};
 
-use self::host::Script;
 pub use self::typed::{Action, Error, Request, Response, State, Target};
 
 /// The timeout of a request in the scenario language.
@@ -170,23 +168,6 @@ impl Cluster {
     /// If there are no such nodes.
     pub fn crash(&mut self, nodes: &str) -> Result<Vec<String>, Problem> {
         self.execute(&format!("crash {nodes}"))
-    }
-
-    /// Performs a rolling restart onto `release`, with the leader last. After each restart, waits until the node has registered, all
-    /// nodes have caught up, and a restarted broker has rejoined its ISRs. On success, the value is always `true`.
-    ///
-    /// # Errors
-    /// If a node does not come back within 30 seconds.
-    pub fn roll(&mut self, release: Release) -> Result<bool, Problem> {
-        self.bind(release)?;
-        let mut node_ids = self.nodes();
-        node_ids.sort_unstable();
-        let stopped_at = Operator::new(&mut Script::new(self), Pacing::LIBRARY).roll(
-            node_ids,
-            Some(release),
-            None,
-        )?;
-        Ok(stopped_at.is_none())
     }
 
     /// Sends an admin request to the leader: `upgrade-feature metadata.version 4.4-IV2`, `add-voter 4`,

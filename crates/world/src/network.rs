@@ -4,22 +4,10 @@ use determinism::{Rng, Time};
 use protocol::delivery::MessageFault;
 use records::NodeId;
 
+use crate::{Direction, MessageRule};
+
 /// The longest time that a delayed message holds up later ones: Kafka's default request timeout, after which the sender reconnects.
 const MAX_BLOCKING_TIME: Time = Time::from_secs(2);
-
-/// One direction of the link between two machines.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Direction {
-    pub from: NodeId,
-    pub to: NodeId,
-}
-
-impl Direction {
-    pub(crate) fn reversed(self) -> Self {
-        let Direction { from, to } = self;
-        Direction { from: to, to: from }
-    }
-}
 
 /// Whether a link transports messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -29,42 +17,6 @@ pub enum LinkState {
     Open,
     /// Messages are lost without an error. The sender waits for its timeout.
     Cut,
-}
-
-/// A rule that lets the first `after` matching messages pass, and then drops or delays the next `count`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct MessageRule {
-    /// The link; `None` means all links, whose messages are counted together.
-    pub direction: Option<Direction>,
-    /// The kind of message by its name in scenarios, such as `fetch-response`; `None` means every kind.
-    pub kind: Option<&'static str>,
-    /// Number of matching messages that still arrive as usual.
-    pub after: u64,
-    /// Number of messages that are dropped or delayed after that; `u64::MAX` means all.
-    pub count: u64,
-    /// The fault to inject into those messages.
-    pub fate: MessageFault,
-}
-
-impl MessageRule {
-    fn matches(&self, direction: Direction, kinds: &[&str]) -> bool {
-        self.count > 0
-            && self.direction.is_none_or(|filter| filter == direction)
-            && self.kind.is_none_or(|filter| kinds.contains(&filter))
-    }
-
-    /// Counts a matching message against `after` or `count`, and returns whether to inject the rule's fault into it.
-    fn count_message(&mut self, direction: Direction, kinds: &[&str]) -> bool {
-        if !self.matches(direction, kinds) {
-            return false;
-        }
-        if self.after > 0 {
-            self.after -= 1;
-            return false;
-        }
-        self.count = self.count.saturating_sub(u64::from(self.count != u64::MAX));
-        true
-    }
 }
 
 /// Counters that do not affect the run. They are hidden from `Debug`, and therefore from state fingerprints.
@@ -387,7 +339,6 @@ impl Network {
 #[cfg(test)]
 mod tests {
     use determinism::{Rng, Time};
-    use records::NodeId;
 
     use crate::{Direction, LinkState, MessageFault, MessageRule, Network, SendOutcome};
 

@@ -13,7 +13,7 @@ use super::own_change::{EarlierAttempt, Subject};
 use super::pacing::{RetryLimit, RetryOn};
 use super::{Host, Operator, Purpose};
 use crate::observer::ResponseCode;
-use crate::run::Run;
+use crate::run::{Outcome, Run};
 
 /// The results after which a request may or may not have taken effect, and can succeed if it is repeated.
 const RETRIABLE: [&str; 4] = [
@@ -23,19 +23,7 @@ const RETRIABLE: [&str; 4] = [
     "REQUEST_TIMED_OUT",
 ];
 
-/// The result of a request, after all its attempts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
-    /// The last response has this code, which can be `NONE`.
-    Response(ResponseCode),
-    /// The goal of the request holds. If a retry was refused, then only because an earlier attempt had made the change.
-    AlreadyDone,
-    /// The tool did not send the request.
-    NotSent,
-    /// The attempts or the time are used up. The change can still be committed.
-    GaveUp,
-}
-
+/// A change of the voter set of a dynamic quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VoterChange {
     Add(NodeId),
@@ -60,6 +48,7 @@ impl<H: Host> Operator<'_, H> {
         Ok(outcome)
     }
 
+    /// Adds or removes a voter.
     pub fn change_voters(&mut self, change: VoterChange) -> Result<Outcome, H::Error> {
         let node = |id| Spanned::unspanned(NodeSelector::Number(id));
         let (request, membership) = match change {

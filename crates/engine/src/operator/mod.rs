@@ -12,7 +12,7 @@ mod own_change;
 mod pacing;
 mod processes;
 
-pub use admin_client::{Outcome, VoterChange};
+pub use admin_client::VoterChange;
 pub use host::{Host, Moment, Purpose};
 pub use pacing::{IsrWait, Pacing, Recovery, RollOrder};
 pub(crate) use processes::{broker_recovery_facts, pending_isr_condition};
@@ -25,6 +25,7 @@ pub struct Operator<'h, H> {
 }
 
 impl<'h, H: Host> Operator<'h, H> {
+    /// An operator for one or more operations with this pacing.
     pub fn new(host: &'h mut H, pacing: Pacing) -> Self {
         Operator { host, pacing }
     }

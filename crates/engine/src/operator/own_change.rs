@@ -7,9 +7,8 @@ use node::NodeView;
 use records::NodeId;
 use scenario::action::{ClientAction, MetadataRequest, NodeSelector};
 
-use super::Outcome;
 use crate::observer::ResponseCode;
-use crate::run::Run;
+use crate::run::{Outcome, Run};
 
 /// What a request changes, if it cannot be repeated without an error.
 #[derive(Clone, Debug)]

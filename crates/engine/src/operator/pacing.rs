@@ -86,6 +86,7 @@ impl Pacing {
         response_timeout: REQUEST_TIMEOUT,
     };
 
+    /// Sends each request at most this many times.
     #[must_use]
     pub fn with_attempts(mut self, attempts: u32) -> Self {
         self.retry_limit = RetryLimit::Attempts(attempts);

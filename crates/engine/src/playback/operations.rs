@@ -9,10 +9,8 @@ use scenario::{Condition, Problem, Span, VersionDefault};
 
 use super::executor::Executor;
 use super::saver::SavePoint;
-use crate::operator::{
-    Host, IsrWait, Moment, Operator, Outcome, Pacing, Purpose, pending_isr_condition,
-};
-use crate::run::Run;
+use crate::operator::{Host, IsrWait, Moment, Operator, Pacing, Purpose, pending_isr_condition};
+use crate::run::{Outcome, Run};
 
 /// One line of a scenario, as the host of an operator.
 struct Line<'e, 'l, 's> {

@@ -8,7 +8,19 @@ use super::Run;
 use super::effects::{Effect, Expectation, Refusal};
 use super::responses::{LastRequest, describe, response_code};
 use crate::observer::ResponseCode;
-use crate::operator::Outcome;
+
+/// The result of a request, after all its attempts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// The last response has this code, which can be `NONE`.
+    Response(ResponseCode),
+    /// The goal of the request holds. If a retry was refused, then only because an earlier attempt had made the change.
+    AlreadyDone,
+    /// The tool did not send the request.
+    NotSent,
+    /// The attempts or the time are used up. The change can still be committed.
+    GaveUp,
+}
 
 impl Run {
     /// The request with its role replaced by the node that has it now, and with the directory of the voter that it removes.

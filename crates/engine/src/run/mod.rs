@@ -33,7 +33,6 @@ mod reconfiguration;
 mod registered_brokers;
 mod requests;
 mod responses;
-mod rolling_restart;
 #[expect(
     clippy::module_inception,
     reason = "the main type's file bears its name"
@@ -46,6 +45,7 @@ mod stopping;
 
 pub use action_output::ActionOutput;
 pub use agent::Agent;
+pub use awaited_request::Outcome;
 pub use bug_overrides::BugOverrides;
 pub use crash_overlaps::{CrashOverlaps, DownAfterStatement, Edit, EditKind};
 pub(crate) use effects::{Effect, Refusal};
@@ -55,13 +55,13 @@ pub(crate) use phrase::{Phrase, Wording};
 pub use placeholders::IdPlaceholders;
 pub(crate) use real_nodes::model_only_error;
 pub use registered_brokers::RegisteredBroker;
-pub use rolling_restart::RollingRestart;
 pub use run::{Files, Run};
 pub(crate) use select::is_active;
 pub(crate) use setting::Echo;
 pub use setting::{ClusterSpec, Delays};
 pub use stopping::until_stopped;
 
+pub use crate::compat::rolling_restart::RollingRestart;
 #[doc(hidden)]
 pub use crate::compat::{Quirks, Said};
 pub use crate::describe::version_name;

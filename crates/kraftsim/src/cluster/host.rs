@@ -3,11 +3,31 @@
 use std::time::Duration;
 
 use determinism::Time;
-use engine::operator::{Host, Purpose};
+use engine::operator::{Host, Operator, Pacing, Purpose};
+use releases::Release;
 use simulator::run::Run;
 use simulator::scenario::{Action, Condition, Problem};
 
 use super::Cluster;
+
+impl Cluster {
+    /// Performs a rolling restart onto `release`, with the leader last. After each restart, waits until the node has registered, all
+    /// nodes have caught up, and a restarted broker has rejoined its ISRs. On success, the value is always `true`.
+    ///
+    /// # Errors
+    /// If a node does not come back within 30 seconds.
+    pub fn roll(&mut self, release: Release) -> Result<bool, Problem> {
+        self.bind(release)?;
+        let mut node_ids = self.nodes();
+        node_ids.sort_unstable();
+        let stopped_at = Operator::new(&mut Script::new(self), Pacing::LIBRARY).roll(
+            node_ids,
+            Some(release),
+            None,
+        )?;
+        Ok(stopped_at.is_none())
+    }
+}
 
 /// Executes each action and each wait as a command, so that [`Cluster::scenario`] repeats them.
 pub(super) struct Script<'c> {

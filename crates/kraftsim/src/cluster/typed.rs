@@ -16,7 +16,8 @@ use simulator::scenario::run::{InputFiles, Options, attempt};
 use simulator::scenario::{Problem, Spanned, parse};
 use simulator::search::ScenarioInputs;
 
-use super::{Cluster, Script};
+use super::Cluster;
+use super::host::Script;
 
 /// The nodes that a command applies to. `Leader` and `Followers` are resolved when the command runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -115,11 +115,9 @@ fn a_retry_accepts_its_own_change_and_no_other() {
     for (header, preparation, request, error) in cases {
         // Scenarios cannot name the kind of each response, so lose each of the next messages in turn.
         let retries = |start: &str, line: &str| {
-            (1..=24).find_map(|number| {
+            (1..=24).find(|number| {
                 let text = format!("{start}try drop any number {number}\n{line}");
-                responses(&text)
-                    .ends_with(&["NETWORK_EXCEPTION", error])
-                    .then_some(number)
+                responses(&text).ends_with(&["NETWORK_EXCEPTION", error])
             })
         };
         let start = format!("{header}{preparation}");

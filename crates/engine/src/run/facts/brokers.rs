@@ -42,6 +42,17 @@ impl Run {
         self.active().map_or(NO_ACTIVE, |_| Truth::False)
     }
 
+    pub(super) fn is_unfenced_and_in_isr(
+        &self,
+        machine: &Machine,
+        reason: &mut Reason<'_>,
+    ) -> Truth {
+        match self.is_unfenced(machine, reason) {
+            Truth::True => self.is_in_isr(machine.id(), reason),
+            other => other,
+        }
+    }
+
     pub(super) fn is_fenced(&self, machine: &Machine, reason: &mut Reason<'_>) -> Truth {
         let record = self
             .active_process()

@@ -113,10 +113,7 @@ impl Run {
             Fact::LeaderUnchanged => self.is_leader_unchanged(reason),
             Fact::Exists(entity, on) => self.check_entity_exists(entity, on, reason),
             Fact::InIsr(nodes) => self.check_each(nodes, reason, |machine, reason| {
-                match self.is_unfenced(machine, reason) {
-                    Truth::True => self.is_in_isr(machine.id(), reason),
-                    other => other,
-                }
+                self.is_unfenced_and_in_isr(machine, reason)
             }),
             Fact::Leads(id, epoch) => self.leads(id.value, *epoch, reason).into(),
             &Fact::READY => self.is_ready(reason).into(),

@@ -1,11 +1,11 @@
-//! [`RollingRestart`]: a released helper for programs that roll a cluster themselves. kraftsim uses [`crate::operator`].
+//! [`RollingRestart`]: lets programs roll a cluster themselves. kraftsim does that with [`crate::operator`].
 
 use config::ProcessRole;
 use records::NodeId;
 use scenario::condition::{Condition, Fact};
 
-use super::Run;
 use crate::operator::{self, RollOrder};
+use crate::run::Run;
 
 /// Restarts nodes one at a time, and waits for each to recover.
 #[derive(Clone, Debug)]

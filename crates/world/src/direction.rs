@@ -1,0 +1,15 @@
+use records::NodeId;
+
+/// One direction of the link between two machines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Direction {
+    pub from: NodeId,
+    pub to: NodeId,
+}
+
+impl Direction {
+    pub(crate) fn reversed(self) -> Self {
+        let Direction { from, to } = self;
+        Direction { from: to, to: from }
+    }
+}
