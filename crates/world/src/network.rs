@@ -338,6 +338,8 @@ impl Network {
 
 #[cfg(test)]
 mod tests {
+    use records::NodeId;
+
     use determinism::{Rng, Time};
 
     use crate::{Direction, LinkState, MessageFault, MessageRule, Network, SendOutcome};
