@@ -299,9 +299,13 @@ fn every_command_has_an_example() {
         .map(str::trim_start)
         .collect();
     for command in COMMANDS {
-        let mut variants = lines
-            .iter()
-            .flat_map(|line| [*line, line.trim_start_matches("try ")]);
+        let mut variants = lines.iter().flat_map(|line| {
+            [
+                *line,
+                line.trim_start_matches("try "),
+                line.trim_start_matches("admin "),
+            ]
+        });
         let documented = variants.any(|line| format!("{line} ").starts_with(command));
         assert!(
             documented,
