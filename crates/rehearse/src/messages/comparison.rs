@@ -187,7 +187,7 @@ impl Comparison<'_> {
             && replica.log.has_epoch_after(partition.record.leader_epoch)
         {
             Err(UnknownReason::NewerThanMetadata)
-        } else if replica.skips_offsets || partition.has_unexplained_gap(replica) {
+        } else if replica.log.skips_offsets || partition.has_unexplained_gap(replica) {
             Err(UnknownReason::Gap)
         } else if self
             .leader

@@ -313,7 +313,6 @@ impl DirectoryReader<'_> {
             },
             has_high_watermark: high_watermark.is_some() && !is_contradicted,
             compacted_gaps,
-            skips_offsets,
             samples,
             cleaned: cleaned.unwrap_or(0),
             catches_up_with: None,
@@ -322,7 +321,8 @@ impl DirectoryReader<'_> {
                 segments,
                 start.unwrap_or(0),
                 high_watermark.unwrap_or(0),
-            ),
+            )
+            .with_skipped_offsets(skips_offsets),
         });
     }
 }

@@ -20,6 +20,8 @@ pub(super) struct Log {
     gaps: Vec<Range<i64>>,
     /// The offset that the log may have reached, if its last batch is incomplete.
     torn_end: Option<i64>,
+    /// Whether its segments skip offsets, although compaction has not rewritten them. No checksum covers the base offset of a batch.
+    pub(super) skips_offsets: bool,
     /// Whether the log was copied from a running broker, so that a torn end is no sign of a loss.
     pub(super) is_live_copy: bool,
     /// Whether the replica is in the ISR or ELR, and so should have every committed record, and its files are consistent with that.
@@ -36,6 +38,7 @@ pub(super) static EMPTY: Log = Log {
     segments: Some(0..0),
     gaps: Vec::new(),
     torn_end: None,
+    skips_offsets: false,
     is_live_copy: false,
     is_in_sync: false,
     known: Ok(()),
@@ -48,6 +51,7 @@ pub(super) static UNKNOWN: Log = Log {
     segments: None,
     gaps: Vec::new(),
     torn_end: None,
+    skips_offsets: false,
     is_live_copy: false,
     is_in_sync: false,
     known: Err(UnknownReason::BrokerNotGiven),
@@ -95,10 +99,18 @@ impl Log {
             segments,
             gaps,
             torn_end,
+            skips_offsets: false,
             is_live_copy: false,
             is_in_sync: false,
             known,
             high_watermark,
+        }
+    }
+
+    pub(super) fn with_skipped_offsets(self, skips_offsets: bool) -> Self {
+        Log {
+            skips_offsets,
+            ..self
         }
     }
 
@@ -116,13 +128,13 @@ impl Log {
             Err(UnknownReason::Unread(_)) => true,
             // The files of a running broker can contradict each other without any damage.
             Err(UnknownReason::WrongLogStart) => !self.is_live_copy,
-            _ => false,
+            _ => self.skips_offsets,
         }
     }
 
     /// Whether the replica is known to have every committed record, so that it can lead whatever the other replicas hold.
     pub(super) fn is_intact(&self) -> bool {
-        self.is_known() && self.is_in_sync
+        self.is_known() && self.is_in_sync && !self.skips_offsets
     }
 
     /// Whether the segments lack records that the replica's own checkpoint shows as committed, or records before its last segment.

@@ -30,8 +30,6 @@ pub(super) struct ReplicaFiles {
     pub(super) has_high_watermark: bool,
     /// The gaps between the segments of a compacted topic. `log` does not count them as holes.
     pub(super) compacted_gaps: Vec<Range<i64>>,
-    /// Whether its segments skip offsets. False if compaction may have rewritten them.
-    pub(super) skips_offsets: bool,
     /// The offset, leader epoch and checksum of some batches. Empty if compaction may have rewritten them.
     pub(super) samples: Vec<((i64, i32), u16)>,
     /// The offset up to which the cleaner has compacted the log.

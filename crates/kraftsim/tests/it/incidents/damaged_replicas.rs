@@ -39,6 +39,12 @@ fn a_damaged_broker_starts_after_an_intact_replica_leads() {
         (ZERO_THE_TAIL, &[1]),
         ("truncate -s 30 $log", &[2, 3]),
         ("touch $log.swap", &[3]),
+        // The base offset of the last batch, by a little and by more than a segment can hold.
+        (r"printf '\1' | dd of=$log bs=1 seek=628 conv=notrunc", &[2]),
+        (
+            r"printf '\1' | dd of=$log bs=1 seek=624 conv=notrunc",
+            &[2, 3],
+        ),
         (r"printf '\1' | dd of=$log bs=1 seek=16 conv=notrunc", &[2]),
     ] {
         let document = cluster_with(damage, nodes).json(DIAGNOSE);
