@@ -170,9 +170,13 @@ fn an_old_coverage_file_accumulates_new_counts() {
 fn a_failure_folder_reproduces_and_keeps_its_layout() {
     for (_, files) in assert_compatible("failures") {
         files.run(release::GROUPED_FAILURES_COMMAND.0);
-        let old = files.0.join("failures").join(FAILURE_DIR);
-        let mut entries = fs::read_dir(files.0.join("new-failures")).unwrap();
-        let new = entries.next().unwrap().unwrap().path();
+        // The name of the folder depends on the release.
+        let [old, new] = ["failures", "new-failures"].map(|folder| {
+            let mut entries = fs::read_dir(files.0.join(folder)).unwrap().flatten();
+            let is_boot_1 = |name: &str| name.starts_with("BOOT-1");
+            let entry = entries.find(|entry| entry.file_name().to_str().is_some_and(is_boot_1));
+            entry.unwrap().path()
+        });
         for file in fs::read_dir(&old).unwrap() {
             let new = new.join(file.unwrap().file_name());
             assert!(new.is_file(), "{}", new.display());
