@@ -1,6 +1,7 @@
 //! Decides whether a retry was refused only because an earlier attempt of the same request had taken effect.
 //!
-//! The error code alone cannot tell: the topic may have existed all along. So the state before the first attempt is compared too.
+//! The error code alone cannot tell: the topic may have existed all along. So the state before the first attempt is compared too. If another
+//! request may have made the change, the refusal stands.
 
 use image::MetadataImage;
 use node::NodeView;
@@ -18,7 +19,7 @@ pub(super) struct Subject {
     errors: &'static [&'static str],
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
     Voter(NodeId),
     Controller(NodeId),
@@ -128,7 +129,8 @@ impl EarlierAttempt {
     /// The outcome of the request, if a retry got this code. `None` if the earlier change may be there, but is not committed yet.
     pub(super) fn outcome_of_retry(&self, run: &Run, code: ResponseCode) -> Option<Outcome> {
         let Subject { part, errors } = &self.subject;
-        if !errors.contains(&code.name) {
+        let mut rivals = run.rival_requests().filter_map(Subject::of);
+        if !errors.contains(&code.name) || rivals.any(|rival| rival.part == *part) {
             return Some(Outcome::Response(code));
         }
         let node = run.active_process().filter(|node| node.has_loaded())?;

@@ -5,7 +5,7 @@ use scenario::action::{ClientAction, NodeSelector};
 use scenario::{Span, Spanned};
 
 use super::Run;
-use super::effects::{Effect, Expectation, Refusal};
+use super::effects::{AMBIGUOUS_ERRORS, Effect, Expectation, Refusal};
 use super::responses::{LastRequest, describe, response_code};
 use crate::observer::ResponseCode;
 
@@ -51,7 +51,23 @@ impl Run {
         let response = number.map(Expectation::Response);
         let pending = &mut self.effects.pending;
         pending.retain(|pending| Some(&pending.expected) != response.as_ref());
+        self.rival_requests
+            .retain(|other, _| Some(*other) != number);
         number.is_some()
+    }
+
+    /// The requests of other lines that may have changed the metadata since the admin client's first attempt.
+    pub(crate) fn rival_requests(&self) -> impl Iterator<Item = &ClientAction> {
+        self.rival_requests.values().map(|(request, _)| request)
+    }
+
+    /// Forgets a request once its response shows that it cannot be mistaken for an attempt of the admin client.
+    pub(super) fn settle_rival_request(&mut self, number: u32, code: ResponseCode) {
+        if code == ResponseCode::NONE && self.awaited_request.is_some() {
+            (self.rival_requests.entry(number)).and_modify(|(_, is_granted)| *is_granted = true);
+        } else if code != ResponseCode::DISCONNECTED && !AMBIGUOUS_ERRORS.contains(&code.name) {
+            self.rival_requests.remove(&number);
+        }
     }
 
     pub(crate) fn awaited_response(&self) -> Option<ResponseCode> {
@@ -74,6 +90,12 @@ impl Run {
     ) {
         let last_attempt = self.awaited_request.take();
         let number = last_attempt.and_then(|attempt| attempt.number);
+        self.rival_requests
+            .retain(|_, (_, is_granted)| !*is_granted);
+        if let Some(number) = number.filter(|_| outcome == Outcome::GaveUp) {
+            let request = self.pin_request(request);
+            self.rival_requests.insert(number, (request, false));
+        }
         let code = match outcome {
             // The attempt has recorded why.
             Outcome::NotSent => return,

@@ -13,7 +13,7 @@ use super::declared_settings::DeclaredSettings;
 use crate::observer::ResponseCode;
 
 /// The errors that Kafka can return even after it has appended a request's records, so the change may still be committed.
-const AMBIGUOUS_ERRORS: [&str; 4] = [
+pub(super) const AMBIGUOUS_ERRORS: [&str; 4] = [
     "REQUEST_TIMED_OUT",
     "NOT_CONTROLLER",
     "NOT_LEADER_OR_FOLLOWER",

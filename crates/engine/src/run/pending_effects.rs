@@ -233,6 +233,7 @@ impl Run {
                 "it may have come too early ({pending}); write `run until stable` before it, or `refused` to expect the refusal"
             ));
         }
+        self.settle_rival_request(number, code);
         for request in [&mut self.last_request, &mut self.awaited_request] {
             if let Some(request) = request.as_mut().filter(|it| it.number == Some(number)) {
                 request.code = Some(code);

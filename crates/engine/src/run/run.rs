@@ -6,7 +6,7 @@ use invariants::known_failures::Precondition;
 use invariants::{CheckSummary, CustomInvariant};
 use records::NodeId;
 use releases::{Release, Rules};
-use scenario::action::{Action, Declaration};
+use scenario::action::{Action, ClientAction, Declaration, ProcessAction};
 use scenario::{Problem, Span};
 use world::{AdminRequest, AdminResponse, Machine, SimDisk, TraceOptions, World};
 
@@ -62,6 +62,11 @@ pub struct Run {
     pub(super) last_request: Option<LastRequest>,
     /// The latest attempt of the admin client, while it works on a request.
     pub(super) awaited_request: Option<LastRequest>,
+    /// The requests of a scenario that may still change the metadata without the admin client's knowledge, by number. The flag is set
+    /// once one has been granted.
+    pub(super) rival_requests: BTreeMap<u32, (ClientAction, bool)>,
+    /// When the last fault of the network, a disk or a clock was injected, or the last pause began.
+    pub(super) last_fault_at: Time,
     responses: Vec<(String, AdminResponse)>,
     unrecorded_responses: Vec<AdminResponse>,
     output: Vec<ActionOutput>,
@@ -125,6 +130,8 @@ impl Run {
             open_requests: BTreeMap::new(),
             last_request: None,
             awaited_request: None,
+            rival_requests: BTreeMap::new(),
+            last_fault_at: Time::ZERO,
             responses: Vec::new(),
             unrecorded_responses: Vec::new(),
             output: Vec::new(),
@@ -167,6 +174,11 @@ impl Run {
         self.check_pending_effects();
         self.effects.begin(span);
         self.record_outages();
+        if let Action::Network(_) | Action::Machine(_) | Action::Process(ProcessAction::Pause(..)) =
+            action
+        {
+            self.last_fault_at = self.now();
+        }
         let result = self.record_edits(action, |run| run.dispatch(action, span));
         self.check_pending_effects();
         result

@@ -233,3 +233,61 @@ fn the_debugger_replays_a_request_that_timed_out() {
         outcome.hash
     );
 }
+
+#[test]
+fn a_request_that_passes_has_made_its_own_change_despite_a_rival() {
+    let pairs = [
+        (
+            "",
+            "create-topic t",
+            "create-topic t partitions 5",
+            "topic t partitions 5",
+        ),
+        (
+            "admin create-topic t\n",
+            "create-partitions t 6",
+            "create-partitions t 3",
+            "topic t partitions 3",
+        ),
+    ];
+    let mut refusal_count = 0;
+    for (preparation, rival, request, effect) in pairs {
+        for fault in [
+            "pause followers for 4s",
+            "isolate leader",
+            "pause leader for 4s",
+        ] {
+            for seed in 1..=4 {
+                let header = STATIC.replace(
+                    "version 3",
+                    &format!("version 3\nrandom delays\nseed {seed}"),
+                );
+                let text = format!("{header}{preparation}{fault}\ntry {rival}\nadmin {request}");
+                let outcome = play(&text);
+                let mut entries = outcome.journal.iter();
+                if passes(&outcome) {
+                    responses(&format!("{text}\nrun until {effect} within 100ms"));
+                } else if entries.any(|entry| matches!(entry.data, EventData::Response(_, code) if code.name == "NOT_CONTROLLER")) {
+                    refusal_count += 1;
+                }
+            }
+        }
+    }
+    assert!(refusal_count > 0, "no retry met the change of its rival");
+}
+
+#[test]
+fn stable_waits_until_a_fault_has_had_its_effect() {
+    for (fault, repair) in [
+        ("isolate follower", "heal"),
+        ("isolate 11", "heal"),
+        ("pause 11", "resume 11"),
+        ("delay leader to follower by 100ms", "heal"),
+        ("delay follower to leader by 3s", "heal"),
+        ("disk followers slow 20ms", "disk controllers works"),
+    ] {
+        responses(&format!(
+            "{STATIC}{fault}\nrun until stable\n{repair}\nrun until stable"
+        ));
+    }
+}

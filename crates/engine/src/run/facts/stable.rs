@@ -11,7 +11,7 @@ use node::{Broker, NodeView, RegistrationState};
 use raft::Role;
 use records::{NodeId, ReplicaKey};
 use releases::raft::{AutoJoin, KRaftVersionUpgrade, PreVote, UpdateVoter};
-use world::Machine;
+use world::{Direction, DiskState, Machine};
 
 use super::Reason;
 use super::writable::append_obstacle;
@@ -25,6 +25,7 @@ const ROUND_TRIP_MARGIN: Time = Time::from_millis(50);
 enum Pending {
     /// It cannot append to its log, for this reason.
     Append(&'static str),
+    Notice,
     Resume,
     Resignation,
     Disruption,
@@ -48,6 +49,7 @@ impl fmt::Display for Pending {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Pending::Append(why) => why,
+            Pending::Notice => "it has not had the time to notice its fault",
             Pending::Resume => "its pause has not ended",
             Pending::Resignation => "it has not given up its earlier leadership",
             Pending::Disruption => "it cannot reach the leader, and its elections can depose it",
@@ -182,6 +184,7 @@ impl<'a> WritableCluster<'a> {
         let Some(node) = machine.process() else {
             return Ok(());
         };
+        require(self.has_noticed_fault(machine, node), Pending::Notice)?;
         if machine.is_paused() {
             return require(!world.will_resume(id), Pending::Resume);
         }
@@ -202,6 +205,19 @@ impl<'a> WritableCluster<'a> {
         let has_request = world.has_pending_request(id, self.leader.epoch());
         require(!has_request, Pending::Request)?;
         self.check_reports(node)
+    }
+
+    /// Whether a node that is under a fault has been so for its fetch timeout. Without that wait, the fault might affect nothing.
+    fn has_noticed_fault(self, machine: &Machine, node: NodeView<'_>) -> bool {
+        let (network, id, leader) = (self.run.world.network(), node.id(), self.leader.id());
+        let is_impaired = |from, to| network.is_impaired(Direction { from, to });
+        let timeout = millis(node.config().server().quorum.fetch_timeout_ms);
+        self.run.now() >= self.run.last_fault_at + timeout + ROUND_TRIP_MARGIN
+            || !(machine.is_paused()
+                || machine.disk().disk_state() != DiskState::HEALTHY
+                || is_impaired(id, leader)
+                || is_impaired(leader, id)
+                || self.round_trip(node).is_none())
     }
 
     /// The round-trip time of a node's fetches; `None` if an injected network fault keeps the node from following the leader. A wrong

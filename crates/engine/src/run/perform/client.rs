@@ -73,6 +73,12 @@ impl Run {
         for number in sent_numbers {
             self.effects.add_pending(expectation_for(*number));
         }
+        if let Some(number) = self.last_request.and_then(|request| request.number)
+            && self.effects.is_tracked
+        {
+            let request = self.pin_request(action);
+            self.rival_requests.insert(number, (request, false));
+        }
         if self.last_request.is_none() {
             self.effects.no_effect("no request was sent");
         }
