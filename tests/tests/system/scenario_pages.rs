@@ -21,7 +21,8 @@ use crate::support::run_captured;
 const SCENARIO_LANGUAGE_PAGES: [&str; 2] = ["docs/scenarios.md", "docs/brokers.md"];
 
 /// The first words of every scenario command. Each must have an example in `SCENARIO_LANGUAGE_PAGES`.
-const COMMANDS: [&str; 84] = [
+const COMMANDS: [&str; 85] = [
+    "admin ",
     "try ",
     "refused ",
     "roll ",
