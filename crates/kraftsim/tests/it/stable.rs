@@ -7,7 +7,7 @@ use kraftsim::Release;
 use kraftsim::releases::raft::UpdateVoter;
 use kraftsim::simulator::explore::{BugOverrides, Exploration, Profile, SeedOutcome};
 use kraftsim::simulator::run::Run;
-use kraftsim::simulator::run::action::{Action, NetworkAction, Nodes};
+use kraftsim::simulator::run::action::{Action, NetworkAction, Nodes, ProcessAction};
 use kraftsim::simulator::run::condition::{Condition, Fact};
 use kraftsim::simulator::scenario::run::Session;
 use kraftsim::simulator::scenario::verbs::time::Timing;
@@ -189,12 +189,21 @@ fn a_run_becomes_stable_after_its_faults_and_stays_so() {
     for (name, outcome) in runs().filter(|(_, outcome)| outcome.recovered_in.is_some()) {
         let mut run = run_until(&outcome.script, outcome.simulated + Time::from_micros(1)).unwrap();
         count += 1;
+        // A run can end before the restarts that a majority needs.
+        if !run.run_until(MINUTE, |run| run.holds(&Fact::Writable.into())) {
+            let start = ProcessAction::Start(Nodes::all(), None);
+            run.perform(&start.into(), &(0..0)).unwrap();
+        }
         let has_failed = if run.run_until(MINUTE + MINUTE, |run| run.holds(&stable)) {
             // The periodic election of preferred leaders is no reaction, so `stable` does not wait for it.
             let leaders = partition_leaders(&run);
             run.run_until(MINUTE, |run| !run.holds(&stable)) && partition_leaders(&run) == leaders
         } else {
-            !has_moved_old_voter(&run)
+            // The profile `directories` also makes directories that no server can load, which is outside the fault model.
+            let mut exits = run.world().machines().filter_map(Machine::down_reason);
+            let is_unloadable = name.starts_with(Profile::Directories.name())
+                && exits.any(world::DownReason::is_error_exit);
+            !is_unloadable && !has_moved_old_voter(&run)
         };
         failures.extend(
             has_failed.then(|| format!("{name}, at {}: {}", run.now(), run.explain(&stable))),
