@@ -9,9 +9,9 @@ use engine::operator::{self, VoterChange};
 use engine::run::{ClusterSpec, Run};
 use node::NodeConfig;
 use records::NodeId;
-use scenario::action::{ClientAction, DiskPoint, NodeSelector, Nodes, ProcessAction};
+use scenario::action::{ClientAction, DiskPoint, Nodes, ProcessAction};
 use scenario::{Command, Spanned};
-use workload::{Cluster, Faults, Supervision};
+use workload::{Cluster, Faults, Supervision, selector};
 use world::{Machine, World};
 
 use super::broker_outcome::BrokerMonitor;
@@ -369,8 +369,4 @@ impl<'a> PlanRunner<'a> {
         let read_log = |machine: &Machine| (machine.id(), log_reader::log(machine));
         machines.map(read_log).collect()
     }
-}
-
-fn selector(id: NodeId) -> Spanned<NodeSelector> {
-    Spanned::unspanned(NodeSelector::Number(id))
 }

@@ -46,11 +46,17 @@ impl Condition {
         }
     }
 
-    /// The time limit of a wait that names none; `None` if the wait must name one.
-    pub(crate) fn default_timeout(&self) -> Option<Time> {
+    /// Whether `stable` is one of the clauses.
+    #[doc(hidden)]
+    pub fn requires_stable(&self) -> bool {
         let is_stable =
             |clause: &Clause| clause.fact == Fact::Stable && clause.sense == Polarity::POSITIVE;
-        self.clauses.iter().any(is_stable).then_some(STABLE_TIMEOUT)
+        self.clauses.iter().any(is_stable)
+    }
+
+    /// The time limit of a wait that names none; `None` if the wait must name one.
+    pub(crate) fn default_timeout(&self) -> Option<Time> {
+        self.requires_stable().then_some(STABLE_TIMEOUT)
     }
 }
 

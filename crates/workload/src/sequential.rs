@@ -35,21 +35,14 @@ impl Cluster {
         self.perform(ProcessAction::Start(Nodes::single(id), Some(release)));
     }
 
-    /// Shuts down these nodes if they are running, and keeps them down.
+    /// Shuts down these running nodes, and waits until they have exited. The caller keeps the director from restarting them.
     pub fn stop(&mut self, ids: &[NodeId]) {
-        for id in ids {
-            self.director.disable_restart(*id);
-        }
-        let mut running = ids.to_vec();
-        running.retain(|id| self.run.is_up(*id));
-        if !running.is_empty() {
-            let stop = ProcessAction::Stop(Nodes::from_ids(running), None).into();
-            self.director.apply(&mut self.run, &stop);
-            self.advance(self.run.now() + STOP_TIMEOUT, |run| {
-                ids.iter().all(|id| !run.is_up(*id))
-            });
-            self.director.record(Command::Action(stop));
-        }
+        let stop = ProcessAction::Stop(Nodes::from_ids(ids.to_vec()), None).into();
+        self.director.apply(&mut self.run, &stop);
+        self.advance(self.run.now() + STOP_TIMEOUT, |run| {
+            ids.iter().all(|id| !run.is_up(*id))
+        });
+        self.director.record(Command::Action(stop));
     }
 
     /// Waits until a condition holds, and returns whether it does. A timeout is reported as a violation of `invariant`. An unexpected

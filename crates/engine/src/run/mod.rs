@@ -49,7 +49,7 @@ pub use awaited_request::Outcome;
 pub use bug_overrides::BugOverrides;
 pub use crash_overlaps::{CrashOverlaps, DownAfterStatement, Edit, EditKind};
 pub(crate) use effects::{Effect, Refusal};
-pub use facts::Truth;
+pub use facts::{Truth, fetch_hold_ms};
 pub use partitions::PartitionStates;
 pub(crate) use phrase::{Phrase, Wording};
 pub use placeholders::IdPlaceholders;

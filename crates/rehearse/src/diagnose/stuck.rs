@@ -1,6 +1,7 @@
 //! Findings about a leader that is elected but makes no progress, or does not last.
 
 use engine::describe::nodes;
+use engine::run::fetch_hold_ms;
 use records::NodeId;
 use world::{Machine, World};
 
@@ -20,15 +21,7 @@ const FETCH_MARGIN_MS: i32 = 100;
 /// not settle.
 pub(crate) fn short_fetch_timeout(world: &World) -> Option<Finding> {
     let processes = || world.machines().filter_map(Machine::process);
-    let hold_ms = processes().map(|node| {
-        let idle_ms = node.config().server().metadata_log.max_idle_interval_ms;
-        let max_wait_ms = node.rules().max_fetch_wait_ms;
-        // A no-op record ends the wait.
-        Some(idle_ms.min(max_wait_ms))
-            .filter(|ms| *ms > 0)
-            .unwrap_or(max_wait_ms)
-    });
-    let hold_ms = hold_ms.max()?;
+    let hold_ms = processes().map(|node| fetch_hold_ms(node, node)).max()?;
     let too_short = processes().filter(|node| {
         node.voters().len() > 1
             && node.voters().voter(node.id()).is_some()

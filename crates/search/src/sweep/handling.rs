@@ -6,7 +6,7 @@ use engine::playback::ScenarioOutcome;
 use engine::run::DownAfterStatement;
 use records::NodeId;
 use scenario::action::{Action, NodeSelector, Nodes, ProcessAction};
-use scenario::condition::{Fact, Polarity};
+use scenario::condition::Fact;
 use scenario::document::{ScenarioLine, Statement};
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, ExpectedOutcome, Span};
@@ -268,15 +268,7 @@ fn waits_for_cluster(command: &Command) -> bool {
 }
 
 fn waits_until_stable(command: &Command) -> bool {
-    match command {
-        Command::Timing(Timing::RunUntil(condition, ..)) => {
-            let mut clauses = condition.clauses.iter();
-            clauses.any(|clause| {
-                clause.fact == Fact::Stable && clause.polarity() == Polarity::POSITIVE
-            })
-        }
-        _ => false,
-    }
+    matches!(command, Command::Timing(Timing::RunUntil(condition, ..)) if condition.requires_stable())
 }
 
 fn starts_old_leader(command: &Command) -> bool {

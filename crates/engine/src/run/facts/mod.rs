@@ -17,6 +17,7 @@ use scenario::condition::{Clause, Condition, Count, Fact, Polarity, Quantifier};
 use scenario::{Spanned, quantifier};
 use world::Machine;
 
+pub use self::stable::fetch_hold_ms;
 pub use self::truth::Truth;
 use self::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
 use super::select::is_active;

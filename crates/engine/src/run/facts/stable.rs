@@ -83,6 +83,15 @@ fn millis(value: i32) -> Time {
     Time::from_millis(value.unsigned_abs().into())
 }
 
+/// The longest time for which an idle leader holds a follower's fetch. A no-op record ends the wait.
+pub fn fetch_hold_ms(follower: NodeView<'_>, leader: NodeView<'_>) -> i32 {
+    let max_wait_ms = follower.rules().max_fetch_wait_ms;
+    match leader.config().server().metadata_log.max_idle_interval_ms {
+        idle_ms @ 1.. => max_wait_ms.min(idle_ms),
+        _ => max_wait_ms,
+    }
+}
+
 fn is_voter(node: NodeView<'_>) -> bool {
     node.voters()
         .is_voter(ReplicaKey::new(node.id(), node.directory_id()))
@@ -256,11 +265,7 @@ impl<'a> WritableCluster<'a> {
 
     /// Whether a voter's fetch timeout, or the leader's check-quorum timeout, outlasts a fetch that the leader holds as long as it can.
     fn outlasts_next_fetch(self, node: NodeView<'_>, round_trip: Time) -> bool {
-        let mut hold = millis(node.rules().max_fetch_wait_ms);
-        let idle_ms = (self.leader.config().server().metadata_log).max_idle_interval_ms;
-        if idle_ms > 0 {
-            hold = hold.min(millis(idle_ms));
-        }
+        let hold = millis(fetch_hold_ms(node, self.leader));
         // The timers of a real node cannot be inspected.
         let remaining_ms = node.model().map_or_else(
             || Some(node.config().server().quorum.fetch_timeout_ms.into()),
