@@ -64,11 +64,11 @@ fn simulate(release: &str, links: &str, fault: &str) -> Summary {
                 .with_schedule(seed);
             let result =
                 engine::run_timed(&scenario, &Options::default(), &mut |_| Err(String::new()));
-            let (outcome, timings) = result.unwrap();
+            let (outcome, measurements) = result.unwrap();
             assert!(outcome.expectations_hold(), "seed {seed}");
             (
-                timings.unwritable,
-                timings.won_elections + timings.undecided_elections,
+                measurements.unwritable,
+                measurements.won_elections + measurements.undecided_elections,
             )
         };
         // The first election can take several epochs too.

@@ -60,7 +60,7 @@ mod rules_and_facts;
 mod scenario_pages;
 mod scenarios;
 mod secrets;
-mod seed_timings;
+mod seed_measurements;
 mod served_rpcs;
 mod strict;
 mod support;

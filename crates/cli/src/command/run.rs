@@ -7,11 +7,11 @@ pub(crate) mod html;
 pub(crate) mod insertion;
 pub(crate) mod kafka_logs;
 pub(crate) mod keep;
+mod measurements;
 pub(crate) mod render;
 pub(crate) mod report;
-mod seed_timings;
+mod seed_measurements;
 mod seeds;
-mod timings;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -13,7 +13,7 @@ use crate::run::Run;
 /// The durations of one run, in simulated time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Timings {
+pub struct Measurements {
     /// Each execution of a line that waits, in order. The time is `None` if the line timed out or failed.
     pub waits: Vec<(Span, Option<Time>)>,
     /// The elections that were won, including the first one.
@@ -30,7 +30,7 @@ pub struct Timings {
 
 #[derive(Clone, Debug)]
 pub(super) struct Stopwatch {
-    pub(super) timings: Timings,
+    pub(super) measurements: Measurements,
     writable: Condition,
     observed_at: Time,
     candidate_epochs: BTreeSet<i32>,
@@ -41,7 +41,7 @@ pub(super) struct Stopwatch {
 impl Stopwatch {
     pub(super) fn new() -> Self {
         Stopwatch {
-            timings: Timings::default(),
+            measurements: Measurements::default(),
             writable: Fact::Writable.into(),
             observed_at: Time::ZERO,
             candidate_epochs: BTreeSet::new(),
@@ -51,14 +51,14 @@ impl Stopwatch {
 
     /// Called after each event and each action. The state that the previous call saw has lasted until now.
     pub(super) fn observe(&mut self, run: &Run) {
-        let (timings, now) = (&mut self.timings, run.now());
-        if timings.first_writable.is_some() && !timings.ends_writable {
-            timings.unwritable += now.since(self.observed_at);
+        let (measurements, now) = (&mut self.measurements, run.now());
+        if measurements.first_writable.is_some() && !measurements.ends_writable {
+            measurements.unwritable += now.since(self.observed_at);
         }
         self.observed_at = now;
-        timings.ends_writable = run.holds(&self.writable);
-        if timings.ends_writable {
-            timings.first_writable.get_or_insert(now);
+        measurements.ends_writable = run.holds(&self.writable);
+        if measurements.ends_writable {
+            measurements.first_writable.get_or_insert(now);
         }
         for machine in run.machines() {
             match machine.process() {
@@ -74,15 +74,15 @@ impl Stopwatch {
         }
     }
 
-    pub(super) fn finish(mut self, run: &Run) -> Timings {
+    pub(super) fn finish(mut self, run: &Run) -> Measurements {
         self.observe(run);
         for (epoch, ..) in &self.leaderships {
             self.candidate_epochs.remove(epoch);
         }
-        Timings {
+        Measurements {
             won_elections: self.leaderships.len() as u64,
             undecided_elections: self.candidate_epochs.len() as u64,
-            ..self.timings
+            ..self.measurements
         }
     }
 }

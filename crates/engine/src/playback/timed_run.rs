@@ -8,22 +8,22 @@ use scenario::{Command, Problem, Scenario, Span};
 
 use super::executor::{Executor, LoadFiles, Options};
 use super::outcome::ScenarioOutcome;
-use super::stopwatch::{Stopwatch, Timings};
+use super::stopwatch::{Measurements, Stopwatch};
 
 /// Like [`run`](fn@super::run), with the same outcome, but also measures the run. This evaluates a condition after every event.
 pub fn run_timed(
     scenario: &Scenario,
     options: &Options,
     load: &mut LoadFiles<'_>,
-) -> Result<(ScenarioOutcome, Timings), Problem> {
+) -> Result<(ScenarioOutcome, Measurements), Problem> {
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
     executor.agent.stopwatch = Some(Box::new(Stopwatch::new()));
     let (journal_starts, printed) = executor.execute_all(scenario)?;
     let stopwatch = executor.agent.stopwatch.take();
-    let timings = stopwatch.expect("it was set above").finish(&executor.run);
+    let measurements = stopwatch.expect("it was set above").finish(&executor.run);
     let outcome = executor.finish(scenario, options, journal_starts, printed);
-    Ok((outcome, timings))
+    Ok((outcome, measurements))
 }
 
 /// Whether the cluster decides how long a command takes. The lines inside `repeat` are measured one by one.
@@ -59,7 +59,7 @@ impl Executor<'_, '_> {
         let has_succeeded = self.failure_count(span) == lap.failure_count;
         let time = has_succeeded.then(|| self.run.now().since(lap.began));
         if let Some(stopwatch) = &mut self.agent.stopwatch {
-            stopwatch.timings.waits.push((span.clone(), time));
+            stopwatch.measurements.waits.push((span.clone(), time));
         }
     }
 
@@ -79,34 +79,37 @@ mod tests {
 
     const START: &str = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until writable within 20s\nrun 1s\n";
 
-    /// The timings, and each wait as its line and its time. Measuring must not change the run.
-    fn measure(lines: &str) -> (Timings, Vec<(String, Option<Time>)>, ScenarioOutcome) {
+    /// The measurements, and each wait as its line and its time. Measuring must not change the run.
+    fn measure(lines: &str) -> (Measurements, Vec<(String, Option<Time>)>, ScenarioOutcome) {
         let text = format!("{START}{lines}");
         let scenario = scenario::parse(&text).unwrap().with_schedule(3);
         let (options, mut load) = (Options::default(), |_: &str| Err(String::new()));
-        let (outcome, timings) = run_timed(&scenario, &options, &mut load).unwrap();
+        let (outcome, measurements) = run_timed(&scenario, &options, &mut load).unwrap();
         let plain = run(&scenario, &options, &mut load).unwrap();
         assert_eq!(
             (outcome.hash, &outcome.printed),
             (plain.hash, &plain.printed)
         );
-        let waits = timings.waits.iter();
+        let waits = measurements.waits.iter();
         let waits = waits.map(|(span, time)| (text[span.clone()].to_owned(), *time));
-        (timings.clone(), waits.collect(), outcome)
+        (measurements.clone(), waits.collect(), outcome)
     }
 
     #[test]
     fn an_outage_lasts_from_the_crash_until_a_write_can_commit() {
-        let (timings, waits, outcome) =
+        let (measurements, waits, outcome) =
             measure("crash leader\nrun until writable within 20s\nrun 5s\n");
         let [(_, Some(startup)), (_, Some(failover))] = waits[..] else {
             panic!("{waits:?}");
         };
         assert_eq!(outcome.simulated, startup + failover + Time::from_secs(6));
         assert!(failover > Time::from_secs(1));
-        assert_eq!(timings.first_writable, Some(startup));
-        assert_eq!((timings.unwritable, timings.won_elections), (failover, 2));
-        assert!(timings.ends_writable);
+        assert_eq!(measurements.first_writable, Some(startup));
+        assert_eq!(
+            (measurements.unwritable, measurements.won_elections),
+            (failover, 2)
+        );
+        assert!(measurements.ends_writable);
     }
 
     #[test]
@@ -133,10 +136,10 @@ mod tests {
 
     #[test]
     fn an_admin_request_lasts_until_the_next_leader_has_committed_it() {
-        let (timings, waits, _) =
+        let (measurements, waits, _) =
             measure("crash leader\nadmin set-credential alice SCRAM-SHA-256\n");
-        assert!(timings.unwritable > Time::from_secs(1));
-        assert!(waits[1].1 > Some(timings.unwritable), "{waits:?}");
+        assert!(measurements.unwritable > Time::from_secs(1));
+        assert!(waits[1].1 > Some(measurements.unwritable), "{waits:?}");
     }
 
     #[test]
@@ -149,11 +152,11 @@ mod tests {
             "try admin set-credential alice SCRAM-SHA-256",
             "stop 1",
         ] {
-            let (timings, waits, outcome) = measure(&format!("crash 1 2\n{line}\n"));
+            let (measurements, waits, outcome) = measure(&format!("crash 1 2\n{line}\n"));
             assert_eq!(waits[1], (line.replace("try ", ""), None));
             let crashed_at = waits[0].1.unwrap() + Time::from_secs(1);
-            assert_eq!(timings.unwritable, outcome.simulated.since(crashed_at));
-            assert!(!timings.ends_writable);
+            assert_eq!(measurements.unwritable, outcome.simulated.since(crashed_at));
+            assert!(!measurements.ends_writable);
         }
     }
 
@@ -163,8 +166,11 @@ mod tests {
         let text = "controllers 1 2 3\nrelease 3.9.2\nformat all\nstart 1\nrun 20s\n";
         let scenario = scenario::parse(text).unwrap();
         let result = run_timed(&scenario, &Options::default(), &mut |_| Err(String::new()));
-        let timings = result.unwrap().1;
-        assert_eq!((timings.won_elections, timings.first_writable), (0, None));
-        assert!(timings.undecided_elections > 3, "{timings:?}");
+        let measurements = result.unwrap().1;
+        assert_eq!(
+            (measurements.won_elections, measurements.first_writable),
+            (0, None)
+        );
+        assert!(measurements.undecided_elections > 3, "{measurements:?}");
     }
 }

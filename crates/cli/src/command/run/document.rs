@@ -262,7 +262,7 @@ struct SeedRunsDocument<'a> {
     outcomes: Vec<outcomes::Row>,
     warnings: usize,
     failed: Vec<FailedSeed<'a>>,
-    timings: super::timings::Document,
+    measurements: super::measurements::Document,
 }
 
 fn seed_runs(report: &RunReport) -> Option<SeedRunsDocument<'_>> {
@@ -278,6 +278,6 @@ fn seed_runs(report: &RunReport) -> Option<SeedRunsDocument<'_>> {
         outcomes: report.outcomes(),
         warnings: runs.warning_count,
         failed: failed.collect(),
-        timings: super::timings::document(report, runs),
+        measurements: super::measurements::document(report, runs),
     })
 }

@@ -195,7 +195,7 @@ fn write(out: &mut impl Write, reports: &[RunReport], options: &HtmlOptions<'_>)
     let generating_command = options.command_line.map(repeat_command);
     let distributions = reports
         .iter()
-        .filter_map(super::timings::table)
+        .filter_map(super::measurements::table)
         .collect::<Vec<_>>();
     let mut report = Report::default();
     report.notes = &options.notes;

@@ -33,7 +33,7 @@ pub(crate) fn print(
             print_trace(console, report)?;
         }
         print_details(console, report)?;
-        super::timings::print(console, report)?;
+        super::measurements::print(console, report)?;
     }
     if !reports.is_empty() {
         print_table(console, reports)?;

@@ -13,7 +13,7 @@ use releases::Release;
 use scenario::action::{Action, ProcessAction};
 use scenario::{Command, Problem, Scenario, with_version_line};
 
-use super::seed_timings::SeedTimings;
+use super::seed_measurements::SeedMeasurements;
 use crate::command::outcomes::{self, Row, Tally};
 
 pub(crate) struct RunReport {
@@ -43,7 +43,7 @@ pub(crate) struct SeedRuns {
     pub(crate) run_count: u64,
     /// The distinct outcomes, each with its first seed.
     pub(crate) outcomes: Tally<u64>,
-    pub(super) timings: SeedTimings,
+    pub(super) measurements: SeedMeasurements,
     /// Whether Ctrl-C skipped some seeds.
     pub(crate) is_interrupted: bool,
     /// The seeds that failed, each with its first failure and its known causes.

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use campaign::Seeds;
 use campaign::jobs::Jobs;
 use engine::playback::{Files, Options, ScenarioOutcome, run};
-use engine::{Timings, run_timed};
+use engine::{Measurements, run_timed};
 use scenario::{Problem, Scenario};
 use search::ScenarioInputs;
 use terminal::Diagnosis;
@@ -48,11 +48,11 @@ pub(super) fn run_all(
                 seed_runs
                     .failed
                     .extend(failure.map(|failure| (seed, failure)));
-                let Some((outcome, timings)) = outcome else {
+                let Some((outcome, measurements)) = outcome else {
                     return ControlFlow::Continue(());
                 };
                 seed_runs.outcomes.add(&outcome, seed);
-                seed_runs.timings.add(&timings);
+                seed_runs.measurements.add(&measurements);
                 seed_runs.warning_count += outcome.warnings.len();
                 for warning in outcome.warnings {
                     seed_runs
@@ -125,11 +125,11 @@ fn loader(report: &RunReport) -> impl FnMut(&str) -> Result<Files, String> {
 fn run_seed(
     report: &RunReport,
     seed: u64,
-) -> (Option<SeedFailure>, Option<(ScenarioOutcome, Timings)>) {
+) -> (Option<SeedFailure>, Option<(ScenarioOutcome, Measurements)>) {
     let describe = |problem: &Problem| problem.clone().with_line(&report.source.text).to_string();
     let scenario = report.scenario.with_schedule(seed);
     let options = without_tracing(&report.options);
-    let (mut outcome, timings) = match run_timed(&scenario, &options, &mut loader(report)) {
+    let (mut outcome, measurements) = match run_timed(&scenario, &options, &mut loader(report)) {
         Ok(results) => results,
         Err(problem) => {
             let (message, causes) = (describe(&problem), Vec::new());
@@ -148,7 +148,7 @@ fn run_seed(
     let causes = Vec::from_iter(judgement.causes());
     (
         message.map(|message| SeedFailure { message, causes }),
-        Some((outcome, timings)),
+        Some((outcome, measurements)),
     )
 }
 

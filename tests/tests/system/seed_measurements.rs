@@ -7,9 +7,9 @@ use crate::support::{Workdir, assert_contains, elements, run_scenario};
 const START: &str =
     "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until writable within 20s\n";
 
-fn timings(text: &str, options: &[&str]) -> Value {
+fn measurements(text: &str, options: &[&str]) -> Value {
     let output = run_scenario(text, &[options, &["--json"]].concat());
-    output.json()["scenarios"][0]["seeds"]["timings"].clone()
+    output.json()["scenarios"][0]["seeds"]["measurements"].clone()
 }
 
 #[test]
@@ -27,7 +27,7 @@ fn the_figures_are_those_of_the_single_runs_for_any_number_of_jobs() {
         .collect::<Vec<_>>();
     times.sort_unstable();
     let expected = json!({"count": 5, "failed": 0, "min": times[0], "median": times[2], "p99": times[4], "max": times[4]});
-    let result = timings(&text, &["--seeds", "5", "--jobs", "1"]);
+    let result = measurements(&text, &["--seeds", "5", "--jobs", "1"]);
     assert_eq!(
         result["waits"][1],
         json!({"line": 7, "command": "run until writable within 20s", "time_us": expected})
@@ -35,13 +35,16 @@ fn the_figures_are_those_of_the_single_runs_for_any_number_of_jobs() {
     assert_eq!(result["unwritable_us"], expected);
     let most = |key: &str| result[key]["max"].as_u64().unwrap();
     assert_eq!(most("elections") - most("elections_without_winner"), 2);
-    assert_eq!(result, timings(&text, &["--seeds", "5", "--jobs", "3"]));
+    assert_eq!(
+        result,
+        measurements(&text, &["--seeds", "5", "--jobs", "3"])
+    );
 }
 
 #[test]
 fn a_line_inside_repeat_has_one_row_for_all_its_executions() {
     let text = format!("{START}repeat 3\nroll\nrun 1s\nend\nstop leader\n");
-    let result = timings(&text, &["--seeds", "2"]);
+    let result = measurements(&text, &["--seeds", "2"]);
     let rows = elements(&result["waits"]).map(|row| json!([row["line"], row["time_us"]["count"]]));
     assert_eq!(rows.collect::<Value>(), json!([[5, 2], [7, 6], [10, 2]]));
 }
@@ -53,12 +56,12 @@ fn timeouts_do_not_improve_the_figures() {
     let seeds = &output["scenarios"][0]["seeds"];
     let (failed, times) = (
         elements(&seeds["failed"]).len(),
-        &seeds["timings"]["waits"][1]["time_us"],
+        &seeds["measurements"]["waits"][1]["time_us"],
     );
     assert!((1..20).contains(&failed), "{failed}");
     assert_eq!([&times["count"], &times["failed"]], [20, failed]);
     assert!(times["min"].is_u64() && times["p99"].is_null() && times["max"].is_null());
-    assert_eq!(seeds["timings"]["unwritable_us"], *times);
+    assert_eq!(seeds["measurements"]["unwritable_us"], *times);
     let printed = run_scenario(&text, &["--seeds", "20"]).out;
     assert_contains(
         &printed,
@@ -70,7 +73,7 @@ fn timeouts_do_not_improve_the_figures() {
 #[test]
 fn an_outage_that_the_end_of_the_scenario_cuts_short_is_reported() {
     let text = format!("{START}crash leader\nrun 1s\n");
-    let result = timings(&text, &["--seeds", "2"]);
+    let result = measurements(&text, &["--seeds", "2"]);
     assert_eq!(
         [
             &result["unwritable_us"]["max"],
@@ -84,7 +87,7 @@ fn an_outage_that_the_end_of_the_scenario_cuts_short_is_reported() {
 
 #[test]
 fn a_quorum_that_is_never_writable_has_no_outage_of_zero() {
-    let result = timings(
+    let result = measurements(
         "controllers 1 2 3\nformat all\nstart 1\nrun 5s\n",
         &["--seeds", "2"],
     );

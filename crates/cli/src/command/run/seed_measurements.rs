@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
-use engine::Timings;
+use engine::Measurements;
 use scenario::LineColumn;
 
 use super::distribution::Distribution;
 
 /// The measurements of all seeds. They do not depend on the order in which the seeds are added.
 #[derive(Debug, Default)]
-pub(super) struct SeedTimings {
+pub(super) struct SeedMeasurements {
     /// By the start and the end of the command in the scenario text.
     pub(super) waits: BTreeMap<(usize, usize), Distribution>,
     pub(super) elections: Distribution,
@@ -21,8 +21,8 @@ pub(super) struct SeedTimings {
     pub(super) open_outages: u64,
 }
 
-impl SeedTimings {
-    pub(super) fn add(&mut self, run: &Timings) {
+impl SeedMeasurements {
+    pub(super) fn add(&mut self, run: &Measurements) {
         for (span, time) in &run.waits {
             let waits = self.waits.entry((span.start, span.end)).or_default();
             waits.add(time.map(Time::as_micros));

@@ -17,7 +17,7 @@ const HEADINGS: [&str; 6] = ["count", "failed", "min", "median", "p99", "max"];
 
 /// The number of seeds in which a command could not be executed. They have no measurements.
 fn unmeasured(seeds: &SeedRuns) -> u64 {
-    seeds.run_count - seeds.timings.elections.count()
+    seeds.run_count - seeds.measurements.elections.count()
 }
 
 /// Rounds up to milliseconds, so that only an instant shows as zero.
@@ -38,8 +38,11 @@ fn row(label: String, values: &Distribution, format: fn(u64) -> String) -> Distr
 
 /// What a reader must know before trusting the figures.
 fn notes(seeds: &SeedRuns) -> Vec<String> {
-    let timings = &seeds.timings;
-    let mut times = timings.waits.values().chain([&timings.first_writable]);
+    let measurements = &seeds.measurements;
+    let mut times = measurements
+        .waits
+        .values()
+        .chain([&measurements.first_writable]);
     let mut notes = Vec::new();
     if times.any(|times| times.failed > 0) {
         notes.push("failed: a wait failed or timed out, or the quorum did not become writable; this ranks above all times".to_owned());
@@ -55,7 +58,7 @@ fn notes(seeds: &SeedRuns) -> Vec<String> {
             "could not be run to the end; the figures leave them out",
         ),
         (
-            timings.open_outages,
+            measurements.open_outages,
             "ended without a writable quorum; that outage counts only until the end of the run",
         ),
     ] {
@@ -68,8 +71,8 @@ fn notes(seeds: &SeedRuns) -> Vec<String> {
 /// The figures of one scenario; `None` if no seed has run.
 pub(super) fn table(report: &RunReport) -> Option<DistributionTable> {
     let seeds = report.seed_runs.as_ref()?;
-    let (timings, text) = (&seeds.timings, report.display_text());
-    let lines = timings.lines(&text).map(|(line, command, times)| {
+    let (measurements, text) = (&seeds.measurements, report.display_text());
+    let lines = measurements.lines(&text).map(|(line, command, times)| {
         let label = format!("line {line}: {}", escape_unprintable(command));
         row(label, times, seconds)
     });
@@ -77,18 +80,18 @@ pub(super) fn table(report: &RunReport) -> Option<DistributionTable> {
     let totals = [
         (
             "time until first writable",
-            &timings.first_writable,
+            &measurements.first_writable,
             seconds as _,
         ),
         (
             "time not writable after that",
-            &timings.unwritable,
+            &measurements.unwritable,
             seconds as _,
         ),
-        ("elections", &timings.elections, number),
+        ("elections", &measurements.elections, number),
         (
             "elections without a winner",
-            &timings.undecided_elections,
+            &measurements.undecided_elections,
             number,
         ),
     ];
@@ -169,19 +172,21 @@ pub(super) struct Document {
 }
 
 pub(super) fn document(report: &RunReport, seeds: &SeedRuns) -> Document {
-    let (timings, text) = (&seeds.timings, report.display_text());
-    let waits = timings.lines(&text).map(|(line, command, times)| Wait {
-        line,
-        command: command.to_owned(),
-        time_us: times.into(),
-    });
+    let (measurements, text) = (&seeds.measurements, report.display_text());
+    let waits = measurements
+        .lines(&text)
+        .map(|(line, command, times)| Wait {
+            line,
+            command: command.to_owned(),
+            time_us: times.into(),
+        });
     Document {
         waits: waits.collect(),
-        first_writable_us: (&timings.first_writable).into(),
-        unwritable_us: (&timings.unwritable).into(),
-        elections: (&timings.elections).into(),
-        elections_without_winner: (&timings.undecided_elections).into(),
-        outages_cut_short: timings.open_outages,
+        first_writable_us: (&measurements.first_writable).into(),
+        unwritable_us: (&measurements.unwritable).into(),
+        elections: (&measurements.elections).into(),
+        elections_without_winner: (&measurements.undecided_elections).into(),
+        outages_cut_short: measurements.open_outages,
         seeds_not_measured: unmeasured(seeds),
     }
 }
