@@ -5,6 +5,7 @@
 
 use image::MetadataImage;
 use node::NodeView;
+use quorum_controller::request::Execution;
 use records::NodeId;
 use scenario::action::{ClientAction, MetadataRequest, NodeSelector};
 
@@ -38,7 +39,7 @@ pub(super) struct EarlierAttempt {
 }
 
 impl Subject {
-    /// `None` if the request has the same result when it is repeated.
+    /// `None` if the request changes nothing, or has the same result when it is repeated.
     pub(super) fn of(request: &ClientAction) -> Option<Self> {
         use MetadataRequest as Metadata;
         let id = |selector| match selector {
@@ -62,6 +63,12 @@ impl Subject {
                 &["UNKNOWN_TOPIC_OR_PARTITION"],
             ),
             ClientAction::Metadata(request) => match request.clone() {
+                Metadata::CreateTopic { execution, .. }
+                | Metadata::CreatePartitions { execution, .. }
+                    if execution == Execution::ValidateOnly =>
+                {
+                    return None;
+                }
                 Metadata::CreateTopic { name, .. } => {
                     (Part::Topic(name), &["TOPIC_ALREADY_EXISTS"])
                 }

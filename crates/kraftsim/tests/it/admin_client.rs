@@ -291,3 +291,23 @@ fn stable_waits_until_a_fault_has_had_its_effect() {
         ));
     }
 }
+
+#[test]
+fn a_dry_run_is_no_rival() {
+    for (preparation, effect, request, error) in [
+        ("", "topic t", "create-topic t", "TOPIC_ALREADY_EXISTS"),
+        (
+            "admin create-topic t\n",
+            "topic t partitions 3",
+            "create-partitions t 3",
+            "INVALID_PARTITIONS",
+        ),
+    ] {
+        let start = format!("{STATIC}{preparation}when {effect} crash leader\n{request} dry-run\n");
+        assert_eq!(
+            responses(&format!("{start}admin {request}")).last(),
+            Some(&error)
+        );
+        assert!(!passes(&play(&format!("{start}refused admin {request}"))));
+    }
+}
