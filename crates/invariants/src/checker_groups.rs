@@ -2,17 +2,21 @@
 
 use records::NodeId;
 
+use super::conformance::{
+    bootstrap_as_formatted, brokers, checkpoints, format_matches, formatted_as_requested,
+    image_ladder, partitions, responses_match_log, versions_allowed,
+};
+use super::fact::Fact;
 use super::inspection::Inspection;
 use super::logs::Logs;
-use super::strict::{exits, process, raft_requests, snapshots};
-use super::violation::Definition;
-use super::{
-    Breach, Checker, Context, Coverage, Invariant, Observation, Observed, acknowledged_is_durable,
-    bootstrap_as_formatted, brokers, callback_contract, check_quorum, checkpoint_voters,
-    checkpoints, committed_is_kept, formatted_as_requested, image_ladder, log_matching,
-    majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch, one_voter_change,
-    partitions, reported_features, responses_match_log, single_leader, versions_allowed,
+use super::promise::{
+    acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, committed_is_kept,
+    exits, log_matching, log_start, majority_holds, memory_is_stored, metadata_version_first,
+    monotonic_epoch, one_voter_change, process, raft_requests, reported_features, single_leader,
+    snapshots,
 };
+use super::violation::Definition;
+use super::{Breach, CheckKind, Checker, Context, Coverage, Invariant, Observation, Observed};
 
 /// A checker with its coverage, which records whether the run has exercised the check.
 #[derive(Clone, Debug, Default)]
@@ -28,9 +32,26 @@ impl<C: Checker> TrackedChecker<C> {
         logs: &Logs,
         node: NodeId,
         event: &Observed<'_>,
+        fact: Option<&Fact<'_>>,
     ) -> Result<(), Breach> {
-        self.checker
-            .check(&mut Context::new(logs, node, &mut self.coverage), event)
+        self.checker.on_observed(
+            &mut Context::new(logs, node, &mut self.coverage),
+            event,
+            fact,
+        )
+    }
+
+    #[inline]
+    fn inspect(
+        &mut self,
+        logs: &Logs,
+        node: NodeId,
+        event: &Inspection<'_>,
+        fact: Option<&Fact<'_>>,
+    ) -> Result<(), Breach> {
+        let cx = &mut Context::new(logs, node, &mut self.coverage);
+        self.checker.inspect(cx, event)?;
+        fact.map_or(Ok(()), |fact| self.checker.check_fact(cx, fact))
     }
 }
 
@@ -43,6 +64,9 @@ macro_rules! checkers {
         }
 
         impl $group {
+            /// The id and the kind of each checker.
+            pub(crate) const KINDS: &[(&str, CheckKind)] = &[$((<$kind>::ID, <$kind>::KIND),)*];
+
             /// Returns each checker with its [`Checker::EXERCISED_BY`] and its coverage.
             pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, Coverage)> {
                 vec![$((&self.$name.checker, <$kind>::EXERCISED_BY, self.$name.coverage),)*]
@@ -50,13 +74,15 @@ macro_rules! checkers {
 
             /// Passes an observation to every checker. Static dispatch lets the compiler omit the checkers that ignore it.
             pub(crate) fn observe(&mut self, logs: &Logs, observation: &Observation<'_>, report: &mut dyn FnMut(Definition, Breach)) {
-                $(if let Err(breach) = self.$name.check(logs, observation.node, &observation.what) {
+                let fact = Fact::from_observed(&observation.what);
+                $(if let Err(breach) = self.$name.check(logs, observation.node, &observation.what, fact.as_ref()) {
                     report(definition(&self.$name.checker), breach);
                 })*
             }
 
             pub(crate) fn inspect(&mut self, logs: &Logs, node: NodeId, event: &Inspection<'_>, report: &mut dyn FnMut(Definition, Breach)) {
-                $(if let Err(breach) = self.$name.checker.inspect(&mut Context::new(logs, node, &mut self.$name.coverage), event) {
+                let fact = Fact::from_inspection(event);
+                $(if let Err(breach) = self.$name.inspect(logs, node, event, fact.as_ref()) {
                     report(definition(&self.$name.checker), breach);
                 })*
             }
@@ -76,7 +102,7 @@ checkers! {
     memory_matches_log: process::MemoryMatchesLog,
     snapshots_continue: snapshots::SnapshotsContinue,
     no_busy_loop: process::NoBusyLoop,
-    format_matches: process::FormatMatches,
+    format_matches: format_matches::FormatMatches,
     requests_are_validated: raft_requests::RequestsAreValidated,
 }
 
@@ -102,7 +128,7 @@ checkers! {
     majority_holds: majority_holds::MajorityHolds,
     one_voter_change: one_voter_change::OneVoterChange,
     checkpoint_of_committed: checkpoints::CheckpointOfCommitted,
-    checkpoint_at_log_start: checkpoints::CheckpointAtLogStart,
+    checkpoint_at_log_start: log_start::CheckpointAtLogStart,
     checkpoint_voters: checkpoint_voters::CheckpointVoters,
     images_agree: image_ladder::ImagesMatchLog,
     broker_image: brokers::BrokerImage,

@@ -10,17 +10,18 @@ use super::breach::Breach;
 use super::check_summary::{CheckSummary, Skip};
 use super::checker_groups::{Checkers, StrictCheckers, TrackedChecker, definition};
 use super::coverage::{Comparison, Coverage};
+use super::fact::Fact;
 use super::history::History;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::known_failures::{
     Precondition, clears_elr_after_deletion, disables_elr, is_ineffective_kraft_upgrade,
 };
-use super::liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
+use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
-use super::pedantic::PedanticChecks;
 use super::process_exit::ProcessExit;
+use super::promise::pedantic::PedanticChecks;
 use super::reports::Reports;
 use super::shared_batches::SharedBatches;
 use super::strict_property::StrictProperty;
@@ -135,10 +136,12 @@ impl Invariants {
             report(property.definition(), breach);
         }
         if let Some(pedantic) = &mut self.pedantic {
-            pedantic.inspect(node, event, |invariant, result| match result {
-                Ok(()) => _ = self.reports.summary.checked.insert(invariant.0),
-                Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach),
-            });
+            if let Some(fact) = Fact::from_inspection(event) {
+                pedantic.check(node, &fact, |invariant, result| match result {
+                    Ok(()) => _ = self.reports.summary.checked.insert(invariant.0),
+                    Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach),
+                });
+            }
         } else if matches!(event, Inspection::Event { node, .. } if node.is_spinning() && node.role() != raft::Role::Leader)
         {
             self.skip(Skip::Spin);
@@ -251,24 +254,6 @@ impl Invariants {
         self.reports.summary.checked.extend(known_id);
     }
 
-    /// The input that the check `id` needs, such as "a snapshot"; `None` if the check is not built in. A [`StrictProperty`] also needs
-    /// a strict run.
-    pub fn required_input(id: &str) -> Option<&'static str> {
-        let checkers = Checkers::default();
-        let event_checks = checkers
-            .all()
-            .into_iter()
-            .map(|(checker, input, _)| (checker.id(), input));
-        let strict =
-            StrictProperty::all().map(|property| (property.definition().0, property.input()));
-        let liveness = LIVENESS_PROPERTIES
-            .map(|property| (property.id, "a wait or an expectation that names it"));
-        event_checks
-            .chain(strict)
-            .chain(liveness)
-            .find_map(|(other_id, input)| (other_id == id).then_some(input))
-    }
-
     /// Returns [`Self::violations`], followed by the [violations that the run hash excludes](CheckSummary::exits).
     pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
         self.violations().iter().chain(&self.reports.summary.exits)
@@ -361,7 +346,12 @@ impl Invariants {
             report(definition(checker), breach);
         }
         for event in batches.quorum_changes().map(Observed::Appended) {
-            if let Err(breach) = one_voter_change.check(&self.logs, node, &event) {
+            if let Err(breach) = one_voter_change.check(
+                &self.logs,
+                node,
+                &event,
+                Fact::from_observed(&event).as_ref(),
+            ) {
                 report(definition(&one_voter_change.checker), breach);
             }
         }
@@ -439,34 +429,6 @@ impl Invariants {
     /// The replica logs, as reconstructed from the observations.
     pub fn logs(&self) -> &Logs {
         &self.logs
-    }
-
-    /// The invariant ids that `id` selects: itself if it is one, or for a `KAFKA-` issue id those of the invariants that cite it.
-    pub fn resolve_id(id: &str) -> Vec<&'static str> {
-        let is_bug = id.starts_with("KAFKA-");
-        let cites_id = |source: &str| {
-            let mut words = source.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
-            words.any(|word| word == id)
-        };
-        let entries = Self::catalogue().into_iter();
-        let entries =
-            entries.filter(|(other_id, _, source)| *other_id == id || (is_bug && cites_id(source)));
-        entries.map(|(other_id, ..)| other_id).collect()
-    }
-
-    /// Id, description and source of all invariants, sorted by id.
-    pub fn catalogue() -> Vec<(&'static str, &'static str, &'static str)> {
-        let (checkers, strict) = (Checkers::default(), StrictCheckers::default());
-        let event_checks = checkers.all().into_iter().chain(strict.all());
-        let liveness = LIVENESS_PROPERTIES.map(LivenessProperty::definition);
-        let history_properties = [StrictProperty::ResponsesMatch, StrictProperty::EffectsMatch];
-        let mut entries: Vec<_> = event_checks
-            .map(|(checker, ..)| definition(checker))
-            .chain(liveness)
-            .chain(history_properties.map(StrictProperty::definition))
-            .collect();
-        entries.sort_unstable();
-        entries
     }
 }
 

@@ -21,6 +21,12 @@ pub mod answers_are_true {
     pub use crate::responses_match_log::ResponsesMatchLog as AnswersAreTrue;
 }
 
+/// The checks of SNAP-1 and SNAP-2.
+pub mod checkpoints {
+    pub use crate::conformance::checkpoints::CheckpointOfCommitted;
+    pub use crate::promise::log_start::CheckpointAtLogStart;
+}
+
 pub mod formatted_as_asked {
     pub use crate::formatted_as_requested::FormattedAsRequested as FormattedAsAsked;
 }

@@ -6,6 +6,7 @@ use records::NodeId;
 
 use super::breach::Breach;
 use super::coverage::Coverage;
+use super::fact::Fact;
 use super::inspection::Inspection;
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
@@ -41,8 +42,57 @@ impl<'a> Context<'a> {
     }
 }
 
-/// A built-in invariant. It describes a violation as a typed [`Breach`], which [`Invariant::observe`] converts to text.
+/// What an invariant compares a run with.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum CheckKind {
+    /// A guarantee of Kafka's documentation or of a KIP. It is the same for every release.
+    Promise,
+    /// The behaviour of the node's release, including its bugs.
+    Conformance,
+}
+
+impl CheckKind {
+    /// The name in the manual and in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            CheckKind::Promise => "promise",
+            CheckKind::Conformance => "conformance",
+        }
+    }
+}
+
+/// A built-in invariant that states a guarantee. It receives only [`Fact`]s, which do not lead to a release's rules.
+pub trait Promise {
+    const ID: &str;
+    const STATEMENT: &str;
+    /// The KIP or the document that gives the guarantee.
+    const SOURCE: &str;
+    /// See [`Checker::EXERCISED_BY`].
+    const EXERCISED_BY: &str;
+
+    /// Handles a fact, and returns the violation that it reveals, if any.
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach>;
+}
+
+impl<P: Promise> Checker for P {
+    const KIND: CheckKind = CheckKind::Promise;
+    const ID: &str = <P as Promise>::ID;
+    const STATEMENT: &str = <P as Promise>::STATEMENT;
+    const SOURCE: &str = <P as Promise>::SOURCE;
+    const EXERCISED_BY: &str = <P as Promise>::EXERCISED_BY;
+
+    #[inline]
+    fn check_fact(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        Promise::check(self, cx, fact)
+    }
+}
+
+/// A built-in invariant. A conformance check implements this trait, and a promise implements [`Promise`] instead.
+///
+/// It describes a violation as a typed [`Breach`], which [`Invariant::observe`] converts to text.
 pub trait Checker {
+    const KIND: CheckKind = CheckKind::Conformance;
     const ID: &str;
     const STATEMENT: &str;
     const SOURCE: &str;
@@ -57,6 +107,23 @@ pub trait Checker {
     /// Like [`Self::check`], for an inspection, which a custom [`Invariant`] does not receive.
     fn inspect(&mut self, _cx: &mut Context<'_>, _event: &Inspection<'_>) -> Result<(), Breach> {
         Ok(())
+    }
+
+    /// Like [`Self::check`], for the fact in an observed event or in an inspection.
+    fn check_fact(&mut self, _cx: &mut Context<'_>, _fact: &Fact<'_>) -> Result<(), Breach> {
+        Ok(())
+    }
+
+    /// Passes on an observed event and its `fact`, which the caller extracts once for all checkers.
+    #[inline]
+    fn on_observed(
+        &mut self,
+        cx: &mut Context<'_>,
+        event: &Observed<'_>,
+        fact: Option<&Fact<'_>>,
+    ) -> Result<(), Breach> {
+        self.check(cx, event)?;
+        fact.map_or(Ok(()), |fact| self.check_fact(cx, fact))
     }
 }
 
@@ -75,11 +142,12 @@ impl<T: Checker> Invariant for T {
 
     fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
         let coverage = &mut Coverage::default();
-        self.check(
+        let (cx, event) = (
             &mut Context::new(logs, observation.node, coverage),
             &observation.what,
-        )
-        .map_err(|breach| breach.to_string())
+        );
+        self.on_observed(cx, event, Fact::from_observed(event).as_ref())
+            .map_err(|breach| breach.to_string())
     }
 }
 

@@ -12,8 +12,8 @@ use crate::breach::{Breach, Symptom};
 use crate::check_summary::{CheckSummary, Skip};
 use crate::inspection::{Damage, Exit};
 use crate::known_failures::{Precondition, is_unhashed_exit};
+use crate::promise::exits::justification;
 use crate::signature::signature;
-use crate::strict::exits::justification;
 use crate::violation::{Definition, Violation};
 use crate::{ExitJustification, ProcessExit, StrictProperty};
 

@@ -1,3 +1,13 @@
+/// The constants of a checker that describe a strict property.
+macro_rules! property_constants {
+    ($property:ident) => {
+        const ID: &str = $crate::StrictProperty::$property.definition().0;
+        const STATEMENT: &str = $crate::StrictProperty::$property.definition().1;
+        const SOURCE: &str = $crate::StrictProperty::$property.definition().2;
+        const EXERCISED_BY: &str = $crate::StrictProperty::$property.input();
+    };
+}
+
 /// An invariant that is checked only if the scenario declares `strict`, because faults that Kafka does not tolerate can violate it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]

@@ -8,6 +8,7 @@ use records::metadata::{
     VersionedRecord,
 };
 
+use super::fact::Fact;
 use super::logs::Logs;
 use super::observation::AdminChange;
 pub(super) use super::test_images::{metadata_version, replay};
@@ -97,7 +98,10 @@ impl<C: Checker> Harness<C> {
         let commits = self.logs.committed()[first_new..].iter();
         std::iter::once(event)
             .chain(commits.map(Observed::Committed))
-            .try_for_each(|event| self.checker.check(&mut cx, &event))
+            .try_for_each(|event| {
+                self.checker
+                    .on_observed(&mut cx, &event, Fact::from_observed(&event).as_ref())
+            })
             .map_err(|breach| breach.to_string())
     }
 }

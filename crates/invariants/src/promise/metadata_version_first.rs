@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::content::{CommittedBatch, batches_from, sets_metadata_version};
-use super::logs::Logs;
-use super::observation::SnapshotContent;
-use super::{Breach, Checker, Context, Coverage, Observed};
+use super::{Fact, Promise};
+use crate::content::{CommittedBatch, batches_from, sets_metadata_version};
+use crate::logs::Logs;
+use crate::observation::SnapshotContent;
+use crate::{Breach, Context, Coverage};
 
 /// Checks every committed record, and checks each controller activation once the records that it wrote are committed.
 #[derive(Clone, Debug, Default)]
@@ -32,7 +33,7 @@ struct OpenTransaction {
     breach: Option<Breach>,
 }
 
-impl Checker for MetadataVersionFirst {
+impl Promise for MetadataVersionFirst {
     const ID: &str = "BOOT-1";
     const STATEMENT: &str = "Once a controller is active and its first write is committed, the committed log or snapshot contains a \
         metadata.version record, and no other data record comes before it.";
@@ -40,29 +41,29 @@ impl Checker for MetadataVersionFirst {
     const EXERCISED_BY: &str = "a committed metadata record";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        match *event {
-            Observed::Started => {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::Started => {
                 self.snapshots.remove(&cx.node);
                 self.pending_activations.remove(&cx.node);
                 Ok(())
             }
-            Observed::SnapshotLoaded(content) => {
+            Fact::SnapshotLoaded(content) => {
                 self.snapshots.insert(cx.node, content);
                 Ok(())
             }
-            Observed::Activated(activation) => {
+            Fact::Activated { epoch, end_offset } => {
                 self.pending_activations
-                    .insert(cx.node, (activation.epoch, activation.end_offset));
+                    .insert(cx.node, (epoch, end_offset));
                 self.check_activation(cx.logs, cx.node, cx.coverage)
             }
-            Observed::Committed(batch) => {
+            Fact::Committed(batch) => {
                 cx.coverage
                     .mark_if(!batch.is_control() && cx.logs.begins_at_zero());
                 self.on_commit(cx.node, batch)
             }
-            Observed::HighWatermark(_) => self.check_activation(cx.logs, cx.node, cx.coverage),
-            Observed::Appended(batch) => {
+            Fact::HighWatermark(_) => self.check_activation(cx.logs, cx.node, cx.coverage),
+            Fact::Appended(batch) => {
                 // Drop a pending activation if a later epoch has written at the offsets of its records.
                 let is_superseded = |(epoch, end): &(i32, i64)| {
                     batch.leader_epoch() > *epoch && batch.base_offset() < *end
@@ -76,7 +77,7 @@ impl Checker for MetadataVersionFirst {
                 }
                 Ok(())
             }
-            Observed::Truncated(_) => {
+            Fact::Truncated(_) => {
                 // A truncation removes the records of a pending activation, so there is nothing left to check.
                 self.pending_activations.remove(&cx.node);
                 Ok(())
@@ -111,7 +112,7 @@ impl MetadataVersionFirst {
         };
         let high_watermark = logs
             .replica(node)
-            .and_then(super::logs::ReplicaLog::high_watermark);
+            .and_then(crate::logs::ReplicaLog::high_watermark);
         if high_watermark.is_none_or(|high_watermark| high_watermark < end_offset) {
             return Ok(());
         }
@@ -187,10 +188,10 @@ fn ends_transaction(batch: &CommittedBatch) -> bool {
 mod tests {
     use records::metadata::VersionedRecord;
 
-    use super::super::{Observed, ObservedActivation};
     use super::{MetadataVersionFirst, SnapshotContent};
     use crate::SourceKind;
     use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
+    use crate::{Observed, ObservedActivation};
 
     fn activation(end_offset: i64) -> ObservedActivation {
         ObservedActivation {

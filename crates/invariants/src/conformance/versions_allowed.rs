@@ -9,9 +9,9 @@ use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
 use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
 use releases::Rules;
 
-use super::content::custom_builds_for_version;
-use super::logs::Logs;
-use super::{Breach, Checker, Context, Coverage, Observed};
+use crate::content::custom_builds_for_version;
+use crate::logs::Logs;
+use crate::{Breach, Checker, Context, Coverage, Observed};
 
 /// Checks record versions against metadata.version, voter sets against kraft.version, and request versions against the receiver.
 #[derive(Clone, Debug, Default)]

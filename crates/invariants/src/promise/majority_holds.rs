@@ -2,14 +2,15 @@
 
 use records::NodeId;
 
-use super::inspection::Inspection;
-use super::{Breach, Checker, Context, Observed};
+use super::{Fact, Promise};
+use crate::observation::Voters;
+use crate::{Breach, Context};
 
 /// Checks that a majority of the current voters has the records that a leader treats as committed.
 #[derive(Clone, Debug, Default)]
 pub struct MajorityHolds;
 
-impl Checker for MajorityHolds {
+impl Promise for MajorityHolds {
     const ID: &str = "LOG-3";
     const STATEMENT: &str =
         "A majority of the current voters has all records below the high watermark.";
@@ -18,48 +19,48 @@ impl Checker for MajorityHolds {
     const EXERCISED_BY: &str = "a leader with a high watermark";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        // `Commits` is a change of a leader's high watermark.
-        let Observed::Commits { offset, voters } = *event else {
-            return Ok(());
-        };
-        cx.coverage.mark();
-        let has_offset = |id: &&NodeId| {
-            cx.logs
-                .replica(**id)
-                .is_some_and(|log| log.end_offset() >= offset)
-        };
-        let replica_count = voters.intact().iter().filter(has_offset).count();
-        if replica_count > voters.count / 2 {
-            return Ok(());
-        }
-        Err(Breach::NoMajority {
-            offset,
-            holding: replica_count,
-            voters: voters.count,
-        })
-    }
-
-    /// Checks that the last record below a leader's high watermark is of the leader's epoch. A record of an earlier epoch can still be
-    /// overwritten, even if a majority has it (Raft §5.4.2).
-    #[inline]
-    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
-        let Inspection::Committed { offset, epoch } = *event else {
-            return Ok(());
-        };
-        let last = cx
-            .logs
-            .replica(cx.node)
-            .and_then(|log| log.batch_at(offset - 1));
-        cx.coverage.mark_if(last.is_some());
-        match last.map(|last| last.batch.leader_epoch()) {
-            Some(found) if found < epoch => Err(Breach::EarlierEpochCommitted {
-                offset,
-                epoch,
-                found,
-            }),
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::LeaderCommitted { offset, voters } => check_majority(cx, offset, voters),
+            Fact::LeaderCommittedIn { offset, epoch } => check_epoch(cx, offset, epoch),
             _ => Ok(()),
         }
+    }
+}
+
+fn check_majority(cx: &mut Context<'_>, offset: i64, voters: Voters<'_>) -> Result<(), Breach> {
+    cx.coverage.mark();
+    let has_offset = |id: &&NodeId| {
+        cx.logs
+            .replica(**id)
+            .is_some_and(|log| log.end_offset() >= offset)
+    };
+    let replica_count = voters.intact().iter().filter(has_offset).count();
+    if replica_count > voters.count / 2 {
+        return Ok(());
+    }
+    Err(Breach::NoMajority {
+        offset,
+        holding: replica_count,
+        voters: voters.count,
+    })
+}
+
+/// Checks that the last record below a leader's high watermark is of the leader's epoch. A record of an earlier epoch can still be
+/// overwritten, even if a majority has it (Raft §5.4.2).
+fn check_epoch(cx: &mut Context<'_>, offset: i64, epoch: i32) -> Result<(), Breach> {
+    let last = cx
+        .logs
+        .replica(cx.node)
+        .and_then(|log| log.batch_at(offset - 1));
+    cx.coverage.mark_if(last.is_some());
+    match last.map(|last| last.batch.leader_epoch()) {
+        Some(found) if found < epoch => Err(Breach::EarlierEpochCommitted {
+            offset,
+            epoch,
+            found,
+        }),
+        _ => Ok(()),
     }
 }
 
@@ -67,8 +68,9 @@ impl Checker for MajorityHolds {
 mod tests {
     use records::NodeId;
 
-    use super::super::observation::Voters;
-    use super::{Breach, Checker as _, Inspection, MajorityHolds, Observed};
+    use super::{Breach, MajorityHolds, check_epoch};
+    use crate::Observed;
+    use crate::observation::Voters;
     use crate::testing::{Harness, data, no_op};
 
     #[test]
@@ -79,8 +81,7 @@ mod tests {
         }
         let coverage = &mut crate::Coverage::default();
         let mut cx = super::Context::new(&harness.logs, NodeId(1), coverage);
-        let mut check =
-            |offset| MajorityHolds.inspect(&mut cx, &Inspection::Committed { offset, epoch: 2 });
+        let mut check = |offset| check_epoch(&mut cx, offset, 2);
         assert_eq!(
             check(1),
             Err(Breach::EarlierEpochCommitted {

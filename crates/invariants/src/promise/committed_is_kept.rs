@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use raft_log::batch::Batch;
 use records::NodeId;
 
-use super::content::is_no_op;
-use super::logs::{Logs, batch_hash};
-use super::{Breach, Checker, Context, Observed};
+use super::{Fact, Promise};
+use crate::content::is_no_op;
+use crate::logs::{Logs, batch_hash};
+use crate::{Breach, Context};
 
 /// Records below a high watermark must never be lost or changed.
 ///
@@ -24,7 +25,7 @@ struct ProcessState {
     checked_end: i64,
 }
 
-impl Checker for CommittedIsKept {
+impl Promise for CommittedIsKept {
     const ID: &str = "LOG-1";
     const STATEMENT: &str = "Committed records are never lost or changed, the high watermark never decreases, and no log is truncated \
         below it.";
@@ -33,21 +34,21 @@ impl Checker for CommittedIsKept {
     const EXERCISED_BY: &str = "a high watermark";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let process = self.processes.entry(cx.node).or_default();
-        match *event {
-            Observed::Started | Observed::DiskReplaced => {
+        match *fact {
+            Fact::Started | Fact::DiskReplaced => {
                 *process = ProcessState::default();
                 Ok(())
             }
-            Observed::Truncated(end) => match process.high_watermark {
+            Fact::Truncated(end) => match process.high_watermark {
                 Some(high_watermark) if end < high_watermark => Err(Breach::CommittedTruncated {
                     end,
                     high_watermark,
                 }),
                 _ => Ok(()),
             },
-            Observed::HighWatermark(offset) => {
+            Fact::HighWatermark(offset) => {
                 cx.coverage.mark();
                 let before = process.high_watermark.replace(offset);
                 if let Some(before) = before.filter(|before| *before > offset) {
@@ -60,7 +61,7 @@ impl Checker for CommittedIsKept {
                 process.checked_end = offset;
                 check_committed_range(cx.logs, cx.node, from, offset)
             }
-            Observed::Leads(epoch) => check_leader_completeness(cx.logs, cx.node, epoch),
+            Fact::Leads(epoch) => check_leader_completeness(cx.logs, cx.node, epoch),
             _ => Ok(()),
         }
     }
@@ -157,7 +158,8 @@ fn check_leader_completeness(logs: &Logs, node: NodeId, epoch: i32) -> Result<()
 
 #[cfg(test)]
 mod tests {
-    use super::{CommittedIsKept, Observed};
+    use super::CommittedIsKept;
+    use crate::Observed;
     use crate::testing::{Harness, data, metadata_version, no_op};
 
     fn two_replicas() -> Harness<CommittedIsKept> {

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use node::HandledRequest;
 use records::NodeId;
 
-use super::inspection::Inspection;
-use super::{Breach, Checker, Context, Observed};
+use super::{Fact, Promise};
+use crate::{Breach, Context};
 
 /// There must be at most one leader in each epoch, and each node must have at most one durable vote in each epoch.
 #[derive(Clone, Debug, Default)]
@@ -16,7 +16,7 @@ pub struct SingleLeader {
     votes: BTreeMap<NodeId, (i32, NodeId)>,
 }
 
-impl Checker for SingleLeader {
+impl Promise for SingleLeader {
     const ID: &str = "LDR-1";
     const STATEMENT: &str = "Each epoch has at most one leader, and each replica has at most one durable vote per epoch.";
     const SOURCE: &str =
@@ -24,13 +24,13 @@ impl Checker for SingleLeader {
     const EXERCISED_BY: &str = "a leader or a vote";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let node = cx.node;
-        match *event {
-            Observed::DiskReplaced => {
+        match *fact {
+            Fact::DiskReplaced => {
                 self.votes.remove(&node);
             }
-            Observed::Leads(epoch) => {
+            Fact::Leads(epoch) => {
                 cx.coverage.mark();
                 let first = *self.leaders.entry(epoch).or_insert(node);
                 if first != node {
@@ -41,7 +41,7 @@ impl Checker for SingleLeader {
                     });
                 }
             }
-            Observed::Election {
+            Fact::Election {
                 epoch,
                 voted: Some(voted),
             } => {
@@ -59,21 +59,16 @@ impl Checker for SingleLeader {
                     });
                 }
             }
+            // A second vote can be granted without being stored.
+            Fact::RaftRequest {
+                process, request, ..
+            } => {
+                cx.coverage
+                    .mark_if(request.is_granted && request.candidate.is_some());
+                let vote = process.voted_key().map(|key| key.id);
+                return check_grant(node, request, process.epoch(), vote);
+            }
             _ => {}
-        }
-        Ok(())
-    }
-
-    /// Finds a second vote that is granted without being stored.
-    #[inline]
-    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
-        if let Inspection::RaftRequest { node, .. } = *event
-            && let Some(request) = node.handled_request()
-        {
-            cx.coverage
-                .mark_if(request.is_granted && request.candidate.is_some());
-            let vote = node.voted_key().map(|key| key.id);
-            return check_grant(cx.node, request, node.epoch(), vote);
         }
         Ok(())
     }
@@ -103,7 +98,8 @@ fn check_grant(
 
 #[cfg(test)]
 mod tests {
-    use super::{Breach, HandledRequest, NodeId, Observed, SingleLeader, check_grant};
+    use super::{Breach, HandledRequest, NodeId, SingleLeader, check_grant};
+    use crate::Observed;
     use crate::testing::Harness;
 
     #[test]

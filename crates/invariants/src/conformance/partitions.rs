@@ -7,7 +7,7 @@ use records::NodeId;
 use records::metadata::PartitionRecord;
 use releases::replication::{LastKnownLeader, NewIncarnation};
 
-use super::{Breach, Checker, Context, Coverage, Observed};
+use crate::{Breach, Checker, Context, Coverage, Observed};
 
 const NO_LEADER: i32 = -1;
 /// The `leader_recovery_state` after an unclean election.
@@ -15,7 +15,7 @@ const RECOVERING: i8 = 1;
 
 /// Compares each metadata image with the previous one. A partition is checked only if it changed, or an ISR member was fenced.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Partitions {
+pub(crate) struct Partitions {
     has_brokers: bool,
     /// Whether the run has used a release that elects the last known leader at its registration, while it is still fenced.
     elects_fenced: bool,
@@ -24,7 +24,7 @@ pub(super) struct Partitions {
     /// The brokers that re-registered while unfenced on such a release. They count as unfenced while their new registration is fenced.
     replaced_brokers: BTreeSet<i32>,
     /// The number of states that were accepted only because of `elects_fenced` or `reregistration_keeps_leadership`.
-    pub(super) tolerated_states: usize,
+    pub(crate) tolerated_states: usize,
     last_image: Option<(i64, MetadataImage)>,
 }
 

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
 
-use super::observation::{AdminChange, AdminOutcome, Leadership};
-use super::{Breach, Checker, Context, Observed};
+use super::{Fact, Promise};
+use crate::observation::{AdminChange, AdminOutcome, Leadership};
+use crate::{Breach, Context};
 
 /// Checks LDR-4. The leader resets its check-quorum timer (1.5 fetch timeouts) once a majority has fetched, so up to two timer periods
 /// can pass before it resigns. A paused process also needs time to notice that the timer has expired.
@@ -24,7 +25,7 @@ const MAX_OVERDUE_OBSERVATIONS: u32 = 4;
 /// The minimum time between two observations of a leader.
 pub const CHECK_INTERVAL_MS: u64 = 500;
 
-impl Checker for CheckQuorum {
+impl Promise for CheckQuorum {
     const ID: &str = "LDR-4";
     const STATEMENT: &str = "A leader resigns if no majority of the voters has fetched from it for three fetch timeouts, and if it was \
         removed from the voters.";
@@ -32,22 +33,16 @@ impl Checker for CheckQuorum {
     const EXERCISED_BY: &str = "a leader";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        let leadership = match *event {
-            Observed::Leading(leadership) => leadership,
-            Observed::Asked {
-                number,
-                wish: change,
-            } => {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let leadership = match *fact {
+            Fact::Leading(leadership) => leadership,
+            Fact::ChangeRequested { number, change } => {
                 if let AdminChange::RemoveVoter(key) = change {
                     self.removals.insert(number, key.id);
                 }
                 return Ok(());
             }
-            Observed::Answered {
-                number,
-                answer: outcome,
-            } => {
+            Fact::ChangeAnswered { number, outcome } => {
                 let removal = self.removals.remove(&number);
                 let confirmed = removal.filter(|_| outcome == AdminOutcome::Confirmed);
                 self.removed_voters.extend(confirmed);
@@ -94,6 +89,7 @@ mod tests {
     use records::ReplicaKey;
 
     use super::*;
+    use crate::Observed;
     use crate::testing::Harness;
 
     #[test]

@@ -6,11 +6,11 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions,
 use records::{NodeId, Uuid};
 use releases::Release;
 
-use super::image_replays::ReplayResult;
-use super::{Breach, Checker, Context, Observed};
+use crate::image_replays::ReplayResult;
+use crate::{Breach, Checker, Context, Observed};
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct BrokerImage {
+pub(crate) struct BrokerImage {
     /// The maximum high watermark of all leaders so far. BRK-1 does not trust a broker's own high watermark.
     committed_end: i64,
 }
@@ -53,7 +53,7 @@ type SupportedFeatures = Vec<(&'static str, VersionRange)>;
 
 /// Checks BRK-2. The supported levels come from the release of a broker process, and not from its registration.
 #[derive(Clone, Debug, Default)]
-pub(super) struct BrokerFeatures {
+pub(crate) struct BrokerFeatures {
     support_by_incarnation: BTreeMap<Uuid, (Release, SupportedFeatures)>,
     last_image_hash: u64,
 }
@@ -117,8 +117,8 @@ impl Checker for BrokerFeatures {
 
 #[cfg(test)]
 mod tests {
-    use super::super::observation::{ObservedImage, Voters};
     use super::{BrokerImage, Observed, Release};
+    use crate::observation::{ObservedImage, Voters};
     use crate::testing::Harness;
 
     #[test]

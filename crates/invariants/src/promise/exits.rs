@@ -3,19 +3,20 @@
 use node::{ExitReason, Lifecycle};
 use raft::{Assertion, Role};
 
-use crate::inspection::{Damage, Exit, Inspection};
-use crate::{Breach, Checker, Context, ExitJustification, Observed};
+use super::{Fact, Promise};
+use crate::inspection::{Damage, Exit};
+use crate::{Breach, Context, ExitJustification};
 
 /// Tracks the coverage of EXIT-1. `Reports` records the exits, and reports those without a [`justification`] in a strict run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NoExit;
 
-impl Checker for NoExit {
+impl Promise for NoExit {
     property_constants!(NoExit);
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        cx.coverage.mark_if(matches!(*event, Observed::Started));
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        cx.coverage.mark_if(matches!(*fact, Fact::Started));
         Ok(())
     }
 }
@@ -72,29 +73,29 @@ fn can_cause(damage: Damage, exit: &Exit) -> bool {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NoUnexpectedError;
 
-impl Checker for NoUnexpectedError {
+impl Promise for NoUnexpectedError {
     property_constants!(NoUnexpectedError);
 
     #[inline]
-    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
-        if let Inspection::Event { node, .. } = *event
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        if let Fact::Event { process, .. } = *fact
             && !cx.coverage.is_marked()
         {
-            cx.coverage.mark_if(node.is_active());
+            cx.coverage.mark_if(process.is_active());
         }
         // The controller has renounced leadership, although raft still leads the same epoch.
-        if let Inspection::Event {
-            node,
+        if let Fact::Event {
+            process,
             previous_active_epoch: Some(epoch),
             has_injected_error: false,
             ..
-        } = *event
-            && node.claim_epoch().is_none()
-            && node.role() == Role::Leader
-            && node.epoch() == epoch
-            && node.lifecycle() == Lifecycle::Running
+        } = *fact
+            && process.claim_epoch().is_none()
+            && process.role() == Role::Leader
+            && process.epoch() == epoch
+            && process.lifecycle() == Lifecycle::Running
         {
-            let error = node
+            let error = process
                 .controller_fault()
                 .unwrap_or("raft refused a write")
                 .to_owned();

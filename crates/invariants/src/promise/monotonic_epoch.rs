@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use records::NodeId;
 
-use super::{Breach, Checker, Context, Observed};
+use super::{Fact, Promise};
+use crate::{Breach, Context};
 
 /// The epoch of a replica must never decrease, in memory or on disk.
 #[derive(Clone, Debug, Default)]
@@ -13,23 +14,23 @@ pub struct MonotonicEpoch {
     on_disk: BTreeMap<NodeId, i32>,
 }
 
-impl Checker for MonotonicEpoch {
+impl Promise for MonotonicEpoch {
     const ID: &str = "LDR-2";
     const STATEMENT: &str = "The epoch of a replica never decreases, in memory or on disk.";
     const SOURCE: &str = "Raft §5.1; KIP-595; Kafka's raft simulation: MonotonicEpoch";
     const EXERCISED_BY: &str = "a second epoch or a restart";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let node = cx.node;
-        let (location, epochs, epoch) = match *event {
-            Observed::DiskReplaced => {
+        let (location, epochs, epoch) = match *fact {
+            Fact::DiskReplaced => {
                 self.in_memory.remove(&node);
                 self.on_disk.remove(&node);
                 return Ok(());
             }
-            Observed::Epoch(epoch) => ("memory", &mut self.in_memory, epoch),
-            Observed::Election { epoch, .. } => ("quorum-state", &mut self.on_disk, epoch),
+            Fact::Epoch(epoch) => ("memory", &mut self.in_memory, epoch),
+            Fact::Election { epoch, .. } => ("quorum-state", &mut self.on_disk, epoch),
             _ => return Ok(()),
         };
         let previous = epochs.insert(node, epoch);
@@ -47,7 +48,8 @@ impl Checker for MonotonicEpoch {
 
 #[cfg(test)]
 mod tests {
-    use super::{MonotonicEpoch, Observed};
+    use super::MonotonicEpoch;
+    use crate::Observed;
     use crate::testing::Harness;
 
     #[test]

@@ -6,8 +6,8 @@ use node::HandledRequest;
 use raft::message::{ApiKey, Errors};
 use records::{OffsetAndEpoch, ReplicaKey};
 
-use crate::inspection::Inspection;
-use crate::{Breach, Checker, Context};
+use super::{Fact, Promise};
+use crate::{Breach, Context};
 
 /// The errors that are allowed only when [`expected_error`] predicts them.
 const VALIDATION_ERRORS: [Errors; 5] = [
@@ -33,21 +33,19 @@ struct Receiver {
     log_end: Option<OffsetAndEpoch>,
 }
 
-impl Checker for RequestsAreValidated {
+impl Promise for RequestsAreValidated {
     property_constants!(RequestsAreValidated);
 
     #[inline]
-    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
-        let Inspection::RaftRequest {
-            node,
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::RaftRequest {
+            process,
+            request,
             epoch,
             was_leader,
             voted,
-        } = *event
+        } = *fact
         else {
-            return Ok(());
-        };
-        let Some(request) = node.handled_request() else {
             return Ok(());
         };
         // A voter repeats a stored vote without comparing the logs again, and its own log may have grown since.
@@ -62,7 +60,7 @@ impl Checker for RequestsAreValidated {
                 Some(OffsetAndEpoch::new(log.end_offset(), epoch))
             });
         let receiver = Receiver {
-            key: ReplicaKey::new(cx.node, node.directory_id()),
+            key: ReplicaKey::new(cx.node, process.directory_id()),
             epoch,
             is_leader: was_leader,
             log_end,

@@ -1,13 +1,14 @@
 //! CB-1, CB-2 and CB-3: the contract between raft and its listeners. `listener::Contract` detects violations inside every node, and
 //! this module reports them.
 
-use super::{Breach, Checker, Context, Observed};
+use super::{Fact, Promise};
+use crate::{Breach, Context};
 
 /// Checks one invariant: `K` is 1 for CB-1, 2 for CB-2 and 3 for CB-3.
 #[derive(Clone, Debug, Default)]
 pub struct CallbackContract<const K: u8>;
 
-impl<const K: u8> Checker for CallbackContract<K> {
+impl<const K: u8> Promise for CallbackContract<K> {
     const ID: &str = match K {
         1 => "CB-1",
         2 => "CB-2",
@@ -38,9 +39,9 @@ impl<const K: u8> Checker for CallbackContract<K> {
     };
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        match *event {
-            Observed::Contract(violation) if violation.id() == Self::ID => {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::Contract(violation) if violation.id() == Self::ID => {
                 cx.coverage.mark();
                 Err(Breach::Contract { broken: violation })
             }
@@ -53,7 +54,8 @@ impl<const K: u8> Checker for CallbackContract<K> {
 mod tests {
     use listener::ContractViolation;
 
-    use super::{CallbackContract, Observed};
+    use super::CallbackContract;
+    use crate::Observed;
     use crate::testing::Harness;
 
     #[test]

@@ -3,16 +3,16 @@
 use node::HandledRequest;
 use records::NodeId;
 
-use super::inspection::Inspection;
-use super::{Breach, Checker, Context, Observed};
+use super::{Fact, Promise};
+use crate::{Breach, Context};
 
 /// Checks that the vote, the epoch and all appended batches are durable before a process sends a message.
 ///
-/// Batches that a process finds in its log at startup are excluded, because Kafka does not sync them again (see [`super`]).
+/// Batches that a process finds in its log at startup are excluded, because Kafka does not sync them again (see the [crate](crate)).
 #[derive(Clone, Debug, Default)]
 pub struct AcknowledgedIsDurable;
 
-impl Checker for AcknowledgedIsDurable {
+impl Promise for AcknowledgedIsDurable {
     const ID: &str = "DUR-1";
     const STATEMENT: &str = "A process acknowledges a vote or appended records only when they are durable, except for records that it \
         found in its log at start.";
@@ -21,26 +21,21 @@ impl Checker for AcknowledgedIsDurable {
     const EXERCISED_BY: &str = "a process that writes to its disk";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        match *event {
-            Observed::NotDurable(what) => {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::NotDurable(what) => {
                 cx.coverage.mark();
                 Err(Breach::NotDurable { what })
             }
+            Fact::RaftRequest {
+                process, request, ..
+            } => {
+                cx.coverage.mark_if(request.is_granted);
+                let stored = process.voted_key().map(|key| key.id);
+                check_vote_recorded(request, process.epoch(), stored)
+            }
             _ => Ok(()),
         }
-    }
-
-    #[inline]
-    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
-        let Inspection::RaftRequest { node, .. } = *event else {
-            return Ok(());
-        };
-        let stored = node.voted_key().map(|key| key.id);
-        node.handled_request().map_or(Ok(()), |request| {
-            cx.coverage.mark_if(request.is_granted);
-            check_vote_recorded(request, node.epoch(), stored)
-        })
     }
 }
 

@@ -4,7 +4,8 @@ use raft_log::batch::Batch;
 use records::Uuid;
 use records::control::{ControlRecord, VotersRecord};
 
-use super::{Breach, Checker, Context, Coverage, Observed};
+use super::{Fact, Promise};
+use crate::{Breach, Context, Coverage};
 
 /// Compares the voter set in each new snapshot with the last voter set committed before its end offset.
 #[derive(Clone, Debug, Default)]
@@ -15,7 +16,7 @@ pub struct CheckpointVoters {
 /// Voters, sorted by node id and directory id.
 pub(crate) type Members = Vec<(i32, Uuid)>;
 
-impl Checker for CheckpointVoters {
+impl Promise for CheckpointVoters {
     const ID: &str = "SNAP-4";
     const STATEMENT: &str =
         "The voter set in a snapshot is the one that applies at the end of the snapshot.";
@@ -24,15 +25,13 @@ impl Checker for CheckpointVoters {
     const EXERCISED_BY: &str = "a new snapshot of a dynamic quorum";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        match *event {
-            Observed::Committed(batch) if batch.is_control() => {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::Committed(batch) if batch.is_control() => {
                 self.committed_sets.extend(voter_sets(batch));
                 Ok(())
             }
-            Observed::CheckpointContent { id, voters, .. } => {
-                self.check_voters(id.offset, voters, cx.coverage)
-            }
+            Fact::Snapshot { id, voters } => self.check_voters(id.offset, voters, cx.coverage),
             _ => Ok(()),
         }
     }
@@ -97,7 +96,8 @@ mod tests {
     use records::OffsetAndEpoch;
     use records::control::VotersRecord;
 
-    use super::{CheckpointVoters, Observed};
+    use super::CheckpointVoters;
+    use crate::Observed;
     use crate::testing::{Harness, voters, voters_record};
 
     #[test]

@@ -1,8 +1,8 @@
 //! LIN-1: the responses to admin requests agree with the committed log.
 
-use super::history::History;
-use super::inspection::Inspection;
-use super::{Breach, Checker, Context, Observed};
+use crate::history::History;
+use crate::inspection::Inspection;
+use crate::{Breach, Checker, Context, Observed};
 
 /// A change that was confirmed must be committed, and a change that was refused must never be committed.
 ///

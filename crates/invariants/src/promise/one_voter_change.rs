@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use records::NodeId;
 
 use super::checkpoint_voters::{Members, voter_sets};
-use super::logs::Logs;
-use super::{Breach, Checker, Context, Observed};
+use super::{Fact, Promise};
+use crate::logs::Logs;
+use crate::{Breach, Context};
 
 /// Checks that each change adds or removes one voter, and starts only after the previous voter set is committed, so that the majorities
 /// of the old and the new set overlap. Rewriting the same members with new endpoints is always allowed.
@@ -17,27 +18,27 @@ pub struct OneVoterChange {
     voter_history: BTreeMap<NodeId, Vec<(i64, Members)>>,
 }
 
-impl Checker for OneVoterChange {
+impl Promise for OneVoterChange {
     const ID: &str = "Q-1";
     const STATEMENT: &str = "A change adds or removes one voter, and a leader starts it only after the previous voter set is committed.";
     const SOURCE: &str = "KIP-853; Raft dissertation §4.1; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java";
     const EXERCISED_BY: &str = "a change of the voter set";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let voter_history = self.voter_history.entry(cx.node).or_default();
-        match *event {
-            Observed::Started | Observed::DiskReplaced => {
+        match *fact {
+            Fact::Started | Fact::DiskReplaced => {
                 voter_history.clear();
                 self.leader_epochs.remove(&cx.node);
             }
-            Observed::Leads(epoch) => {
+            Fact::Leads(epoch) => {
                 self.leader_epochs.insert(cx.node, epoch);
             }
             // A snapshot replaces the start of the log, and may contain voter changes that this node never appended.
-            Observed::LogStart(_) => voter_history.clear(),
-            Observed::Truncated(end) => voter_history.retain(|(offset, _)| *offset < end),
-            Observed::Appended(batch) if batch.is_control() => {
+            Fact::LogStart => voter_history.clear(),
+            Fact::Truncated(end) => voter_history.retain(|(offset, _)| *offset < end),
+            Fact::Appended(batch) if batch.is_control() => {
                 if let Some((_, members)) = voter_sets(batch).into_iter().next() {
                     let is_leader_append =
                         self.leader_epochs.get(&cx.node) == Some(&batch.leader_epoch());
@@ -88,7 +89,8 @@ fn check_change(
 
 #[cfg(test)]
 mod tests {
-    use super::{Observed, OneVoterChange};
+    use super::OneVoterChange;
+    use crate::Observed;
     use crate::testing::{Harness, voters};
 
     #[test]

@@ -1,10 +1,9 @@
-//! SNAP-1 and SNAP-2: snapshots (checkpoint files) contain only committed records, and cover the deleted prefix of the log.
+//! SNAP-1: snapshots (checkpoint files) contain only committed records.
 
 use raft_log::batch::Batch;
 use releases::raft::SnapshotAlignment;
 
-use super::observation::LogStartState;
-use super::{Breach, Checker, Context, Observed};
+use crate::{Breach, Checker, Context, Observed};
 
 /// A snapshot must cover only committed records, and must end at a batch boundary if the release requires this.
 #[derive(Clone, Debug, Default)]
@@ -54,35 +53,12 @@ impl Checker for CheckpointOfCommitted {
     }
 }
 
-/// If a log does not begin at 0, there must be a durable snapshot that covers the earlier records.
-#[derive(Clone, Debug, Default)]
-pub struct CheckpointAtLogStart;
-
-impl Checker for CheckpointAtLogStart {
-    const ID: &str = "SNAP-2";
-    const STATEMENT: &str = "If a log starts above offset 0, there is a durable snapshot that ends at the log start offset or later.";
-    const SOURCE: &str = "KIP-630; Kafka's raft simulation: SnapshotAtLogStart";
-    const EXERCISED_BY: &str = "a log that starts above offset 0";
-
-    #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        let Observed::LogBegins(LogStartState { start, latest }) = *event else {
-            return Ok(());
-        };
-        cx.coverage.mark_if(start != 0);
-        if start == 0 || latest.is_some_and(|id| id.offset >= start) {
-            return Ok(());
-        }
-        let snapshot = latest.map(|id| id.offset);
-        Err(Breach::LogStartUncovered { start, snapshot })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use records::OffsetAndEpoch;
 
     use super::*;
+    use crate::observation::LogStartState;
     use crate::testing::{Harness, data, no_op};
 
     fn snapshot(offset: i64, epoch: i32, alignment: SnapshotAlignment) -> Observed<'static> {
@@ -115,18 +91,5 @@ mod tests {
         let mut fetch_snapshot =
             |offset| harness.observe(2, snapshot(offset, 1, SnapshotAlignment::AnyOffset));
         assert!(fetch_snapshot(30).is_ok() && fetch_snapshot(40).is_err());
-    }
-
-    #[test]
-    fn a_snapshot_must_cover_the_log_start() {
-        let mut harness = Harness::<CheckpointAtLogStart>::default();
-        let mut check_log_start = |start, offset: Option<i64>| {
-            let latest = offset.map(|offset| OffsetAndEpoch { offset, epoch: 1 });
-            harness.observe(1, Observed::LogBegins(LogStartState { start, latest }))
-        };
-        assert_eq!(check_log_start(0, None), Ok(()));
-        assert!(check_log_start(4, None).is_err());
-        assert!(check_log_start(4, Some(3)).is_err());
-        assert_eq!(check_log_start(4, Some(4)), Ok(()));
     }
 }

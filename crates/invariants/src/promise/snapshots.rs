@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
-use node::{Callback, NodeView, Thread};
+use node::{Callback, Thread};
 use records::{NodeId, OffsetAndEpoch};
 
-use crate::inspection::{Inspection, LogFiles, PERIOD};
+use super::{Fact, Process, Promise};
+use crate::inspection::{LogFiles, PERIOD};
 use crate::replica_log::ReplicaLog;
-use crate::{Breach, Checker, Context, Coverage, Observed};
+use crate::{Breach, Context, Coverage};
 
 /// The number of inspection [`PERIOD`]s after which deleting an old snapshot is overdue. Raft applies retention once a minute.
 const MAX_DELETION_PERIODS: u64 = 130;
@@ -24,49 +25,54 @@ struct ReaderState {
     has_empty_log: bool,
 }
 
-impl Checker for SnapshotsAreUsed {
+impl Promise for SnapshotsAreUsed {
     property_constants!(SnapshotsAreUsed);
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        match *event {
-            Observed::DiskReplaced => _ = self.0.remove(&cx.node),
-            Observed::Started => {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::DiskReplaced => _ = self.0.remove(&cx.node),
+            Fact::Started => {
                 let reader = self.0.entry(cx.node).or_default();
                 (reader.first_event_at, reader.has_empty_log) = (None, false);
             }
+            Fact::Event {
+                now,
+                process,
+                snapshot,
+                ..
+            } => return self.on_event(cx, now, process, snapshot),
             _ => {}
         }
         Ok(())
     }
+}
 
+impl SnapshotsAreUsed {
     #[inline]
-    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
-        let Inspection::Event {
-            now,
-            node,
-            snapshot,
-            ..
-        } = *event
-        else {
-            return Ok(());
-        };
+    fn on_event(
+        &mut self,
+        cx: &mut Context<'_>,
+        now: Time,
+        process: Process<'_>,
+        snapshot: Option<OffsetAndEpoch>,
+    ) -> Result<(), Breach> {
         let reader = self.0.entry(cx.node).or_default();
         let first_event_at = *reader.first_event_at.get_or_insert(now);
-        let was_empty = std::mem::replace(&mut reader.has_empty_log, node.log_end_offset() == 0);
+        let was_empty = std::mem::replace(&mut reader.has_empty_log, process.log_end_offset() == 0);
         if let Some(snapshot) = snapshot.filter(|snapshot| snapshot.offset > 0) {
             reader.snapshot_since.get_or_insert(now);
-            cx.coverage.mark_if(!node.callbacks().is_empty());
-            let mut callbacks = node.callbacks().iter();
+            cx.coverage.mark_if(!process.callbacks().is_empty());
+            let mut callbacks = process.callbacks().iter();
             if callbacks.any(|(_, callback)| matches!(callback, Callback::Commit(0, _))) {
                 let end = snapshot.offset;
                 return Err(Breach::ListenerSkipsSnapshot { end });
             }
         }
         if was_empty
-            && node.log_end_offset() > 0
-            && node.log_start_offset() == 0
-            && let Some(leader) = node.leader().filter(|leader| *leader != cx.node)
+            && process.log_end_offset() > 0
+            && process.log_start_offset() == 0
+            && let Some(leader) = process.leader().filter(|leader| *leader != cx.node)
             && let Some(since) = self.0.get(&leader).and_then(|reader| reader.snapshot_since)
             && since < first_event_at
         {
@@ -89,39 +95,34 @@ struct WriterState {
     pending_deletion: Option<(OffsetAndEpoch, u64)>,
 }
 
-impl Checker for SnapshotsContinue {
+impl Promise for SnapshotsContinue {
     property_constants!(SnapshotsContinue);
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        if matches!(*event, Observed::Started | Observed::DiskReplaced) {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        if matches!(*fact, Fact::Started | Fact::DiskReplaced) {
             self.0.remove(&cx.node);
         }
-        Ok(())
-    }
-
-    #[inline]
-    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
-        let Inspection::Periodic { node, files, .. } = *event else {
+        let Fact::Periodic { process, files, .. } = *fact else {
             return Ok(());
         };
         let writer = self.0.entry(cx.node).or_default();
         let result = cx.logs.replica(cx.node).map_or(Ok(()), |log| {
-            writer.check_snapshotting(node, files, log, cx.coverage)
+            writer.check_snapshotting(process, files, log, cx.coverage)
         });
-        result.and(writer.check_retention(node, files))
+        result.and(writer.check_retention(process, files))
     }
 }
 
 impl WriterState {
     fn check_snapshotting(
         &mut self,
-        node: NodeView<'_>,
+        process: Process<'_>,
         files: LogFiles,
         log: &ReplicaLog,
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
-        let Some(loader) = node.loader().filter(|loader| !loader.is_catching_up) else {
+        let Some(loader) = process.loader().filter(|loader| !loader.is_catching_up) else {
             return Ok(());
         };
         coverage.mark();
@@ -130,12 +131,12 @@ impl WriterState {
         let progress = self.since_snapshot.filter(|(id, ..)| *id == latest);
         let (_, start_offset, periods) = progress.unwrap_or((latest, loader_offset, 0));
         self.since_snapshot = Some((latest, start_offset, periods + 1));
-        let settings = &node.config().server().metadata_log;
+        let settings = process.log_config();
         let max_bytes = settings.max_record_bytes_between_snapshots.unsigned_abs();
         let max_ms = settings.max_snapshot_interval_ms.unsigned_abs();
         let millis = periods * PERIOD.as_millis();
         let is_past_interval = max_ms > 0 && millis > 2 * max_ms;
-        let is_snapshot_pending = node.next_at(Thread::Snapshots) != Time::MAX;
+        let is_snapshot_pending = process.next_at(Thread::Snapshots) != Time::MAX;
         if is_snapshot_pending || (!is_past_interval && files.bytes <= 2 * max_bytes) {
             return Ok(());
         }
@@ -157,11 +158,11 @@ impl WriterState {
         Ok(())
     }
 
-    fn check_retention(&mut self, node: NodeView<'_>, files: LogFiles) -> Result<(), Breach> {
-        let retention = u64::try_from(node.config().server().metadata_log.max_retention_bytes);
+    fn check_retention(&mut self, process: Process<'_>, files: LogFiles) -> Result<(), Breach> {
+        let retention = u64::try_from(process.log_config().max_retention_bytes);
         let is_due = retention.is_ok_and(|max| files.bytes > max)
             && files.earliest_snapshot != files.latest_snapshot
-            && node.high_watermark().is_some();
+            && process.high_watermark().is_some();
         let previous = self.pending_deletion;
         self.pending_deletion = files.earliest_snapshot.filter(|_| is_due).map(|id| {
             let unchanged_entry = previous.filter(|(old, _)| *old == id);

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use records::feature::KRAFT_VERSION;
 use records::metadata::MetadataRecord;
 
-use super::{Breach, Checker, Context, Observed};
+use super::{Fact, Promise};
+use crate::{Breach, Context};
 
 type Levels = BTreeMap<String, i16>;
 
@@ -24,7 +25,7 @@ pub struct ReportedFeatures {
     is_incomplete: bool,
 }
 
-impl Checker for ReportedFeatures {
+impl Promise for ReportedFeatures {
     const ID: &str = "FEAT-1";
     const STATEMENT: &str = "The finalized features that a client sees are those of the committed log up to some offset; a node that does \
         not know them says so.";
@@ -32,17 +33,17 @@ impl Checker for ReportedFeatures {
     const EXERCISED_BY: &str = "a node that reports its finalized features";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        match *event {
-            Observed::RecordsFromZeroCheckpoint => self.is_incomplete = true,
-            Observed::Committed(batch) => {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::RecordsFromZeroCheckpoint => self.is_incomplete = true,
+            Fact::Committed(batch) => {
                 self.is_incomplete |= !cx.logs.begins_at_zero();
                 for (offset, record) in batch.with_offsets() {
                     self.replay(offset, &record.record);
                 }
             }
             // A node reported its finalized features to a client. Their `epoch` is a log offset, or `None` before it has metadata.
-            Observed::ToldFeatures { epoch, levels } if !self.is_incomplete => {
+            Fact::FeaturesReported { epoch, levels } if !self.is_incomplete => {
                 cx.coverage.mark();
                 return self.check_levels(epoch, levels);
             }
@@ -106,7 +107,8 @@ impl ReportedFeatures {
 mod tests {
     use std::collections::BTreeMap;
 
-    use super::{Observed, ReportedFeatures};
+    use super::ReportedFeatures;
+    use crate::Observed;
     use crate::testing::{Harness, begin, data, end, metadata_version};
 
     fn check_report(epoch: Option<i64>, level: Option<i16>) -> Result<(), String> {

@@ -1,13 +1,14 @@
 //! DUR-2: the election state and the log end offset in memory match the durable files.
 
-use super::observation::ElectionState;
-use super::{Breach, Checker, Context, Observed};
+use super::{Fact, Promise};
+use crate::observation::ElectionState;
+use crate::{Breach, Context};
 
 /// Checks that the epoch, the leader, the vote and the log end offset of a process are the same in memory and on disk.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryIsStored;
 
-impl Checker for MemoryIsStored {
+impl Promise for MemoryIsStored {
     const ID: &str = "DUR-2";
     const STATEMENT: &str = "The epoch, the leader, the vote and the log end offset of a process are the same in its memory and in its \
         files.";
@@ -15,9 +16,9 @@ impl Checker for MemoryIsStored {
     const EXERCISED_BY: &str = "a process with a quorum-state file";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         // `Beliefs` carries the election state as held in memory and as stored on disk.
-        let Observed::Beliefs { memory, files } = *event else {
+        let Fact::ElectionState { memory, files } = *fact else {
             return Ok(());
         };
         cx.coverage.mark();
@@ -61,7 +62,8 @@ fn find_difference(memory: &ElectionState, files: &ElectionState) -> Option<Brea
 mod tests {
     use records::{NodeId, ReplicaKey, Uuid};
 
-    use super::{ElectionState, MemoryIsStored, Observed};
+    use super::{ElectionState, MemoryIsStored};
+    use crate::Observed;
     use crate::testing::Harness;
 
     #[test]

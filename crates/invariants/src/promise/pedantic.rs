@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use determinism::Time;
 use image::MetadataImage;
-use node::NodeView;
+use node::HandledRequest;
 use raft::Role;
 use raft::message::{ApiKey, Errors};
 use records::{NodeId, OffsetAndEpoch};
 
-use crate::inspection::Inspection;
+use super::{Fact, Process};
 use crate::liveness_property::PROMPTNESS;
 use crate::violation::Definition;
 use crate::{Breach, StrictProperty};
@@ -18,10 +18,10 @@ use crate::{Breach, StrictProperty};
 const MAX_SPIN: Time = Time::from_millis(500);
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct PedanticChecks(BTreeMap<NodeId, Process>);
+pub(crate) struct PedanticChecks(BTreeMap<NodeId, ProcessState>);
 
 #[derive(Clone, Debug, Default)]
-struct Process {
+struct ProcessState {
     /// The time of the last event, and whether the raft thread was busy-polling after it.
     last_event: (Time, bool),
     /// The time spent busy-polling minus the time spent waiting. It never drops below zero.
@@ -37,30 +37,32 @@ impl PedanticChecks {
         self.0.remove(&id);
     }
 
-    /// Runs the checks that apply to `event`, and passes each result to `report`.
-    pub(crate) fn inspect(
+    /// Runs the checks that apply to `fact`, and passes each result to `report`.
+    pub(crate) fn check(
         &mut self,
         id: NodeId,
-        event: &Inspection<'_>,
+        fact: &Fact<'_>,
         mut report: impl FnMut(Definition, Result<(), Breach>),
     ) {
-        let process = self.0.entry(id).or_default();
-        match *event {
-            Inspection::Event { now, node, .. } => {
+        let state = self.0.entry(id).or_default();
+        match *fact {
+            Fact::Event { now, process, .. } => {
                 report(
                     StrictProperty::NoBusyLoop.definition(),
-                    process.check_spin(now, node),
+                    state.check_spin(now, process),
                 );
-                if node.role() != Role::Leader && node.has_waiting_fetch() {
-                    let epoch = node.epoch();
+                if process.role() != Role::Leader && process.has_waiting_fetch() {
+                    let epoch = process.epoch();
                     report(PROMPTNESS.definition(), Err(Breach::FetchWaits { epoch }));
                 }
-                if let Some(breach) = process.find_replication_factor_mismatch(node.image()) {
+                if let Some(breach) = state.find_replication_factor_mismatch(process.image()) {
                     report(StrictProperty::EffectsMatch.definition(), Err(breach));
                 }
             }
-            Inspection::RaftRequest { node, .. } => {
-                if let Some(result) = process.check_pre_vote_after_resignation(node) {
+            Fact::RaftRequest {
+                process, request, ..
+            } => {
+                if let Some(result) = state.check_pre_vote_after_resignation(process, request) {
                     report(PROMPTNESS.definition(), result);
                 }
             }
@@ -69,10 +71,10 @@ impl PedanticChecks {
     }
 }
 
-impl Process {
-    fn check_spin(&mut self, now: Time, node: NodeView<'_>) -> Result<(), Breach> {
+impl ProcessState {
+    fn check_spin(&mut self, now: Time, process: Process<'_>) -> Result<(), Breach> {
         let (previous_time, was_spinning) =
-            std::mem::replace(&mut self.last_event, (now, node.is_spinning()));
+            std::mem::replace(&mut self.last_event, (now, process.is_spinning()));
         let elapsed = now.since(previous_time);
         self.excess_spin = if was_spinning {
             self.excess_spin + elapsed
@@ -91,10 +93,11 @@ impl Process {
     /// Checks that a follower of a resigned leader grants a pre-vote to an up-to-date candidate. Returns `None` for any other request.
     fn check_pre_vote_after_resignation(
         &mut self,
-        node: NodeView<'_>,
+        process: Process<'_>,
+        request: &HandledRequest,
     ) -> Option<Result<(), Breach>> {
-        let (request, epoch) = (node.handled_request()?, node.epoch());
-        if (request.error, request.epoch, node.role())
+        let epoch = process.epoch();
+        if (request.error, request.epoch, process.role())
             != (Some(Errors::NONE), Some(epoch), Role::Follower)
         {
             return None;
@@ -105,7 +108,7 @@ impl Process {
         let position = |end: OffsetAndEpoch| (end.epoch, end.offset);
         // `candidate` is `None` in a pre-vote.
         let is_up_to_date_pre_vote = request.candidate.is_none()
-            && position(request.candidate_log?) >= position(node.log_end()?);
+            && position(request.candidate_log?) >= position(process.log_end()?);
         let result = if request.is_granted {
             Ok(())
         } else {

@@ -2,12 +2,12 @@
 
 use records::metadata::VersionedRecord;
 
-use super::image_replays::ReplayResult;
-use super::inspection::Inspection;
-use super::logs::Logs;
-use super::observation::ObservedImage;
-use super::plain_state::PlainState;
-use super::{Breach, Checker, Context, Coverage, Observed};
+use crate::image_replays::ReplayResult;
+use crate::inspection::Inspection;
+use crate::logs::Logs;
+use crate::observation::ObservedImage;
+use crate::plain_state::PlainState;
+use crate::{Breach, Checker, Context, Coverage, Observed};
 
 #[doc(hidden)]
 pub use crate::compat::ImageLadder;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::content::{custom_builds_for_version, sets_metadata_version};
-use super::{Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation};
 use crate::SourceKind;
+use crate::content::{custom_builds_for_version, sets_metadata_version};
+use crate::{Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation};
 
 /// Checks that the bootstrap records are committed once, atomically, and as expected from the disk and release of the leader.
 #[derive(Clone, Debug, Default)]

@@ -3,10 +3,11 @@
 use raft_log::batch::partition_point_near_end;
 use records::NodeId;
 
-use super::logs::{Logs, StoredBatch, batch_hash};
-use super::replica_log::StoredRange;
-use super::shared_batches::SharedBatches;
-use super::{Breach, Checker, Context, Coverage, Observed};
+use super::{Fact, Promise};
+use crate::logs::{Logs, StoredBatch, batch_hash};
+use crate::replica_log::StoredRange;
+use crate::shared_batches::SharedBatches;
+use crate::{Breach, Context, Coverage};
 
 /// If two logs have a batch at the same offset with the same epoch, all earlier batches must be equal too.
 ///
@@ -105,7 +106,7 @@ impl LogMatching {
     }
 
     /// Checks the imported range that was just appended to the log of `node`, at the offsets where logs can start to diverge.
-    pub(super) fn observe_shared(
+    pub(crate) fn observe_shared(
         &mut self,
         logs: &Logs,
         node: NodeId,
@@ -174,15 +175,15 @@ fn offsets_to_compare(left: &SharedBatches, right: &SharedBatches, mut offset: i
     offsets
 }
 
-impl Checker for LogMatching {
+impl Promise for LogMatching {
     const ID: &str = "LOG-2";
     const STATEMENT: &str = "If two logs have a record with the same offset and epoch, all earlier records are the same too.";
     const SOURCE: &str = "Raft §5.3 (log matching); KIP-595; TLA+: NoLogDivergence";
     const EXERCISED_BY: &str = "a batch that is seen in a log twice";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        let Observed::Appended(_) = *event else {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Appended(_) = *fact else {
             return Ok(());
         };
         let Some(log) = cx.logs.replica(cx.node) else {
@@ -201,7 +202,8 @@ impl Checker for LogMatching {
 
 #[cfg(test)]
 mod tests {
-    use super::{LogMatching, Observed};
+    use super::LogMatching;
+    use crate::Observed;
     use crate::testing::{Harness, data, metadata_version, no_op};
 
     #[test]

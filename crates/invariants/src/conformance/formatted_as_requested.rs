@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use records::metadata::MetadataRecord;
 
-use super::observation::FormattedDisk;
-use super::{Breach, Checker, Context, Observed};
+use crate::observation::FormattedDisk;
+use crate::{Breach, Checker, Context, Observed};
 
 /// The storage tool must write all requested voters, and the default level of each feature for which no other level was requested.
 #[derive(Clone, Debug, Default)]

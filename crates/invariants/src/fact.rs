@@ -1,0 +1,248 @@
+//! What a [promise](crate::invariant::Promise) may know about a run. No type in this file leads to a release or to its rules, so a promise that
+//! tries to read them does not compile.
+
+use std::collections::BTreeMap;
+
+use determinism::Time;
+use image::MetadataImage;
+use listener::ContractViolation;
+use node::{Callback, HandledRequest, Lifecycle, Listener, LoaderView, NodeView, Thread};
+use raft::{Role, VoterSet};
+use raft_log::batch::Batch;
+use records::control::VotersRecord;
+use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
+
+use crate::content::CommittedBatch;
+use crate::inspection::{EventRate, Inspection, LogFiles};
+use crate::observation::{
+    AdminChange, AdminOutcome, ElectionState, Leadership, LogStartState, Observed, SnapshotContent,
+    Voters,
+};
+
+/// The part of an [`Observed`] event or of an [`Inspection`] that does not depend on a release's rules. These two document the fields.
+#[derive(Clone, Copy, Debug)]
+pub enum Fact<'a> {
+    Started,
+    DiskReplaced,
+    Epoch(i32),
+    Election {
+        epoch: i32,
+        voted: Option<NodeId>,
+    },
+    ElectionState {
+        memory: ElectionState,
+        files: ElectionState,
+    },
+    Leads(i32),
+    Leading(Leadership),
+    Appended(&'a Batch),
+    Truncated(i64),
+    LogStart,
+    LogBegins(LogStartState),
+    HighWatermark(i64),
+    Committed(&'a CommittedBatch),
+    /// The high watermark of a leader changed.
+    LeaderCommitted {
+        offset: i64,
+        voters: Voters<'a>,
+    },
+    /// The same event with the leader's epoch, in a strict run.
+    LeaderCommittedIn {
+        offset: i64,
+        epoch: i32,
+    },
+    Activated {
+        epoch: i32,
+        end_offset: i64,
+    },
+    SnapshotLoaded(SnapshotContent),
+    RecordsFromZeroCheckpoint,
+    Snapshot {
+        id: OffsetAndEpoch,
+        voters: Option<&'a VotersRecord>,
+    },
+    /// The metadata loader published an image, whose last record has this offset.
+    Image {
+        offset: i64,
+        image: &'a MetadataImage,
+    },
+    ChangeRequested {
+        number: u32,
+        change: &'a AdminChange,
+    },
+    ChangeAnswered {
+        number: u32,
+        outcome: AdminOutcome,
+    },
+    FeaturesReported {
+        epoch: Option<i64>,
+        levels: &'a BTreeMap<String, i16>,
+    },
+    NotDurable(&'static str),
+    Contract(ContractViolation),
+    Event {
+        now: Time,
+        process: Process<'a>,
+        previous_active_epoch: Option<i32>,
+        snapshot: Option<OffsetAndEpoch>,
+        has_injected_error: bool,
+    },
+    Periodic {
+        process: Process<'a>,
+        stored_voters: &'a [i32],
+        files: LogFiles,
+    },
+    RaftRequest {
+        process: Process<'a>,
+        request: &'a HandledRequest,
+        epoch: i32,
+        was_leader: bool,
+        voted: Option<NodeId>,
+    },
+    EventRate(EventRate),
+}
+
+impl<'a> Fact<'a> {
+    /// The fact in an observed event; `None` if only conformance checks use the event.
+    #[inline]
+    pub(crate) fn from_observed(event: &Observed<'a>) -> Option<Self> {
+        Some(match *event {
+            Observed::Started => Fact::Started,
+            Observed::DiskReplaced => Fact::DiskReplaced,
+            Observed::Epoch(epoch) => Fact::Epoch(epoch),
+            Observed::Election { epoch, voted } => Fact::Election { epoch, voted },
+            Observed::Beliefs { memory, files } => Fact::ElectionState { memory, files },
+            Observed::Leads(epoch) => Fact::Leads(epoch),
+            Observed::Leading(leadership) => Fact::Leading(leadership),
+            Observed::Appended(batch) => Fact::Appended(batch),
+            Observed::Truncated(end) => Fact::Truncated(end),
+            Observed::LogStart(_) => Fact::LogStart,
+            Observed::LogBegins(start) => Fact::LogBegins(start),
+            Observed::HighWatermark(offset) => Fact::HighWatermark(offset),
+            Observed::Committed(batch) => Fact::Committed(batch),
+            Observed::Commits { offset, voters } => Fact::LeaderCommitted { offset, voters },
+            Observed::Activated(activation) => Fact::Activated {
+                epoch: activation.epoch,
+                end_offset: activation.end_offset,
+            },
+            Observed::SnapshotLoaded(content) => Fact::SnapshotLoaded(content),
+            Observed::RecordsFromZeroCheckpoint => Fact::RecordsFromZeroCheckpoint,
+            Observed::CheckpointContent { id, voters, .. } => Fact::Snapshot { id, voters },
+            Observed::Image(view) => Fact::Image {
+                offset: view.offset,
+                image: view.image,
+            },
+            Observed::Asked { number, wish } => Fact::ChangeRequested {
+                number,
+                change: wish,
+            },
+            Observed::Answered { number, answer } => Fact::ChangeAnswered {
+                number,
+                outcome: answer,
+            },
+            Observed::ToldFeatures { epoch, levels } => Fact::FeaturesReported { epoch, levels },
+            Observed::NotDurable(what) => Fact::NotDurable(what),
+            Observed::Contract(violation) => Fact::Contract(violation),
+            Observed::Request { .. }
+            | Observed::Requested { .. }
+            | Observed::Responded { .. }
+            | Observed::Formatted(_)
+            | Observed::Checkpoint { .. }
+            | Observed::Stable(_)
+            | Observed::BrokerStarted { .. }
+            | Observed::BrokerImage(_) => return None,
+        })
+    }
+
+    /// The fact in an inspection; `None` if only conformance checks use the inspection.
+    #[inline]
+    pub(crate) fn from_inspection(event: &Inspection<'a>) -> Option<Self> {
+        Some(match *event {
+            Inspection::Committed { offset, epoch } => Fact::LeaderCommittedIn { offset, epoch },
+            Inspection::Event {
+                now,
+                node,
+                previous_active_epoch,
+                snapshot,
+                has_injected_error,
+            } => Fact::Event {
+                now,
+                process: Process(node),
+                previous_active_epoch,
+                snapshot,
+                has_injected_error,
+            },
+            Inspection::Periodic {
+                node,
+                stored_voters,
+                files,
+            } => Fact::Periodic {
+                process: Process(node),
+                stored_voters,
+                files,
+            },
+            Inspection::RaftRequest {
+                node,
+                epoch,
+                was_leader,
+                voted,
+            } => Fact::RaftRequest {
+                process: Process(node),
+                request: node.handled_request()?,
+                epoch,
+                was_leader,
+                voted,
+            },
+            Inspection::EventRate(rate) => Fact::EventRate(rate),
+            _ => return None,
+        })
+    }
+}
+
+/// A running process: a [`NodeView`] without its rules.
+#[derive(Clone, Copy, Debug)]
+pub struct Process<'a>(NodeView<'a>);
+
+impl<'a> Process<'a> {
+    /// Only this part of the configuration is exposed, because the whole names the release.
+    pub(crate) fn log_config(self) -> &'a config::MetadataLogSettings {
+        &self.0.config().server().metadata_log
+    }
+}
+
+macro_rules! forward {
+    ($($name:ident($($argument:ident: $kind:ty)?) -> $result:ty;)*) => {
+        impl<'a> Process<'a> {
+            $(
+                #[inline]
+                pub(crate) fn $name(self $(, $argument: $kind)?) -> $result {
+                    self.0.$name($($argument)?)
+                }
+            )*
+        }
+    };
+}
+
+forward! {
+    cached_epoch_at(offset: i64) -> Option<i32>;
+    callbacks() -> &'a [(Listener, Callback)];
+    claim_epoch() -> Option<i32>;
+    controller_fault() -> Option<&'a str>;
+    directory_id() -> Uuid;
+    epoch() -> i32;
+    has_waiting_fetch() -> bool;
+    high_watermark() -> Option<i64>;
+    image() -> &'a MetadataImage;
+    is_active() -> bool;
+    is_spinning() -> bool;
+    leader() -> Option<NodeId>;
+    lifecycle() -> Lifecycle;
+    loader() -> Option<LoaderView<'a>>;
+    log_end() -> Option<OffsetAndEpoch>;
+    log_end_offset() -> i64;
+    log_start_offset() -> i64;
+    next_at(thread: Thread) -> Time;
+    role() -> Role;
+    voted_key() -> Option<ReplicaKey>;
+    voters() -> &'a VoterSet;
+}
