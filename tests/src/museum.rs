@@ -27,7 +27,7 @@ pub fn search_target(bug: &KnownBug) -> Bug {
         .iter()
         .rfind(|release| (Release::V3_9_1..=Release::V4_4_0).contains(*release))
         // Use 4.4.0 for KAFKA-14145: its fix needs a Fetch version that the affected releases lack, so they cannot run without the bug.
-        .filter(|_| bug.id != "KAFKA-14145");
+        .filter(|_| bug != KnownBug::KAFKA_14145);
     Bug {
         id: bug.id,
         release: newest.copied().unwrap_or(Release::V4_4_0),

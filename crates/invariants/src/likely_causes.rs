@@ -6,7 +6,7 @@ use releases::{KnownBug, Release};
 
 use crate::breach::Symptom;
 use crate::check_summary::CheckSummary;
-use crate::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
+use crate::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition, SignaturePattern};
 use crate::signature::signature;
 use crate::violation::Violation;
 
@@ -30,101 +30,41 @@ const THROWING_METHODS: [(&str, Assertion); 7] = [
     ),
 ];
 
-/// Maps a [`signature`] prefix to the bugs whose first violation has it. [`KNOWN_FAILURES`] is too broad for this purpose: it also
-/// lists follow-up symptoms, which most new bugs have too.
-const INITIAL_SIGNATURES: &[(&str, &[&str])] = &[
-    (
-        "DUR-3/voters-not-stored",
-        &["VOTERS-AFTER-TRUNCATION", "VOTERS-AFTER-CHECKPOINT"],
-    ),
-    ("FEAT-1/features-differ", &["KAFKA-18979"]),
-    ("FEAT-1/features-guessed", &["KAFKA-19964"]),
-    (
-        "LIVE-1/feature-change-pending/kraft.version/1",
-        &["REFUSED-UPGRADE"],
-    ),
-    (
-        "SNAP-4/snapshot-voters",
-        &["VOTERS-AFTER-TRUNCATION", "VOTERS-AFTER-CHECKPOINT"],
-    ),
-    ("DUR-3/epochs-incomplete", &["MISSING-EPOCHS"]),
-    (
-        "EXIT-2/unexpected-error/NumberFormatException-in-ReplicationControlManager.getTopicEffectiveMinIsr",
-        &["KAFKA-13503", "KAFKA-20532"],
-    ),
-    (
-        "EXIT-2/unexpected-error/RuntimeException-in-ConfigRecord.addSize",
-        &["KAFKA-18907"],
-    ),
-    (
-        "EXIT-2/unexpected-error/IllegalArgumentException-in-KafkaRaftClient.append",
-        &["KAFKA-21129"],
-    ),
-    ("EXIT-1/process-exits/TopicDelta.replay", &["KAFKA-19497"]),
-    (
-        "SNAP-3/image-differs/UserScramCredentialRecord-ConfigRecord",
-        &["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"],
-    ),
-    (
-        "EXIT-2/unexpected-error/RuntimeException-in-ReplicationControlManager.generateLeaderAndIsrUpdates",
-        &["STALE-ELR-INDEX", "STALE-DIRECTORY-INDEX"],
-    ),
-    ("LIVE-4/slow-handover", &["KAFKA-20895"]),
-    ("LIVE-4/fetch-waits", &["KAFKA-20914"]),
-    ("LIN-3/other-replication-factor", &["KAFKA-21252"]),
-    ("LIVE-5/raft-spins", &["KAFKA-21657"]),
-];
-
-/// Rows of signature prefix, required precondition and bug. The first matching row applies.
-#[rustfmt::skip]
-const CONDITIONAL_SIGNATURES: &[(&str, Precondition, &str)] = &[
-    ("LIVE-3/node-behind", Precondition::RemovedLeader, "TIMED-OUT-REMOVAL"),
-    ("LIVE-3/node-behind", Precondition::UnregisteredController, "KAFKA-20247"),
-    ("EXIT-1/process-exits/replay", Precondition::ClearedElrAfterDeletion, "KAFKA-19497"),
-    ("SNAP-3/snapshot-differs/Partition-Partition", Precondition::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
-    ("SNAP-3/image-differs/PartitionRecord-PartitionRecord", Precondition::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
-];
-
-/// Bugs that affect one kind of metadata: the bug's name, the signature suffix of its first violation, and a substring of later ones.
-const ENTITY_BUGS: [(&str, &str, &str); 3] = [
-    (
-        "CONFIG-OF-A-DELETED-TOPIC",
-        "SNAP-3/image-differs/ConfigRecord-not-exist",
-        "/config",
-    ),
-    (
-        "LOST-SCRAM-USERS",
-        "SNAP-3/image-differs/UserScramCredentialRecord-missing",
-        "credential",
-    ),
-    (
-        "standby-refuses-deletion",
-        "/delete-topic/UNKNOWN_TOPIC_OR_PARTITION",
-        "/delete-topic/unknown",
-    ),
-];
+/// A bug that only real nodes have: its name, the suffix of its signature, and a substring of the signatures that follow from it.
+const STANDBY_REFUSES_DELETION: (&str, &str, &str) = (
+    "standby-refuses-deletion",
+    "/delete-topic/UNKNOWN_TOPIC_OR_PARTITION",
+    "/delete-topic/unknown",
+);
 
 /// The names of the bugs that occur only on real Kafka nodes, because the model does not have them.
 pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
-    ENTITY_BUGS
-        .into_iter()
-        .map(|(name, ..)| name)
-        .filter(|name| KnownBug::named(name).is_err())
+    std::iter::once(STANDBY_REFUSES_DELETION.0)
 }
 
 /// Whether `violation` is a known consequence of the bug or finding `cause`.
 pub fn is_known_consequence(cause: &str, violation: &Violation) -> bool {
     let actual_signature = signature(violation).to_lowercase();
-    let exit = violation.breach.exit_reason();
-    match ENTITY_BUGS.iter().find(|(name, ..)| *name == cause) {
-        Some((.., follow_up)) => {
-            actual_signature.contains(follow_up)
-                || KnownFailure::named(cause).is_some()
-                    && violation.breach.symptom() == Symptom::BrokerImageDiffers
-        }
-        None => KnownFailure::named(cause)
-            .is_some_and(|row| row.matches(violation.breach.symptom(), exit)),
+    let Some(row) = KnownFailure::named(cause) else {
+        let (name, _, later) = STANDBY_REFUSES_DELETION;
+        return cause == name && actual_signature.contains(later);
+    };
+    let symptom = violation.breach.symptom();
+    let entity = row.signatures.iter().find_map(|pattern| match pattern {
+        SignaturePattern::Entity { later, .. } => Some(later),
+        _ => None,
+    });
+    match entity {
+        Some(later) => actual_signature.contains(later) || symptom == Symptom::BrokerImageDiffers,
+        None => row.matches(symptom, violation.breach.exit_reason()),
     }
+}
+
+/// The known bugs with a signature pattern that satisfies `is_match`.
+fn bugs_with_pattern(is_match: impl Fn(SignaturePattern) -> bool) -> Vec<&'static KnownBug> {
+    let rows = KNOWN_FAILURES.iter();
+    let matching = rows.filter(|row| row.signatures.iter().copied().any(&is_match));
+    matching.filter_map(|row| row.bug).collect()
 }
 
 /// The known bugs and findings that probably cause a violation in a run of these releases.
@@ -133,37 +73,36 @@ pub fn likely_causes(
     summary: &CheckSummary,
     releases: &[Release],
 ) -> Vec<&'static str> {
-    let is_in_tested_release = |name: &&str| {
-        KnownBug::named(name)
-            .ok()
-            .is_none_or(|bug| releases.iter().any(|release| bug.is_in(release.base())))
-    };
+    let is_in_tested_release =
+        |bug: &&KnownBug| releases.iter().any(|release| bug.is_in(release.base()));
     let actual_signature = signature(violation);
-    if let Some((_, names)) = INITIAL_SIGNATURES
-        .iter()
-        .find(|(pattern, _)| actual_signature.starts_with(pattern))
-    {
-        return names.iter().copied().filter(is_in_tested_release).collect();
+    let bugs = bugs_with_pattern(|pattern| match pattern {
+        SignaturePattern::Prefix(prefix) => actual_signature.starts_with(prefix),
+        SignaturePattern::Entity { first, .. } => actual_signature.ends_with(first),
+        SignaturePattern::PrefixIf(..) => false,
+    });
+    if !bugs.is_empty() {
+        return bugs
+            .into_iter()
+            .filter(is_in_tested_release)
+            .map(|bug| bug.id)
+            .collect();
     }
-    if let Some((name, ..)) = ENTITY_BUGS
-        .iter()
-        .find(|(_, pattern, _)| actual_signature.ends_with(pattern))
-    {
-        return vec![name];
+    if actual_signature.ends_with(STANDBY_REFUSES_DELETION.1) {
+        return vec![STANDBY_REFUSES_DELETION.0];
     }
     let exit = violation.breach.exit_reason();
     let preconditions = summary.preconditions_at(violation.at, exit);
-    // No modelled release has KAFKA-20247, so `is_in_tested_release` does not apply. Its precondition already checks the release.
-    if let Some((.., name)) = CONDITIONAL_SIGNATURES
-        .iter()
-        .find(|(pattern, precondition, name)| {
-            actual_signature.starts_with(pattern)
-                && preconditions.contains(precondition)
-                && (*precondition == Precondition::UnregisteredController
-                    || is_in_tested_release(name))
-        })
+    let bugs = bugs_with_pattern(|pattern| {
+        matches!(pattern, SignaturePattern::PrefixIf(prefix, precondition)
+            if actual_signature.starts_with(prefix) && preconditions.contains(&precondition))
+    });
+    // If no modelled release has the bug, its precondition checks the release instead.
+    if let Some(bug) = bugs
+        .into_iter()
+        .find(|bug| bug.affects.is_empty() || is_in_tested_release(bug))
     {
-        return vec![name];
+        return vec![bug.id];
     }
     let throw_site = THROWING_METHODS
         .iter()
@@ -184,14 +123,15 @@ pub fn likely_causes(
             && (row.finding.is_some() || !row.needs.is_empty())
             && row.needs.iter().all(|need| preconditions.contains(need))
     };
-    let names = KNOWN_FAILURES.iter().filter(is_match).flat_map(|row| {
-        let finding = row.finding.filter(|_| row.bugs.is_empty());
-        row.bugs
-            .iter()
-            .copied()
-            .chain(finding.map(|(name, _)| name))
-    });
-    names.filter(is_in_tested_release).collect()
+    let name = |row: &KnownFailure| match row.bug {
+        Some(bug) => is_in_tested_release(&bug).then_some(bug.id),
+        None => row.finding.map(|(name, _)| name),
+    };
+    KNOWN_FAILURES
+        .iter()
+        .filter(is_match)
+        .filter_map(name)
+        .collect()
 }
 
 #[cfg(test)]

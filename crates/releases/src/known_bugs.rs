@@ -10,7 +10,7 @@ use crate::early_bugs::EARLY_BUGS;
 use crate::found_bugs::FOUND_BUGS;
 use crate::published_bugs::PUBLISHED_BUGS;
 pub use crate::rules::KnownBug;
-use crate::{Mutant, Release, RuleChange, Rules, mutant};
+use crate::{BugProperty, Mutant, Release, RuleChange, Rules, mutant};
 
 /// All known bugs: those with a JIRA ticket (`PUBLISHED_BUGS` and `EARLY_BUGS`), and those that kraftsim found.
 pub const KNOWN_BUGS: &[KnownBug] = &{
@@ -68,27 +68,35 @@ impl UnknownBug {
     }
 }
 
-const DELAY_ONLY_BUGS: [&str; 3] = ["KAFKA-14145", "KAFKA-19354", "SILENT-LEADER"];
-
-const BUGS_OUTSIDE_FAULT_MODEL: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UNSYNCED-TAIL"];
-
-const PEDANTIC_BUGS: [&str; 4] = ["KAFKA-20895", "KAFKA-20914", "KAFKA-21252", "KAFKA-21657"];
-
 impl KnownBug {
+    /// Whether the bug's declaration lists this property.
+    pub fn has(&self, property: BugProperty) -> bool {
+        self.properties.contains(&property)
+    }
+
     /// Whether the bug is a minor defect that loses no data. Only a scenario that declares `pedantic` reports it.
     pub fn is_pedantic(&self) -> bool {
-        PEDANTIC_BUGS.contains(&self.id)
+        self.has(BugProperty::Pedantic)
     }
 
     /// Whether the bug needs faults that random runs do not inject. A search for the cause of a failure skips such a bug,
     /// because disabling it changes the timing and could hide the failure by chance.
     pub fn is_outside_fault_model(&self) -> bool {
-        BUGS_OUTSIDE_FAULT_MODEL.contains(&self.id)
+        self.has(BugProperty::OutsideFaultModel)
     }
 
     /// Whether the bug only causes a delay. Disabling it shifts all later events, so a changed outcome does not implicate the bug.
     pub fn only_delays(&self) -> bool {
-        DELAY_ONLY_BUGS.contains(&self.id)
+        self.has(BugProperty::OnlyDelays)
+    }
+
+    /// Whether the fix changes the schedule of most runs, so that a failure can disappear with it by coincidence. The other fixes
+    /// change a run only from the moment at which it reaches the bug.
+    pub fn changes_most_runs(&self) -> bool {
+        self.only_delays()
+            || self.is_outside_fault_model()
+            || self.affects.is_empty()
+            || self.has(BugProperty::ChangesMostRuns)
     }
 
     /// Finds a known bug by its name. `kafka-20839` and `20839` are also accepted.

@@ -23,6 +23,7 @@
 
 pub mod admin;
 pub mod bootstrap;
+mod bug_declaration;
 mod change;
 pub mod classes;
 pub mod client;
@@ -55,6 +56,7 @@ pub mod variation;
 
 pub use admin::controller_api_versions;
 pub use bootstrap::BootstrapRules;
+pub use bug_declaration::BugProperty;
 pub use change::RuleChange;
 pub use client::ClientFormats;
 #[doc(hidden)]

@@ -7,8 +7,9 @@ use records::feature::FeatureTable;
 #[doc(hidden)]
 pub use crate::compat::quirk::Quirk;
 use crate::{
-    BootstrapRules, ConfigRules, ControllerRules, ListenerRules, LoaderRules, Mutant, Mutants,
-    RaftRules, Release, ReplicationRules, RuleChange, RuleRow, SafeguardRules, StorageRules,
+    BootstrapRules, BugProperty, ConfigRules, ControllerRules, ListenerRules, LoaderRules, Mutant,
+    Mutants, RaftRules, Release, ReplicationRules, RuleChange, RuleRow, SafeguardRules,
+    StorageRules,
 };
 
 /// The behaviour of a release, grouped by component. A process reads these rules once, at startup.
@@ -134,7 +135,8 @@ impl Rules {
     }
 }
 
-/// A known bug of some releases. It sets one field of the rules to its buggy behaviour.
+/// A known bug of some releases. It sets one field of the rules to its buggy behaviour. Each is a constant, such as
+/// [`KnownBug::KAFKA_20839`].
 #[derive(Clone, Copy)]
 pub struct KnownBug {
     /// The JIRA key, such as `KAFKA-20839`, or a name if there is no ticket.
@@ -148,7 +150,26 @@ pub struct KnownBug {
     pub source: &'static str,
     /// A scenario in the repository that shows the bug, if there is one.
     pub scenario: Option<&'static str>,
+    /// How an operator meets the bug. Unless an upgrade has a trigger of its own, this is the summary.
+    pub precondition: &'static str,
+    /// What an operator can do; `None` if no workaround is recorded.
+    pub workaround: Option<&'static str>,
+    pub(crate) properties: &'static [BugProperty],
     pub(crate) apply: fn(&mut Rules),
+}
+
+impl PartialEq for KnownBug {
+    fn eq(&self, other: &Self) -> bool {
+        self.id == other.id
+    }
+}
+
+impl Eq for KnownBug {}
+
+impl std::fmt::Display for KnownBug {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.id)
+    }
 }
 
 impl std::fmt::Debug for KnownBug {

@@ -1,5 +1,7 @@
 //! The invariant and bug ids that a scenario can use. The lists duplicate the `invariants` crate to avoid a dependency on it.
 
+use releases::KnownBug;
+
 pub(crate) const INVARIANTS: &[&str] = &[
     "BOOT-1", "BOOT-2", "BOOT-3", "BRK-1", "BRK-2", "BRK-3", "CB-1", "CB-2", "CB-3", "DUR-1",
     "DUR-2", "DUR-3", "EXIT-1", "EXIT-2", "FEAT-1", "FEAT-2", "LDR-1", "LDR-2", "LDR-3", "LDR-4",
@@ -12,7 +14,12 @@ pub(crate) const INVARIANTS: &[&str] = &[
 pub(crate) const LIVENESS: &[&str] = &["LDR-3", "LIVE-1", "LIVE-2", "LIVE-3", "LIVE-4"];
 
 /// The bug ids that `expect violation` accepts in place of the invariants that detect them.
-pub(crate) const BUGS: &[&str] = &["KAFKA-14155", "KAFKA-15489", "KAFKA-19964", "KAFKA-20839"];
+pub(crate) const BUGS: &[&str] = &[
+    "KAFKA-14155",
+    KnownBug::KAFKA_15489.id,
+    KnownBug::KAFKA_19964.id,
+    KnownBug::KAFKA_20839.id,
+];
 
 #[cfg(test)]
 mod tests {

@@ -150,21 +150,10 @@ pub fn bugs_that_exit_first(
     let rows = KNOWN_FAILURES
         .iter()
         .filter(|row| failure.exit.is_some() && failure.matches_known(row));
-    let mut ids: Vec<_> = rows.flat_map(|row| row.bugs).copied().collect();
-    ids.retain(|id| {
-        KnownBug::named(id)
-            .is_ok_and(|bug| simulation.may_reach(bug) && simulation.is_changed_by(bug, run))
-    });
-    ids
-}
-
-/// Whether the fix changes the schedule of most runs, so that a failure can disappear with it by coincidence. The other fixes
-/// change a run only from the moment at which it reaches the bug.
-pub(crate) fn changes_most_runs(bug: &KnownBug) -> bool {
-    bug.only_delays()
-        || bug.is_outside_fault_model()
-        || bug.affects.is_empty()
-        || bug.id == "KAFKA-18345"
+    rows.filter_map(|row| row.bug)
+        .filter(|bug| simulation.may_reach(bug) && simulation.is_changed_by(bug, run))
+        .map(|bug| bug.id)
+        .collect()
 }
 
 type Bugs = Vec<&'static KnownBug>;
@@ -202,7 +191,7 @@ impl<'a> Attribution<'a> {
     }
 
     fn preconditions(bug: &KnownBug) -> &'static [Precondition] {
-        KnownFailure::named(bug.id).map_or(&[], |row| row.needs)
+        KnownFailure::of(bug).map_or(&[], |row| row.needs)
     }
 
     /// Finds the bugs that cause `failure` although the table of known failures does not list its symptom for them.
@@ -220,7 +209,7 @@ impl<'a> Attribution<'a> {
         let preconditions = self.simulation.preconditions_of(failure, at);
         let mut suspects = self.present_bugs.clone();
         suspects.retain(|bug| match Self::preconditions(bug) {
-            [] => !changes_most_runs(bug) && !bug.is_pedantic(),
+            [] => !bug.changes_most_runs() && !bug.is_pedantic(),
             needs => needs.iter().all(|needed| preconditions.contains(needed)),
         });
         let earlier = original
@@ -296,13 +285,13 @@ impl<'a> Attribution<'a> {
     fn bugs_listed_for(&self, failure: &Failure, at: Time) -> Bugs {
         let mut bugs = self.present_bugs.clone();
         bugs.retain(|bug| {
-            KnownFailure::named(bug.id).is_some_and(|row| self.matches_row(row, failure, at))
+            KnownFailure::of(bug).is_some_and(|row| self.matches_row(row, failure, at))
         });
         bugs
     }
 
     fn finding_for(&self, failure: &Failure, at: Time) -> Option<&'static str> {
-        let mut rows = KNOWN_FAILURES.iter().filter(|row| row.bugs.is_empty());
+        let mut rows = KNOWN_FAILURES.iter().filter(|row| row.bug.is_none());
         let (name, _) = rows
             .find(|row| self.matches_row(row, failure, at))?
             .finding?;
@@ -313,7 +302,7 @@ impl<'a> Attribution<'a> {
     fn causes_of_listed_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
         let all = self.bugs_listed_for(failure, at);
         let (disruptive, targeted): (Bugs, Bugs) =
-            all.iter().partition(|bug| changes_most_runs(bug));
+            all.iter().partition(|bug| bug.changes_most_runs());
         let mut culprits = self.individual_causes(&targeted, failure, at);
         if culprits.is_empty() && targeted.len() > 1 {
             culprits = self.minimal_set(targeted.clone(), failure, at);
@@ -428,7 +417,7 @@ impl<'a> Attribution<'a> {
 
     /// Whether `bugs` may be blamed wrongly: `failure` needs a mutant, or it recurs in a control run although they are fixed.
     fn is_coincidence(&mut self, bugs: &[&'static KnownBug], failure: &Failure) -> bool {
-        let may_be_coincidence = bugs.iter().any(|bug| changes_most_runs(bug));
+        let may_be_coincidence = bugs.iter().any(|bug| bug.changes_most_runs());
         if !may_be_coincidence && self.simulation.mutants().is_empty() {
             return false;
         }

@@ -2,30 +2,36 @@
 //! so every fault profile except `limits` disables them by default.
 
 use engine::run::BugOverrides;
-use releases::Rules;
+use releases::{BugProperty, KnownBug, Rules};
 use scenario::Command;
 use scenario::action::{ClientAction, Declaration, MetadataRequest};
 
-/// The known bugs that are disabled in every fault profile except `limits`, unless the user requests them.
+/// The bugs with [`BugProperty::DependsOnDelta`], in the order in which saved scenarios list them.
 pub const METADATA_DELTA_BUGS: [&str; 3] = [
-    "CONFIG-OF-A-DELETED-TOPIC",
-    "LOST-SCRAM-USERS",
-    "KAFKA-19497",
+    KnownBug::CONFIG_OF_A_DELETED_TOPIC.id,
+    KnownBug::LOST_SCRAM_USERS.id,
+    KnownBug::KAFKA_19497.id,
 ];
 
 /// Returns the delta bugs to disable: those active in `rules` that the user did not request. Empty if any node runs Kafka jars.
 pub(crate) fn bugs_to_disable(rules: &[Rules], bugs: &BugOverrides) -> Vec<String> {
-    let has_jars = rules.iter().any(|rules| rules.release.runs_on_jars());
-    let should_disable = |id: &&str| {
-        let mut active_bugs = rules.iter().flat_map(Rules::active_bugs);
-        let is_injected = bugs.with.iter().any(|bug| Rules::known_bug(bug) == Ok(id));
-        !has_jars && !is_injected && active_bugs.any(|bug| bug.id == *id)
-    };
-    METADATA_DELTA_BUGS
-        .into_iter()
-        .filter(should_disable)
-        .map(str::to_owned)
-        .collect()
+    if rules.iter().any(|rules| rules.release.runs_on_jars()) {
+        return Vec::new();
+    }
+    let active_bugs = rules.iter().flat_map(Rules::active_bugs);
+    let mut ids: Vec<&str> = active_bugs
+        .filter(|bug| bug.has(BugProperty::DependsOnDelta))
+        .map(|bug| bug.id)
+        .collect();
+    ids.retain(|id| bugs.with.iter().all(|bug| Rules::known_bug(bug) != Ok(id)));
+    ids.sort_by_key(|id| {
+        (
+            METADATA_DELTA_BUGS.iter().position(|listed| listed == id),
+            *id,
+        )
+    });
+    ids.dedup();
+    ids.into_iter().map(str::to_owned).collect()
 }
 
 /// Whether the command deletes a topic or a SCRAM user, which is needed to trigger a delta bug.
@@ -44,5 +50,6 @@ pub(crate) fn is_deletion(command: &Command) -> bool {
 
 /// Whether the command is a `without` line that disables a delta bug. A scenario with such a line cannot run on real Kafka jars.
 pub(crate) fn is_removal(command: &Command) -> bool {
-    matches!(command, Command::Declaration(Declaration::Without(id)) if METADATA_DELTA_BUGS.contains(&id.value.as_str()))
+    matches!(command, Command::Declaration(Declaration::Without(id))
+        if KnownBug::named(&id.value).is_ok_and(|bug| bug.has(BugProperty::DependsOnDelta)))
 }

@@ -13,7 +13,7 @@ pub struct Signature(Option<&'static KnownFailure>);
 impl Signature {
     /// The signature of a bug. It is empty if the bug violates no invariant, for example because it only causes a delay.
     pub fn of(bug: &KnownBug) -> Self {
-        Signature(KnownFailure::named(bug.id))
+        Signature(KnownFailure::of(bug))
     }
 
     /// Whether the bug can cause this failure.

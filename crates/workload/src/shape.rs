@@ -5,7 +5,7 @@ use determinism::{Rng, Time};
 use engine::run::BugOverrides;
 use records::NodeId;
 use releases::raft::VoterRecords;
-use releases::{Definitions, Release, Rules};
+use releases::{BugProperty, Definitions, KnownBug, Release, Rules};
 use scenario::action::QuorumKind;
 
 /// The topology and configuration of a generated cluster: its quorum, its nodes and their releases.
@@ -68,13 +68,6 @@ const LEGACY_SMALL_SEGMENTS: [(&str, &str); 2] = [
 const FETCH_SIZE_KEYS: [&str; 2] = [
     "controller.quorum.fetch.max.bytes",
     "controller.quorum.fetch.snapshot.max.bytes",
-];
-
-/// The known bugs that a transaction of several batches can trigger.
-const TRANSACTION_BUGS: [&str; 3] = [
-    "PARTIAL-BOOTSTRAP",
-    "ABORTED-RECORDS",
-    "FORGOTTEN-TRANSACTION",
 ];
 
 /// The values of `log.dirs`. They vary the position of `/data`, which holds the metadata log, in list order and in sort order.
@@ -339,7 +332,7 @@ impl ClusterShape {
 
     /// For some seeds, lowers the fetch size limits, and splits the bootstrap transaction into several batches.
     ///
-    /// Kafka cannot recover from a log that ends within the bootstrap transaction. So it is split only if all of `TRANSACTION_BUGS` are
+    /// Kafka cannot recover from a log that ends within the bootstrap transaction. So it is split only if the bugs that need this are
     /// fixed, or if the user injected one of them in order to find it.
     #[must_use]
     pub fn with_random_chunk_sizes(mut self, rules: &[Rules]) -> Self {
@@ -347,12 +340,15 @@ impl ClusterShape {
         let (small_appends, small_fetches) = (rng.chance(1, 3), rng.chance(1, 3));
         let batch_size = rng.range(2, 4) as u32;
         let bytes = rng.pick(&["100", "300", "900"]).copied();
-        let is_transaction_bug = |id: &str| TRANSACTION_BUGS.contains(&id);
+        let is_transaction_bug = |bug: &KnownBug| bug.has(BugProperty::NeedsSplitTransaction);
         let are_bugs_fixed = !rules
             .iter()
             .flat_map(Rules::active_bugs)
-            .any(|bug| is_transaction_bug(bug.id));
-        let is_bug_injected = self.bugs.with.iter().any(|id| is_transaction_bug(id));
+            .any(is_transaction_bug);
+        let is_bug_injected =
+            self.bugs.with.iter().any(|id| {
+                KnownBug::named(id).is_ok_and(|bug| bug.id == id && is_transaction_bug(bug))
+            });
         let is_modelled = rules.iter().all(|rules| !rules.release.runs_on_jars());
         if small_appends && is_modelled && (are_bugs_fixed || is_bug_injected) {
             self.bootstrap_batch_size = Some(batch_size);

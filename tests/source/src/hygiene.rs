@@ -13,7 +13,7 @@ const MAX_FUNCTION_LINES: usize = 80;
 const MAX_TEST_LINES: usize = 120;
 
 /// The relative path and the text of every Rust file.
-fn sources() -> Vec<(String, String)> {
+pub(crate) fn sources() -> Vec<(String, String)> {
     let root = root();
     files(&root, &[".rs"])
         .iter()
@@ -28,7 +28,7 @@ fn relative_path(root: &Path, path: &Path) -> String {
         .to_string()
 }
 
-fn is_test_file(path: &str) -> bool {
+pub(crate) fn is_test_file(path: &str) -> bool {
     path.contains("tests/") || path.ends_with("/tests.rs")
 }
 

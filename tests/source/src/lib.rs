@@ -2,6 +2,7 @@
 //! or a cycle even while the program does not compile.
 #![cfg(test)]
 
+mod bug_names;
 mod features;
 mod hygiene;
 mod layers;

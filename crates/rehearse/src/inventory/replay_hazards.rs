@@ -9,15 +9,15 @@ use image::{Delta, Dialect, MetadataImage, Provenance};
 use raft_log::batch::Batch;
 use records::OffsetAndEpoch;
 use records::metadata::{MetadataRecord, RecordKind, VersionedRecord};
-use releases::{Rules, SupportedConfigs};
+use releases::{KnownBug, Rules, SupportedConfigs};
 
 use super::entity::Entity;
 use super::relation::{Prefix, Relation};
 use super::stored_log::{Snapshot, StoredLog};
 
-pub(crate) const CONFIG_BUG: &str = "CONFIG-OF-A-DELETED-TOPIC";
-pub(crate) const SCRAM_BUG: &str = "LOST-SCRAM-USERS";
-pub(crate) const REPLAY_BUG: &str = "KAFKA-19497";
+pub(crate) const CONFIG_BUG: &str = KnownBug::CONFIG_OF_A_DELETED_TOPIC.id;
+pub(crate) const SCRAM_BUG: &str = KnownBug::LOST_SCRAM_USERS.id;
+pub(crate) const REPLAY_BUG: &str = KnownBug::KAFKA_19497.id;
 
 /// The effects on one log's replay of `CONFIG_BUG` (stale configs), `SCRAM_BUG` (lost users) and `REPLAY_BUG` (the replay fails).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

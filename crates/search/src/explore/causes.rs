@@ -9,7 +9,7 @@ use releases::{KnownBug, Mutant, Rules};
 
 use super::exploration::Exploration;
 use super::outcome::SeedOutcome;
-use crate::attribution::{Evidence, Rerunnable, attribute, causes, changes_most_runs};
+use crate::attribution::{Evidence, Rerunnable, attribute, causes};
 use crate::failure::Failure;
 use crate::known_bugs::evidence;
 
@@ -62,7 +62,7 @@ impl SeedRun<'_> {
     /// The time at which a rerun can stop. It is unlimited if the failure could occur later in the rerun: for a liveness violation, an
     /// injected bug, or a fix that changes the schedule.
     fn horizon(&self, without: &[&str]) -> Time {
-        let is_disruptive = |id: &&str| KnownBug::named(id).is_ok_and(changes_most_runs);
+        let is_disruptive = |id: &&str| KnownBug::named(id).is_ok_and(KnownBug::changes_most_runs);
         let violations = &self.outcome.violations;
         let timed_out = violations.iter().any(|violation| violation.node.is_none());
         if timed_out || self.injected_bugs().next().is_some() || without.iter().any(is_disruptive) {

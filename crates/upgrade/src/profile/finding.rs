@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use determinism::Time;
 use invariants::Symptom;
-use invariants::known_failures::{DOCUMENTED_FINDINGS, KNOWN_FAILURES, KnownFailure};
+use invariants::known_failures::{KNOWN_FAILURES, KnownFailure};
 use search::Failure;
 
 use rehearse::Rehearsal;
@@ -18,20 +18,23 @@ pub struct Finding {
 }
 
 /// The findings that have a page in `docs/findings`.
-pub const FINDINGS: &[Finding] = &{
+pub const FINDINGS: &[Finding] = DOCUMENTED.0.split_at(DOCUMENTED.1).0;
+
+/// An array that begins with [`FINDINGS`], and their number. A constant cannot filter a slice in another way.
+const DOCUMENTED: ([Finding; KNOWN_FAILURES.len()], usize) = {
     let mut all = [Finding {
         name: "",
         sentence: "",
-    }; DOCUMENTED_FINDINGS];
-    let mut index = 0;
-    while index < all.len() {
-        let (name, sentence) = KNOWN_FAILURES[index]
-            .finding
-            .expect("the first rows are findings");
-        all[index] = Finding { name, sentence };
-        index += 1;
+    }; KNOWN_FAILURES.len()];
+    let (mut rows, mut count) = (KNOWN_FAILURES, 0);
+    while let [row, rest @ ..] = rows {
+        if let (Some((name, sentence)), true) = (row.finding, row.has_page) {
+            all[count] = Finding { name, sentence };
+            count += 1;
+        }
+        rows = rest;
     }
-    all
+    (all, count)
 };
 
 /// The violations of a rehearsal, and the distinct exits of all its phases.

@@ -3,7 +3,7 @@
 use campaign::{Campaign, ProfileKind};
 use engine::run::BugOverrides;
 use releases::raft::VoterRecords;
-use releases::{KnownBug, Release};
+use releases::{BugProperty, KnownBug, Release};
 use search::explore::{Exploration, Profile, QuorumKind, Selection};
 use terminal::Diagnosis;
 use upgrade::profile::Scope;
@@ -37,12 +37,15 @@ impl ExploreArgs {
         }
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
         let injected = self.override_args().injected_bugs().iter().copied();
-        // `METADATA_DELTA_BUGS` lists known bugs that are off by default, except in upgrade paths and the `limits` profile.
+        // The bugs that depend on a delta are off by default, except in upgrade paths and the `limits` profile.
         let includes_all_bugs =
             self.runs_upgrade_paths() || self.profile == ProfileKind::Faults(Profile::Limits);
         injected
-            .filter(|id| includes_all_bugs || !search::METADATA_DELTA_BUGS.contains(id))
-            .filter(|id| KnownBug::named(id).is_ok_and(is_in_all))
+            .filter(|id| {
+                KnownBug::named(id).is_ok_and(|bug| {
+                    is_in_all(bug) && (includes_all_bugs || !bug.has(BugProperty::DependsOnDelta))
+                })
+            })
             .collect()
     }
 

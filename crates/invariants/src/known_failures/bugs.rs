@@ -1,0 +1,152 @@
+//! The symptoms of the known bugs, one row for each. A bug that violates no invariant, for example because it only costs time, has none.
+
+use node::ExitReason as Exit;
+use raft::Assertion;
+use releases::KnownBug as Bug;
+#[allow(clippy::enum_glob_use, reason = "the table names most of them")]
+use {super::row::Precondition::*, crate::breach::Symptom::*};
+
+use super::row::SignaturePattern::{Entity, Prefix, PrefixIf};
+use super::row::{KnownFailure, bug};
+use crate::breach::Symptom;
+
+/// Replicas disagree about the metadata.
+const DIVERGED_METADATA: &[Symptom] =
+    &[ImageDiffers, ReplayDiffers, SnapshotDiffers, FeaturesDiffer];
+const LOST_RECORDS: &[Symptom] = &[
+    CommittedTruncated,
+    CommittedMissing,
+    CommittedReplaced,
+    LeaderIncomplete,
+];
+/// A replica fails to detect where its log diverges.
+const WRONG_EPOCHS: &[Symptom] = &[LogsDiffer, CommittedReplaced, EpochsIncomplete];
+const MISSING_VERSION: &[Symptom] = &[
+    ActiveWithoutVersion,
+    RecordBeforeVersion,
+    NoVersionCommitted,
+];
+/// A replica uses a voter set other than the one in its log.
+const WRONG_VOTERS: &[Symptom] = &[
+    VotersNotStored,
+    WrongResponse,
+    WrongResult,
+    SeveralVoterChanges,
+    RemovedLeaderStays,
+    UnheardLeaderStays,
+    SnapshotVoters,
+    SnapshotWithoutVoters,
+    NoMajority,
+    VoterChangePending,
+    // kraft.version is stored in control records together with the voter set, so it can be wrong too.
+    FeatureChangePending,
+];
+
+#[rustfmt::skip]
+pub(super) const BUG_ROWS: &[KnownFailure] = &[
+    bug(Bug::ABORTED_RECORDS).symptoms(&[DIVERGED_METADATA]).exits(&[Exit::Replay]),
+    bug(Bug::KAFKA_14104).symptoms(&[DIVERGED_METADATA]).exits(&[Exit::Replay]),
+    bug(Bug::KAFKA_14275).symptoms(&[DIVERGED_METADATA]).exits(&[Exit::Replay]),
+    bug(Bug::KAFKA_14618).symptoms(&[DIVERGED_METADATA, &[SnapshotEpoch]]).exits(&[Exit::Replay]),
+    bug(Bug::KAFKA_14894).symptoms(&[DIVERGED_METADATA, &[NodeBehind]]).exits(&[Exit::Replay]),
+    bug(Bug::CLOCK_GOES_BACK).symptoms(&[&[ClockBehind]]),
+    bug(Bug::FORGOTTEN_TRANSACTION).exits(&[Exit::Transaction]),
+    bug(Bug::MISSING_EPOCHS).symptoms(&[WRONG_EPOCHS, DIVERGED_METADATA, &[RequestNotRefused]])
+        .signatures(&[Prefix("DUR-3/epochs-incomplete")]),
+    bug(Bug::PARTIAL_BOOTSTRAP).symptoms(&[MISSING_VERSION]).exits(&[Exit::NoMetadataVersion, Exit::Controller]),
+    bug(Bug::KAFKA_13966).symptoms(&[MISSING_VERSION]).exits(&[Exit::NoMetadataVersion]),
+    bug(Bug::KAFKA_20839).symptoms(&[MISSING_VERSION]).exits(&[Exit::NoMetadataVersion]),
+    // A controller whose memory differs from its log fails the check that it has caught up.
+    bug(Bug::RECORD_AFTER_CHECKPOINT).symptoms(&[&[ImageDiffers, NodeBehind]]).exits(&[Exit::Transaction]),
+    bug(Bug::ELR_NOT_IN_SNAPSHOT).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]])
+        .signatures(&[
+            PrefixIf("SNAP-3/snapshot-differs/Partition-Partition", DisabledElr),
+            PrefixIf("SNAP-3/image-differs/PartitionRecord-PartitionRecord", DisabledElr),
+        ]),
+    bug(Bug::CONFIG_OF_A_DELETED_TOPIC).symptoms(&[&[ImageDiffers, SnapshotDiffers, BrokerImageDiffers]])
+        .signatures(&[
+            Prefix("SNAP-3/image-differs/UserScramCredentialRecord-ConfigRecord"),
+            Entity { first: "SNAP-3/image-differs/ConfigRecord-not-exist", later: "/config" },
+        ]),
+    bug(Bug::LOST_SCRAM_USERS).symptoms(&[&[ImageDiffers, SnapshotDiffers, BrokerImageDiffers]])
+        .signatures(&[
+            Prefix("SNAP-3/image-differs/UserScramCredentialRecord-ConfigRecord"),
+            Entity { first: "SNAP-3/image-differs/UserScramCredentialRecord-missing", later: "credential" },
+        ]),
+    // A broker whose replay fails before its own registration stays fenced.
+    bug(Bug::KAFKA_19497).symptoms(&[&[BrokerImageDiffers, NoProgress]]).exits(&[Exit::Replay])
+        .signatures(&[Prefix("EXIT-1/process-exits/TopicDelta.replay"), PrefixIf("EXIT-1/process-exits/replay", ClearedElrAfterDeletion)]),
+    bug(Bug::TIMED_OUT_REMOVAL).symptoms(&[&[NodeBehind]]).exits(&[Exit::BrokerRegistration])
+        .signatures(&[PrefixIf("LIVE-3/node-behind", RemovedLeader)]),
+    bug(Bug::LATE_REGISTRATION).symptoms(&[&[NoProgress]]),
+    bug(Bug::STALE_ELR_INDEX).symptoms(&[&[UnexpectedError, OtherEffect]])
+        .signatures(&[Prefix("EXIT-2/unexpected-error/RuntimeException-in-ReplicationControlManager.generateLeaderAndIsrUpdates")]),
+    bug(Bug::REFUSED_UPGRADE).symptoms(&[&[WrongResponse, WrongResult, FeatureChangePending]])
+        .signatures(&[Prefix("LIVE-1/feature-change-pending/kraft.version/1")]),
+    // A rerun alone cannot confirm this bug, because its fix adds a sync at startup and so changes every run.
+    bug(Bug::UNSYNCED_TAIL).symptoms(&[LOST_RECORDS, DIVERGED_METADATA]).needs(&[LostUnsyncedTail]),
+    bug(Bug::KAFKA_12619).symptoms(&[LOST_RECORDS, DIVERGED_METADATA, &[HighWatermarkDecreased]]),
+    // A node registers only with a leader that is among its voters. A majority of the wrong voters can elect a leader that lacks
+    // committed records, and its followers exit when they must truncate them.
+    bug(Bug::VOTERS_AFTER_TRUNCATION).symptoms(&[WRONG_VOTERS, LOST_RECORDS, &[NodeBehind, NoActiveController]])
+        .exits(&[Exit::Raft]).signatures(&[Prefix("DUR-3/voters-not-stored"), Prefix("SNAP-4/snapshot-voters")]),
+    bug(Bug::VOTERS_AFTER_CHECKPOINT).symptoms(&[WRONG_VOTERS, &[NoActiveController]])
+        .signatures(&[Prefix("DUR-3/voters-not-stored"), Prefix("SNAP-4/snapshot-voters")]),
+    bug(Bug::KAFKA_17973).symptoms(&[WRONG_VOTERS]).exits(&[Exit::Raft]),
+    bug(Bug::KAFKA_3968).symptoms(&[&[NotDurable], LOST_RECORDS, DIVERGED_METADATA]),
+    bug(Bug::KAFKA_17332).symptoms(&[&[NotDurable], LOST_RECORDS, DIVERGED_METADATA]),
+    bug(Bug::KAFKA_12181).symptoms(&[&[NoProgress, NoActiveController]]),
+    bug(Bug::KAFKA_13104).symptoms(&[&[Contract, NoActiveController, UnexpectedError]]),
+    bug(Bug::KAFKA_14238).symptoms(&[&[LogStartUncovered]]).exits(&[Exit::DamagedFile]),
+    bug(Bug::KAFKA_14240).symptoms(&[&[LogStartUncovered]]).exits(&[Exit::DamagedFile]),
+    bug(Bug::KAFKA_14857).exits(&[Exit::NoMetadataVersion]),
+    bug(Bug::KAFKA_15389).exits(&[Exit::NoMetadataVersion]),
+    bug(Bug::KAFKA_15312).symptoms(&[DIVERGED_METADATA, &[LogStartUncovered, VotersNotStored]])
+        .exits(&[Exit::DamagedFile, Exit::Controller, Exit::NoMetadataVersion]),
+    bug(Bug::KAFKA_15345).symptoms(&[&[Contract]]),
+    bug(Bug::KAFKA_17067).exits(&[Exit::Assertion(Assertion::IsVoter)]),
+    bug(Bug::KAFKA_17333).symptoms(&[&[Contract, OtherBootstrapSource]]),
+    bug(Bug::KAFKA_15489).symptoms(&[&[UnheardLeaderStays]]),
+    bug(Bug::KAFKA_16531).symptoms(&[&[UnheardLeaderStays]]),
+    bug(Bug::KAFKA_16144).symptoms(&[&[LeaderDeposed]]),
+    bug(Bug::KAFKA_16530).symptoms(&[&[NoMajority], LOST_RECORDS]),
+    bug(Bug::KAFKA_16541).exits(&[Exit::DamagedFile]),
+    bug(Bug::KAFKA_16842).exits(&[Exit::Configuration]),
+    bug(Bug::KAFKA_18281).exits(&[Exit::Configuration]),
+    bug(Bug::KAFKA_17608).symptoms(&[MISSING_VERSION, &[WrongResponse]]).exits(&[Exit::Controller]),
+    bug(Bug::KAFKA_18001).symptoms(&[&[NoActiveController]]).exits(&[Exit::Raft]),
+    bug(Bug::KAFKA_18345).symptoms(&[&[NoActiveController]]),
+    bug(Bug::KAFKA_18979).symptoms(&[&[FeaturesDiffer]]).signatures(&[Prefix("FEAT-1/features-differ")]),
+    bug(Bug::KAFKA_19192).exits(&[Exit::LevelTooOld]),
+    bug(Bug::KAFKA_19354).symptoms(&[&[VoterChangePending, NodeBehind, NoProgress]]).exits(&[Exit::BrokerRegistration]),
+    bug(Bug::OLD_LEADER_ADDRESS).symptoms(&[&[VoterChangePending, NodeBehind, NoProgress]]).exits(&[Exit::BrokerRegistration]),
+    bug(Bug::KAFKA_14145).symptoms(&[&[NodeBehind, NoProgress]]),
+    bug(Bug::KAFKA_16286).symptoms(&[&[NodeBehind, NoProgress]]),
+    bug(Bug::KAFKA_20247).symptoms(&[&[NodeBehind, NoProgress]]).signatures(&[PrefixIf("LIVE-3/node-behind", UnregisteredController)]),
+    bug(Bug::KAFKA_20380).symptoms(&[&[NodeBehind, NoProgress]]),
+    bug(Bug::KAFKA_14300).symptoms(&[&[SnapshotOverdue]]),
+    bug(Bug::KAFKA_15076).symptoms(&[&[ListenerSkipsSnapshot, OtherBootstrapSource]]),
+    bug(Bug::KAFKA_15078).symptoms(&[&[ReplicaSkipsSnapshot]]),
+    bug(Bug::KAFKA_17304).symptoms(&[&[UnexpectedError]]),
+    bug(Bug::STALE_DIRECTORY_INDEX).symptoms(&[&[UnexpectedError]])
+        .signatures(&[Prefix("EXIT-2/unexpected-error/RuntimeException-in-ReplicationControlManager.generateLeaderAndIsrUpdates")]),
+    bug(Bug::KAFKA_13503).symptoms(&[&[UnexpectedError]])
+        .signatures(&[Prefix("EXIT-2/unexpected-error/NumberFormatException-in-ReplicationControlManager.getTopicEffectiveMinIsr")]),
+    bug(Bug::KAFKA_18907).symptoms(&[&[UnexpectedError]])
+        .signatures(&[Prefix("EXIT-2/unexpected-error/RuntimeException-in-ConfigRecord.addSize")]),
+    bug(Bug::KAFKA_20532).symptoms(&[&[UnexpectedError]])
+        .signatures(&[Prefix("EXIT-2/unexpected-error/NumberFormatException-in-ReplicationControlManager.getTopicEffectiveMinIsr")]),
+    bug(Bug::KAFKA_21129).symptoms(&[&[UnexpectedError]])
+        .signatures(&[Prefix("EXIT-2/unexpected-error/IllegalArgumentException-in-KafkaRaftClient.append")]),
+    bug(Bug::KAFKA_17636).symptoms(&[&[FormattedCredential]]),
+    bug(Bug::KAFKA_17794).symptoms(&[&[FormatAccepted, FormattedLevel]]),
+    bug(Bug::KAFKA_17868).symptoms(&[&[FormatAccepted, FormattedLevel]]),
+    bug(Bug::KAFKA_19719).symptoms(&[&[FormatRefused]]),
+    bug(Bug::KAFKA_19489).symptoms(&[&[TwoLeaders, LogsDiffer, TransactionVisible, FormattedVoters, FormatAccepted], LOST_RECORDS, DIVERGED_METADATA])
+        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]),
+    bug(Bug::KAFKA_20895).symptoms(&[&[SlowHandover]]).signatures(&[Prefix("LIVE-4/slow-handover")]),
+    bug(Bug::KAFKA_20914).symptoms(&[&[FetchWaits]]).signatures(&[Prefix("LIVE-4/fetch-waits")]),
+    bug(Bug::KAFKA_21252).symptoms(&[&[ReplicationFactorMismatch]]).signatures(&[Prefix("LIN-3/other-replication-factor")]),
+    bug(Bug::KAFKA_21657).symptoms(&[&[RaftSpins]]).signatures(&[Prefix("LIVE-5/raft-spins")]),
+    bug(Bug::KAFKA_19964).symptoms(&[&[FeaturesGuessed]]).signatures(&[Prefix("FEAT-1/features-guessed")]),
+];

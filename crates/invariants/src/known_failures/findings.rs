@@ -1,0 +1,76 @@
+//! The failures that kraftsim has discovered in Kafka, and that have a name of their own. `tests/workarounds` shows that the workarounds work.
+
+use node::ExitReason as Exit;
+use raft::Assertion;
+use releases::KnownBug as Bug;
+#[allow(clippy::enum_glob_use, reason = "the table names many of them")]
+use {super::row::Precondition::*, crate::breach::Symptom::*};
+
+use super::row::{KnownFailure, finding};
+
+/// The name of the finding for an upgrade path that fails only because it reformats a voter during an outage.
+pub const FORMATTED_IN_OUTAGE: &str = "formatted-during-an-outage";
+
+const RESTART: &str = "Start the process again.";
+
+#[rustfmt::skip]
+pub(super) const FINDING_ROWS: &[KnownFailure] = &[
+    finding("first-level-too-old", "A cluster that was created below metadata.version 3.3-IV3 and raised later cannot be \
+                   upgraded to 4.x until a snapshot replaces the record of its first level.")
+        .exits(&[Exit::LevelTooOld]).needs(&[OldFirstLevel]).with_page()
+        .workaround("Before the roll, let every node write a snapshot. By default that takes an hour."),
+    finding("lowered-level-in-the-log", "After metadata.version was lowered, an older release does not start until a snapshot \
+                   replaces the record of the higher level.")
+        .exits(&[Exit::LevelTooNew]).needs(&[Downgrade]).with_page()
+        .workaround("Between the downgrade and the rollback, let every node write a snapshot."),
+    finding("new-controller-killed-early", "A new controller that is killed after it learns of the leader, and before it has \
+                   the voter set, exits at its next start if it contacts the leader first.")
+        .exits(&[Exit::Assertion(Assertion::IsFollower)]).fixed_by(Bug::LEADER_WITHOUT_ADDRESS).unhashed_if(&[&[Restart]]).with_page(),
+    finding("sole-voter-killed-while-voting", "On 3.9, the next start of the only voter fails if it was killed between voting \
+                   for itself and becoming leader.")
+        .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote]).unhashed_if(&[&[Restart, NoPreVote]]).with_page()
+        .workaround(RESTART),
+    finding("removed-voter-voted-for-itself", "A removed voter whose quorum-state holds a vote for itself does not start again.")
+        .exits(&[Exit::Assertion(Assertion::IsVoter)]).fixed_by(Bug::OWN_VOTE_OF_NO_VOTER).with_page(),
+    finding("leader-with-an-empty-disk", "A leader that restarts immediately with an empty disk exits when the other nodes \
+                   report it as the leader.")
+        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]).needs(&[Reformat]).unhashed_if(&[&[Restart]]).with_page()
+        .workaround("Start the process again after the others have elected a leader."),
+    finding("voter-of-a-lost-directory", "If a node was reformatted, an upgrade to kraft.version 1 can record it under its old \
+                   directory id. The quorum then has one voter fewer than its voter set lists.")
+        .symptoms(&[&[NoActiveController, VoterChangePending]]).needs(&[KRaftVersionUpgrade]).with_page()
+        .workaround("Wait a minute between the start of a reformatted controller and the upgrade of kraft.version."),
+    finding("removed-voter-answers", "A leader exits when a voter that was just removed responds to its BeginQuorumEpoch request.")
+        .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).unhashed_if(&[&[VoterSetInLog]]).with_page()
+        .workaround(RESTART),
+    finding("vote-left-by-4.x", "After a rollback from 4.x to 3.9, a controller that voted for itself in the epoch of the last leader exits.")
+        .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).unhashed_if(&[&[OldVote], &[Restart, NoPreVote]])
+        .with_page()
+        .workaround("Start the process again after the others have elected a leader."),
+    finding("formatted-by-4.4-for-an-older-server", "A server before 4.3 treats the bootstrap records in the zero checkpoint as committed, and never writes them to \
+                   the log.")
+        .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, SnapshotDiffers]])
+        .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool]).with_page(),
+    finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
+                   differently.")
+        .symptoms(&[&[ImageDiffers, BrokerImageDiffers]]).exits(&[Exit::LevelTooNew]).needs(&[KRaftVersionTooEarly, MixedReleases])
+        .with_page()
+        .in_upgrades("`upgrade --release-version` reaches a controller before 4.1, which records kraft.version 1 without using it. 3.9 \
+            then reads other metadata than 4.x, and an older release does not start.")
+        .workaround("Until every controller runs 4.1 or later, upgrade features one by one, and leave out kraft.version."),
+    finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
+        .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters])
+        .unhashed_if(&[&[DynamicVoters]])
+        .workaround(RESTART),
+    finding("batch-larger-than-a-segment", "With the small segments of some random runs, a process exits on a batch that does not fit.")
+        .exits(&[Exit::BatchTooLarge]).needs(&[SmallSegments]).unhashed_if(&[&[SmallSegments]]),
+    finding("retired-controller-blocks-upgrade", "A controller that was retired on an older release stays registered, so every level \
+                   that it did not support is refused (KAFKA-20295).")
+        .symptoms(&[&[FeatureChangePending]]).needs(&[RetiredController])
+        .workaround("Run an observer with the retired id on the new release during the update. From 4.4-IV2 on, unregister it."),
+    finding("cleared-elr", "If min.insync.replicas is set while a partition is offline, as during the restart of its only replica, \
+                   the partition stays without a leader.")
+        .symptoms(&[&[NoProgress]]).needs(&[ClearedElr]).with_page()
+        .workaround("Do not set min.insync.replicas during a roll. An affected partition needs an unclean election."),
+    finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
+];

@@ -1,0 +1,188 @@
+//! A row of the table of known failures, and the constructors with which the table is written.
+
+use node::ExitReason;
+use releases::KnownBug;
+
+use crate::breach::Symptom;
+
+/// A precondition of a known failure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Precondition {
+    /// A process has started again after a crash.
+    Restart,
+    /// A node runs a release without pre-vote.
+    NoPreVote,
+    /// A restarted process is a candidate in the epoch of its last record.
+    OldVote,
+    /// The node's disk was reformatted after the node had run.
+    Reformat,
+    /// A replica that has just responded to `BeginQuorumEpoch` was removed from the voters.
+    Removal,
+    /// The process has read a voter set from its log.
+    VoterSetInLog,
+    /// The voters do not come from a static configuration, or the process knows no voters.
+    DynamicVoters,
+    /// A segment is smaller than the largest batch, which needs an internal config.
+    SmallSegments,
+    /// The log has a metadata.version that is too old for the release.
+    OldFirstLevel,
+    /// The log has a feature level that is too new for the release, and every such level was lowered again.
+    Downgrade,
+    /// An upgrade of kraft.version has recorded the directory id of a lost disk, and the voter set still lists that id.
+    KRaftVersionUpgrade,
+    /// kraft.version was raised on a release before 4.1.
+    KRaftVersionTooEarly,
+    /// The storage tool of 4.4 or later formatted a directory for a server of an older release.
+    OlderThanTool,
+    /// A power loss destroyed unsynced records that a process had found in its log at startup.
+    LostUnsyncedTail,
+    /// A leader of the process's epoch, or of a later one, is not in the voter set that the process has on disk.
+    LeaderOutsideVoters,
+    /// The run has used more than one minor version of Kafka.
+    MixedReleases,
+    /// A stopped non-voting controller is still registered, and does not support the feature level that the scenario waits for.
+    RetiredController,
+    /// ELRs were cleared, and every partition that lacks a replica has no candidate for a clean election.
+    ClearedElr,
+    /// A scenario's wait for a condition has ended while the leader was not among its own voters.
+    RemovedLeader,
+    /// A scenario's wait for a condition has ended while a controller of 4.2.0 or earlier followed a leader without being registered.
+    UnregisteredController,
+    /// The committed log disables eligible leader replicas.
+    DisabledElr,
+    /// The committed log deletes a topic, and later clears the eligible leader replicas of all topics.
+    ClearedElrAfterDeletion,
+}
+
+/// The [signature](crate::signature()) of the first violation that a bug causes. On real nodes, where no rerun can confirm a cause, the
+/// symptoms are too broad: they include follow-up symptoms, which most new bugs have too.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SignaturePattern {
+    Prefix(&'static str),
+    /// A prefix that points to the bug only while the precondition holds.
+    PrefixIf(&'static str, Precondition),
+    /// For a bug that affects one kind of metadata: the suffix of its first signature, and a substring of the later ones.
+    Entity {
+        first: &'static str,
+        later: &'static str,
+    },
+}
+
+/// A row of [`KNOWN_FAILURES`](super::KNOWN_FAILURES).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct KnownFailure {
+    /// The name and description of the finding; `None` for the row of a known bug.
+    pub finding: Option<(&'static str, &'static str)>,
+    /// The known bug that causes the failure. The model can run without it.
+    pub bug: Option<&'static KnownBug>,
+    /// The id of [`Self::bug`], if there is one.
+    pub bugs: &'static [&'static str],
+    /// The preconditions, all of which must hold.
+    pub needs: &'static [Precondition],
+    /// Whether `docs/findings` has a page of the finding's name.
+    pub has_page: bool,
+    /// How an upgrade meets the finding, if its description does not say so.
+    pub upgrade_trigger: Option<&'static str>,
+    /// What an operator can do about the finding. The workaround of a known bug is part of its declaration.
+    pub workaround: Option<&'static str>,
+    symptoms: &'static [&'static [Symptom]],
+    pub(super) exits: &'static [ExitReason],
+    pub(crate) signatures: &'static [SignaturePattern],
+    /// If all preconditions of any set hold, the exit is left out of the run's hash and of a version 1 scenario's verdict.
+    pub(super) unhashed_if: &'static [&'static [Precondition]],
+}
+
+const EMPTY: KnownFailure = KnownFailure {
+    finding: None,
+    bug: None,
+    bugs: &[],
+    needs: &[],
+    has_page: false,
+    upgrade_trigger: None,
+    workaround: None,
+    symptoms: &[],
+    exits: &[],
+    signatures: &[],
+    unhashed_if: &[],
+};
+
+pub(super) const fn bug(bug: &'static KnownBug) -> KnownFailure {
+    EMPTY.fixed_by(bug)
+}
+
+pub(super) const fn finding(name: &'static str, description: &'static str) -> KnownFailure {
+    KnownFailure {
+        finding: Some((name, description)),
+        ..EMPTY
+    }
+}
+
+impl KnownFailure {
+    pub(super) const fn symptoms(self, symptoms: &'static [&'static [Symptom]]) -> Self {
+        KnownFailure { symptoms, ..self }
+    }
+
+    pub(super) const fn exits(self, exits: &'static [ExitReason]) -> Self {
+        KnownFailure { exits, ..self }
+    }
+
+    pub(super) const fn needs(self, needs: &'static [Precondition]) -> Self {
+        KnownFailure { needs, ..self }
+    }
+
+    pub(super) const fn signatures(self, signatures: &'static [SignaturePattern]) -> Self {
+        KnownFailure { signatures, ..self }
+    }
+
+    pub(super) const fn fixed_by(self, bug: &'static KnownBug) -> Self {
+        KnownFailure {
+            bug: Some(bug),
+            bugs: std::slice::from_ref(&bug.id),
+            ..self
+        }
+    }
+
+    pub(super) const fn unhashed_if(self, unhashed_if: &'static [&'static [Precondition]]) -> Self {
+        KnownFailure {
+            unhashed_if,
+            ..self
+        }
+    }
+
+    pub(super) const fn with_page(self) -> Self {
+        KnownFailure {
+            has_page: true,
+            ..self
+        }
+    }
+
+    pub(super) const fn in_upgrades(self, trigger: &'static str) -> Self {
+        KnownFailure {
+            upgrade_trigger: Some(trigger),
+            ..self
+        }
+    }
+
+    pub(super) const fn workaround(self, workaround: &'static str) -> Self {
+        KnownFailure {
+            workaround: Some(workaround),
+            ..self
+        }
+    }
+
+    /// Whether this row lists the `exit` reason or, if `exit` is `None`, the `symptom`.
+    pub fn matches(&self, symptom: Symptom, exit: Option<ExitReason>) -> bool {
+        match exit {
+            Some(reason) => self.exits.contains(&reason),
+            None => self.symptoms.iter().any(|group| group.contains(&symptom)),
+        }
+    }
+
+    /// Whether the row lists any symptom or exit.
+    #[cfg(test)]
+    pub(super) fn matches_anything(&self) -> bool {
+        !self.symptoms.is_empty() || !self.exits.is_empty()
+    }
+}
