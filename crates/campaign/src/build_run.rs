@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use determinism::Time;
 use engine::judge::{AcceptedBugs, Judgement};
 use invariants::inspection::PERIOD;
-use invariants::{Symptom, Violation, is_known_consequence, signature};
+use invariants::{Symptom, Violation, is_known_consequence, signature, signature_covers};
 use releases::Release;
 
 use crate::result::{BuildRun, SeedResult, ViolationRecord, to_strings};
@@ -51,7 +51,9 @@ impl BuildRun {
     pub(crate) fn remove_accepted(&mut self, accepted: &AcceptedBugs) -> Vec<String> {
         let is_accepted = |record: &mut ViolationRecord| match accepted {
             AcceptedBugs::Only(names) => {
-                names.contains(&record.signature)
+                names
+                    .iter()
+                    .any(|name| signature_covers(name, &record.signature))
                     || record.likely_causes.iter().any(|name| names.contains(name))
             }
             AcceptedBugs::All => !record.likely_causes.is_empty(),

@@ -165,11 +165,9 @@ impl ViolationRecord {
             node: violation.node.map(|node| node.0),
             at_us: violation.at.as_micros(),
             symptom: failure.symptom.name().to_owned(),
-            what: match &violation.breach {
-                Breach::RecordDiffers { difference, .. } => {
-                    format!("{}: {difference}", violation.what)
-                }
-                _ => violation.what.clone(),
+            what: match violation.breach.difference() {
+                Some(difference) => format!("{}: {difference}", violation.what),
+                None => violation.what.clone(),
             },
             statement: violation.statement().to_owned(),
             known_bugs,

@@ -25,6 +25,9 @@ macro_rules! breaches {
             $(#[doc = $name] $variant { $($field: $kind),* },)*
             /// Like [`Self::ImageDiffers`], with the differing record. Used in runs with real Kafka nodes.
             RecordDiffers { offset: i64, difference: String },
+            /// `breach`, with the first record, key or topic that differs. `subject` is the part of `difference` that does not depend on
+            /// the seed; it can be empty.
+            Detailed { breach: Box<Breach>, subject: String, difference: String },
             /// An exit that EXIT-1 permits. It fails only a scenario that does not expect it.
             PermittedExit { reason: ExitReason, justification: ExitJustification, description: String },
         }
@@ -50,6 +53,7 @@ macro_rules! breaches {
                 match self {
                     $(Breach::$variant { .. } => Symptom::$variant,)*
                     Breach::RecordDiffers { .. } => Symptom::ImageDiffers,
+                    Breach::Detailed { breach, .. } => breach.symptom(),
                     Breach::PermittedExit { .. } => Symptom::ProcessExits,
                 }
             }
@@ -65,7 +69,12 @@ macro_rules! breaches {
                         })?
                         write!(f, $($text)+)
                     })*
-                    Breach::RecordDiffers { offset, .. } => fmt::Display::fmt(&Breach::ImageDiffers { offset: *offset }, f),
+                    Breach::RecordDiffers { offset, difference } if f.alternate() => {
+                        write!(f, "{:#}: {difference}", Breach::ImageDiffers { offset: *offset })
+                    }
+                    Breach::RecordDiffers { offset, .. } => write!(f, "{}", Breach::ImageDiffers { offset: *offset }),
+                    Breach::Detailed { breach, difference, .. } if f.alternate() => write!(f, "{breach:#}: {difference}"),
+                    Breach::Detailed { breach, .. } => write!(f, "{breach}"),
                     Breach::PermittedExit { description, .. } => write!(f, "it exits: {}", standard_wording(description)),
                 }
             }
@@ -256,6 +265,24 @@ breaches! {
 }
 
 impl Breach {
+    pub(crate) fn with_difference(self, subject: String, difference: String) -> Self {
+        Breach::Detailed {
+            breach: Box::new(self),
+            subject,
+            difference,
+        }
+    }
+
+    /// The first record, key or topic that differs, if the frozen wording does not name it.
+    pub fn difference(&self) -> Option<&str> {
+        match self {
+            Breach::Detailed { difference, .. } | Breach::RecordDiffers { difference, .. } => {
+                Some(difference)
+            }
+            _ => None,
+        }
+    }
+
     /// The reason of a process exit; `None` for any other breach.
     pub fn exit_reason(&self) -> Option<ExitReason> {
         match self {

@@ -1,17 +1,19 @@
 //! [`Invariants`] passes every observation of a run to all checkers, and collects the violations.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use determinism::Time;
 use records::NodeId;
-use records::build::Build;
+use records::metadata::VersionedRecord;
 
 use super::breach::Breach;
-use super::check_summary::{CheckSummary, Skip};
+use super::check_summary::CheckSummary;
 use super::checker_groups::{Checkers, StrictCheckers, TrackedChecker, definition};
 use super::coverage::{Comparison, Coverage};
 use super::fact::Fact;
 use super::history::History;
+use super::image_replays::InitialSnapshot;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::known_failures::{
@@ -24,6 +26,7 @@ use super::process_exit::ProcessExit;
 use super::promise::pedantic::PedanticChecks;
 use super::reports::Reports;
 use super::shared_batches::SharedBatches;
+use super::skip::{Skip, Subject};
 use super::strict_property::StrictProperty;
 use super::violation::Violation;
 
@@ -38,6 +41,8 @@ pub struct Invariants {
     pub(crate) reports: Reports,
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
+    /// The end offset and the hash of the last batch that the previous cluster committed, until the new one has committed that offset.
+    previous_commit: Option<(i64, u64)>,
 }
 
 impl Checkers {
@@ -126,8 +131,10 @@ impl Invariants {
     #[doc(hidden)]
     pub fn inspect(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) -> usize {
         let initial_count = self.violations().len();
-        let mut report =
-            |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
+        let mut report = |invariant, breach| {
+            self.reports
+                .add_compared(now, node, invariant, breach, &self.logs)
+        };
         if let Some(strict) = &mut self.strict {
             strict.inspect(&self.logs, node, event, &mut report);
         }
@@ -144,8 +151,9 @@ impl Invariants {
             }
         } else if matches!(event, Inspection::Event { node, .. } if node.is_spinning() && node.role() != raft::Role::Leader)
         {
-            self.skip(Skip::Spin);
+            self.skip_once(now, Skip::Spin, Subject::Node(node));
         }
+        self.record_audit_skip(now, node, event);
         self.violations().len() - initial_count
     }
 
@@ -183,17 +191,7 @@ impl Invariants {
     /// Exempts the metadata images before `offset` from the comparison with a replay of the log (SNAP-3 and BOOT-2).
     #[doc(hidden)]
     pub fn check_images_from(&mut self, offset: i64) {
-        self.logs.first_checked_image = offset;
-    }
-
-    /// Records that a check does not apply to part of the run.
-    pub fn skip(&mut self, skip: Skip) {
-        self.reports.summary.skipped.insert(skip);
-    }
-
-    /// Whether [`Self::skip`] has recorded `skip`.
-    pub fn has_skipped(&self, skip: Skip) -> bool {
-        self.reports.summary.skipped.contains(&skip)
+        self.logs.replays.first_checked_image = offset;
     }
 
     /// The check results besides [`Self::violations`]: which checks ran or were skipped, and which processes exited.
@@ -202,9 +200,6 @@ impl Invariants {
         let mut summary = self.reports.summary.clone();
         summary.checked = self.checked_ids();
         summary.is_strict = self.strict.is_some();
-        if !self.logs.is_complete() {
-            summary.skipped.insert(Skip::Replay);
-        }
         if checked < sent {
             summary.skipped.insert(Skip::ExactEffect);
         }
@@ -276,12 +271,14 @@ impl Invariants {
     /// Handles an observation at `now`, and returns the number of new violations. Each invariant is reported once.
     pub fn observe(&mut self, now: Time, observation: &Observation<'_>) -> usize {
         let initial_count = self.violations().len();
-        self.track_disk_replacement(observation);
+        self.track_disk_replacement(now, observation);
         let first_new_batch = self.logs.observe(observation);
         let (old_batches, new_batches) = self.logs.committed().split_at(first_new_batch);
         let node = observation.node;
-        let mut report =
-            |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
+        let mut report = |invariant, breach| {
+            self.reports
+                .add_compared(now, node, invariant, breach, &self.logs)
+        };
         let mut notify = |observation: &Observation<'_>| {
             self.checkers.observe(&self.logs, observation, &mut report);
             if let Some(strict) = &mut self.strict {
@@ -303,13 +300,6 @@ impl Invariants {
             let what = Observed::Committed(batch);
             notify(&Observation { node, what });
         }
-        if Build::all().next().is_some() {
-            let committed = new_batches.iter().map(Observed::Committed);
-            let skips = committed
-                .chain([observation.what])
-                .flat_map(crate::unknown_records::checks_to_skip);
-            self.reports.summary.skipped.extend(skips);
-        }
         if new_batches.iter().any(disables_elr) {
             self.begin_precondition(now, Precondition::DisabledElr);
         }
@@ -319,6 +309,7 @@ impl Invariants {
         if has_ineffective_upgrade {
             self.begin_precondition(now, Precondition::KRaftVersionTooEarly);
         }
+        self.record_skips(now, observation, first_new_batch);
         self.reports.violations.len() - initial_count
     }
 
@@ -358,9 +349,24 @@ impl Invariants {
         self.reports.violations.len() - initial_count
     }
 
+    /// Passes the snapshot of a node that is ahead of all commits of the run. It stands for the beginning of the log, if that is unknown.
+    /// `records` is `None` if they are too many to be replayed again; each release then begins with the image of its first node.
+    #[doc(hidden)]
+    pub fn set_initial_snapshot(
+        &mut self,
+        node: NodeId,
+        end: i64,
+        records: Option<Arc<Vec<VersionedRecord>>>,
+    ) {
+        self.logs.set_initial_snapshot(
+            node,
+            records.map(|records| InitialSnapshot { end, records }),
+        );
+    }
+
     /// Whether any invariant checks [`Observed::CheckpointContent`] at all. [`Self::needs_records_of_checkpoint`] decides per snapshot.
     pub fn needs_checkpoint_records(&self) -> bool {
-        !self.custom.is_empty() || self.logs.begins_at_zero()
+        !self.custom.is_empty() || self.logs.replays().initial_records().is_some()
     }
 
     /// Whether the snapshot that ends at offset `end` must be decoded. First tries to verify it from its encoded records, `values`.
@@ -370,12 +376,12 @@ impl Invariants {
         values: impl Iterator<Item = impl AsRef<[u8]>>,
     ) -> bool {
         !self.custom.is_empty()
-            || (self.logs.begins_at_zero() && !self.logs.verify_snapshot(end, values))
+            || (self.needs_checkpoint_records() && !self.logs.verify_snapshot(end, values))
     }
 
     /// Resets the invariants when every disk has been replaced externally. That starts a new cluster, to which the guarantees of the
     /// old one do not apply.
-    fn track_disk_replacement(&mut self, observation: &Observation<'_>) {
+    fn track_disk_replacement(&mut self, now: Time, observation: &Observation<'_>) {
         match observation.what {
             Observed::Started => {
                 if let Some(pedantic) = &mut self.pedantic {
@@ -390,9 +396,7 @@ impl Invariants {
                     && self.started_nodes.is_subset(&self.replaced_disks)
                 {
                     self.reports.summary.checked = self.checked_ids();
-                    if !self.logs.committed().is_empty() {
-                        self.skip(Skip::NewCluster);
-                    }
+                    self.skip_previous_cluster(now);
                     self.logs = Logs::default();
                     self.checkers = Checkers::default();
                     if self.strict.is_some() {
@@ -432,5 +436,6 @@ impl Invariants {
     }
 }
 
+mod skips;
 #[cfg(test)]
 mod tests;

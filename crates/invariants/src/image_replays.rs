@@ -1,25 +1,59 @@
-//! Replays the committed records, for comparison with the metadata of the nodes. One replay builds a `MetadataImage`. An independent
+//! Compares the metadata of the nodes with two replays of the committed records. One replay builds a `MetadataImage`. An independent
 //! second replay builds a flat map, the plain state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use image::{Delta, Dialect, MetadataImage};
-use records::metadata::MetadataRecord;
-use releases::SupportedConfigs;
+use image::Dialect;
+use records::NodeId;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use records::metadata::VersionedRecord;
 
-use super::content::{CommittedBatch, batches_from};
+use super::breach::Breach;
+use super::content::CommittedBatch;
+use super::image_replay::ImageReplay;
 use super::observation::{Observed, ObservedImage};
-use super::offset_map::OffsetMap;
-use super::plain_state::PlainHistory;
-use super::record_difference::record_difference;
+use super::plain_entries::Key;
+use super::plain_state::{PlainHistory, PlainState};
+use super::record_difference::{DifferingRecord, describe, differing_records};
 use super::shared_batches::SharedBatches;
+use super::signature::difference_kind;
+use super::skip::{Skip, Subject};
+use super::unknown_keys::{Reader, UnknownKeys};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Only the first violation of an invariant is reported, so later differences of modelled nodes need no description.
+const MAX_DESCRIPTIONS: usize = 16;
+
+/// The result of comparing an image or a snapshot with the replays.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) enum ReplayResult {
-    Hash(u64),
+    #[default]
+    NotCompared,
     /// A transaction is open at this offset, so no image exists there.
     InsideTransaction,
+    /// All keys whose values the log determines are equal.
+    Equal,
+    Differs(Breach),
+}
+
+/// A snapshot of records that were committed before the run began.
+#[derive(Clone, Debug)]
+pub(super) struct InitialSnapshot {
+    pub(super) end: i64,
+    pub(super) records: Arc<Vec<VersionedRecord>>,
+}
+
+/// What the replays read of the logs.
+#[derive(Clone, Copy)]
+pub(super) struct ReplayInput<'a> {
+    pub(super) committed: &'a [CommittedBatch],
+    /// The committed ranges of imported logs.
+    pub(super) ranges: &'a [SharedBatches],
+    pub(super) committed_end: i64,
+    /// The observed node.
+    pub(super) node: NodeId,
+    /// The end offset of its latest snapshot.
+    pub(super) snapshot_end: i64,
 }
 
 /// Replays of the committed log. There is one for each running release, because a few records have release-specific effects.
@@ -27,255 +61,318 @@ pub(super) enum ReplayResult {
 pub(super) struct ImageReplays {
     by_release: BTreeMap<&'static str, ImageReplay>,
     plain_history: PlainHistory,
+    /// The offset from which all committed records are known.
+    start: i64,
+    /// The snapshot at which the replays begin if `start` is above 0. Without it, each begins at the first image of its release.
+    initial_snapshot: Option<InitialSnapshot>,
+    /// If `start` is above 0: the offset at which the first replay begins, and the feature levels before it.
+    pub(super) initial_levels: Option<(i64, BTreeMap<String, i16>)>,
+    /// The offset from which images are compared.
+    pub(super) first_checked_image: i64,
+    pub(super) unknown_keys: UnknownKeys,
     /// The pairs of image hash and plain state index that are known to match, and need no further comparison.
     verified_images: BTreeSet<(u64, usize)>,
-    /// How the last observed image differs from the expected metadata.
-    difference: Option<String>,
-    /// Caches the description of the differing record. The key is the expected hash minus the actual hash, which is constant while the
-    /// same records differ, because an image hash is a sum over its entries.
-    differing_records: BTreeMap<u64, Option<String>>,
-    /// Whether comparisons are disabled because the log does not determine the image. This happens if a node loads records that are not
-    /// in the log, or if the log has a config that some releases drop.
-    is_disabled: bool,
-    /// Whether any node runs real Kafka. If so, every mismatch is reported with the differing record.
+    /// The differences between the sums of a plain state and an image that are due to configs which the image's release drops.
+    dropped_sums: BTreeSet<(&'static str, u64)>,
+    /// Caches the differing records. The key is the expected hash minus the actual hash, which is constant while the same records differ,
+    /// because an image hash is a sum over its entries.
+    differing_records: BTreeMap<u64, Arc<[DifferingRecord]>>,
+    /// The result for the last observed image or snapshot.
+    pub(super) result: ReplayResult,
+    /// What the last comparison left out.
+    pub(super) skipped: Vec<(Skip, Subject)>,
+    /// Whether a node has loaded records that are in no log.
+    pub(super) has_local_records: bool,
+    /// Whether some node may have other metadata than the log's records describe. A model that needs the exact state cannot follow then.
+    pub(super) is_inexact: bool,
     has_real_nodes: bool,
     /// The end offset of the snapshot that is being observed, if its records are known to be correct.
-    pub(super) verified_snapshot: Option<i64>,
-}
-
-/// The replay of the committed log by one release. It has a hash for each offset outside transactions.
-#[derive(Clone, Debug, Default)]
-struct ImageReplay {
-    image: MetadataImage,
-    pre_transaction: Option<MetadataImage>,
-    /// The hash of the image after each record.
-    hashes: OffsetMap<u64>,
-    /// The cached replays of imported log ranges, each with the hashes for its range.
-    range_replays: Vec<Arc<ImageReplay>>,
-    /// The offset after the last replayed batch.
-    next_offset: i64,
-    /// Whether a replayed config is unsupported by some releases, which omit it from their images.
-    has_unsupported_config: bool,
-    has_token_records: bool,
+    verified_snapshot: Option<i64>,
 }
 
 impl ImageReplays {
-    /// The result of the replay at the offset of a node's image; `None` if a comparison is impossible.
-    pub(super) fn result_at(&self, view: &ObservedImage<'_>) -> Option<ReplayResult> {
-        let replay = self
-            .by_release
-            .get(view.rules.release.name())
-            .filter(|_| !self.is_disabled)?;
-        let hash = replay.hashes.at(view.offset);
-        let hash = hash.or_else(|| {
-            replay
-                .range_replays
-                .iter()
-                .find_map(|range_replay| range_replay.hashes.at(view.offset))
-        });
-        Some(hash.map_or(ReplayResult::InsideTransaction, ReplayResult::Hash))
+    /// Begins again, because the records before `start` are unknown.
+    pub(super) fn restart(&mut self, start: i64, snapshot: Option<InitialSnapshot>) {
+        self.start = start;
+        self.initial_snapshot = snapshot.filter(|snapshot| snapshot.end >= start);
+        self.initial_levels = None;
+        self.by_release.clear();
+        self.verified_images.clear();
+        if let Some(snapshot) = &self.initial_snapshot {
+            self.plain_history = PlainHistory::after(snapshot.end, &snapshot.records);
+        }
     }
 
-    /// Describes how the last observed image differs from the expected metadata; `None` if no difference was identified.
-    pub(super) fn difference(&self) -> Option<&str> {
-        self.difference.as_deref()
+    /// The offset from which the committed records follow these records; `None` if the metadata before the log are not known as records.
+    pub(super) fn initial_records(&self) -> Option<(i64, &[VersionedRecord])> {
+        match &self.initial_snapshot {
+            Some(snapshot) => Some((snapshot.end, &snapshot.records)),
+            None => (self.start == 0).then_some((0, &[])),
+        }
     }
 
-    pub(super) fn has_token_records(&self) -> bool {
-        self.by_release
-            .values()
-            .any(|replay| replay.has_token_records)
+    pub(super) fn has_tokens_on_real_nodes(&self) -> bool {
+        self.has_real_nodes
+            && self
+                .by_release
+                .values()
+                .any(|replay| replay.has_token_records)
     }
 
-    /// The plain state at every offset; `None` if a comparison is impossible.
-    pub(super) fn plain_history(&self) -> Option<&PlainHistory> {
-        (!self.is_disabled).then_some(&self.plain_history)
-    }
-
-    /// Ends all comparisons, because a record of an unknown type may have changed the metadata.
-    pub(super) fn disable(&mut self) {
-        self.is_disabled = true;
-    }
-
-    /// Whether the encoded records of a snapshot match the plain state at its end offset.
+    /// Whether the encoded records of a snapshot match the plain state at its end offset. `false` can also mean undecided.
     pub(super) fn verify_snapshot(
         &mut self,
         committed: &[CommittedBatch],
+        ranges: &[SharedBatches],
         end: i64,
         values: impl Iterator<Item = impl AsRef<[u8]>>,
     ) -> bool {
-        self.plain_history.catch_up(committed, 0);
-        let is_match = self
-            .plain_history
-            .state(committed, self.plain_history.index_at(end - 1))
-            .matches_records(values);
+        let is_match = ranges.is_empty() && {
+            self.plain_history.catch_up(committed, 0);
+            let index = self.plain_history.index_at(end - 1);
+            self.plain_history
+                .state(committed, index)
+                .matches_records(values)
+        };
         self.verified_snapshot = is_match.then_some(end);
         is_match
     }
 
-    /// Handles an observation. `committed` holds the committed batches so far, and `ranges` the committed ranges of imported logs.
-    pub(super) fn observe(
-        &mut self,
-        committed: &[CommittedBatch],
-        ranges: &[SharedBatches],
-        event: &Observed<'_>,
-    ) {
-        let imported_end = ranges.last().map_or(0, |range| range.last().next_offset());
+    /// Handles an observation. After an image or a snapshot, `result` has the result.
+    pub(super) fn observe(&mut self, input: ReplayInput<'_>, event: &Observed<'_>) {
         match event {
-            Observed::RecordsFromZeroCheckpoint => self.is_disabled = true,
-            Observed::Image(view) | Observed::Stable(view) => {
-                let replay = self
-                    .by_release
-                    .entry(view.rules.release.name())
-                    .or_default();
-                replay.catch_up(committed, ranges, &Dialect::from_rules(view.rules));
-                self.is_disabled |= replay.has_unsupported_config;
-                self.plain_history.catch_up(committed, imported_end);
-                self.compare_with_plain_state(committed, view);
-                self.has_real_nodes |= view.rules.release.runs_on_jars();
-                if self.has_real_nodes {
-                    self.find_differing_record(committed, ranges, view);
-                }
+            Observed::RecordsFromZeroCheckpoint => {
+                (self.has_local_records, self.is_inexact) = (true, true)
             }
-            Observed::CheckpointContent { .. } => {
-                self.plain_history.catch_up(committed, imported_end);
+            Observed::Activated(_) => self.unknown_keys.on_activation(input.node),
+            Observed::Image(view) | Observed::Stable(view) => {
+                self.catch_up(input, view, event);
+                self.result = self.compare_image(input, view, event);
+            }
+            // The node's loader has published the image before its broker acts on it, so the replay has caught up.
+            Observed::BrokerImage(view) => self.result = self.compare_image(input, view, event),
+            Observed::CheckpointContent { id, records, .. } => {
+                self.result = self.compare_snapshot(input, id.offset, records)
             }
             _ => {}
         }
     }
 
-    /// Finds a record in which a node's image differs from the replay. Only the hashes of earlier images are kept, so the log is
-    /// replayed again.
-    fn find_differing_record(
+    fn catch_up(&mut self, input: ReplayInput<'_>, view: &ObservedImage<'_>, event: &Observed<'_>) {
+        let (release, dialect) = (view.rules.release, Dialect::from_rules(view.rules));
+        if !self.by_release.contains_key(release.name()) {
+            self.has_real_nodes |= release.runs_on_jars();
+            self.unknown_keys.on_release(release);
+            let is_known = (self.start - 1..input.committed_end).contains(&view.offset);
+            let replay = match self.initial_records() {
+                Some((0, _)) => ImageReplay::default(),
+                Some((end, records)) => ImageReplay::from_snapshot(end, records, &dialect),
+                None if is_known && matches!(event, Observed::Image(_)) => {
+                    ImageReplay::starting_at(view.offset + 1, view.image.clone())
+                }
+                None => return,
+            };
+            if self.start > 0 && self.initial_levels.is_none() {
+                let features = replay.initial_image.features();
+                let version = features
+                    .metadata_version()
+                    .map(|version| (METADATA_VERSION, version.0));
+                let levels = features
+                    .levels()
+                    .filter(|(name, _)| *name != KRAFT_VERSION)
+                    .chain(version);
+                self.initial_levels = Some((
+                    replay.first_offset,
+                    levels
+                        .map(|(name, level)| (name.to_owned(), level))
+                        .collect(),
+                ));
+            }
+            self.by_release.insert(release.name(), replay);
+        }
+        if let Some(replay) = self.by_release.get_mut(release.name()) {
+            replay.catch_up(input.committed, input.ranges, &dialect);
+            self.is_inexact |= replay.has_unsupported_config;
+        }
+    }
+
+    fn compare_image(
         &mut self,
-        committed: &[CommittedBatch],
-        ranges: &[SharedBatches],
+        input: ReplayInput<'_>,
         view: &ObservedImage<'_>,
-    ) {
-        let hash = match self.result_at(view) {
-            Some(ReplayResult::Hash(hash)) if hash != view.hash => hash,
-            _ => return,
+        event: &Observed<'_>,
+    ) -> ReplayResult {
+        let (offset, node) = (view.offset, Subject::Node(input.node));
+        if !(0..input.committed_end).contains(&offset) {
+            return ReplayResult::NotCompared;
+        }
+        let replay = self.by_release.get(view.rules.release.name());
+        let Some(replay) = replay.filter(|replay| offset >= replay.first_offset - 1) else {
+            self.skipped
+                .extend((self.start > 0).then_some((Skip::Replay, node)));
+            return ReplayResult::NotCompared;
+        };
+        let Some(hash) = replay.hash_at(offset) else {
+            return ReplayResult::InsideTransaction;
+        };
+        let (first_offset, is_broker) = (
+            replay.first_offset,
+            matches!(event, Observed::BrokerImage(_)),
+        );
+        if hash == view.hash {
+            if is_broker {
+                return ReplayResult::Equal;
+            }
+            self.unknown_keys.on_image(input.node, offset, &[]);
+            // The plain state tests the type `MetadataImage`, which the runs from offset 0 do well enough. Imported states can be large.
+            return if self.start == 0 {
+                self.compare_with_plain_state(input, view)
+            } else {
+                ReplayResult::Equal
+            };
+        }
+        if offset < self.first_checked_image && (!is_broker || self.is_inexact || self.start > 0) {
+            self.skipped.push((Skip::CorrectedImage, node));
+            return ReplayResult::NotCompared;
+        }
+        let all = self.differing_records(input, view, hash);
+        self.is_inexact |= self.unknown_keys.is_undecided(offset) && !is_broker;
+        self.unknown_keys.on_image(input.node, offset, &all);
+        let reader = Reader {
+            release: Some(view.rules.release),
+            is_controller: matches!(event, Observed::Stable(_)),
+            replayed: input.snapshot_end.max(first_offset)..offset + 1,
+        };
+        let is_known = |record: &&DifferingRecord| self.is_known(input, &record.key, &reader);
+        let known: Vec<&DifferingRecord> = all.iter().filter(is_known).collect();
+        if known.is_empty() && !all.is_empty() {
+            return ReplayResult::Equal;
+        }
+        let breach = if is_broker {
+            Breach::BrokerImageDiffers { offset }
+        } else {
+            Breach::ImageDiffers { offset }
+        };
+        ReplayResult::Differs(match describe(&known) {
+            Some(difference) if self.has_real_nodes && !is_broker => {
+                Breach::RecordDiffers { offset, difference }
+            }
+            Some(difference) => breach.with_difference(difference_kind(&difference), difference),
+            None => breach,
+        })
+    }
+
+    /// Whether the log determines the value of `key` for `reader`. If not, the key is listed in `skipped`.
+    fn is_known(&mut self, input: ReplayInput<'_>, key: &Key, reader: &Reader) -> bool {
+        let skip = self.unknown_keys.reason(key, reader, input.committed);
+        self.skipped
+            .extend(skip.map(|skip| (skip, Subject::Key(key.to_string()))));
+        skip.is_none()
+    }
+
+    /// The records in which an image differs from the replay, whose hash is `hash`. Empty if no record shows the difference.
+    fn differing_records(
+        &mut self,
+        input: ReplayInput<'_>,
+        view: &ObservedImage<'_>,
+        hash: u64,
+    ) -> Arc<[DifferingRecord]> {
+        let key = hash.wrapping_sub(view.hash);
+        let is_needed = self.differing_records.len() < MAX_DESCRIPTIONS
+            || self.has_real_nodes
+            || self.is_inexact
+            || self.start > 0;
+        let replay = self.by_release.get(view.rules.release.name());
+        let Some(replay) =
+            replay.filter(|_| is_needed || self.differing_records.contains_key(&key))
+        else {
+            return Arc::default();
         };
         let search = || {
-            let (mut replay, dialect) = (ImageReplay::default(), Dialect::from_rules(view.rules));
-            let batch_count = committed.partition_point(|batch| batch.base_offset() <= view.offset);
-            let range_count =
-                ranges.partition_point(|range| range.first().base_offset() <= view.offset);
-            replay.catch_up(&committed[..batch_count], &ranges[..range_count], &dialect);
-            record_difference(&replay.image, view.image, &dialect)
-                .filter(|_| replay.image.hash() == hash)
+            let dialect = Dialect::from_rules(view.rules);
+            let expected = replay.image_at(view.offset, input.committed, input.ranges, &dialect);
+            differing_records(&expected, view.image, &dialect).into()
         };
-        let entry = self.differing_records.entry(hash.wrapping_sub(view.hash));
-        self.difference.clone_from(entry.or_insert_with(search));
+        self.differing_records
+            .entry(key)
+            .or_insert_with(search)
+            .clone()
     }
 
-    /// Compares an image with the plain state, if its hash matches the image replay.
-    fn compare_with_plain_state(&mut self, committed: &[CommittedBatch], view: &ObservedImage<'_>) {
-        self.difference = None;
-        if self.result_at(view) != Some(ReplayResult::Hash(view.hash)) {
-            return;
-        }
-        let index = self.plain_history.index_at(view.offset);
-        if self.verified_images.contains(&(view.hash, index)) {
-            return;
-        }
-        self.difference = self
-            .plain_history
-            .state(committed, index)
-            .image_difference(view.image);
-        if self.difference.is_none() {
-            self.verified_images.insert((view.hash, index));
-        }
+    fn catch_up_plain_history(&mut self, input: ReplayInput<'_>) {
+        let imported_end = input
+            .ranges
+            .last()
+            .map_or(0, |range| range.last().next_offset());
+        self.plain_history.catch_up(input.committed, imported_end);
     }
-}
 
-impl ImageReplay {
-    fn catch_up(
+    /// Compares an image whose hash matches the image replay with the plain state.
+    fn compare_with_plain_state(
         &mut self,
-        committed: &[CommittedBatch],
-        ranges: &[SharedBatches],
-        dialect: &Dialect,
-    ) {
-        for range in &ranges[self.range_replays.len()..] {
-            let count = committed
-                .partition_point(|batch| batch.base_offset() < range.first().base_offset());
-            self.apply_new_batches(&committed[..count], dialect);
-            self.apply_imported_range(range, dialect);
+        input: ReplayInput<'_>,
+        view: &ObservedImage<'_>,
+    ) -> ReplayResult {
+        self.catch_up_plain_history(input);
+        let (offset, release) = (view.offset, view.rules.release);
+        let index = self.plain_history.index_at(offset);
+        if self.verified_images.contains(&(view.hash, index)) {
+            return ReplayResult::Equal;
         }
-        self.apply_new_batches(committed, dialect);
-    }
-
-    fn apply_new_batches(&mut self, committed: &[CommittedBatch], dialect: &Dialect) {
-        for batch in batches_from(committed, self.next_offset) {
-            self.apply_batch(batch, dialect);
-            self.next_offset = batch.next_offset();
-        }
-    }
-
-    /// Replays a range of an imported log. The result is cached across runs, separately from the images of the nodes under test.
-    fn apply_imported_range(&mut self, range: &SharedBatches, dialect: &Dialect) {
-        let state = (
-            self.image.hash(),
-            self.pre_transaction.as_ref().map(MetadataImage::hash),
-        );
-        let range_replay =
-            range
-                .memo()
-                .get_or_compute((range.indexes_in_file(), *dialect, state), || {
-                    let mut range_replay = ImageReplay {
-                        image: self.image.clone(),
-                        pre_transaction: self.pre_transaction.clone(),
-                        ..ImageReplay::default()
-                    };
-                    for batch in range.scan() {
-                        range_replay.apply_batch(&CommittedBatch::new(batch, None), dialect);
-                    }
-                    range_replay
-                });
-        (self.image, self.pre_transaction) = (
-            range_replay.image.clone(),
-            range_replay.pre_transaction.clone(),
-        );
-        self.next_offset = range.last().next_offset();
-        self.has_unsupported_config |= range_replay.has_unsupported_config;
-        self.has_token_records |= range_replay.has_token_records;
-        self.range_replays.push(range_replay);
-    }
-
-    fn apply_batch(&mut self, batch: &CommittedBatch, dialect: &Dialect) {
-        if batch.is_control() {
-            self.store_image_hash(batch.last_offset());
-            return;
-        }
-        for (offset, record) in batch.with_offsets() {
-            if let MetadataRecord::Config(config) = &record.record {
-                self.has_unsupported_config |=
-                    !SupportedConfigs::in_every_release(config.resource_type, &config.name);
+        let state = self.plain_history.state(input.committed, index);
+        let sum = state.sum_minus(view.image);
+        if sum != 0 && !self.dropped_sums.contains(&(release.name(), sum)) {
+            let is_kept = &mut |key: &Key| !key.is_dropped_by(release);
+            if let Some(difference) = state.difference(&PlainState::from_image(view.image), is_kept)
+            {
+                return ReplayResult::Differs(Breach::ReplayDiffers { offset, difference });
             }
-            self.has_token_records |= matches!(record.record, MetadataRecord::DelegationToken(_));
-            match &record.record {
-                MetadataRecord::BeginTransaction(_) => {
-                    self.pre_transaction = Some(self.image.clone());
-                }
-                MetadataRecord::EndTransaction(_) => self.pre_transaction = None,
-                MetadataRecord::AbortTransaction(_) => {
-                    if let Some(pre_transaction) = self.pre_transaction.take() {
-                        self.image = pre_transaction;
-                    }
-                }
-                _ => {
-                    // A node exits on a record that cannot be applied. That is not a failure of this comparison.
-                    let _ = self.image.apply(record, dialect, &mut Delta::default());
-                }
-            }
-            self.store_image_hash(offset);
+            self.dropped_sums.insert((release.name(), sum));
         }
+        self.verified_images.insert((view.hash, index));
+        ReplayResult::Equal
     }
 
-    fn store_image_hash(&mut self, offset: i64) {
-        if self.pre_transaction.is_none() {
-            self.hashes
-                .push(offset..offset.saturating_add(1), self.image.hash());
+    fn compare_snapshot(
+        &mut self,
+        input: ReplayInput<'_>,
+        end: i64,
+        records: &[VersionedRecord],
+    ) -> ReplayResult {
+        if !(1..=input.committed_end).contains(&end) {
+            return ReplayResult::NotCompared;
+        }
+        let Some((first_offset, _)) = self
+            .initial_records()
+            .filter(|(first_offset, _)| *first_offset <= end)
+        else {
+            let skip = if self.initial_snapshot.is_some() {
+                Skip::Replay
+            } else {
+                Skip::LargeInput
+            };
+            self.skipped.push((skip, Subject::Node(input.node)));
+            return ReplayResult::NotCompared;
+        };
+        if records.is_empty() && self.verified_snapshot == Some(end) {
+            return ReplayResult::Equal; // the records are omitted, because they have already matched the log
+        }
+        self.catch_up_plain_history(input);
+        let expected = self
+            .plain_history
+            .state(input.committed, self.plain_history.index_at(end - 1));
+        let reader = Reader {
+            release: None,
+            is_controller: false,
+            replayed: first_offset..end,
+        };
+        let is_known = &mut |key: &Key| self.is_known(input, key, &reader);
+        match expected.difference(&PlainState::from_records(records), is_known) {
+            Some(difference) => ReplayResult::Differs(Breach::SnapshotDiffers { end, difference }),
+            None => ReplayResult::Equal,
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -21,7 +21,7 @@ use crate::observation::ObservedImage;
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Inspection<'a> {
-    /// A leader's high watermark advanced. Reported only for releases in which a leader must first commit a record of its own epoch.
+    /// A leader's high watermark advanced.
     Committed { offset: i64, epoch: i32 },
     /// A process has handled an event.
     Event {
@@ -34,7 +34,7 @@ pub enum Inspection<'a> {
         /// Whether a disk fault or an unexpected error was injected.
         has_injected_error: bool,
     },
-    /// Reported once per [`PERIOD`] for each process that is not paused and has no disk fault.
+    /// Reported once per [`PERIOD`] for each process that is not paused.
     Periodic {
         node: NodeView<'a>,
         /// The ids of the voters in its files, sorted.

@@ -40,6 +40,7 @@ mod exit_justification;
 mod fact;
 pub mod format_model;
 mod history;
+mod image_replay;
 mod image_replays;
 #[doc(hidden)]
 pub mod inspection;
@@ -63,15 +64,16 @@ mod reports;
 mod response_tests;
 mod shared_batches;
 mod signature;
+mod skip;
 #[cfg(test)]
 mod test_images;
 #[cfg(test)]
 mod testing;
-mod unknown_records;
+mod unknown_keys;
 mod violation;
 
 pub use breach::{Breach, Symptom};
-pub use check_summary::{CheckSummary, Skip};
+pub use check_summary::CheckSummary;
 pub use checkers::Invariants;
 pub use compat::checkpoints;
 #[doc(hidden)]
@@ -101,6 +103,7 @@ pub use promise::{
 };
 pub use raft_log::SourceKind;
 pub use shared_batches::SharedBatches;
-pub use signature::signature;
+pub use signature::{signature, signature_covers};
+pub use skip::{Period, Skip, SkipKind, Subject};
 pub use strict_property::StrictProperty;
 pub use violation::Violation;

@@ -7,7 +7,7 @@ use releases::{KnownBug, Release};
 use crate::breach::Symptom;
 use crate::check_summary::CheckSummary;
 use crate::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition, SignaturePattern};
-use crate::signature::signature;
+use crate::signature::general_signature;
 use crate::violation::Violation;
 
 /// Kafka's throwing methods, each with the model's matching assertion (`4.4:raft/src/main/java/org/apache/kafka/raft`, also 3.9).
@@ -44,7 +44,7 @@ pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
 
 /// Whether `violation` is a known consequence of the bug or finding `cause`.
 pub fn is_known_consequence(cause: &str, violation: &Violation) -> bool {
-    let actual_signature = signature(violation).to_lowercase();
+    let actual_signature = general_signature(violation).to_lowercase();
     let Some(row) = KnownFailure::named(cause) else {
         let (name, _, later) = STANDBY_REFUSES_DELETION;
         return cause == name && actual_signature.contains(later);
@@ -75,7 +75,7 @@ pub fn likely_causes(
 ) -> Vec<&'static str> {
     let is_in_tested_release =
         |bug: &&KnownBug| releases.iter().any(|release| bug.is_in(release.base()));
-    let actual_signature = signature(violation);
+    let actual_signature = general_signature(violation);
     let bugs = bugs_with_pattern(|pattern| match pattern {
         SignaturePattern::Prefix(prefix) => actual_signature.starts_with(prefix),
         SignaturePattern::Entity { first, .. } => actual_signature.ends_with(first),

@@ -19,9 +19,9 @@ pub const LIVENESS_PROPERTIES: [LivenessProperty; 5] = [
     },
     LivenessProperty {
         id: "LIVE-1",
-        sentence: "Within 60 simulated seconds after the last fault, a controller is active, the committed log \
-                contains a metadata.version, the high watermark increases, and a repeated request to change the \
-                voters succeeds.",
+        sentence: "Within 60 simulated seconds after the last fault or operation, a controller is active, the committed log \
+                contains a metadata.version, the high watermark increases, and a valid change of the voters, the features or \
+                the release succeeds.",
         source: "Kafka's own simulation of raft (`4.4:raft/src/test/…/RaftEventSimulationTest.java`), and kraftsim's own time limit",
     },
     LivenessProperty {
@@ -40,8 +40,9 @@ pub const LIVENESS_PROPERTIES: [LivenessProperty; 5] = [
 
 pub(crate) const PROMPTNESS: LivenessProperty = LivenessProperty {
     id: "LIVE-4",
-    sentence: "Without faults, nothing waits for a timeout: followers learn of a commit before their fetch expires, and a \
-                leader that shuts down is replaced before a fetch timeout.",
+    sentence: "Nothing waits for a timeout needlessly: followers learn of a commit before their fetch expires, a former leader \
+        leaves no fetch waiting, the followers of a resigned leader grant pre-votes and replace it before a fetch timeout, and a \
+        broker's shutdown does not wait for its session to expire.",
     source: "KIP-595, EndQuorumEpoch; KIP-1166",
 };
 

@@ -9,14 +9,14 @@ use std::ops::Range;
 use raft_log::batch::{Batch, partition_point_near_end};
 use records::NodeId;
 
+use super::breach::Symptom;
 pub use super::content::batch_hash;
 use super::content::{CommittedBatch, batches_from, is_no_op};
-use super::image_replays::ImageReplays;
+use super::image_replays::{ImageReplays, InitialSnapshot, ReplayInput};
 use super::observation::{Observation, Observed};
 use super::offset_map::OffsetMap;
 pub use super::replica_log::{ReplicaLog, StoredBatch};
 use super::shared_batches::SharedBatches;
-use super::unknown_records::UnknownRecords;
 
 #[doc(hidden)]
 pub use crate::compat::{Held, identity};
@@ -35,10 +35,9 @@ pub struct Logs {
     pruned_before: i64,
     committed_end: i64,
     imported_end: i64,
-    replays: ImageReplays,
-    /// The offset from which the invariants SNAP-3 and BOOT-2 compare a node's metadata image with a replay of the log.
-    pub(super) first_checked_image: i64,
-    unknown_records: UnknownRecords,
+    pub(super) replays: ImageReplays,
+    /// The snapshot with which each node started, if it was ahead of all commits of the run.
+    initial_snapshots: BTreeMap<NodeId, InitialSnapshot>,
 }
 
 impl Logs {
@@ -80,9 +79,40 @@ impl Logs {
 
     /// Whether replaying `committed` yields the whole metadata: it starts at offset 0, omits no imported batch, and can be replayed.
     pub(super) fn is_complete(&self) -> bool {
-        self.begins_at_zero()
-            && self.committed_ranges.is_empty()
-            && self.replays.plain_history().is_some()
+        self.begins_at_zero() && self.committed_ranges.is_empty() && !self.replays.is_inexact
+    }
+
+    /// Whether a violation of the invariant `id` belongs in the run hash now. Stored hashes come from releases of kraftsim that compared
+    /// metadata only while the log determined all of it.
+    pub(super) fn is_hashed(&self, id: &str, symptom: Symptom) -> bool {
+        match symptom {
+            Symptom::FeaturesDiffer | Symptom::FeaturesGuessed => {
+                self.begins_at_zero() && !self.replays.has_local_records
+            }
+            Symptom::ImageDiffers
+            | Symptom::ReplayDiffers
+            | Symptom::SnapshotDiffers
+            | Symptom::BrokerImageDiffers
+            | Symptom::TransactionVisible => {
+                self.begins_at_zero()
+                    && !self.replays.is_inexact
+                    && !(id == "BOOT-2" && self.replays.has_tokens_on_real_nodes())
+            }
+            _ => true,
+        }
+    }
+
+    /// Whether `committed` has every committed batch that changes metadata, which is not so for a long imported log.
+    pub(super) fn has_all_batches(&self) -> bool {
+        self.committed_ranges.is_empty()
+    }
+
+    /// Stores the snapshot with which `node` has started; `None` if it is too large to be replayed again.
+    pub(super) fn set_initial_snapshot(&mut self, node: NodeId, snapshot: Option<InitialSnapshot>) {
+        self.replays.unknown_keys.has_imported_snapshot = true;
+        self.initial_snapshots.remove(&node);
+        self.initial_snapshots
+            .extend(snapshot.map(|snapshot| (node, snapshot)));
     }
 
     pub(super) fn begins_at_zero(&self) -> bool {
@@ -117,9 +147,8 @@ impl Logs {
         end: i64,
         values: impl Iterator<Item = impl AsRef<[u8]>>,
     ) -> bool {
-        self.replays.verified_snapshot = None;
-        self.committed_ranges.is_empty()
-            && self.replays.verify_snapshot(&self.committed, end, values)
+        self.replays
+            .verify_snapshot(&self.committed, &self.committed_ranges, end, values)
     }
 
     pub(super) fn replays(&self) -> &ImageReplays {
@@ -161,8 +190,19 @@ impl Logs {
                         self.committed_ranges.push(new_range);
                     }
                 }
+                let start = log.start_offset();
+                if start > self.committed_end
+                    && offset > self.committed_end
+                    && !self.begins_at_zero()
+                {
+                    // This node's state counts as committed, so its snapshot stands for the records that no node has shown.
+                    self.replays
+                        .restart(start, self.initial_snapshots.remove(&observation.node));
+                }
                 self.committed_end = self.committed_end.max(offset);
-                self.unknown_records.on_commit(&self.committed[first_new..]);
+                self.replays
+                    .unknown_keys
+                    .on_commit(&self.committed[first_new..]);
                 return first_new;
             }
             Observed::LogBegins(begin) => {
@@ -172,12 +212,15 @@ impl Logs {
                 }
                 self.prune();
             }
-            // Without the beginning of the log, a replay cannot be compared with anything.
-            _ if !self.begins_at_zero() => {}
             event => {
-                self.replays
-                    .observe(&self.committed, &self.committed_ranges, &event);
-                self.unknown_records.observe(observation, &mut self.replays);
+                let input = ReplayInput {
+                    committed: &self.committed,
+                    ranges: &self.committed_ranges,
+                    committed_end: self.committed_end,
+                    node: observation.node,
+                    snapshot_end: log.snapshot_end.unwrap_or(0),
+                };
+                self.replays.observe(input, &event);
             }
         }
         self.committed.len()

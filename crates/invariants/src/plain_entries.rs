@@ -12,6 +12,9 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::{
     MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, UserScramCredentialRecord,
 };
+use releases::{Release, SupportedConfigs};
+
+use crate::one_line::joined;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Key<Text = Arc<str>> {
@@ -27,6 +30,62 @@ pub(crate) enum Key<Text = Arc<str>> {
     /// The mechanism and the user.
     Credential(i8, Text),
     NextProducerId,
+    // A `PlainState` has none of the following keys.
+    Acl(Uuid),
+    /// The entity and the name of the quota.
+    Quota(Text),
+    /// All delegation tokens, because their ids are secret.
+    Tokens,
+    /// The type of any other record.
+    Other(&'static str),
+}
+
+impl Key {
+    /// The key that a record sets.
+    pub(crate) fn of(record: &MetadataRecord) -> Key {
+        match record {
+            MetadataRecord::FeatureLevel(record) => Key::Feature(record.name.as_str().into()),
+            MetadataRecord::Config(record) => Key::Config(
+                record.resource_type,
+                record.resource_name.as_str(),
+                &record.name,
+            )
+            .into_owned(),
+            MetadataRecord::AccessControlEntry(record) => Key::Acl(record.id),
+            MetadataRecord::ClientQuota(record) => {
+                let entities = record.entity.iter().map(|entity| {
+                    format!(
+                        "{}={}",
+                        entity.entity_type,
+                        entity.entity_name.as_deref().unwrap_or("<default>")
+                    )
+                });
+                Key::Quota(format!("{} of {}", record.key, joined(entities)).into())
+            }
+            MetadataRecord::DelegationToken(_) => Key::Tokens,
+            _ => {
+                let mut first = None;
+                entries_of_record(record, &mut |key, _| {
+                    _ = first.get_or_insert_with(|| key.into_owned())
+                });
+                first.unwrap_or(Key::Other(record.name()))
+            }
+        }
+    }
+
+    /// The key of the entity of which this one is a part.
+    pub(crate) fn owner(&self) -> Option<Key> {
+        match self {
+            Key::Fencing(id) => Some(Key::Broker(*id)),
+            Key::Partition(topic, _) => Some(Key::Topic(*topic)),
+            _ => None,
+        }
+    }
+
+    /// Whether this is a config that `release` leaves out of its images and snapshots.
+    pub(crate) fn is_dropped_by(&self, release: Release) -> bool {
+        matches!(self, Key::Config(kind, _, name) if !SupportedConfigs::of(release).contains(*kind, name))
+    }
 }
 
 impl Key<&str> {
@@ -41,6 +100,10 @@ impl Key<&str> {
             Key::Config(kind, resource, name) => Key::Config(kind, resource.into(), name.into()),
             Key::Credential(mechanism, user) => Key::Credential(mechanism, user.into()),
             Key::NextProducerId => Key::NextProducerId,
+            Key::Acl(id) => Key::Acl(id),
+            Key::Quota(name) => Key::Quota(name.into()),
+            Key::Tokens => Key::Tokens,
+            Key::Other(name) => Key::Other(name),
         }
     }
 }
@@ -57,6 +120,10 @@ impl fmt::Display for Key {
             Key::Config(kind, resource, name) => write!(f, "config of {kind} `{resource}`: {name}"),
             Key::Credential(mechanism, user) => write!(f, "credential {mechanism} of user {user}"),
             Key::NextProducerId => f.write_str("the next producer id"),
+            Key::Acl(id) => write!(f, "ACL {id}"),
+            Key::Quota(name) => write!(f, "quota {name}"),
+            Key::Tokens => f.write_str("delegation tokens"),
+            Key::Other(name) => f.write_str(name),
         }
     }
 }

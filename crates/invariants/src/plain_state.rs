@@ -59,15 +59,17 @@ impl PlainState {
         sum == Some(self.sum)
     }
 
-    pub(crate) fn image_difference(&self, image: &MetadataImage) -> Option<String> {
-        let mut sum = 0_u64;
-        entries_of_image(image, &mut |_, hash| sum = sum.wrapping_add(hash));
-        if sum == self.sum {
-            return None;
-        }
-        let mut actual = PlainState::default();
-        entries_of_image(image, &mut |key, hash| actual.set(key, hash, None));
-        self.difference(&actual)
+    pub(crate) fn from_image(image: &MetadataImage) -> Self {
+        let mut state = PlainState::default();
+        entries_of_image(image, &mut |key, hash| state.set(key, hash, None));
+        state
+    }
+
+    /// The sum of this state minus that of the entries of `image`. It is 0 if they are equal, and constant while the same entries differ.
+    pub(crate) fn sum_minus(&self, image: &MetadataImage) -> u64 {
+        let mut sum = self.sum;
+        entries_of_image(image, &mut |_, hash| sum = sum.wrapping_sub(hash));
+        sum
     }
 
     fn set(&mut self, key: Key<&str>, hash: u64, topic: Option<&str>) {
@@ -139,14 +141,19 @@ impl PlainState {
         self.remove(&removed.into_owned());
     }
 
-    pub(crate) fn difference(&self, actual: &PlainState) -> Option<String> {
+    /// Describes the first differing key that `is_compared` accepts.
+    pub(crate) fn difference(
+        &self,
+        actual: &PlainState,
+        is_compared: &mut dyn FnMut(&Key) -> bool,
+    ) -> Option<String> {
         if self.sum == actual.sum {
             return None;
         }
         if let Some(key) = self
             .entries
             .keys()
-            .find(|key| !actual.entries.contains_key(*key))
+            .find(|key| !actual.entries.contains_key(*key) && is_compared(key))
         {
             return Some(format!("{key} is missing"));
         }
@@ -154,7 +161,7 @@ impl PlainState {
         let (key, _) = actual
             .entries
             .iter()
-            .find(|(key, entry)| expected(*key) != Some(entry.hash))?;
+            .find(|(key, entry)| expected(*key) != Some(entry.hash) && is_compared(key))?;
         Some(match expected(key) {
             Some(_) => format!("{key} has another value"),
             None => format!("{key} should not exist"),
@@ -177,11 +184,22 @@ pub(super) struct PlainHistory {
 }
 
 impl PlainHistory {
+    /// A history that begins with the records of a snapshot that ends at `end`.
+    pub(super) fn after(end: i64, records: &[VersionedRecord]) -> Self {
+        let current = PlainState::from_records(records);
+        PlainHistory {
+            states: vec![(end - 1, Some(current.clone()))],
+            current,
+            pre_transaction: None,
+            next_offset: end,
+        }
+    }
+
     /// Replays the new committed batches. Before `imported_end`, only one state in [`STATE_INTERVAL`] is kept.
     pub(super) fn catch_up(&mut self, committed: &[CommittedBatch], imported_end: i64) {
         for batch in batches_from(committed, self.next_offset) {
             for (offset, record) in batch.with_offsets() {
-                if self.replay(&record.record) {
+                if offset >= self.next_offset && self.replay(&record.record) {
                     let is_kept =
                         offset >= imported_end || self.states.len().is_multiple_of(STATE_INTERVAL);
                     self.states
@@ -273,9 +291,24 @@ mod tests {
         let first = PlainState::from_records(&[metadata_version(20)]);
         let other = PlainState::from_records(&[metadata_version(21)]);
         let empty = PlainState::default();
-        assert_eq!(first.difference(&first), None);
-        assert!(first.difference(&other).unwrap().contains("another value"));
-        assert!(first.difference(&empty).unwrap().contains("missing"));
-        assert!(empty.difference(&first).unwrap().contains("should not"));
+        assert_eq!(first.difference(&first, &mut |_| true), None);
+        assert!(
+            first
+                .difference(&other, &mut |_| true)
+                .unwrap()
+                .contains("another value")
+        );
+        assert!(
+            first
+                .difference(&empty, &mut |_| true)
+                .unwrap()
+                .contains("missing")
+        );
+        assert!(
+            empty
+                .difference(&first, &mut |_| true)
+                .unwrap()
+                .contains("should not")
+        );
     }
 }

@@ -9,13 +9,18 @@ use node::ExitReason;
 use records::NodeId;
 
 use crate::breach::{Breach, Symptom};
-use crate::check_summary::{CheckSummary, Skip};
+use crate::check_summary::CheckSummary;
 use crate::inspection::{Damage, Exit};
 use crate::known_failures::{Precondition, is_unhashed_exit};
+use crate::logs::Logs;
 use crate::promise::exits::justification;
 use crate::signature::signature;
+use crate::skip::{Skip, Subject};
 use crate::violation::{Definition, Violation};
 use crate::{ExitJustification, ProcessExit, StrictProperty};
+
+/// The invariants whose violations are unhashed on the [`Reports::unhashed_nodes`].
+const DISK_INVARIANTS: [&str; 4] = ["EXIT-1", "DUR-3", "EXIT-2", "SNAP-6"];
 
 #[derive(Clone, Default)]
 pub(crate) struct Reports {
@@ -23,8 +28,10 @@ pub(crate) struct Reports {
     pub(crate) violations: Vec<Violation>,
     pub(crate) summary: CheckSummary,
     symptoms: BTreeSet<(&'static str, Symptom, Option<ExitReason>)>,
-    /// The nodes whose violations are unhashed if a disk fault can cause them (see [`Skip::DiskFault`]).
+    /// The nodes whose violations are unhashed if a disk fault can cause them.
     pub(crate) unhashed_nodes: BTreeSet<NodeId>,
+    /// Whether the current comparison is one that earlier releases of kraftsim left out, so that its violations are unhashed.
+    pub(crate) is_unhashed: bool,
 }
 
 /// This output is hashed to detect equal simulation states, so it omits the fields that do not affect the rest of a run.
@@ -69,8 +76,9 @@ impl Reports {
             }
             return false;
         }
-        let is_unhashed = node.is_some_and(|node| self.unhashed_nodes.contains(&node))
-            && Skip::DiskFault.invariants().contains(&id);
+        let is_unhashed = self.is_unhashed
+            || node.is_some_and(|node| self.unhashed_nodes.contains(&node))
+                && DISK_INVARIANTS.contains(&id);
         if !is_unhashed {
             self.violations
                 .push(Violation::new(at, node, definition, breach));
@@ -79,6 +87,21 @@ impl Reports {
             self.summary.exits.push(violation);
         }
         !is_unhashed
+    }
+
+    /// Like [`Self::add`], for a violation that is unhashed unless `logs` says otherwise.
+    pub(crate) fn add_compared(
+        &mut self,
+        at: Time,
+        node: NodeId,
+        definition: Definition,
+        breach: Breach,
+        logs: &Logs,
+    ) {
+        let was_unhashed = self.is_unhashed;
+        self.is_unhashed |= !logs.is_hashed(definition.0, breach.symptom());
+        self.add(at, Some(node), definition, breach);
+        self.is_unhashed = was_unhashed;
     }
 
     /// Adds an exit to `summary.process_exits`. Only [`Self::report_exit`] turns it into a reported violation.
@@ -102,13 +125,14 @@ impl Reports {
     pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) -> Option<Violation> {
         let (last, earlier) = self.summary.process_exits.split_last()?;
         if let Some(cause) = last.justification {
-            self.summary.skipped.extend(match cause {
-                ExitJustification::DiskFault | ExitJustification::OtherCluster => {
-                    Some(Skip::DiskFault)
-                }
-                ExitJustification::Outage => Some(Skip::Outage),
-                ExitJustification::UnsupportedLevel => None,
-            });
+            let skip = match cause {
+                ExitJustification::DiskFault => Skip::DiskFault,
+                ExitJustification::OtherCluster => Skip::OtherCluster,
+                ExitJustification::Outage => Skip::Outage,
+                ExitJustification::UnsupportedLevel => return None,
+            };
+            self.summary
+                .skip_once(last.violation.at, skip, Subject::Node(node));
             return None;
         }
         let violation = &last.violation;

@@ -10,9 +10,30 @@ use crate::violation::Violation;
 const DIFFERENCE_KEYWORDS: &str = "feature features fencing broker controller controllers topic partition acl quota credential token producer \
                            missing another not exist";
 
+/// Separates a signature from the record or key that differs.
+const SUBJECT_SEPARATOR: &str = "/in/";
+
 /// Returns a key that is equal for all runs with the same failure: the invariant, the symptom and stable details, such as
 /// `LIN-2/wrong-response/delete-topic/UNKNOWN_TOPIC_ID`. The key needs no quoting in a shell.
 pub fn signature(violation: &Violation) -> String {
+    let general = general_signature(violation);
+    match &violation.breach {
+        Breach::Detailed { subject, .. } if !subject.is_empty() => {
+            format!("{general}{SUBJECT_SEPARATOR}{}", hyphenate(subject))
+        }
+        _ => general,
+    }
+}
+
+/// Whether the signature `accepted` covers `actual`. One that ends before `/in/` covers every record or key that can follow.
+pub fn signature_covers(accepted: &str, actual: &str) -> bool {
+    actual
+        .strip_prefix(accepted)
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with(SUBJECT_SEPARATOR))
+}
+
+/// The [`signature`] without the record or key that differs.
+pub(crate) fn general_signature(violation: &Violation) -> String {
     let breach = &violation.breach;
     let mut parts = vec![violation.id.to_owned(), breach.symptom().name().to_owned()];
     parts.extend(details(breach).iter().map(|detail| hyphenate(detail)));
@@ -27,6 +48,7 @@ fn details(breach: &Breach) -> Vec<String> {
         [request, found].into_iter().chain(expected).collect()
     };
     match breach {
+        Breach::Detailed { breach, .. } => details(breach),
         Breach::ProcessExits { reason, .. } | Breach::PermittedExit { reason, .. } => {
             vec![match reason {
                 // Drop digits, because javac's numbering of lambdas varies between builds.
@@ -113,7 +135,7 @@ fn error_code(response: &str) -> String {
 }
 
 /// Reduces the description of a difference to its record types and [`DIFFERENCE_KEYWORDS`], joined by hyphens.
-fn difference_kind(difference: &str) -> String {
+pub(crate) fn difference_kind(difference: &str) -> String {
     // Skip record fields, which are in braces. A word in backquotes is the resource name of a config.
     let mut depth = 0;
     let words = difference.split(' ').filter_map(|word| {

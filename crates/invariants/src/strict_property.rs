@@ -46,14 +46,14 @@ impl StrictProperty {
     /// Describes what a run must contain for this property to be exercised.
     pub(crate) const fn input(self) -> &'static str {
         match self {
-            Self::MemoryMatchesLog => "a running process without a disk fault",
+            Self::MemoryMatchesLog => "a running replica",
             Self::NoExit => "a started process",
             Self::NoUnexpectedError => "an active controller",
             Self::ResponsesMatch => {
                 "a conclusive response to a modelled request, and the committed log from offset 0"
             }
             Self::SnapshotsAreUsed => "a snapshot",
-            Self::SnapshotsContinue => "a process that has loaded metadata, without a disk fault",
+            Self::SnapshotsContinue => "a process that has loaded metadata",
             Self::FormatMatches => "a controller that 3.9 or later formats",
             Self::EffectsMatch => "a modelled request to an idle controller",
             Self::NoBusyLoop => "a running process",
@@ -111,7 +111,7 @@ impl StrictProperty {
             ),
             Self::NoBusyLoop => (
                 "LIVE-5",
-                "No thread runs in a busy loop.",
+                "No thread runs in a busy loop, and a raft thread does not poll without waiting.",
                 "4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClientDriver.java",
             ),
             Self::FormatMatches => (

@@ -64,10 +64,6 @@ impl fmt::Display for Violation {
         if let Some(node) = self.node {
             write!(f, " on node {node}")?;
         }
-        write!(f, ": {:#}", self.breach)?;
-        if let Breach::RecordDiffers { difference, .. } = &self.breach {
-            write!(f, ": {difference}")?;
-        }
-        Ok(())
+        write!(f, ": {:#}", self.breach)
     }
 }

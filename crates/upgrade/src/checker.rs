@@ -192,9 +192,9 @@ impl Checker {
             let mut all_causes = causes(&execution, &evidence(violations, execution.events()));
             for (causes, violation) in all_causes.iter_mut().zip(violations) {
                 if execution.cluster.run.has_real_node()
-                    && self
-                        .accepted_signatures
-                        .contains(&invariants::signature(violation))
+                    && self.accepted_signatures.iter().any(|accepted| {
+                        invariants::signature_covers(accepted, &invariants::signature(violation))
+                    })
                 {
                     *causes = vec![ACCEPTED_SIGNATURE];
                 }

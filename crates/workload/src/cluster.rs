@@ -210,6 +210,25 @@ impl Cluster {
         self.run.observer_mut().skip(skip);
     }
 
+    /// Records that a check could not be made because of these nodes.
+    pub fn skip_nodes(&mut self, skip: Skip, nodes: impl IntoIterator<Item = NodeId>) {
+        let now = self.run.now();
+        for node in nodes {
+            self.run.observer_mut().skip_node(now, skip, node);
+        }
+    }
+
+    /// Records that a check could not be made because of the nodes that match, and returns whether there are any.
+    pub fn skip_if_any(&mut self, skip: Skip, is_match: impl Fn(&Machine) -> bool) -> bool {
+        let nodes: Vec<NodeId> = self
+            .machines()
+            .filter(|machine| is_match(machine))
+            .map(Machine::id)
+            .collect();
+        self.skip_nodes(skip, nodes.iter().copied());
+        !nodes.is_empty()
+    }
+
     pub fn command_count(&self) -> usize {
         self.preamble.len() + self.director.command_count()
     }

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 pub(crate) use engine::judge::skip_notes;
-use engine::judge::{CheckResult, Checks};
+use engine::judge::{CheckResult, Checks, omission_notes, stop_warnings};
+use invariants::{Period, Subject};
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
@@ -19,6 +20,38 @@ pub(crate) struct Check {
     /// Why the invariant was skipped, entirely or in part.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     reasons: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    skipped: Vec<SkippedPart>,
+}
+
+/// A part that a check has left out. Without a subject and times, it is a part of the run that is not described further.
+#[derive(Serialize)]
+struct SkippedPart {
+    name: &'static str,
+    kind: &'static str,
+    subject: Option<String>,
+    from_us: Option<u64>,
+    until_us: Option<u64>,
+}
+
+fn skipped_parts(checks: &Checks, id: &str) -> Vec<SkippedPart> {
+    let mut all = Vec::new();
+    for skip in checks
+        .skipped()
+        .filter(|skip| skip.invariants().contains(&id))
+    {
+        let part = |found: Option<(&Subject, Period)>| SkippedPart {
+            name: skip.name(),
+            kind: skip.kind().name(),
+            subject: found.map(|(subject, _)| subject.to_string()),
+            from_us: found.map(|(_, period)| period.from.as_micros()),
+            until_us: found.and_then(|(_, period)| Some(period.until?.as_micros())),
+        };
+        let mut parts = checks.skipped_parts(skip);
+        all.push(part(parts.next()));
+        all.extend(parts.map(Some).map(part));
+    }
+    all
 }
 
 impl From<CheckResult> for Check {
@@ -47,12 +80,30 @@ pub(crate) type Document = BTreeMap<&'static str, Check>;
 
 pub(crate) fn document(checks: &Checks) -> Document {
     let results = checks.results().into_iter();
-    results.map(|(id, result)| (id, result.into())).collect()
+    let check = |(id, result): (&'static str, CheckResult)| {
+        let skipped = skipped_parts(checks, id);
+        (
+            id,
+            Check {
+                skipped,
+                ..result.into()
+            },
+        )
+    };
+    results.map(check).collect()
 }
 
 /// Prints the [`skip_notes`] for a command that has no `--verbose` option, and therefore refers to `--json`.
 pub(crate) fn print_skip_notes(console: &mut Console, checks: &Checks) -> io::Result<()> {
-    skip_notes(checks, "--json")
+    for warning in stop_warnings(checks) {
+        print_line(console, Tone::Warning, &format!("warning: {warning}"))?;
+    }
+    print_omission_notes(console, checks)
+}
+
+/// Like [`print_skip_notes`], for a command that has already printed the warnings of its runs.
+pub(crate) fn print_omission_notes(console: &mut Console, checks: &Checks) -> io::Result<()> {
+    omission_notes(checks, "--json")
         .iter()
         .try_for_each(|note| print_line(console, Tone::Faint, note))
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use invariants::{CheckSummary, Invariants, Skip, StrictProperty};
+use invariants::{CheckSummary, Invariants, Period, Skip, StrictProperty, Subject};
 
 use super::policy::Status;
 
@@ -13,6 +13,7 @@ use super::policy::Status;
 pub struct Checks {
     checked: BTreeSet<&'static str>,
     skipped: BTreeSet<Skip>,
+    skipped_parts: BTreeMap<(Skip, Subject), Period>,
     is_strict: bool,
     /// For each violated invariant: the worst status, and the known causes (bug ids) of each violation with that status.
     violated: BTreeMap<&'static str, (Status, BTreeSet<Vec<&'static str>>)>,
@@ -64,6 +65,7 @@ impl Checks {
         Checks {
             checked: summary.checked.clone(),
             skipped: summary.skipped.clone(),
+            skipped_parts: summary.skipped_parts.clone(),
             is_strict: summary.is_strict,
             violated: BTreeMap::new(),
         }
@@ -81,6 +83,15 @@ impl Checks {
     /// The reasons why invariants did not apply to a part of the runs.
     pub fn skipped(&self) -> impl Iterator<Item = Skip> {
         self.skipped.iter().copied()
+    }
+
+    /// What `skip` has left out, and when. Empty if it concerns whole runs, and for the stored results of `explore`.
+    pub fn skipped_parts(&self, skip: Skip) -> impl Iterator<Item = (&Subject, Period)> {
+        let parts = self
+            .skipped_parts
+            .iter()
+            .filter(move |((other, _), _)| *other == skip);
+        parts.map(|((_, subject), period)| (subject, *period))
     }
 
     /// Records violations of an invariant, with the known causes of each.
@@ -104,6 +115,10 @@ impl Checks {
     pub fn merge(&mut self, other: Checks) {
         self.checked.extend(other.checked);
         self.skipped.extend(other.skipped);
+        for (key, period) in other.skipped_parts {
+            let own = self.skipped_parts.entry(key).or_insert(period);
+            *own = own.union(period);
+        }
         self.is_strict |= other.is_strict;
         for (id, (status, causes)) in other.violated {
             self.add_violated(id, status, causes);
@@ -139,7 +154,7 @@ impl Checks {
         ids.map(|id| (id, self.result(id))).collect()
     }
 
-    /// Lines of text that list the invariants that were not checked, or were only partly checked.
+    /// Lines of text that list every invariant that was not checked, or was only partly checked. A summary is shorter.
     pub fn describe_coverage_gaps(&self) -> Vec<String> {
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (id, result) in self.results() {

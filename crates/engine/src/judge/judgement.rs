@@ -11,6 +11,7 @@ use super::evidence::{
     ExpectedFailures, FailedLine, Origin, UnacknowledgedRequest, candidates, exit_of,
 };
 use super::policy::{AddedFaults, Policy, Status, Transcript};
+use super::skip_notes::{omission_notes, stop_warnings};
 
 /// A violation, or the exit of a process, with its known causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -322,10 +323,16 @@ impl fmt::Display for Judgement {
         for warning in &self.warnings {
             write!(f, "\nwarning: {warning}")?;
         }
-        self.checks()
-            .describe_coverage_gaps()
+        // The warnings of a scenario already include the stopped checks.
+        let checks = self.checks();
+        for stop in stop_warnings(&checks)
+            .filter(|stop| self.warnings.iter().all(|warning| warning.message != *stop))
+        {
+            write!(f, "\nwarning: {stop}")?;
+        }
+        omission_notes(&checks, "`checks()`")
             .iter()
-            .try_for_each(|gap| write!(f, "\n{gap}"))
+            .try_for_each(|note| write!(f, "\n{note}"))
     }
 }
 

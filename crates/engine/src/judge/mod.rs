@@ -14,4 +14,4 @@ pub use evidence::UnacknowledgedRequest;
 pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
 pub use judgement::{JudgedViolation, Judgement, describe_causes, describe_causes_of};
 pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript};
-pub use skip_notes::skip_notes;
+pub use skip_notes::{omission_notes, skip_notes, stop_warnings};

@@ -1,80 +1,102 @@
-//! Says in a few words what a verdict does not cover.
+//! Says in a few words what a run could have checked and did not. A check without input, such as BRK-1 without a broker, is not listed.
+
+use determinism::escape_unprintable;
+use invariants::{Skip, SkipKind};
 
 use super::{CheckResult, Checks, NotChecked};
 
-const CATEGORY_BY_ID_PREFIX: [(&str, &str); 15] = [
-    ("BOOT-", "bootstrap records"),
-    ("BRK-", "brokers"),
-    ("CB-", "listener callbacks"),
-    ("DUR-", "durability"),
-    ("EXIT-", "exits"),
-    ("FEAT-", "feature levels"),
-    ("LDR-", "elections"),
-    ("LIN-", "admin requests"),
-    ("LIVE-", "liveness"),
-    ("LOG-", "replication"),
-    ("Q-", "voter changes"),
-    ("RPC-", "raft requests"),
-    ("SNAP-", "snapshots"),
-    ("TOOL-", "formatting"),
-    ("TXN-", "transactions"),
-];
+/// The number of subjects that a line names.
+const MAX_SUBJECTS: usize = 3;
 
-/// Lines that name the categories whose invariants were skipped, entirely or in part, and refer the user to `details_flag`.
+/// The [`stop_warnings`], followed by the [`omission_notes`].
 pub fn skip_notes(checks: &Checks, details_flag: &str) -> Vec<String> {
-    let results = checks.results();
-    let is_unchecked = |result: &CheckResult| matches!(result, CheckResult::NotChecked(_));
-    let is_incomplete = |result: &CheckResult| match result {
-        CheckResult::Passed { skipped } => !skipped.is_empty(),
-        other => is_unchecked(other),
-    };
-    let (mut unchecked, mut partial) = (Vec::new(), Vec::new());
-    for (prefix, category) in CATEGORY_BY_ID_PREFIX {
-        let mut members = results.iter().filter(|(id, _)| id.starts_with(prefix));
-        if members.clone().all(|(_, result)| is_unchecked(result)) {
-            unchecked.push(category);
-        } else if members.any(|(_, result)| is_incomplete(result)) {
-            partial.push(category);
-        }
-    }
-    let mut lines: Vec<String> = [("not checked", unchecked), ("partly checked", partial)]
-        .iter()
-        .filter(|(_, categories)| !categories.is_empty())
-        .map(|(heading, categories)| format!("{heading}: {}", categories.join(", ")))
-        .collect();
-    if let Some(last) = lines.last_mut() {
-        *last = format!("{last} (see {details_flag})");
-    }
+    let warnings = stop_warnings(checks).map(|warning| format!("warning: {warning}"));
+    warnings
+        .chain(omission_notes(checks, details_flag))
+        .collect()
+}
+
+/// A warning for each reason why a safety check stopped on the way.
+pub fn stop_warnings(checks: &Checks) -> impl Iterator<Item = String> {
+    let stopped = checks
+        .skipped()
+        .filter(|skip| skip.kind() == SkipKind::Stopped);
+    stopped.map(|skip| {
+        let first = checks
+            .skipped_parts(skip)
+            .map(|(_, period)| period.from)
+            .min();
+        let time = first.map_or(String::new(), |at| format!(" after {at}"));
+        format!(
+            "a safety check stopped{time}: {}. {}",
+            describe(checks, skip),
+            skip.reason()
+        )
+    })
+}
+
+/// Lines that name the omitted checks, and refer the user to `details_flag`.
+pub fn omission_notes(checks: &Checks, details_flag: &str) -> Vec<String> {
+    let omitted = checks
+        .skipped()
+        .filter(|skip| skip.kind() == SkipKind::Omitted);
+    let omitted: Vec<String> = omitted.map(|skip| describe(checks, skip)).collect();
+    let mut lines = Vec::from_iter(
+        (!omitted.is_empty())
+            .then(|| format!("not checked: {} (see {details_flag})", omitted.join("; "))),
+    );
     let needs_strict = CheckResult::NotChecked(NotChecked::NotStrict);
-    if results.values().any(|result| *result == needs_strict) {
+    if checks
+        .results()
+        .values()
+        .any(|result| *result == needs_strict)
+    {
         lines.push("some checks need `strict` or `version 3`".to_owned());
     }
     lines
 }
 
+/// The name of a skip, which `kraftsim explain` accepts, and its first subjects.
+fn describe(checks: &Checks, skip: Skip) -> String {
+    let mut subjects = checks
+        .skipped_parts(skip)
+        .map(|(subject, _)| escape_unprintable(&subject.to_string()).into_owned());
+    let first: Vec<String> = subjects.by_ref().take(MAX_SUBJECTS).collect();
+    match (first.join(", "), subjects.count()) {
+        (first, _) if first.is_empty() => skip.name().to_owned(),
+        (first, 0) => format!("{} for {first}", skip.name()),
+        (first, rest) => format!("{} for {first} and {rest} more", skip.name()),
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use invariants::{CheckSummary, Invariants, Skip};
+    use determinism::Time;
+    use invariants::{Invariants, Subject};
+    use records::NodeId;
 
     use super::*;
 
     #[test]
-    fn unchecked_invariants_are_reported_by_category() {
-        let describe_gaps =
-            |summary: &CheckSummary| skip_notes(&Checks::of(summary), "--json").join("; ");
-        let mut summary = CheckSummary::default();
-        summary.checked = Invariants::catalogue().iter().map(|(id, ..)| *id).collect();
-        assert_eq!(describe_gaps(&summary), "");
-        for id in &summary.checked {
-            let mut incomplete = summary.clone();
-            incomplete.checked.remove(id);
-            assert!(describe_gaps(&incomplete).contains("checked: "), "{id}");
-        }
-        summary.checked.remove("Q-1");
-        summary.skipped.insert(Skip::ExactEffect);
+    fn only_omitted_and_stopped_checks_are_printed() {
+        let mut invariants = Invariants::strict();
+        let mut notes_after = |skip, node| {
+            invariants.skip_once(Time::from_secs(2), skip, Subject::Node(NodeId(node)));
+            skip_notes(&Checks::of(&invariants.check_summary()), "--json")
+        };
+        assert_eq!(notes_after(Skip::StableLeader, 1), [""; 0]);
         assert_eq!(
-            describe_gaps(&summary),
-            "not checked: voter changes; partly checked: admin requests (see --json)"
+            notes_after(Skip::RealNode, 3),
+            ["not checked: CB-2/real-node for node 3 (see --json)"]
+        );
+        let notes = notes_after(Skip::DamagedDisk, 2);
+        assert!(
+            notes[0].starts_with("warning: a safety check stopped after 2"),
+            "{notes:?}"
+        );
+        assert!(
+            notes[0].contains("DUR-3/damaged-disk for node 2."),
+            "{notes:?}"
         );
     }
 }

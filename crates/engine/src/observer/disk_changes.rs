@@ -31,10 +31,41 @@ pub(super) struct DiskChanges {
     pub(super) cluster_ids: BTreeMap<NodeId, String>,
     /// Whether a command has edited files on any disk. From then on, an imported disk may be a copy of an edited one.
     has_edits: bool,
+    /// The state of each node's files when a process first caught up after they were changed.
+    first_states: BTreeMap<NodeId, FileState>,
+    /// The nodes with changed files besides segments and snapshots, which Kafka never replaces.
+    other_files: BTreeSet<NodeId>,
+}
+
+/// The highest epoch and the end offset that changed files can have affected.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct FileState {
+    pub(super) epoch: i32,
+    pub(super) log_end: i64,
 }
 
 /// The kinds of damage that the differences between two disks amount to; empty if all files are equal.
 pub(super) fn damage_between(old: &SimDisk, new: &SimDisk) -> BTreeSet<Damage> {
+    changed_files(old, new).map(damage_to).collect()
+}
+
+fn damage_to(file: &str) -> Damage {
+    match file.rsplit('/').next() {
+        Some(meta_properties::FILE_NAME) => Damage::Identity,
+        Some(quorum_state::FILE_NAME) => Damage::Election,
+        _ => Damage::Content,
+    }
+}
+
+/// Whether a file is a segment, an index or a snapshot of the metadata log, whose names begin with an offset.
+fn is_log_file(file: &str, machine: &world::Machine) -> bool {
+    let name = file
+        .strip_prefix(machine.partition_dir())
+        .and_then(|name| name.strip_prefix('/'));
+    name.is_some_and(|name| name.starts_with(|first: char| first.is_ascii_digit()))
+}
+
+fn changed_files<'a>(old: &'a SimDisk, new: &'a SimDisk) -> impl Iterator<Item = &'a str> {
     let names: BTreeSet<&str> = old
         .files_in("")
         .chain(new.files_in(""))
@@ -45,12 +76,7 @@ pub(super) fn damage_between(old: &SimDisk, new: &SimDisk) -> BTreeSet<Damage> {
         (Some(old), Some(new)) => !std::ptr::eq(&raw const *old, &raw const *new) && old != new,
         _ => true,
     };
-    let kind = |name: &str| match name.rsplit('/').next() {
-        Some(meta_properties::FILE_NAME) => Damage::Identity,
-        Some(quorum_state::FILE_NAME) => Damage::Election,
-        _ => Damage::Content,
-    };
-    names.into_iter().filter(differs).map(kind).collect()
+    names.into_iter().filter(differs)
 }
 
 impl DiskChanges {
@@ -63,6 +89,14 @@ impl DiskChanges {
             .entry(node)
             .or_insert_with(|| (before, damage.clone()));
         let new_damage = damage_between(original, disk);
+        self.first_states.remove(&node);
+        if change == DiskChange::Formatted {
+            self.other_files.remove(&node);
+        } else if changed_files(original, disk)
+            .any(|file| damage_to(file) == Damage::Content && !is_log_file(file, machine))
+        {
+            self.other_files.insert(node);
+        }
         match change {
             DiskChange::Formatted => damage.clear(),
             DiskChange::LeftUnformatted => _ = damage.insert(Damage::Identity),
@@ -85,6 +119,8 @@ impl DiskChanges {
     /// Records an unspecified change, which may have damaged any file.
     pub(super) fn record_unknown(&mut self, node: NodeId) {
         self.originals.remove(&node);
+        self.first_states.remove(&node);
+        self.other_files.insert(node);
         self.damage.insert(
             node,
             [Damage::Identity, Damage::Election, Damage::Content].into(),
@@ -95,6 +131,28 @@ impl DiskChanges {
         self.originals.remove(&node);
         self.touched_nodes.remove(&node);
         self.changed_nodes.remove(&node);
+    }
+
+    pub(super) fn has_damage(&self, node: NodeId) -> bool {
+        self.damage
+            .get(&node)
+            .is_some_and(|damage| !damage.is_empty())
+    }
+
+    /// Forgets the damage that Kafka has overwritten: the election state once the node follows or leads a later epoch, and the log once it
+    /// starts after its former end. `current` describes the running process, whose log starts at `log_start`.
+    pub(super) fn forget_overwritten(&mut self, node: NodeId, current: FileState, log_start: i64) {
+        let first = *self.first_states.entry(node).or_insert(current);
+        let is_log_new = log_start > first.log_end && !self.other_files.contains(&node);
+        self.damage
+            .entry(node)
+            .or_default()
+            .retain(|damage| match damage {
+                Damage::Election => current.epoch <= first.epoch,
+                Damage::Content => !is_log_new,
+                Damage::Rewound => current.epoch <= first.epoch || current.log_end <= first.log_end,
+                _ => true,
+            });
     }
 
     /// Whether the log or a snapshot may differ from what Kafka writes.

@@ -3,11 +3,12 @@
 use determinism::Time;
 use disk::path;
 use invariants::known_failures::Precondition;
-use invariants::{Comparison, Observed};
+use invariants::{Comparison, Observed, Skip, Subject};
 use node::{Callback, Listener, NodeView, Thread};
 use raft_log::quorum_state::{self, QuorumStateFile};
 use records::NodeId;
 use releases::Behaviours as _;
+use releases::listener::LeaderPromise;
 use releases::storage::BootstrapFile;
 use world::Machine;
 
@@ -62,6 +63,13 @@ impl MachineObserver<'_> {
         self.results.check(self.now, self.id, event);
     }
 
+    /// Makes a comparison that earlier releases of kraftsim left out, so that its violations do not change the run hash.
+    pub(super) fn unhashed(&mut self, compare: impl FnOnce(&mut Self)) {
+        self.results.invariants.set_unhashed(true);
+        compare(self);
+        self.results.invariants.set_unhashed(false);
+    }
+
     pub(super) fn record_comparison(&mut self, comparison: Comparison) {
         self.results.invariants.record_comparison(comparison);
     }
@@ -74,11 +82,14 @@ impl MachineObserver<'_> {
             };
             self.check(Observed::Started);
             self.track_start();
-            if node::external::ExternalNode::is_needed(
+            state.is_real = node::external::ExternalNode::is_needed(
                 self.machine.started_config(),
                 self.machine.started_rules(),
-            ) {
-                self.results.invariants.skip(invariants::Skip::RealNode);
+            );
+            if state.is_real {
+                self.results
+                    .invariants
+                    .skip_from(self.now, Skip::RealNode, Subject::Node(self.id));
             }
             if self.machine.has_role(config::ProcessRole::Controller) {
                 self.results.bootstraps.on_start(self.id, || {
@@ -112,6 +123,11 @@ impl MachineObserver<'_> {
             self.record_exit(JournalEvent::Ended(down.to_string()));
             state.claim_epoch = None;
             self.on_exit(state);
+        }
+        if !up && std::mem::take(&mut state.is_real) {
+            self.results
+                .invariants
+                .skip_once(self.now, Skip::RealNode, Subject::Node(self.id));
         }
         state.up = up;
     }
@@ -182,7 +198,14 @@ impl MachineObserver<'_> {
     fn observe_callbacks(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         let mut violation = None;
         for (listener, callback) in node.callbacks() {
-            violation = violation.or(self.check_listener(state, *listener, *callback));
+            let found = self.check_listener(state, *listener, *callback);
+            match (found, node.rules().listener.leader_promise) {
+                // The rule only keeps the stored hashes of these releases valid.
+                (Some(found), LeaderPromise::UnlessResigned) => {
+                    self.unhashed(|observer| observer.check(Observed::Contract(found)))
+                }
+                _ => violation = violation.or(found),
+            }
             if node.model().is_some() {
                 self.record_comparison(Comparison::ListenerPosition);
                 if state.claim_epoch.is_some() {

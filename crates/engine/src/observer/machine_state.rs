@@ -20,6 +20,8 @@ pub(super) struct MachineState {
     pub(super) epoch: Option<i32>,
     pub(super) role: Option<raft::Role>,
     pub(super) has_contract_violation: bool,
+    /// Whether the process runs Kafka's own classes.
+    pub(super) is_real: bool,
     /// The epoch in which the controller has claimed leadership; `None` for a standby.
     pub(super) claim_epoch: Option<i32>,
     /// The numbers of activations and warnings that are already in the journal.
@@ -51,6 +53,8 @@ pub(super) struct MachineState {
 #[derive(Clone, Debug, Default)]
 pub(super) struct CheckedState {
     pub(super) has_deleted_legacy_file: bool,
+    /// Whether the process has passed a periodic inspection although its files were edited.
+    pub(super) has_matched_edited_files: bool,
     pub(super) durable_snapshot: Option<OffsetAndEpoch>,
     /// Whether the log and `quorum-state` were durable.
     pub(super) is_durable: bool,

@@ -61,6 +61,14 @@ impl Observer {
         self.results.invariants.skip(skip);
     }
 
+    /// Records that a check leaves out a node at this moment.
+    #[doc(hidden)]
+    pub fn skip_node(&mut self, now: Time, skip: Skip, node: NodeId) {
+        self.results
+            .invariants
+            .skip_once(now, skip, invariants::Subject::Node(node));
+    }
+
     /// Records that a wait or an expectation tests the liveness property `id`, if there is one.
     pub(crate) fn record_liveness_check(&mut self, id: Option<&str>) {
         if let Some(id) = id {

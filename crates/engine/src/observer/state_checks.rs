@@ -1,6 +1,7 @@
 //! Reports a node's durability, snapshots, leadership, commits and metadata images to the invariants.
 
 use determinism::Time;
+use disk::Disk as _;
 use image::MetadataImage;
 use invariants::check_quorum::CHECK_INTERVAL_MS;
 use invariants::inspection::Inspection;
@@ -10,13 +11,15 @@ use listener::ContractViolation;
 use node::{Callback, Listener, NodeView};
 use records::{NodeId, OffsetAndEpoch};
 use releases::controller::CheckpointState;
-use releases::listener::LeaderPromise;
 use releases::raft::{CommitEpoch, VoteMemory};
 
 use super::activation;
 use super::journal::JournalEvent;
 use super::machine_observer::MachineObserver;
 use super::machine_state::{LeaderState, MachineState};
+
+/// Every run replays the initial snapshot once for each release, so a larger one would slow down rehearsals.
+const MAX_REPLAYED_SNAPSHOT_BYTES: usize = 1 << 20;
 
 impl MachineObserver<'_> {
     /// Reports the election state in memory and on disk (`Observed::Beliefs`) for comparison, if either changed.
@@ -127,6 +130,9 @@ impl MachineObserver<'_> {
         }
         state.checked.is_durable = log_is_durable && state_file_is_durable;
         state.checked.durable_snapshot = state.listing.latest_durable_snapshot();
+        if state.checked.log_start.is_none() {
+            self.report_initial_snapshot(state.checked.durable_snapshot);
+        }
         state.checked.first_segment = state.listing.first_segment_offset();
         let alignment = self.machine.started_rules().raft.snapshot_alignment;
         for id in state.listing.take_new_snapshots() {
@@ -134,6 +140,18 @@ impl MachineObserver<'_> {
             self.check_snapshot(id);
         }
         self.check_log_start(state, node);
+    }
+
+    /// Passes on the snapshot of a new process, if it has records that were committed before the run.
+    fn report_initial_snapshot(&mut self, latest: Option<OffsetAndEpoch>) {
+        let invariants = &mut self.results.invariants;
+        if let Some(id) = latest.filter(|id| id.offset > invariants.logs().committed_end()) {
+            let file = activation::snapshot_file(self.machine, id);
+            let decode = || activation::data_records(&file).collect();
+            let records = (file.len() <= MAX_REPLAYED_SNAPSHOT_BYTES)
+                .then(|| self.machine.disk().shared_files().cached(&file, (), decode));
+            invariants.set_initial_snapshot(self.id, id.offset, records);
+        }
     }
 
     /// Reports the log start offset and the latest durable snapshot, if either changed.
@@ -155,13 +173,10 @@ impl MachineObserver<'_> {
         listener: Listener,
         callback: Callback,
     ) -> Option<ContractViolation> {
-        // Skip the check under `UnlessResigned`: such a release may notify a listener early if the leader has resigned.
-        let promise = self.machine.started_rules().listener.leader_promise;
         let (position, snapshot_epoch) = &mut state.checked.listeners[listener as usize];
         match callback {
             Callback::Commit(_, last) => *position = last.saturating_add(1),
             Callback::LoadSnapshot(id) => (*position, *snapshot_epoch) = (id.offset, id.epoch),
-            Callback::LeaderChange(_) if promise == LeaderPromise::UnlessResigned => {}
             Callback::LeaderChange(change) if change.is_leader(self.machine.id()) => {
                 let log = self.results.invariants.logs().replica(self.machine.id())?;
                 let reached_epoch = log
@@ -243,12 +258,14 @@ impl MachineObserver<'_> {
             offset,
             voters: Voters::new(voters.len(), &intact_voters),
         });
-        if self.results.is_strict
-            && self.machine.rules().raft.commit_epoch == CommitEpoch::OwnEpochFirst
-        {
+        if self.results.is_strict {
             let epoch = node.epoch();
+            // The rule only keeps the stored hashes of runs with KAFKA-12619 valid.
+            let is_unhashed = self.machine.rules().raft.commit_epoch != CommitEpoch::OwnEpochFirst;
+            self.results.invariants.set_unhashed(is_unhashed);
             self.results
                 .inspect(self.now, self.id, &Inspection::Committed { offset, epoch });
+            self.results.invariants.set_unhashed(false);
         }
     }
 

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use invariants::inspection::{Inspection, LogFiles, PERIOD};
-use invariants::{Comparison, Observed, Skip};
+use invariants::{Comparison, Observed, Skip, Subject};
 use node::NodeView;
 use raft::Role;
 use records::feature::METADATA_VERSION;
 
+use super::disk_changes::FileState;
 use super::listing::Listing;
 use super::machine_observer::MachineObserver;
 use super::machine_state::MachineState;
@@ -26,11 +27,13 @@ impl MachineObserver<'_> {
         self.injected_faults().earlier_errors != self.machine.disk().errors()
     }
 
-    /// Whether the process had an I/O error, or its log or snapshots were edited. If so, records that some checks are skipped.
-    fn has_disk_fault(&mut self) -> bool {
+    /// Whether a disk fault of this node explains why its controller has renounced while raft leads. If so, records the skip.
+    fn has_renounced_for_its_disk(&mut self, state: &MachineState, node: NodeView<'_>) -> bool {
         let has_fault = self.has_io_error() || self.results.disks.has_edited_content(self.id);
-        if has_fault {
-            self.results.invariants.skip(Skip::DiskFault);
+        if has_fault && node.role() == Role::Leader && state.claim_epoch == Some(node.epoch()) {
+            self.results
+                .invariants
+                .skip_once(self.now, Skip::Renunciation, Subject::Node(self.id));
         }
         has_fault
     }
@@ -60,8 +63,9 @@ impl MachineObserver<'_> {
             return;
         }
         let has_renounced = state.claim_epoch.is_some() && !node.is_active();
-        let has_injected_error =
-            has_renounced && (self.has_disk_fault() || self.injected_faults().was_error_injected);
+        let has_injected_error = has_renounced
+            && (self.has_renounced_for_its_disk(state, node)
+                || self.injected_faults().was_error_injected);
         self.inspect(&Inspection::Event {
             now: self.now,
             node,
@@ -71,17 +75,58 @@ impl MachineObserver<'_> {
         });
         if self.now >= state.next_inspection && !self.machine.is_paused() {
             state.next_inspection = self.now + PERIOD;
-            if !self.has_disk_fault() {
-                self.check_advertised_features(node);
-                let voters = state.voters.current(self.machine).iter();
-                let mut stored: Vec<i32> = voters.map(|key| key.id.0).collect();
-                stored.sort_unstable();
-                self.inspect(&Inspection::Periodic {
-                    node,
-                    stored_voters: &stored,
-                    files: self.log_files(node),
-                });
-            }
+            self.check_periodically(state, node);
+        }
+    }
+
+    fn check_periodically(&mut self, state: &mut MachineState, node: NodeView<'_>) {
+        self.forget_overwritten_damage(node);
+        let voters = state.voters.current(self.machine).iter();
+        let mut stored: Vec<i32> = voters.map(|key| key.id.0).collect();
+        stored.sort_unstable();
+        let inspection = Inspection::Periodic {
+            node,
+            stored_voters: &stored,
+            files: self.log_files(node),
+        };
+        let (has_io_error, is_edited) = (
+            self.has_io_error(),
+            self.results.disks.has_edited_content(self.id),
+        );
+        self.results
+            .invariants
+            .set_unhashed(has_io_error || is_edited);
+        self.check_advertised_features(node);
+        // Edited files excuse a process only until its memory has matched them once.
+        if has_io_error || (is_edited && !state.checked.has_matched_edited_files) {
+            state.checked.has_matched_edited_files =
+                self.results
+                    .invariants
+                    .inspect_damaged(self.now, self.id, &inspection);
+        } else {
+            self.inspect(&inspection);
+        }
+        self.results.invariants.set_unhashed(false);
+    }
+
+    /// Ends the excuse that changed files give a node, once it is part of the quorum again and has overwritten them.
+    fn forget_overwritten_damage(&mut self, node: NodeView<'_>) {
+        // Only the violations of unhashed nodes can appear without changing a stored run hash.
+        if self.results.disks.has_damage(self.id)
+            && node.leader().is_some()
+            && node.high_watermark() >= Some(self.results.invariants.logs().committed_end())
+            && self
+                .results
+                .invariants
+                .unhashed_nodes_mut()
+                .contains(&self.id)
+        {
+            let (epoch, log_end) = (node.epoch(), node.log_end_offset());
+            self.results.disks.forget_overwritten(
+                self.id,
+                FileState { epoch, log_end },
+                node.log_start_offset(),
+            );
         }
     }
 

@@ -13,7 +13,7 @@ use super::outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
 use super::real_output::{self, matches_line_by_line};
 use super::requirements::IneffectiveCommand;
 use super::scenario_agent::ScenarioAgent;
-use crate::judge::{Judgement, Status};
+use crate::judge::{Judgement, Status, stop_warnings};
 use crate::run::{Echo, Effect, Run};
 
 impl ScenarioAgent {
@@ -128,6 +128,8 @@ impl Executor<'_, '_> {
         warnings.extend(format_release_warning(scenario, options));
         warnings.extend(coverage_warnings(scenario, &run));
         warnings.extend(super::pitfalls::bootstrap_warning(scenario, &run));
+        warnings
+            .extend(stop_warnings(&judgement.checks()).map(|message| Problem::new(0..0, message)));
         judgement.warnings.clone_from(&warnings);
         warnings.extend(exit_warnings);
         let recorded = agent.recorder.map(|recorder| recorder.finish());

@@ -4,21 +4,23 @@
 use image::{Delta, Dialect, MetadataImage};
 use records::build::{Build, Schemas};
 use records::feature::{METADATA_VERSION, MetadataVersion, UnstableFeatureVersions};
-use records::metadata::{VersionedRecord, record_version_for};
-use releases::Rules;
+use records::metadata::{ConfigRecord, MetadataRecord, VersionedRecord, record_version_for};
+use releases::{Rules, SupportedConfigs};
 
 use crate::content::{CommittedBatch, custom_builds_for_version};
 use crate::controller_model::{Replay, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
-use crate::{Breach, Context};
+use crate::observation::ObservedImage;
+use crate::{Breach, Context, Skip};
 
 pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
     match *event {
         Inspection::AuditedImage(view) => {
             let (offset, state) = (view.offset, state_at(cx.logs, view.offset));
             cx.coverage.mark_if(state.is_some());
-            let difference = state.and_then(|state| state.difference(view.image));
+            let difference =
+                state.and_then(|state| state.difference(&without_droppable_configs(&view)));
             difference.map_or(Ok(()), |difference| {
                 Err(Breach::ReplayDiffers { offset, difference })
             })
@@ -40,20 +42,72 @@ pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), 
     }
 }
 
+/// Why the model cannot compute the state after the record at `offset`; `None` if it can.
+pub(crate) fn obstacle(logs: &Logs, offset: i64) -> Option<Skip> {
+    let replays = logs.replays();
+    match replays.initial_records().filter(|_| logs.has_all_batches()) {
+        None => Some(Skip::LargeInput),
+        Some((first_offset, _)) if offset < first_offset - 1 => Some(Skip::Replay),
+        Some(_) => replays
+            .unknown_keys
+            .has_changed_keys(offset)
+            .then_some(Skip::UnknownEffect),
+    }
+}
+
 /// The state of the model after the record at `offset`; `None` unless all records up to `offset` are committed and known.
 fn state_at(logs: &Logs, offset: i64) -> Option<State> {
-    if !logs.is_complete() || offset >= logs.committed_end() {
+    if offset >= logs.committed_end() || obstacle(logs, offset).is_some() {
         return None;
     }
+    let (first_offset, initial_records) = logs.replays().initial_records()?;
     let (mut replay, tracks_all_records) = (Replay::default(), true);
-    let records = logs
+    let committed = logs
         .committed()
         .iter()
         .flat_map(CommittedBatch::with_offsets);
-    for (_, record) in records.take_while(|(record_offset, _)| *record_offset <= offset) {
+    let committed = committed
+        .filter_map(|(at, record)| (first_offset..=offset).contains(&at).then_some(record));
+    for record in initial_records
+        .iter()
+        .chain(committed)
+        .filter(|record| !is_droppable(record))
+    {
         replay.apply(&record.record, tracks_all_records);
     }
     Some(replay.stable().clone())
+}
+
+/// Whether some release drops this record. The model knows no releases, so only the replay of each release checks such configs.
+fn is_droppable(record: &VersionedRecord) -> bool {
+    matches!(&record.record, MetadataRecord::Config(config) if !SupportedConfigs::in_every_release(config.resource_type, &config.name))
+}
+
+fn without_droppable_configs(view: &ObservedImage<'_>) -> MetadataImage {
+    let mut image = view.image.clone();
+    let dialect = Dialect {
+        supported_configs: SupportedConfigs::All,
+        ..Dialect::from_rules(view.rules)
+    };
+    let configs = view.image.configs().iter();
+    for (resource_type, resource, name, _) in
+        configs.filter(|(kind, _, name, _)| !SupportedConfigs::in_every_release(*kind, name))
+    {
+        let removal = ConfigRecord {
+            resource_type,
+            resource_name: resource.to_owned(),
+            name: name.to_owned(),
+            value: None,
+            ..ConfigRecord::default()
+        };
+        let result = image.apply(
+            &VersionedRecord::new(0, removal),
+            &dialect,
+            &mut Delta::default(),
+        );
+        result.expect("a config record always applies");
+    }
+    image
 }
 
 /// Loads a snapshot with each of `readers` that supports its feature levels. Returns the first error or difference from `state`.
@@ -66,10 +120,11 @@ fn find_snapshot_difference(
         .iter()
         .map(|value| Schemas::Declared.decode(value))
         .collect();
-    let records = match records {
+    let mut records = match records {
         Ok(records) => records,
         Err(error) => return Some(format!("a record cannot be decoded: {error}")),
     };
+    records.retain(|record| !is_droppable(record));
     let mut capable_readers = readers.iter().filter(|rules| supports_levels(rules, state));
     // A custom Kafka build and a later release may give one level different meanings, so check custom records only with that build.
     let is_custom_record = |record: &VersionedRecord| {

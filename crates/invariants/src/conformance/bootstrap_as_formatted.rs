@@ -6,6 +6,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 
 use crate::SourceKind;
 use crate::content::{custom_builds_for_version, sets_metadata_version};
+use crate::record_difference::{describe_pair, record_subject};
 use crate::{Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation};
 
 /// Checks that the bootstrap records are committed once, atomically, and as expected from the disk and release of the leader.
@@ -92,17 +93,21 @@ impl BootstrapAsFormatted {
     }
 
     fn check_records(&self, epoch: i32, written: &[VersionedRecord]) -> Result<(), Breach> {
-        match self.expected.get(&epoch) {
-            Some(expected) if !are_as_expected(written, &expected.records) => {
-                Err(Breach::OtherBootstrapRecords {
-                    epoch,
-                    source: expected.source,
-                    written: written.len(),
-                    expected: expected.records.len(),
-                })
-            }
-            _ => Ok(()),
-        }
+        let Some(expected) = self.expected.get(&epoch) else {
+            return Ok(());
+        };
+        let (missing, extra) = first_difference(written, &expected.records);
+        let (Some(first), Some(difference)) = (missing.or(extra), describe_pair(missing, extra))
+        else {
+            return Ok(());
+        };
+        let breach = Breach::OtherBootstrapRecords {
+            epoch,
+            source: expected.source,
+            written: written.len(),
+            expected: expected.records.len(),
+        };
+        Err(breach.with_difference(record_subject(first), difference))
     }
 
     /// Checks that bootstrap records without a transaction are in one batch, because only a batch is committed atomically.
@@ -201,17 +206,29 @@ impl BootstrapAsFormatted {
     }
 }
 
-/// Whether `written` equals `expected`, except that a custom Kafka build may add record types and write newer record versions.
-fn are_as_expected(written: &[VersionedRecord], expected: &[VersionedRecord]) -> bool {
+/// The expected and the written record at the first position where they differ. A record that is merely shifted by the other is left out.
+/// A custom Kafka build may add record types and write newer record versions.
+fn first_difference<'a>(
+    written: &'a [VersionedRecord],
+    expected: &'a [VersionedRecord],
+) -> (Option<&'a VersionedRecord>, Option<&'a VersionedRecord>) {
     let mut rest = expected.iter().peekable();
-    let all_match = written.iter().all(|record| {
+    let extra = written.iter().find(|record| {
         let has_custom_version = custom_builds_for_version(record).next().is_some();
         let matched = rest.next_if(|next| {
             next.record == record.record && (has_custom_version || next.version == record.version)
         });
-        matched.is_some() || record.as_opaque().is_some()
+        matched.is_none() && record.as_opaque().is_none()
     });
-    all_match && rest.next().is_none()
+    match (rest.next(), extra) {
+        (Some(missing), Some(extra)) if written.contains(missing) && !expected.contains(extra) => {
+            (None, Some(extra))
+        }
+        (Some(missing), Some(extra)) if expected.contains(extra) && !written.contains(missing) => {
+            (Some(missing), None)
+        }
+        pair => pair,
+    }
 }
 
 fn is_transaction_marker(record: &VersionedRecord) -> bool {

@@ -6,7 +6,6 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions,
 use records::{NodeId, Uuid};
 use releases::Release;
 
-use crate::image_replays::ReplayResult;
 use crate::{Breach, Checker, Context, Observed};
 
 #[derive(Clone, Debug, Default)]
@@ -34,14 +33,7 @@ impl Checker for BrokerImage {
                 if offset >= committed {
                     return Err(Breach::BrokerAhead { offset, committed });
                 }
-                let replay_result = cx
-                    .logs
-                    .replays()
-                    .result_at(&view)
-                    .filter(|_| cx.logs.begins_at_zero());
-                if matches!(replay_result, Some(ReplayResult::Hash(hash)) if hash != view.hash) {
-                    return Err(Breach::BrokerImageDiffers { offset });
-                }
+                return super::image_ladder::check_equal(cx);
             }
             _ => {}
         }

@@ -1,13 +1,8 @@
 //! SNAP-3, TXN-1 and BOOT-2: compare the metadata of nodes with the result of replaying the committed records.
 
-use records::metadata::VersionedRecord;
-
 use crate::image_replays::ReplayResult;
 use crate::inspection::Inspection;
-use crate::logs::Logs;
-use crate::observation::ObservedImage;
-use crate::plain_state::PlainState;
-use crate::{Breach, Checker, Context, Coverage, Observed};
+use crate::{Breach, Checker, Context, Observed};
 
 #[doc(hidden)]
 pub use crate::compat::ImageLadder;
@@ -42,8 +37,8 @@ impl<const K: u8> Checker for ImageChecker<K> {
                 uncommitted records and no records from local files."
         }
         _ => {
-            "A snapshot and the records after it give the same image as the whole log, on every node and at \
-                every committed offset."
+            "A snapshot and the records after it give the same image as the whole log, on every node and at every \
+                committed offset, and in every release that supports the snapshot's feature levels."
         }
     };
     const SOURCE: &str = match K {
@@ -56,19 +51,20 @@ impl<const K: u8> Checker for ImageChecker<K> {
         _ => "KIP-630; Kafka's raft simulation: ConsistentCommittedData",
     };
     const EXERCISED_BY: &str = match K {
-        BOOT_2 => "a controller's stable state, and the committed log from offset 0",
-        _ => "loaded metadata, and the committed log from offset 0",
+        BOOT_2 => "a controller's stable state",
+        _ => "loaded metadata",
     };
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
         match (K, *event) {
-            (TXN_1 | SNAP_3, Observed::Image(view)) | (BOOT_2, Observed::Stable(view)) => {
-                Self::compare(cx.logs, &view, cx.coverage)
+            (TXN_1, Observed::Image(view)) => check_transaction(cx, view.offset),
+            (SNAP_3, Observed::Image(view)) | (BOOT_2, Observed::Stable(view))
+                if view.offset >= cx.logs.replays().first_checked_image =>
+            {
+                check_equal(cx)
             }
-            (SNAP_3, Observed::CheckpointContent { id, records, .. }) => {
-                check_snapshot(cx.logs, id.offset, records, cx.coverage)
-            }
+            (SNAP_3, Observed::CheckpointContent { .. }) => check_equal(cx),
             _ => Ok(()),
         }
     }
@@ -84,83 +80,32 @@ impl<const K: u8> Checker for ImageChecker<K> {
     }
 }
 
-impl<const K: u8> ImageChecker<K> {
-    fn compare(
-        logs: &Logs,
-        view: &ObservedImage<'_>,
-        coverage: &mut Coverage,
-    ) -> Result<(), Breach> {
-        if !is_replayable(logs, view.offset) || K != TXN_1 && view.offset < logs.first_checked_image
-        {
-            return Ok(());
+/// Reports the result of comparing the observed image or snapshot with the replays.
+pub(super) fn check_equal(cx: &mut Context<'_>) -> Result<(), Breach> {
+    match &cx.logs.replays().result {
+        ReplayResult::NotCompared | ReplayResult::InsideTransaction => Ok(()),
+        ReplayResult::Equal => {
+            cx.coverage.mark();
+            Ok(())
         }
-        let replays = logs.replays();
-        let offset = view.offset;
-        // Kafka's controller keeps delegation tokens in a cache that a publisher fills, and not in its own state.
-        if K == BOOT_2 && view.rules.release.runs_on_jars() && replays.has_token_records() {
-            return Ok(());
-        }
-        let result = replays.result_at(view);
-        coverage.mark_if(
-            result.is_some_and(|result| K == TXN_1 || result != ReplayResult::InsideTransaction),
-        );
-        match (K, result) {
-            // TXN-1 checks only the loader's images: the active controller's stable offset may lie inside its own transaction.
-            (TXN_1, Some(ReplayResult::InsideTransaction))
-                if logs.pruned_epoch_at(offset).is_none() =>
-            {
-                Err(Breach::TransactionVisible { offset })
-            }
-            (BOOT_2 | SNAP_3, Some(ReplayResult::Hash(hash))) if hash != view.hash => {
-                Err(match replays.difference() {
-                    Some(difference) => Breach::RecordDiffers {
-                        offset,
-                        difference: difference.to_owned(),
-                    },
-                    None => Breach::ImageDiffers { offset },
-                })
-            }
-            (BOOT_2 | SNAP_3, Some(ReplayResult::Hash(_))) => match replays.difference() {
-                Some(difference) => Err(Breach::ReplayDiffers {
-                    offset,
-                    difference: difference.to_owned(),
-                }),
-                None => Ok(()),
-            },
-            _ => Ok(()),
+        ReplayResult::Differs(breach) => {
+            cx.coverage.mark();
+            Err(breach.clone())
         }
     }
 }
 
-/// Whether `offset` is committed, and the log is known from offset 0.
-fn is_replayable(logs: &Logs, offset: i64) -> bool {
-    logs.begins_at_zero() && (0..logs.committed_end()).contains(&offset)
-}
-
-fn check_snapshot(
-    logs: &Logs,
-    end_offset: i64,
-    records: &[VersionedRecord],
-    coverage: &mut Coverage,
-) -> Result<(), Breach> {
-    let Some(history) = logs.replays().plain_history() else {
-        return Ok(());
-    };
-    if !is_replayable(logs, end_offset - 1) {
-        return Ok(());
+/// TXN-1 checks only the loader's images: the active controller's stable offset may lie inside its own transaction.
+fn check_transaction(cx: &mut Context<'_>, offset: i64) -> Result<(), Breach> {
+    let result = &cx.logs.replays().result;
+    cx.coverage
+        .mark_if(!matches!(result, ReplayResult::NotCompared));
+    if matches!(result, ReplayResult::InsideTransaction)
+        && cx.logs.pruned_epoch_at(offset).is_none()
+    {
+        return Err(Breach::TransactionVisible { offset });
     }
-    coverage.mark();
-    if records.is_empty() && logs.replays().verified_snapshot == Some(end_offset) {
-        return Ok(()); // the records are omitted, because they have already matched the log
-    }
-    let expected = history.state(logs.committed(), history.index_at(end_offset - 1));
-    let difference = expected.difference(&PlainState::from_records(records));
-    difference.map_or(Ok(()), |difference| {
-        Err(Breach::SnapshotDiffers {
-            end: end_offset,
-            difference,
-        })
-    })
+    Ok(())
 }
 
 #[cfg(test)]
@@ -170,7 +115,8 @@ mod tests {
     use records::metadata::VersionedRecord;
     use releases::Release;
 
-    use super::{BOOT_2, ImageChecker, Observed, ObservedImage, SNAP_3, TXN_1};
+    use super::{BOOT_2, ImageChecker, Observed, SNAP_3, TXN_1};
+    use crate::observation::ObservedImage;
     use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
 
     fn log() -> [VersionedRecord; 6] {

@@ -1,6 +1,6 @@
 //! The conformance checks: a node does what its release does. They read the release's rules, so they expect the release's bugs.
 
-mod audit;
+pub(crate) mod audit;
 pub mod bootstrap_as_formatted;
 pub(crate) mod brokers;
 pub(crate) mod checkpoints;

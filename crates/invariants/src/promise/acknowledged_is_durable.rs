@@ -14,8 +14,8 @@ pub struct AcknowledgedIsDurable;
 
 impl Promise for AcknowledgedIsDurable {
     const ID: &str = "DUR-1";
-    const STATEMENT: &str = "A process acknowledges a vote or appended records only when they are durable, except for records that it \
-        found in its log at start.";
+    const STATEMENT: &str = "A process records each vote that it grants. It continues only once its election state and its \
+        appended records are durable, except for records that it found in its log at start.";
     const SOURCE: &str = "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/FileQuorumStateStore.java, KafkaRaftClient.java \
         (log.flush); TLA+: CommittedIsDurable";
     const EXERCISED_BY: &str = "a process that writes to its disk";

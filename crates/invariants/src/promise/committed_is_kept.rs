@@ -8,6 +8,7 @@ use records::NodeId;
 use super::{Fact, Promise};
 use crate::content::is_no_op;
 use crate::logs::{Logs, batch_hash};
+use crate::record_difference::batch_difference;
 use crate::{Breach, Context};
 
 /// Records below a high watermark must never be lost or changed.
@@ -27,8 +28,8 @@ struct ProcessState {
 
 impl Promise for CommittedIsKept {
     const ID: &str = "LOG-1";
-    const STATEMENT: &str = "Committed records are never lost or changed, the high watermark never decreases, and no log is truncated \
-        below it.";
+    const STATEMENT: &str = "Committed records are never lost or changed, the high watermark never decreases or exceeds the log, and no \
+        log is truncated below it.";
     const SOURCE: &str =
         "Raft §5.4 (leader completeness); KIP-595; Kafka's raft simulation: MonotonicHighWatermark";
     const EXERCISED_BY: &str = "a high watermark";
@@ -109,7 +110,9 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
             Some(entry) if batch_hash(&entry.batch) == batch_hash(committed) => {}
             Some(entry) => {
                 let (offset, epoch) = (committed.base_offset(), committed.leader_epoch());
-                return Err(replacement_breach(offset, epoch, &entry.batch));
+                let difference = batch_difference(committed, &entry.batch);
+                return Err(replacement_breach(offset, epoch, &entry.batch)
+                    .with_difference(String::new(), difference));
             }
             // The batch precedes the log start offset, so a snapshot covers it.
             None if committed.base_offset() < log.end_offset() => {}

@@ -5,6 +5,7 @@ use records::NodeId;
 
 use super::{Fact, Promise};
 use crate::logs::{Logs, StoredBatch, batch_hash};
+use crate::record_difference::batch_difference;
 use crate::replica_log::StoredRange;
 use crate::shared_batches::SharedBatches;
 use crate::{Breach, Context, Coverage};
@@ -19,6 +20,20 @@ pub struct LogMatching {
     batches: Vec<BatchDigest>,
     /// Ranges of batches imported from real log files, in observation order. For the same position, `batches` takes precedence.
     ranges: Vec<ObservedRange>,
+    has_failed: bool,
+}
+
+/// Describes the first record up to offset `last` in which the logs of two nodes differ; `None` if they no longer hold it.
+fn first_difference(logs: &Logs, first: NodeId, second: NodeId, last: i64) -> Option<String> {
+    let (expected, actual) = (logs.replica(first)?, logs.replica(second)?);
+    (expected.start_offset().max(actual.start_offset())..=last).find_map(|offset| {
+        let (expected, actual) = (
+            &expected.batch_at(offset)?.batch,
+            &actual.batch_at(offset)?.batch,
+        );
+        (batch_hash(expected) != batch_hash(actual))
+            .then(|| format!("on node {second}, {}", batch_difference(expected, actual)))
+    })
 }
 
 #[derive(Clone, Debug)]
@@ -96,13 +111,24 @@ impl LogMatching {
         if first.hash == new.hash && !prefixes_differ {
             return Ok(());
         }
-        Err(Breach::LogsDiffer {
+        let breach = Breach::LogsDiffer {
             first: first.node,
             second: new.node,
             offset: new.position.0,
             epoch: new.position.1,
             earlier: first.hash == new.hash, // the batches match, so earlier ones differ
-        })
+        };
+        // Finding the record reads both logs, and only the first violation is reported.
+        let is_first = !std::mem::replace(&mut self.has_failed, true);
+        Err(
+            match is_first
+                .then(|| first_difference(logs, first.node, new.node, new.position.0))
+                .flatten()
+            {
+                Some(difference) => breach.with_difference(String::new(), difference),
+                None => breach,
+            },
+        )
     }
 
     /// Checks the imported range that was just appended to the log of `node`, at the offsets where logs can start to diverge.

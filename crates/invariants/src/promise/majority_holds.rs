@@ -12,8 +12,8 @@ pub struct MajorityHolds;
 
 impl Promise for MajorityHolds {
     const ID: &str = "LOG-3";
-    const STATEMENT: &str =
-        "A majority of the current voters has all records below the high watermark.";
+    const STATEMENT: &str = "A majority of the current voters has all records below the high watermark, and a leader \
+        commits no record before one of its own epoch.";
     const SOURCE: &str =
         "Raft §5.3; KIP-595; Kafka's raft simulation: MajorityReachedHighWatermark";
     const EXERCISED_BY: &str = "a leader with a high watermark";

@@ -6,7 +6,7 @@ use records::feature::KRAFT_VERSION;
 use records::metadata::MetadataRecord;
 
 use super::{Fact, Promise};
-use crate::{Breach, Context};
+use crate::{Breach, CommittedBatch, Context};
 
 type Levels = BTreeMap<String, i16>;
 
@@ -21,8 +21,8 @@ pub struct ReportedFeatures {
     before_transaction: Option<Levels>,
     /// Each change, with its offset and the levels after it.
     history: Vec<(i64, Levels)>,
-    /// Whether some metadata is unknown: the log does not begin at offset 0, or a node loaded records that are in no log.
-    is_incomplete: bool,
+    /// The offset of the first replayed record. It is above 0 if the beginning of the log is unknown.
+    first_offset: i64,
 }
 
 impl Promise for ReportedFeatures {
@@ -35,17 +35,24 @@ impl Promise for ReportedFeatures {
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
-            Fact::RecordsFromZeroCheckpoint => self.is_incomplete = true,
-            Fact::Committed(batch) => {
-                self.is_incomplete |= !cx.logs.begins_at_zero();
-                for (offset, record) in batch.with_offsets() {
-                    self.replay(offset, &record.record);
-                }
-            }
+            Fact::Committed(batch) => self.replay_batch(batch),
             // A node reported its finalized features to a client. Their `epoch` is a log offset, or `None` before it has metadata.
-            Fact::FeaturesReported { epoch, levels } if !self.is_incomplete => {
-                cx.coverage.mark();
-                return self.check_levels(epoch, levels);
+            Fact::FeaturesReported { epoch, levels } => {
+                // The levels before the log are those of its snapshot. SNAP-3 records the skip for a node that is behind it.
+                let initial = cx.logs.replays().initial_levels.as_ref();
+                if let Some((first_offset, levels)) =
+                    initial.filter(|(offset, _)| *offset != self.first_offset)
+                {
+                    self.restart(*first_offset, levels, cx.logs.committed());
+                }
+                let is_known = |offset| {
+                    cx.logs.begins_at_zero()
+                        || (initial.is_some() && offset >= self.first_offset - 1)
+                };
+                if epoch.is_none_or(is_known) {
+                    cx.coverage.mark();
+                    return self.check_levels(epoch, levels);
+                }
             }
             _ => {}
         }
@@ -54,6 +61,26 @@ impl Promise for ReportedFeatures {
 }
 
 impl ReportedFeatures {
+    fn restart(&mut self, first_offset: i64, levels: &Levels, committed: &[CommittedBatch]) {
+        *self = ReportedFeatures {
+            current: levels.clone(),
+            before_transaction: None,
+            history: vec![(first_offset - 1, levels.clone())],
+            first_offset,
+        };
+        for batch in committed {
+            self.replay_batch(batch);
+        }
+    }
+
+    fn replay_batch(&mut self, batch: &CommittedBatch) {
+        for (offset, record) in batch.with_offsets() {
+            if offset >= self.first_offset {
+                self.replay(offset, &record.record);
+            }
+        }
+    }
+
     fn replay(&mut self, offset: i64, record: &MetadataRecord) {
         match record {
             MetadataRecord::BeginTransaction(_) => {
@@ -99,7 +126,26 @@ impl ReportedFeatures {
         if expected.is_some_and(|expected| expected == levels) {
             return Ok(());
         }
-        Err(Breach::FeaturesDiffer { offset })
+        let breach = Breach::FeaturesDiffer { offset };
+        let level_in = |levels: Option<&Levels>, name: &str| {
+            levels
+                .and_then(|levels| levels.get(name))
+                .copied()
+                .unwrap_or(0)
+        };
+        let mut names = levels
+            .keys()
+            .chain(expected.into_iter().flat_map(Levels::keys));
+        let Some(name) =
+            names.find(|name| level_in(Some(levels), name) != level_in(expected, name))
+        else {
+            return Err(breach);
+        };
+        let (found, expected) = (level_in(Some(levels), name), level_in(expected, name));
+        Err(breach.with_difference(
+            name.clone(),
+            format!("{name} is {found}, and not {expected}"),
+        ))
     }
 }
 

@@ -290,7 +290,10 @@ fn image_checks_resume_once_an_active_controller_shows_that_an_unknown_record_ha
         }
         assert_eq!(violates(&invariants, "SNAP-3"), is_checked);
         assert_eq!(
-            invariants.check_summary().skipped.contains(&Skip::Replay),
+            invariants
+                .check_summary()
+                .skipped
+                .contains(&Skip::UnknownEffect),
             !is_checked
         );
     }

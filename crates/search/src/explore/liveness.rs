@@ -131,7 +131,14 @@ pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
     let nodes = if skipped_nodes.is_empty() {
         Nodes::all()
     } else {
-        cluster.skip(Skip::StrandedNode);
+        for id in skipped_nodes {
+            let skip = if is_too_old(cluster, id) {
+                Skip::UnsupportedLevel
+            } else {
+                Skip::StrandedNode
+            };
+            cluster.skip_nodes(skip, [id]);
+        }
         Nodes::from_ids(nodes)
     };
     let offset = Count::AtLeast(cluster.run.high_watermark());
@@ -181,8 +188,7 @@ pub(super) fn check_prompt_commit(cluster: &mut Cluster) -> Option<Time> {
         let base_rules = machine.rules().release.base().rules();
         base_rules.raft.high_watermark_news == HighWatermarkPropagation::WithNextData
     };
-    if cluster.machines().any(delays_commits) {
-        cluster.skip(Skip::Promptness);
+    if cluster.skip_if_any(Skip::Promptness, delays_commits) {
         return Some(Time::ZERO);
     }
     settled_leader(cluster)?;
@@ -200,7 +206,7 @@ pub(super) fn check_prompt_handover(cluster: &mut Cluster) -> Option<Time> {
     let leader = settled_leader(cluster)?;
     let voters = leader_voters(&cluster.run)?.0;
     if voters.len() < 3 || voters.iter().all(|voter| voter.id != leader) {
-        cluster.skip(Skip::Promptness);
+        cluster.skip_nodes(Skip::Handover, [leader]);
         return Some(Time::ZERO);
     }
     let quorum = &cluster.machine(leader).config().server().quorum;

@@ -36,7 +36,7 @@ pub(super) fn check_voter_change(cluster: &mut Cluster, moved_voter: Option<Node
             return;
         }
         if is_leader_undiscoverable(cluster) || (moved_voter.is_some() && has_no_reachable_voter) {
-            return cluster.skip(Skip::VoterChange);
+            return cluster.skip_nodes(Skip::VoterChange, cluster.run.leader().or(moved_voter));
         }
         let (request, goal) = change
             .get_or_insert_with(|| next_voter_change(cluster, &voters))
@@ -85,7 +85,7 @@ pub(super) fn wait_for_address(cluster: &mut Cluster, id: NodeId, timeout: Time)
 /// fetch is in flight, which is rare in an idle quorum.
 pub(super) fn check_address_update(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
     if cluster.machine(id).rules().raft.update_voter == UpdateVoter::WhenOutOfDate {
-        cluster.skip(Skip::VoterChange);
+        cluster.skip_nodes(Skip::AddressUpdate, [id]);
         return Some(Time::ZERO);
     }
     cluster.eventually(has_new_address(id), CLUSTER_RECOVERS)

@@ -21,12 +21,17 @@ const SETTLE_TIME: Time = Time::from_secs(5);
 /// How long the leader must remain leader after the followers rejoin.
 const STABLE_FOR: Time = Time::from_secs(5);
 
+/// Whether LDR-3 does not apply, because some nodes lack pre-vote. If so, records them.
+pub(super) fn skips_stable_leader(cluster: &mut Cluster) -> bool {
+    let lacks_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote == PreVote::Absent;
+    cluster.skip_if_any(Skip::StableLeader, lacks_pre_vote)
+}
+
 /// Partitions the largest minority from a working quorum, and heals the partition. The partitioned followers still reach each
 /// other, so they get some pre-votes. Skipped if a release lacks pre-vote, because a rejoining node may then force an election.
 pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
-    let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
-    if !cluster.machines().all(has_pre_vote) {
-        return cluster.skip(Skip::StableLeader);
+    if skips_stable_leader(cluster) {
+        return;
     }
     cluster.run_for(SETTLE_TIME);
     if cluster.eventually(Fact::CONVERGED, ALL_CATCH_UP).is_none() {

@@ -1,9 +1,7 @@
 //! Applies a [`Situation`], a scripted failure pattern, to a working quorum, and checks that the quorum recovers.
 
 use determinism::{Rng, Time};
-use invariants::Skip;
 use records::NodeId;
-use releases::raft::PreVote;
 use scenario::action::{
     DiskAction, Format, FormatVoters, NetworkAction, NodeSelector, Nodes, ProcessAction,
     QuorumKind, ReformatPolicy,
@@ -143,11 +141,11 @@ fn await_progress_on_all(cluster: &mut Cluster) -> Option<Time> {
 
 /// Checks that the leader remains leader and commits, if all nodes have pre-vote. Older releases give no such guarantee.
 fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
-    let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
-    let all_have_pre_vote = cluster.machines().all(has_pre_vote);
     let epoch = cluster.machine(leader).process()?.epoch();
     let next_offset = greater_than(cluster.run.high_watermark());
-    if all_have_pre_vote {
+    if super::rejoin::skips_stable_leader(cluster) {
+        cluster.run_for(STABLE_FOR);
+    } else {
         let violations_before = cluster.violations().len();
         let is_leader = Fact::Leads(Spanned::unspanned(leader), epoch);
         cluster.run_while(is_leader, STABLE_FOR, STABLE_LEADER);
@@ -157,9 +155,6 @@ fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
                 CLUSTER_RECOVERS,
             );
         }
-    } else {
-        cluster.skip(Skip::StableLeader);
-        cluster.run_for(STABLE_FOR);
     }
     cluster.act(NetworkAction::Heal);
     await_progress_on_all(cluster)

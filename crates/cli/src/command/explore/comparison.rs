@@ -61,10 +61,13 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
                 .then(|| format!("  followed by {}", consequences.join(", "))),
         );
     }
-    let unmatched_signatures = args
-        .accept
-        .iter()
-        .filter(|name| is_signature(name) && summary.excused.times(&(**name).to_owned()) == 0);
+    let unmatched_signatures = args.accept.iter().filter(|name| {
+        is_signature(name)
+            && !summary
+                .excused
+                .iter()
+                .any(|(excused, _)| invariants::signature_covers(name, excused))
+    });
     lines.extend(unmatched_signatures.map(|name| format!("accepted, but in no seed: {name}")));
     if args.baseline.is_some() {
         let (changed, unloaded) = (summary.changed_classes.len(), unloaded_classes(summary));

@@ -101,6 +101,10 @@ fn caveats(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
         Vec::from_iter(line("accepted", &summary.excused).filter(|_| !has_hazard_table));
     if args.verbose {
         lines.extend(line("checks skipped", &summary.skipped));
+        lines.extend(
+            engine::judge::stop_warnings(&summary.checks())
+                .map(|warning| format!("warning: {warning}")),
+        );
         lines.extend(summary.checks().describe_coverage_gaps());
     } else {
         lines.extend(skip_notes(&summary.checks(), "--verbose"));

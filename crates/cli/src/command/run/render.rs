@@ -181,7 +181,7 @@ fn print_summary(
     if reports.len() > 1 {
         print_line(console, Tone::Faint, LEGEND)?;
     }
-    crate::command::checks::print_skip_notes(console, &checks)?;
+    crate::command::checks::print_omission_notes(console, &checks)?;
     print_line(console, tone, &line)?;
     if has_jars {
         print_real_node_notes(console, reports)?;

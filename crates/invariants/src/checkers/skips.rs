@@ -1,0 +1,126 @@
+//! Records what the checks of a run leave out.
+
+use determinism::Time;
+use records::NodeId;
+use records::build::Build;
+
+use super::Invariants;
+use crate::conformance::audit;
+use crate::content::batch_hash;
+use crate::inspection::Inspection;
+use crate::observation::{Observation, Observed};
+use crate::skip::{Skip, Subject};
+use crate::unknown_keys::checks_to_skip;
+
+impl Invariants {
+    /// Records that a check does not apply to part of the run.
+    pub fn skip(&mut self, skip: Skip) {
+        self.reports.summary.skipped.insert(skip);
+    }
+
+    /// Records that a check leaves out `subject` at this moment.
+    #[doc(hidden)]
+    pub fn skip_once(&mut self, now: Time, skip: Skip, subject: Subject) {
+        self.reports.summary.skip_once(now, skip, subject);
+    }
+
+    /// Records that a check leaves out `subject` from now on. [`Self::skip_once`] ends the period.
+    #[doc(hidden)]
+    pub fn skip_from(&mut self, now: Time, skip: Skip, subject: Subject) {
+        self.reports.summary.skip_until(now, None, skip, subject);
+    }
+
+    /// Whether `skip` has been recorded.
+    pub fn has_skipped(&self, skip: Skip) -> bool {
+        self.reports.summary.skipped.contains(&skip)
+    }
+
+    /// While this is set, violations stay out of the run hash. It is for comparisons that earlier releases of kraftsim left out.
+    #[doc(hidden)]
+    pub fn set_unhashed(&mut self, is_unhashed: bool) {
+        self.reports.is_unhashed = is_unhashed;
+    }
+
+    /// Like [`Self::inspect`], for a process whose disk fault can explain a violation. Returns whether there is none. If there is one, it
+    /// is recorded as [`Skip::DamagedDisk`].
+    #[doc(hidden)]
+    pub fn inspect_damaged(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) -> bool {
+        let mut holds = true;
+        if let Some(strict) = &mut self.strict {
+            strict.inspect(&self.logs, node, event, &mut |_, _| holds = false);
+        }
+        if !holds {
+            self.skip_once(now, Skip::DamagedDisk, Subject::Node(node));
+        }
+        holds
+    }
+
+    /// Records what the checkers have left out of an observation, and of the committed batches from index `first_new_batch` on.
+    pub(super) fn record_skips(
+        &mut self,
+        now: Time,
+        observation: &Observation<'_>,
+        first_new_batch: usize,
+    ) {
+        let summary = &mut self.reports.summary;
+        while let Some((skip, subject)) = self.logs.replays.skipped.pop() {
+            summary.skip_once(now, skip, subject);
+        }
+        let new_batches = &self.logs.committed()[first_new_batch..];
+        if Build::all().next().is_some() {
+            let events = new_batches
+                .iter()
+                .map(Observed::Committed)
+                .chain([observation.what]);
+            for (skip, subject) in events.flat_map(checks_to_skip) {
+                summary.skip_once(now, skip, subject);
+            }
+        }
+        if let Observed::Requested { number, .. } = observation.what
+            && !self.logs.is_complete()
+        {
+            summary.skip_once(now, Skip::Responses, Subject::Request(number));
+        }
+        // If the new cluster commits the last batch of the old one again, log matching implies that nothing is lost.
+        if let Some((end, hash)) = self
+            .previous_commit
+            .take_if(|(end, _)| *end <= self.logs.committed_end())
+            && self.logs.committed_at(end - 1).map(batch_hash) == Some(hash)
+        {
+            summary
+                .skipped_parts
+                .remove(&(Skip::NewCluster, Subject::RecordsBefore(end)));
+            if summary
+                .skipped_parts
+                .keys()
+                .all(|(skip, _)| *skip != Skip::NewCluster)
+            {
+                summary.skipped.remove(&Skip::NewCluster);
+            }
+        }
+    }
+
+    #[inline]
+    pub(super) fn record_audit_skip(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) {
+        let offset = match event {
+            Inspection::AuditedImage(view) => view.offset,
+            Inspection::AuditedSnapshot { end, .. } => end - 1,
+            _ => return,
+        };
+        if let Some(skip) = audit::obstacle(&self.logs, offset) {
+            self.skip_once(now, skip, Subject::Node(node));
+        }
+    }
+
+    /// Records that the commits so far are about to be forgotten, because a new cluster begins.
+    pub(super) fn skip_previous_cluster(&mut self, now: Time) {
+        if let Some(last) = self.logs.committed().last() {
+            let (end, hash) = (last.next_offset(), batch_hash(last));
+            let key = (Skip::NewCluster, Subject::RecordsBefore(end));
+            // An earlier cluster with the same end offset stays lost, whatever happens to this one.
+            self.previous_commit =
+                (!self.reports.summary.skipped_parts.contains_key(&key)).then_some((end, hash));
+            self.skip_from(now, key.0, key.1);
+        }
+    }
+}

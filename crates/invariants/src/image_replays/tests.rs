@@ -1,0 +1,179 @@
+use std::sync::Arc;
+
+use determinism::Time;
+use image::Dialect;
+use records::metadata::{ConfigRecord, VersionedRecord};
+use records::{NodeId, OffsetAndEpoch};
+use releases::Release;
+
+use crate::observation::{LogStartState, ObservedImage};
+use crate::testing::{data, metadata_version, no_op, replay};
+use crate::{Invariants, Observation, Observed, Skip, Subject, signature, signature_covers};
+
+const KEEPS: Release = Release::V4_1_2;
+const DROPS: Release = Release::V4_4_0;
+
+fn config(name: &str) -> VersionedRecord {
+    let record = ConfigRecord {
+        resource_type: 2,
+        resource_name: "orders".into(),
+        name: name.into(),
+        value: Some("1".into()),
+        ..ConfigRecord::default()
+    };
+    VersionedRecord::new(0, record)
+}
+
+fn observe(run: &mut Invariants, node: i32, what: Observed<'_>) {
+    let node = NodeId(node);
+    run.observe(Time::ZERO, &Observation { node, what });
+}
+
+/// Commits one batch for each record, from `start` on.
+fn commit(run: &mut Invariants, start: i64, records: &[VersionedRecord]) {
+    observe(run, 1, Observed::LogStart(start));
+    let mut end = start;
+    for record in records {
+        observe(
+            run,
+            1,
+            Observed::Appended(&data(end, 1, std::slice::from_ref(record))),
+        );
+        end += 1;
+    }
+    observe(run, 1, Observed::HighWatermark(end));
+}
+
+/// Shows the image of these records on `node`, and returns the ids of all violations so far.
+fn show(
+    run: &mut Invariants,
+    (node, release): (i32, Release),
+    offset: i64,
+    records: &[VersionedRecord],
+) -> Vec<&'static str> {
+    let rules = &release.rules();
+    let image = &replay(records, &Dialect::from_rules(rules));
+    let hash = image.hash();
+    observe(
+        run,
+        node,
+        Observed::Image(ObservedImage {
+            offset,
+            hash,
+            image,
+            rules,
+        }),
+    );
+    run.all_violations().map(|violation| violation.id).collect()
+}
+
+#[test]
+fn a_dropped_config_excuses_only_itself_and_only_after_a_snapshot() {
+    let log = [
+        metadata_version(20),
+        config("segment.ms"),
+        config("obsolete"),
+        no_op(),
+    ];
+    let mut run = Invariants::new();
+    commit(&mut run, 0, &log);
+    assert_eq!(show(&mut run, (1, DROPS), 3, &log), [""; 0]);
+    assert_eq!(show(&mut run, (2, KEEPS), 3, &log), [""; 0]);
+    assert_eq!(run.check_summary().skipped, [].into());
+    assert_eq!(show(&mut run.clone(), (3, KEEPS), 3, &log[..2]), ["SNAP-3"]);
+
+    let latest = Some(OffsetAndEpoch::new(3, 1));
+    observe(
+        &mut run,
+        3,
+        Observed::LogBegins(LogStartState { start: 3, latest }),
+    );
+    assert_eq!(show(&mut run, (3, KEEPS), 3, &log[..2]), [""; 0]);
+    let key = Subject::Key("config of 2 `orders`: obsolete".to_owned());
+    assert_eq!(
+        Vec::from_iter(run.check_summary().skipped_parts.into_keys()),
+        [(Skip::DroppedConfig, key)]
+    );
+
+    assert_eq!(show(&mut run, (3, KEEPS), 3, &log[..1]), ["SNAP-3"]);
+    assert!(run.violations().is_empty(), "the run hash stays");
+    let violation = run.all_violations().next().unwrap();
+    assert!(
+        violation.message().contains("name: segment.ms"),
+        "{violation}"
+    );
+}
+
+#[test]
+fn a_log_without_its_beginning_is_replayed_from_its_snapshot() {
+    let all = [
+        metadata_version(20),
+        config("segment.ms"),
+        config("retention.ms"),
+    ];
+    let mut run = Invariants::new();
+    run.set_initial_snapshot(NodeId(1), 10, Some(Arc::new(all[..2].to_vec())));
+    commit(&mut run, 8, &[no_op(), no_op(), all[2].clone()]);
+    assert_eq!(
+        show(&mut run.clone(), (1, KEEPS), 10, &all[..2]),
+        ["SNAP-3"]
+    );
+    assert_eq!(show(&mut run, (1, KEEPS), 10, &all), [""; 0]);
+    assert_eq!(show(&mut run, (2, DROPS), 9, &all[..2]), [""; 0]);
+    assert!(!run.has_skipped(Skip::Replay));
+    assert_eq!(show(&mut run, (3, KEEPS), 8, &all[..1]), [""; 0]);
+    assert!(run.has_skipped(Skip::Replay));
+
+    for (level, is_violated) in [(20, false), (21, true)] {
+        let levels = [("metadata.version".to_owned(), level)].into();
+        observe(&mut run, 1, Observed::features_reported(Some(10), &levels));
+        assert_eq!(
+            run.all_violations()
+                .any(|violation| violation.id == "FEAT-1"),
+            is_violated
+        );
+    }
+    assert!(run.violations().is_empty(), "the run hash stays");
+}
+
+#[test]
+fn without_a_snapshot_the_nodes_are_compared_with_each_other() {
+    let all = [
+        metadata_version(20),
+        config("segment.ms"),
+        config("retention.ms"),
+    ];
+    let mut run = Invariants::new();
+    run.set_initial_snapshot(NodeId(1), 10, None);
+    commit(&mut run, 10, &[no_op(), all[2].clone()]);
+    assert_eq!(show(&mut run, (1, KEEPS), 10, &all[..2]), [""; 0]);
+    assert_eq!(show(&mut run, (2, KEEPS), 11, &all), [""; 0]);
+    assert_eq!(
+        show(&mut run, (3, KEEPS), 11, &[all[0].clone(), all[2].clone()]),
+        ["SNAP-3"]
+    );
+}
+
+#[test]
+fn a_signature_names_the_record_and_the_shorter_one_still_covers_it() {
+    let mut run = Invariants::new();
+    commit(&mut run, 0, &[metadata_version(20), config("segment.ms")]);
+    show(&mut run, (1, KEEPS), 1, &[metadata_version(20)]);
+    let violation = &run.violations()[0];
+    assert_eq!(
+        violation.what,
+        crate::Breach::ImageDiffers { offset: 1 }.to_string()
+    );
+    let actual = signature(violation);
+    assert_eq!(actual, "SNAP-3/image-differs/in/ConfigRecord-missing");
+    let accepted = [
+        &actual,
+        "SNAP-3/image-differs",
+        "SNAP-3/image",
+        "SNAP-3/image-differs/in/ConfigRecord",
+    ];
+    assert_eq!(
+        accepted.map(|name| signature_covers(name, &actual)),
+        [true, true, false, false]
+    );
+}

@@ -1,0 +1,183 @@
+//! [`Skip`]: why a check left something out, what that was, and when.
+
+use std::fmt;
+
+use determinism::Time;
+use records::NodeId;
+
+/// What a [`Skip`] means for a verdict.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum SkipKind {
+    /// Kafka promises nothing here, or nothing can be known. Only JSON and verbose output list it.
+    NotApplicable,
+    /// The run had something to check, and kraftsim did not check it. Summaries list it.
+    Omitted,
+    /// A safety check stopped on the way, so it may have missed a violation. That is a warning.
+    Stopped,
+}
+
+impl SkipKind {
+    /// The name in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            SkipKind::NotApplicable => "not-applicable",
+            SkipKind::Omitted => "omitted",
+            SkipKind::Stopped => "stopped",
+        }
+    }
+}
+
+/// What a check has left out.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Subject {
+    Node(NodeId),
+    /// A key of the metadata, or a type of record.
+    Key(String),
+    /// The number of an administrator's request.
+    Request(u32),
+    /// The committed records before this offset.
+    RecordsBefore(i64),
+}
+
+impl fmt::Display for Subject {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Subject::Node(node) => write!(f, "node {node}"),
+            Subject::Key(key) => f.write_str(key),
+            Subject::Request(number) => write!(f, "request {number}"),
+            Subject::RecordsBefore(offset) => write!(f, "the records before offset {offset}"),
+        }
+    }
+}
+
+/// The first and the last time at which a check left out a [`Subject`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Period {
+    pub from: Time,
+    /// `None` if the skip lasts until the end of the run.
+    pub until: Option<Time>,
+}
+
+impl Period {
+    /// The shortest period that contains both.
+    #[must_use]
+    pub fn union(self, other: Period) -> Period {
+        Period {
+            from: self.from.min(other.from),
+            until: self
+                .until
+                .zip(other.until)
+                .map(|(own, other)| own.max(other)),
+        }
+    }
+}
+
+/// Declares [`Skip`]. Each row has the variant, its name, its kind, the affected invariants and the reason.
+macro_rules! skips {
+    ($($variant:ident, $name:literal, $kind:ident, $invariants:expr, $reason:literal;)*) => {
+        /// A reason why a check did not apply to a part of a run.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[non_exhaustive]
+        pub enum Skip {
+            $(#[doc = $reason] $variant,)*
+        }
+
+        impl Skip {
+            pub const ALL: &[Skip] = &[$(Skip::$variant,)*];
+
+            pub fn reason(self) -> &'static str {
+                match self {
+                    $(Skip::$variant => $reason,)*
+                }
+            }
+
+            pub fn kind(self) -> SkipKind {
+                match self {
+                    $(Skip::$variant => SkipKind::$kind,)*
+                }
+            }
+
+            /// The ids of the invariants that are left partly unchecked.
+            pub fn invariants(self) -> &'static [&'static str] {
+                match self {
+                    $(Skip::$variant => &$invariants,)*
+                }
+            }
+
+            /// The name in summaries and in JSON. It begins with the id of the first affected invariant.
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Skip::$variant => $name,)*
+                }
+            }
+        }
+    };
+}
+
+skips! {
+    Replay, "SNAP-3/incomplete-log", NotApplicable, ["SNAP-3", "BOOT-2", "BRK-1", "FEAT-1", "TXN-1"],
+        "The log's beginning is unknown, so a node is compared only once it has reached the snapshot at which the replay starts.";
+    ExactEffect, "LIN-3/some-requests", Omitted, ["LIN-3"],
+        "LIN-3 needs a request that the model knows, and an idle controller.";
+    DiskFault, "EXIT-1/disk-fault", NotApplicable, ["EXIT-1"],
+        "EXIT-1 permits an exit that a failed or changed disk of that node explains.";
+    FencedLeader, "BRK-3/fenced-leader", Omitted, ["BRK-3"],
+        "BRK-3 accepts the fenced leaders of releases up to 4.0.";
+    StrandedNode, "LIVE-3/stranded-node", NotApplicable, ["LIVE-3"],
+        "LIVE-3 does not wait for a node that knows the address of no voter.";
+    VoterChange, "LIVE-1/voter-change", NotApplicable, ["LIVE-1"],
+        "LIVE-1 skips the final voter change if a node may be unable to find the leader.";
+    Promptness, "LIVE-4/not-promised", NotApplicable, ["LIVE-4"],
+        "LIVE-4 checks commits only if the fetch requests of every node carry the high watermark.";
+    StableLeader, "LDR-3/no-pre-vote", NotApplicable, ["LDR-3"],
+        "A node without pre-vote may depose the leader, so LDR-3 does not apply while it is in the cluster.";
+    Liveness, "LIVE-1/outside-fault-model", NotApplicable, ["LIVE-1", "LDR-3", "LIVE-2", "LIVE-3", "LIVE-4"],
+        "No liveness property holds outside the fault model.";
+    Audit, "SNAP-3/no-audit", Omitted, ["SNAP-3"],
+        "An upgrade path is audited only if it is supported and finishes as requested.";
+    RealNode, "CB-2/real-node", Omitted, ["CB-2", "CB-1", "CB-3"],
+        "A real node does not show what CB-2 and CB-3 need. On it, CB-1 checks only the moment of a leader change. \
+         Small files other than quorum-state count as synced.";
+    RealFault, "EXIT-1/real-node-faults", Omitted, ["EXIT-1"],
+        "Read errors, flipped bits, injected controller errors and records, small appends and combined nodes need the model.";
+    Outage, "EXIT-1/outage", NotApplicable, ["EXIT-1"],
+        "EXIT-1 accepts that a broker gives up its registration during an outage.";
+    NewCluster, "LOG-1/new-cluster", Stopped, ["LOG-1", "BOOT-3", "LDR-1", "LDR-2", "LIN-1", "LOG-2"],
+        "The files of every node were changed, which begins a new cluster. What the old one committed can be lost unnoticed.";
+    UnknownRecord, "SNAP-3/unknown-record", Omitted, ["SNAP-3", "BOOT-2", "BOOT-3", "FEAT-2", "LIN-3"],
+        "A record of a type that only the jars know is carried as bytes. Its effect, its presence in snapshots and the \
+         feature level that it needs are not checked.";
+    UnknownRecordVersion, "SNAP-3/unknown-fields", Omitted, ["SNAP-3", "BOOT-2", "LIN-3"],
+        "The new fields of a record version that only the jars know are not checked.";
+    Spin, "LIVE-5/not-pedantic", NotApplicable, ["LIVE-5"],
+        "A raft thread polls without waiting, as observers without a leader do (KAFKA-21657). Only `pedantic` fails for that.";
+    DeltaBugs, "SNAP-3/without-delta-bugs", Omitted, ["SNAP-3"],
+        "This profile runs without the bugs of Kafka that a deletion and a restart trigger. The profile `limits` has them.";
+    UnknownEffect, "SNAP-3/unknown-effect", Stopped, ["SNAP-3", "BOOT-2", "BRK-1"],
+        "A key that a record of an unknown type has changed is not compared, and no audit runs, until a known record sets it again.";
+    DroppedConfig, "SNAP-3/dropped-config", Omitted, ["SNAP-3", "BOOT-2", "BRK-1"],
+        "Some releases leave this config out of their snapshots, so a node that has loaded one may lack it until it is set again.";
+    RealTokens, "BOOT-2/delegation-tokens", Omitted, ["BOOT-2"],
+        "Kafka's controller keeps delegation tokens in a cache that a publisher fills, and not in its own state.";
+    CorrectedImage, "SNAP-3/corrected-image", NotApplicable, ["SNAP-3", "BOOT-2", "BRK-1"],
+        "A rehearsal does not compare an image from before the records with which the input's log corrects it.";
+    LargeInput, "SNAP-3/large-input", Omitted, ["SNAP-3"],
+        "A long imported log is not audited. After a large imported snapshot, new snapshots are compared only when a node loads them.";
+    DamagedDisk, "DUR-3/damaged-disk", Stopped, ["DUR-3", "SNAP-6"],
+        "The disk of a running process has failed or was changed, so its memory may differ from its files, and its snapshots may be late.";
+    Renunciation, "EXIT-2/disk-fault", NotApplicable, ["EXIT-2"],
+        "EXIT-2 permits a controller to renounce after its own disk has failed or was changed.";
+    OtherCluster, "EXIT-1/other-cluster", NotApplicable, ["EXIT-1"],
+        "EXIT-1 accepts that a broker with the id of another cluster gives up its registration.";
+    UnsupportedLevel, "LIVE-3/unsupported-level", NotApplicable, ["LIVE-3"],
+        "LIVE-3 does not wait for a node whose release lacks a committed feature level.";
+    AddressUpdate, "LIVE-1/address-update", NotApplicable, ["LIVE-1"],
+        "Up to Kafka 4.0, a voter of an idle quorum may never report its new address.";
+    Responses, "LIN-2/unknown-state", Omitted, ["LIN-2"],
+        "LIN-2 predicts a response only if the records from offset 0 determine all metadata of every node.";
+    Handover, "LIVE-4/no-successor", NotApplicable, ["LIVE-4"],
+        "LIVE-4 checks a handover only if the leader is one of at least three voters.";
+}
