@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use releases::{KNOWN_BUGS, KnownBug, Release};
+use releases::{BugProperty, KNOWN_BUGS, KnownBug, Release};
 use simulator::run::BugOverrides;
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
@@ -34,14 +34,16 @@ pub fn search_target(bug: &KnownBug) -> Bug {
     }
 }
 
-/// Runs the scenario of a bug with the bug and without it.
+/// Runs the scenario of a bug with the bug and without it, if it has one.
 ///
 /// # Errors
 ///
-/// Describes the problem if the bug has no scenario or makes no difference, if an invariant is violated unexpectedly without it,
+/// Describes the problem if the bug makes no difference, if an invariant is violated unexpectedly without it,
 /// or if a violation that only the bug causes is not attributed to it.
 pub fn check_reproduction(bug: &KnownBug, root: &Path) -> Result<(), String> {
-    let scenario = bug.scenario.ok_or("it has no scenario")?;
+    let Some(scenario) = bug.scenario else {
+        return Ok(());
+    };
     let text = fs::read_to_string(root.join(scenario)).map_err(|error| error.to_string())?;
     let scenario = parse(&text).map_err(|problem| format!("{problem:?}"))?;
     let run_scenario = |with: Vec<String>, without: Vec<String>| {
@@ -89,8 +91,13 @@ pub fn page(old_page: &str, searches: &Searches) -> String {
             .is_some_and(|search| search.median.is_some())
     };
     let (found_count, bug_count) = (KNOWN_BUGS.iter().filter(is_found).count(), KNOWN_BUGS.len());
+    let without_scenario = KNOWN_BUGS
+        .iter()
+        .filter(|bug| bug.scenario.is_none())
+        .count();
     let summary = format!(
-        "\nRandom runs find {found_count} of these {bug_count} bugs. Each has a scenario.\n"
+        "\nRandom runs find {found_count} of these {bug_count} bugs. {without_scenario} have no scenario: they need more than a short one can \
+         express, or have no visible effect in the model.\n"
     );
     format!("{before}{HEADING}{summary}{TABLE_HEAD}{rows}{after}")
 }
@@ -102,6 +109,8 @@ fn row(bug: &KnownBug, searches: &Searches) -> String {
     });
     let search_result = if bug.is_outside_fault_model() {
         "outside the fault model".to_owned()
+    } else if bug.has(BugProperty::FormerRule) && !searches.contains_key(bug.id) {
+        "not searched".to_owned()
     } else {
         seeds_until_found(searches.get(bug.id))
     };

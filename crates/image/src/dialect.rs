@@ -58,7 +58,7 @@ impl Dialect {
             },
             unnamed_listeners: rules.loader.unnamed_listeners,
             zk_migration: rules.controller.zk_migration,
-            supported_configs: SupportedConfigs::of(rules.release),
+            supported_configs: SupportedConfigs::from_rules(rules),
             mutants: rules.mutants,
         }
     }

@@ -106,7 +106,7 @@ fn check_new_acl(view: View<'_>, acl: &AclBinding) -> Result<(), ApiError> {
     if acl.resource_name.is_empty() {
         return invalid("the resource name is empty");
     }
-    if rules.checks_principal && !acl.principal.contains(':') {
+    if view.rules.safeguards.principal_is_checked.is_present() && !acl.principal.contains(':') {
         return invalid("the principal must have the form TYPE:NAME");
     }
     if !rules.checks_host {
@@ -147,7 +147,7 @@ pub(crate) fn delete_acls(
     filters: &[AclFilter],
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let limit = ControllerConfig::MAX_RECORDS_PER_BATCH;
-    let enforces_limit = AdminRules::of(view.rules.release).refuses_large_deletion;
+    let enforces_limit = view.rules.safeguards.large_deletion_is_refused.is_present();
     let all_acls = existing_acls(view);
     let (mut ids, mut seen_ids, mut results) = (Vec::new(), BTreeSet::new(), Vec::new());
     for filter in filters {

@@ -11,7 +11,7 @@ use records::metadata::{
 };
 use records::{NodeId, Uuid};
 use releases::mutant; // `mutant!` is true if a test has injected that bug.
-use releases::replication::BrokerRegistration as RegistrationRule;
+use releases::replication::{BrokerRegistration as RegistrationRule, NewIncarnation};
 
 use crate::api_error::ErrorCode;
 use crate::heartbeats::{BrokerState, HeartbeatFlags, Heartbeats};
@@ -69,6 +69,11 @@ pub(crate) fn register_broker(
         let was_clean_shutdown =
             registered_epoch.is_some() && registered_epoch == registration.previous_epoch;
         let handles_as_restart = match registration_rule {
+            _ if is_new_incarnation
+                && view.rules.replication.new_incarnation == NewIncarnation::ByShutdown =>
+            {
+                true
+            }
             RegistrationRule::NamedFinalizedFeatures => false,
             RegistrationRule::NamedFeatures => !was_clean_shutdown,
             RegistrationRule::FinalizedFeatures => true,
@@ -172,8 +177,15 @@ fn check_features(
             .iter()
             .find(|(feature, _)| feature == name);
         let must_be_supported = match registration_rule {
-            RegistrationRule::FinalizedFeatures => true,
             _ if name == METADATA_VERSION => true,
+            RegistrationRule::FinalizedFeatures => {
+                supported.is_some()
+                    || view
+                        .rules
+                        .safeguards
+                        .unlisted_features_are_checked
+                        .is_present()
+            }
             RegistrationRule::NamedFeatures => supported.is_some(),
             RegistrationRule::NamedFinalizedFeatures => supported.is_some() && level > 0,
         };

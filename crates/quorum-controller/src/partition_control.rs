@@ -3,7 +3,6 @@
 use determinism::java::HashTable;
 use image::parts::topics::TopicImage;
 use records::metadata::VersionedRecord;
-use releases::admin::AdminRules;
 
 use crate::api_error::{ApiError, ErrorCode};
 use crate::config::ControllerConfig;
@@ -25,7 +24,12 @@ pub(crate) fn create_partitions(
     request: &CreatePartitions,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let (topics, mut results) = without_duplicates(&request.topics, |spec| &spec.topic);
-    if AdminRules::of(view.rules.release).limits_new_partitions {
+    if view
+        .rules
+        .safeguards
+        .new_partitions_are_limited
+        .is_present()
+    {
         check_partition_count(topics.iter().filter_map(|spec| {
             let topic = view.image().topics().by_name(&spec.topic)?;
             let current_count = topic.partitions().count();

@@ -7,7 +7,6 @@ use records::Uuid;
 use records::metadata::{
     PartitionRecord, RecordKind, RemoveTopicRecord, TopicRecord, VersionedRecord,
 };
-use releases::admin::AdminRules;
 use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::topic_configs::{TopicConfig, Visibility};
 
@@ -42,7 +41,7 @@ pub(crate) fn create_topics(
     request: &CreateTopics,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let (topics, duplicates) = without_duplicates(&request.topics, |spec| &spec.topic.name);
-    if AdminRules::of(view.rules.release).limits_new_topics {
+    if view.rules.safeguards.new_topics_are_limited.is_present() {
         check_partition_count(topics.iter().map(|spec| partition_count(view, spec)))?;
     }
     let (mut records, mut results) = (Vec::new(), Vec::new());

@@ -2,9 +2,9 @@
 
 use records::feature::ReleaseLine;
 
-use crate::Release;
 pub use crate::rpc::controller_api_versions;
 use crate::rule::value_at;
+use crate::{KnownBug, Release};
 
 /// How a release creates partitions and ACLs, and deletes ACLs (`metadata/…/controller/AclControlManager.java` and
 /// `ReplicationControlManager.java` of each Kafka branch).
@@ -34,17 +34,18 @@ pub struct AdminRules {
 }
 
 impl AdminRules {
-    /// Returns the rules of `release`. Patch releases of the same minor version can differ.
+    /// Returns the rules of `release`. Patch releases of the same minor version can differ. The model reads the flags that
+    /// stand for known bugs from [`crate::SafeguardRules`], where they can be switched.
     pub fn of(release: Release) -> Self {
         let (release, line) = (release.base(), release.rule_set().line());
         AdminRules {
             highest_operation: value_at(line, 14, &[(ReleaseLine::V4_1, 15)]),
-            checks_principal: release >= Release::V3_9_1,
+            checks_principal: !KnownBug::KAFKA_18051.is_in(release),
             checks_host: line >= ReleaseLine::V4_4,
-            inserts_before_replay: line < ReleaseLine::V4_1,
-            refuses_large_deletion: release >= Release::V3_9_2 && release != Release::V4_0_0,
-            limits_new_topics: release >= Release::V3_9_1,
-            limits_new_partitions: release > Release::V4_3_1,
+            inserts_before_replay: KnownBug::KAFKA_19347.is_in(release),
+            refuses_large_deletion: !KnownBug::KAFKA_19411.is_in(release),
+            limits_new_topics: !KnownBug::KAFKA_17870.is_in(release),
+            limits_new_partitions: !KnownBug::KAFKA_19673.is_in(release),
             ids_have_no_dash: line >= ReleaseLine::V4_4,
         }
     }

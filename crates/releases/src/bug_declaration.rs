@@ -16,18 +16,22 @@ pub enum BugProperty {
     DependsOnDelta,
     /// The bug needs a transaction of several batches, which random runs write only if all such bugs are fixed, or one is injected.
     NeedsSplitTransaction,
+    /// Up to kraftsim 0.1.3, the bug was only a difference between releases. So that seeds keep their events and searches their exit
+    /// status, a search for new failures does not remove it, but accepts it. A rule change that selects its behaviour adds it.
+    FormerRule,
 }
 
 /// Declares a constant of [`KnownBug`](crate::KnownBug) for each bug, and a list of them all. The doc comment is the bug's summary.
-/// `scenario` defaults to the file of the bug's name in `simulations/museum`.
+/// `scenario` defaults to the file of the bug's name in `simulations/museum`. `except_in` gives one release another faulty behaviour.
 macro_rules! known_bugs {
     ($list:ident: $(
         $(#[doc = $summary:literal])+
         $name:ident = $id:literal {
             sets: $component:ident.$rule:ident = $behaviour:expr,
+            $(except_in: $release:ident => $other:expr,)?
             affects: $affects:expr,
             source: $source:literal,
-            $(scenario: $scenario:literal,)?
+            $(scenario: $scenario:expr,)?
             $(properties: [$($property:ident),+],)?
             $(precondition: $precondition:literal,)?
             $(workaround: $workaround:literal,)?
@@ -42,11 +46,16 @@ macro_rules! known_bugs {
                 field: concat!(stringify!($component), ".", stringify!($rule)),
                 summary: concat!($($summary),+).trim_ascii(),
                 source: $source,
-                scenario: Some([$($scenario,)? concat!("simulations/museum/", $id, ".scenario")][0]),
+                scenario: [$($scenario,)? Some(concat!("simulations/museum/", $id, ".scenario"))][0],
                 properties: &[$($($crate::bug_declaration::BugProperty::$property),+)?],
                 precondition: [$($precondition,)? concat!($($summary),+).trim_ascii()][0],
                 workaround: [$(Some($workaround),)? None][0],
-                apply: |rules| rules.$component.$rule = $behaviour,
+                apply: |rules| {
+                    rules.$component.$rule = match rules.release.base() {
+                        $($crate::Release::$release => $other,)?
+                        _ => $behaviour,
+                    };
+                },
             };
         )+ }
 

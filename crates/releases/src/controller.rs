@@ -110,9 +110,7 @@ rules! {
         transaction_after_leadership: TransactionAfterLeadership = AsCommitted;
             "metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java (deactivate)";
         /// Which metadata.version applies before any record contains one?
-        metadata_version_before_records: MetadataVersionBeforeRecords = Oldest,
-            since V4_0 NewestProduction,
-            since V4_1 Absent;
+        metadata_version_before_records: MetadataVersionBeforeRecords = Oldest, since V4_0 Absent;
             "metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java";
         /// Does an activation write the state of the ZooKeeper migration?
         zk_state_record: ZkStateRecord = InTransaction, since V4_0 Never;

@@ -20,7 +20,7 @@ known_bugs! {
         sets: safeguards.fetch_offset_may_go_back = Safeguard::Missing,
         affects: &[],
         source: "fixed in 3.0: raft/src/main/java/org/apache/kafka/raft/LeaderState.java",
-        scenario: "simulations/museum/KAFKA-12181-planted.scenario",
+        scenario: Some("simulations/museum/KAFKA-12181-planted.scenario"),
     }
     /// After an unexpected error, the active controller renounces, but raft continues to lead. The cluster has a leader and no active
     /// controller.
@@ -137,7 +137,7 @@ known_bugs! {
         sets: safeguards.leader_epochs_synced = Safeguard::Missing,
         affects: &[Release::V3_7_2],
         source: "fixed in 3.8: storage/src/main/java/org/apache/kafka/storage/internals/checkpoint/LeaderEpochCheckpointFile.java",
-        scenario: "simulations/museum/KAFKA-16541-planted.scenario",
+        scenario: Some("simulations/museum/KAFKA-16541-planted.scenario"),
     }
     /// A server does not start without controller.quorum.voters, so a quorum cannot be dynamic.
     KAFKA_16842 = "KAFKA-16842" {
@@ -151,7 +151,7 @@ known_bugs! {
         sets: safeguards.unattached_voter_fetches = Safeguard::Missing,
         affects: &[Release::V3_7_2, Release::V3_8_1, Release::V3_9_0],
         source: "fixed in 3.9.1: raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
-        scenario: "simulations/museum/KAFKA-17030-planted.scenario",
+        scenario: Some("simulations/museum/KAFKA-17030-planted.scenario"),
     }
     /// A replica that has voted becomes a candidate when the election timeout expires, even if it is not a voter. The process then exits
     /// with an error.
@@ -159,7 +159,7 @@ known_bugs! {
         sets: safeguards.only_voters_stand = Safeguard::Missing,
         affects: &[Release::V3_8_1],
         source: "fixed in 3.9.0: raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
-        scenario: "simulations/museum/KAFKA-17067-planted.scenario",
+        scenario: Some("simulations/museum/KAFKA-17067-planted.scenario"),
     }
     /// The controller predicts the offset of its next record. If raft writes a voter set first, the prediction is wrong, and the
     /// controller renounces.
@@ -174,7 +174,7 @@ known_bugs! {
         sets: safeguards.observer_controller_syncs = Safeguard::Missing,
         affects: &[],
         source: "fixed in 3.9.0: raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
-        scenario: "simulations/museum/KAFKA-17332-planted.scenario",
+        scenario: Some("simulations/museum/KAFKA-17332-planted.scenario"),
     }
     /// A leader that restarts tells its controller that it still leads, although it has resigned and the controller has read no records.
     KAFKA_17333 = "KAFKA-17333" {
@@ -219,6 +219,6 @@ known_bugs! {
         sets: safeguards.update_voter_can_be_sent = Safeguard::Missing,
         affects: &[Release::V3_9_0],
         source: "fixed in 3.9.1: core/src/main/java/kafka/raft/KafkaNetworkChannel.java",
-        scenario: "simulations/museum/KAFKA-18001-planted.scenario",
+        scenario: Some("simulations/museum/KAFKA-18001-planted.scenario"),
     }
 }

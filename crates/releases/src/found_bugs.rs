@@ -39,7 +39,7 @@ known_bugs! {
         affects: &Release::ALL,
         source: "raft/src/main/java/org/apache/kafka/raft/QuorumState.java (initialize); Kafka does so: \
             tests/findings/removed-voter-voted-for-itself",
-        scenario: "simulations/findings/removed-voter-voted-for-itself.scenario",
+        scenario: Some("simulations/findings/removed-voter-voted-for-itself.scenario"),
         workaround: "Move quorum-state of that controller away.",
     }
     /// If the log ends within the bootstrap transaction, after metadata.version, the next controller aborts the transaction and does not
@@ -68,7 +68,7 @@ known_bugs! {
         affects: &Release::ALL,
         source: "metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java (endLoadSnapshot, \
             maybeAdvanceLastStableOffset); Kafka's own classes do so: oracle/schedules/record-after-a-checkpoint.jsonl",
-        scenario: "simulations/findings/record-after-a-checkpoint.scenario",
+        scenario: Some("simulations/findings/record-after-a-checkpoint.scenario"),
         workaround: "Restart a controller that lost the leadership soon after its own start.",
     }
     /// If the first record after a new snapshot is an uncommitted voter set, a replica forgets all earlier voter sets. If another leader
@@ -96,7 +96,7 @@ known_bugs! {
         affects: SINCE_KIP_853,
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (maybeHandleCommonResponse); \
             docs/findings/new-controller-killed-early.md",
-        scenario: "simulations/findings/new-controller-killed-early.scenario",
+        scenario: Some("simulations/findings/new-controller-killed-early.scenario"),
         workaround: "Start the new controller again, or reformat it.",
     }
     /// If the request to remove the leader times out and the removal is committed later, the leader never resigns. Brokers and
@@ -106,7 +106,7 @@ known_bugs! {
         affects: SINCE_KIP_853,
         source: "raft/src/main/java/org/apache/kafka/raft/internals/RemoveVoterHandler.java (highWatermarkUpdated); \
             docs/findings/removed-leader-stays.md",
-        scenario: "simulations/findings/removed-leader-stays.scenario",
+        scenario: Some("simulations/findings/removed-leader-stays.scenario"),
         workaround: "Restart the removed leader, once the other voters have fetched its removal.",
     }
     /// A replica that knows the leader of its epoch at an old address ignores the new address, and fetches nothing until the next
@@ -116,7 +116,7 @@ known_bugs! {
         affects: SINCE_KIP_853,
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (maybeTransition); \
             docs/findings/old-address-of-a-leader.md",
-        scenario: "simulations/findings/old-address-of-a-leader.scenario",
+        scenario: Some("simulations/findings/old-address-of-a-leader.scenario"),
     }
     /// An update of several features that is refused can still upgrade kraft.version, which cannot be downgraded.
     REFUSED_UPGRADE = "REFUSED-UPGRADE" {
@@ -124,7 +124,7 @@ known_bugs! {
         affects: between(Release::V4_1_0, Release::Kip1170),
         source: "metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java (updateFeatures); \
             docs/findings/refused-upgrade.md",
-        scenario: "simulations/findings/refused-upgrade.scenario",
+        scenario: Some("simulations/findings/refused-upgrade.scenario"),
         workaround: "Run the update with --dry-run first.",
     }
     /// If a topic is deleted after its ELRs were cleared, the controller resigns whenever a broker of these ELRs registers after an
@@ -134,7 +134,7 @@ known_bugs! {
         affects: between(Release::V4_0_0, Release::Kip1170),
         source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (removeTopicElrs); \
             docs/findings/stale-elr-index.md",
-        scenario: "simulations/findings/stale-elr-index.scenario",
+        scenario: Some("simulations/findings/stale-elr-index.scenario"),
         workaround: "Restart the controllers after they have written a snapshot that includes the deletion.",
     }
     /// If a partition is deleted while its ISR is empty, the controller later resigns at each heartbeat that reports the failure of one
@@ -144,7 +144,7 @@ known_bugs! {
         affects: between(Release::V4_0_0, Release::Kip1170),
         source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (replay of RemoveTopicRecord); \
             docs/findings/stale-directory-index.md",
-        scenario: "simulations/findings/stale-directory-index.scenario",
+        scenario: Some("simulations/findings/stale-directory-index.scenario"),
         workaround: "Stop the broker, and remove the failed directory from its log.dirs.",
     }
     /// After ELR is disabled, a snapshot omits the ELRs that partitions still have. A controller that loads it elects no leader for an
@@ -154,7 +154,7 @@ known_bugs! {
         affects: between(Release::V4_0_0, Release::Kip1170),
         source: "metadata/src/main/java/org/apache/kafka/metadata/PartitionRegistration.java (toRecord); \
             docs/findings/elr-not-in-snapshot.md",
-        scenario: "simulations/findings/elr-not-in-snapshot.scenario",
+        scenario: Some("simulations/findings/elr-not-in-snapshot.scenario"),
         workaround: "Disable ELR only while every partition has a leader.",
     }
     /// If the registration of a killed broker process arrives just after that of its successor, the running broker stays fenced until it
@@ -164,7 +164,7 @@ known_bugs! {
         affects: &Release::ALL,
         source: "server/src/main/java/org/apache/kafka/server/BrokerLifecycleManager.java (BrokerHeartbeatResponseEvent); \
             docs/findings/late-registration.md",
-        scenario: "simulations/findings/late-registration.scenario",
+        scenario: Some("simulations/findings/late-registration.scenario"),
         workaround: "Restart the broker.",
     }
     /// After the wall clock was set back, no raft timeout expires until the clock has caught up. Meanwhile, a dead leader is not
@@ -174,7 +174,7 @@ known_bugs! {
         affects: &Release::ALL,
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (poll); Kafka's own classes do so: \
             oracle/schedules/clock-goes-back.jsonl",
-        scenario: "simulations/findings/clock-goes-back.scenario",
+        scenario: Some("simulations/findings/clock-goes-back.scenario"),
         properties: [OutsideFaultModel],
     }
     /// A controller that wants to become a voter keeps retrying an unresponsive leader instead of looking for the new one. It moves on
@@ -184,7 +184,7 @@ known_bugs! {
         affects: SINCE_AUTO_JOIN,
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (pollFollowerAsObserver); \
             docs/findings/observer-of-a-silent-leader.md",
-        scenario: "simulations/findings/observer-of-a-silent-leader.scenario",
+        scenario: Some("simulations/findings/observer-of-a-silent-leader.scenario"),
         properties: [OnlyDelays, OutsideFaultModel],
     }
     /// A restarted voter acknowledges a batch that its previous process did not sync. A power loss can then remove a committed batch.
@@ -193,7 +193,7 @@ known_bugs! {
         affects: &Release::ALL,
         source: "storage/src/main/java/org/apache/kafka/storage/internals/log/LogSegment.java (recover); real controllers do so: \
             tests/findings/unsynced-tail",
-        scenario: "simulations/findings/unsynced-tail.scenario",
+        scenario: Some("simulations/findings/unsynced-tail.scenario"),
         properties: [OutsideFaultModel],
     }
     /// A node that replays a topic's first config and its deletion together, as after a restart, keeps the config. A new topic of that

@@ -6,20 +6,37 @@ use std::collections::BTreeMap;
 
 pub use patches::{PATCHES, Patch};
 
+use crate::controller_bugs::CONTROLLER_BUGS;
 use crate::early_bugs::EARLY_BUGS;
 use crate::found_bugs::FOUND_BUGS;
 use crate::published_bugs::PUBLISHED_BUGS;
+use crate::raft_bugs::RAFT_BUGS;
 pub use crate::rules::KnownBug;
 use crate::{BugProperty, Mutant, Release, RuleChange, Rules, mutant};
 
-/// All known bugs: those with a JIRA ticket (`PUBLISHED_BUGS` and `EARLY_BUGS`), and those that kraftsim found.
+const TABLES: [&[KnownBug]; 5] = [
+    PUBLISHED_BUGS,
+    FOUND_BUGS,
+    EARLY_BUGS,
+    CONTROLLER_BUGS,
+    RAFT_BUGS,
+];
+
+const BUG_COUNT: usize = PUBLISHED_BUGS.len()
+    + FOUND_BUGS.len()
+    + EARLY_BUGS.len()
+    + CONTROLLER_BUGS.len()
+    + RAFT_BUGS.len();
+
+/// All known bugs.
 pub const KNOWN_BUGS: &[KnownBug] = &{
-    let mut all = [PUBLISHED_BUGS[0]; PUBLISHED_BUGS.len() + FOUND_BUGS.len() + EARLY_BUGS.len()];
-    let (published, rest) = all.split_at_mut(PUBLISHED_BUGS.len());
-    let (found, early) = rest.split_at_mut(FOUND_BUGS.len());
-    published.copy_from_slice(PUBLISHED_BUGS);
-    found.copy_from_slice(FOUND_BUGS);
-    early.copy_from_slice(EARLY_BUGS);
+    let mut all = [PUBLISHED_BUGS[0]; BUG_COUNT];
+    let (mut tables, mut free): (&[&[KnownBug]], &mut [KnownBug]) = (&TABLES, &mut all);
+    while let [table, later @ ..] = tables {
+        let (part, rest) = free.split_at_mut(table.len());
+        part.copy_from_slice(table);
+        (tables, free) = (later, rest);
+    }
     all
 };
 
@@ -111,12 +128,26 @@ impl KnownBug {
         })
     }
 
-    /// Whether the bug is built into `release`: it affects the base release, and no rule override replaces the buggy behaviour.
+    /// Whether the bug is built into `release`: it affects the base release, and no rule override replaces the buggy behaviour. An
+    /// override can also add a [former rule](BugProperty::FormerRule).
     pub fn is_in(&self, release: Release) -> bool {
         let overrides_bug = |change: &RuleChange| {
             change.targets(self.field) && !change.is_active_in(&release.base().rules())
         };
-        self.affects.contains(&release.base()) && !release.changes().iter().any(overrides_bug)
+        let changes = release.changes();
+        self.affects.contains(&release.base()) && !changes.iter().any(overrides_bug)
+            || changes
+                .iter()
+                .any(|change| self.is_added_by(*change, release))
+    }
+
+    /// Whether `change` selects the behaviour that this [former rule](BugProperty::FormerRule) has in `release`.
+    fn is_added_by(&self, change: RuleChange, release: Release) -> bool {
+        self.has(BugProperty::FormerRule) && change.targets(self.field) && {
+            let mut rules = Rules::without_bugs(release);
+            (self.apply)(&mut rules);
+            change.is_active_in(&rules)
+        }
     }
 }
 
@@ -174,7 +205,12 @@ impl Rules {
         let (release, mut active_bugs) = (rules.release, self.active_bugs.clone());
         if is_enabled {
             active_bugs.retain(|_, bug| !change.targets(bug.field) || bug.is_in(release));
+            let added = KNOWN_BUGS
+                .iter()
+                .filter(|bug| bug.is_added_by(change, release));
+            active_bugs.extend(added.map(|bug| (bug.id, bug)));
         } else {
+            active_bugs.retain(|_, bug| !bug.is_added_by(change, release));
             let restored = KNOWN_BUGS
                 .iter()
                 .filter(|bug| change.targets(bug.field) && bug.is_in(release.base()));
@@ -216,8 +252,12 @@ impl Rules {
             rules.active_bugs.insert(bug.id, bug);
         } else {
             rules.active_bugs.remove(bug.id);
+            let changes = self.release.changes().iter();
+            rules
+                .disabled_changes
+                .extend(changes.filter(|change| bug.is_added_by(**change, self.release)));
         }
-        Ok(self.with_bugs(rules.active_bugs))
+        Ok(rules.with_bugs(rules.active_bugs.clone()))
     }
 
     /// Returns the canonical id for `name`: a known bug, a mutant or a rule change, as [`Self::with`] accepts them.

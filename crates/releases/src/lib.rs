@@ -8,7 +8,8 @@
 //!
 //! Start with [`release`] (the simulated releases), [`rule`] (how a rule is declared) and [`rules`] (all rules of one release).
 //! Modules such as [`raft`] and [`controller`] declare the rules of one component. [`known_bugs`], [`mod@mutant`] (artificial bugs)
-//! and [`RuleChange`] (user overrides) modify the rules. [`definitions`], [`keys`] and [`topic_configs`] describe Kafka's configs.
+//! and [`RuleChange`] (user overrides) modify the rules. [`history`] has the commit behind each difference.
+//! [`definitions`], [`keys`] and [`topic_configs`] describe Kafka's configs.
 //!
 //! ```
 //! use releases::Release;
@@ -31,9 +32,11 @@ mod compat;
 pub mod config;
 mod conflicts;
 pub mod controller;
+mod controller_bugs;
 pub mod definitions;
 mod early_bugs;
 mod found_bugs;
+pub mod history;
 mod interner;
 pub mod keys;
 pub mod known_bugs;
@@ -43,6 +46,7 @@ pub mod mutant;
 mod names;
 mod published_bugs;
 pub mod raft;
+mod raft_bugs;
 pub mod release;
 pub mod replication;
 mod rpc;

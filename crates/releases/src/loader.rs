@@ -81,7 +81,7 @@ rules! {
         record_seen: RecordSeen = AnyImageReset, since V4_0 ImageNotEmpty;
             "metadata/src/main/java/org/apache/kafka/image/loader/MetadataLoader.java";
         /// Does the loader know whether an image ends at the end of a batch?
-        batch_alignment: BatchAlignment = NotTracked, since V4_0 Tracked;
+        batch_alignment: BatchAlignment = Tracked;
             "metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java";
         /// When are the snapshot counters reset?
         snapshot_counters: SnapshotCounters = ResetWhenScheduled, since V4_0 ResetWhenStarted;

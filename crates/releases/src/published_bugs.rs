@@ -28,7 +28,7 @@ known_bugs! {
         sets: raft.high_watermark_news = HighWatermarkPropagation::WithNextData,
         affects: between(Release::V3_7_2, Release::V4_0_2),
         source: "fixed in 4.1.0 (KIP-1166): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
-        scenario: "simulations/museum/KAFKA-14145-not-on-4.1.2.scenario",
+        scenario: Some("simulations/museum/KAFKA-14145-not-on-4.1.2.scenario"),
         properties: [OnlyDelays],
     }
     /// A leader that lost its majority continues to lead its epoch, and the nodes that still reach it continue to follow it.

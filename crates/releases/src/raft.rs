@@ -332,7 +332,7 @@ rules! {
         pre_vote: PreVote = Absent, since V4_0 Asked;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// How does the only voter become leader?
-        single_voter_start: SingleVoterStart = CandidateAtStart, since V4_0 LeaderDuringInitialize;
+        single_voter_start: SingleVoterStart = LeaderDuringInitialize;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// How many bytes does a follower request in one fetch?
         fetch_limit: FetchLimit = EightMebibytes, since V4_3 Configured;
@@ -347,10 +347,10 @@ rules! {
         kraft_version_upgrade: KRaftVersionUpgrade = Absent, since V4_1 Online;
             "raft/src/main/java/org/apache/kafka/raft/LeaderState.java";
         /// At which offsets can a snapshot end?
-        snapshot_alignment: SnapshotAlignment = AnyOffset, since V4_0 BatchBoundary;
+        snapshot_alignment: SnapshotAlignment = BatchBoundary;
             "core/src/main/scala/kafka/raft/KafkaMetadataLog.scala; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java";
         /// What happens if the file of a known snapshot does not exist?
-        missing_snapshot: MissingSnapshot = Fails, since V4_3 Forgotten;
+        missing_snapshot: MissingSnapshot = Forgotten;
             "4.2:core/src/main/scala/kafka/raft/KafkaMetadataLog.scala, readSnapshot; 4.3:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java, readSnapshot";
         /// When does a follower learn about a new high watermark?
         high_watermark_news: HighWatermarkPropagation = Pushed;
@@ -395,7 +395,7 @@ rules! {
         after_resignation: AfterResignation = VoterBecomesCandidate, since V4_0 BecomesUnattached;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// When does a voter send its endpoints and its kraft.version range to the leader?
-        update_voter: UpdateVoter = WhenOutOfDate, since V4_1 AlsoToEveryLeader;
+        update_voter: UpdateVoter = WhenOutOfDate, since V3_9 AlsoToEveryLeader;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// From which node does a follower fetch if a voter update is due, but there is nothing to update?
         update_voter_idle: UpdateVoterIdle = FetchesFromLeader, since V4_1 FetchesFromBestNode;
@@ -419,10 +419,10 @@ rules! {
         node_hash: NodeHash = AddressAndId, since V4_0 WithFencing;
             "clients/src/main/java/org/apache/kafka/common/Node.java";
         /// When does a replica use the leader's address in a response to `UPDATE_RAFT_VOTER`?
-        update_voter_leader_address: UpdateVoterLeaderAddress = WhenAbsent, since V4_1 WhenPresent;
+        update_voter_leader_address: UpdateVoterLeaderAddress = WhenAbsent, since V3_9 WhenPresent;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// What is the effect of an error in a response to `FETCH_SNAPSHOT`?
-        fetch_snapshot_error: FetchSnapshotError = Overlooked, since V4_1 Checked;
+        fetch_snapshot_error: FetchSnapshotError = Checked;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// What does an observer do after a fetch timeout?
         observer_fetch_timeout: ObserverFetchTimeout = NoChange;
@@ -458,7 +458,7 @@ rules! {
         zero_checkpoint_offer: ZeroCheckpointOffer = Offered, since V3_9 Withheld;
             "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// What happens if the connection of a `FETCH_SNAPSHOT` request fails?
-        lost_fetch_snapshot: LostFetchSnapshot = TimesOut, since V3_8 Fails;
+        lost_fetch_snapshot: LostFetchSnapshot = Fails;
             "3.7:raft/src/main/java/org/apache/kafka/raft/RaftUtil.java";
     }
 }

@@ -156,49 +156,47 @@ rules! {
         partition_hash: KeyHash = ObjectsHash, since V4_1 RecordHash;
             "server-common/src/main/java/org/apache/kafka/server/common/TopicIdPartition.java";
         /// What happens to the partitions of a broker that returns as a new process?
-        new_incarnation: NewIncarnation = UncleanWithElrRecords, since V4_0 ByShutdown;
+        new_incarnation: NewIncarnation = ByShutdown;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
         /// When do partitions have eligible leader replicas?
         eligible_leaders: EligibleLeaders = Never, since V4_0 ByFeature;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
         /// What happens to eligible leader replicas when a replica is assigned to a log directory?
-        eligible_leaders_at_assignment: EligibleLeadersAtAssignment = Cleared, since V4_3 Kept;
+        eligible_leaders_at_assignment: EligibleLeadersAtAssignment = Cleared, since V4_0 Kept;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
         /// When is the last known leader elected, if a partition has no in-sync and no eligible replicas?
-        last_known_leader: LastKnownLeader = EvenIfFenced, since V4_1 WhenAlive;
+        last_known_leader: LastKnownLeader = EvenIfFenced, since V4_0 WhenAlive;
             "metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java";
         /// When is the last known leader stored and removed?
         last_known_leader_note: LastKnownLeaderNote = WithInSyncReplicas, since V4_1 WithLeader;
             "metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java";
         /// When is a reassignment complete?
-        reassignment_end: ReassignmentEnd = OnlyAddedInSync, since V3_8 AllInSync, since V4_3 AddedInSync;
+        reassignment_end: ReassignmentEnd = AddedInSync;
             "metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentReplicas.java";
         /// What happens to very long configuration values?
         long_config_values: LongConfigValues = Accepted, since V4_1 Refused;
             "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
         /// Which nodes can have their own configuration?
         configurable_nodes: ConfigurableNodes = BrokersAndVoters,
-            since V4_3 RegisteredControllersToo;
+            since V3_9 RegisteredControllersToo;
             "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
         /// Which resource names can a per-node config have in the metadata log?
         configured_node_names: ConfiguredNodeNames = Any, since V4_0 NodeIds;
             "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
         /// May a partition be reassigned to a broker whose log directories are all cordoned?
-        cordoned_assignment: CordonedAssignment = Accepted, since V4_4 Refused;
+        cordoned_assignment: CordonedAssignment = Accepted, since V4_3 Refused;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
         /// Does cordoned.log.dirs have a special meaning?
         cordoned_log_dirs: CordonedLogDirs = Unknown, since V4_3 Checked;
             "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
         /// How is the registration of a broker handled?
-        broker_registration: BrokerRegistration = NamedFinalizedFeatures,
-            since V3_8 NamedFeatures,
-            since V3_9 FinalizedFeatures;
+        broker_registration: BrokerRegistration = FinalizedFeatures;
             "3.8:metadata/src/main/java/org/apache/kafka/controller/ClusterControlManager.java";
         /// What is the effect of unclean.leader.election.enable?
         unclean_elections: UncleanElections = OnRequest, since V3_9 Configurable;
             "3.8:metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
         /// When does a shrinking ISR cause a new leader epoch?
-        isr_shrink_epoch: IsrShrinkEpoch = WhenWanted, since V3_8 WhenWritten;
+        isr_shrink_epoch: IsrShrinkEpoch = WhenWritten;
             "3.7:metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java";
     }
 }

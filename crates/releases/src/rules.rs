@@ -71,7 +71,10 @@ impl Rules {
         active_bugs: BTreeMap<&'static str, &'static KnownBug>,
     ) -> Self {
         let mut rules = Self::without_bugs(self.release);
-        for bug in active_bugs.values() {
+        // If two bugs set the same rule, the injected one takes precedence.
+        let mut bugs: Vec<_> = active_bugs.values().collect();
+        bugs.sort_by_key(|bug| !bug.affects.contains(&self.release.base()));
+        for bug in bugs {
             (bug.apply)(&mut rules);
         }
         rules.active_bugs = active_bugs;

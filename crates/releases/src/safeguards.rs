@@ -184,6 +184,27 @@ rules! {
         /// Does a write of exactly 10,000 records end without an empty append?
         last_append_has_records: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
+        /// Must a registering broker support the finalized features that it does not list?
+        unlisted_features_are_checked: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ClusterControlManager.java";
+        /// Is a request for too many partitions in new topics refused before they are placed?
+        new_topics_are_limited: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
+        /// Is a request for too many additional partitions refused?
+        new_partitions_are_limited: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
+        /// Must an ACL's principal have the form TYPE:NAME?
+        principal_is_checked: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/AclControlManager.java";
+        /// Does a new ACL enter the controller's memory only when its record is replayed?
+        acls_wait_for_their_records: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/AclControlManager.java";
+        /// Is a deletion of more ACLs than fit into a batch refused?
+        large_deletion_is_refused: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/AclControlManager.java";
+        /// Does a release from 4.0 on skip the stored configs that it does not define?
+        removed_configs_are_dropped: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
     }
 }
 

@@ -127,7 +127,7 @@ rules! {
         several_log_dirs: SeveralLogDirs = Checked, since V3_9 Unchecked;
             "3.8:core/src/main/scala/kafka/tools/StorageTool.scala";
         /// What does the tool do if the `meta.properties` of one directory is unreadable?
-        unreadable_directory: UnreadableDirectory = Refused, since V3_8 Skipped;
+        unreadable_directory: UnreadableDirectory = Skipped;
             "3.7:core/src/main/scala/kafka/tools/StorageTool.scala";
     }
 }

@@ -3,8 +3,8 @@
 use records::feature::ReleaseLine;
 use records::feature::ReleaseLine::{V4_2, V4_3, V4_4};
 
-use crate::Release;
 use crate::topic_configs::TopicConfig;
+use crate::{KnownBug, Release, Rules, Safeguard};
 
 // The ids of `ConfigResource.Type`.
 const TOPIC: i8 = 2;
@@ -64,6 +64,21 @@ pub enum SupportedConfigs {
 impl SupportedConfigs {
     /// Returns the config filter that `release` applies.
     pub fn of(release: Release) -> Self {
+        if KnownBug::KAFKA_19851.is_in(release) {
+            return SupportedConfigs::All;
+        }
+        Self::without_bug(release)
+    }
+
+    /// Like [`Self::of`], with the bugs that were added to or removed from the release.
+    pub fn from_rules(rules: &Rules) -> Self {
+        match rules.safeguards.removed_configs_are_dropped {
+            Safeguard::Present => Self::without_bug(rules.release),
+            Safeguard::Missing => SupportedConfigs::All,
+        }
+    }
+
+    fn without_bug(release: Release) -> Self {
         static BY_RELEASE: [std::sync::OnceLock<SupportedConfigs>; Release::ALL.len()] =
             [const { std::sync::OnceLock::new() }; Release::ALL.len()];
         *BY_RELEASE[release.index()].get_or_init(|| Self::compute(release.base()))
@@ -71,7 +86,7 @@ impl SupportedConfigs {
 
     fn compute(release: Release) -> Self {
         let line = release.rule_set().line();
-        if release < Release::V4_2_1 {
+        if release < Release::V4_0_0 {
             SupportedConfigs::All
         } else if TopicConfig::of_release(release).count() == TopicConfig::of(line).count() {
             SupportedConfigs::DefinedBy(line)
@@ -96,7 +111,7 @@ impl SupportedConfigs {
             CLIENT_METRICS => CLIENT_METRICS_CONFIGS.contains(&name),
             GROUP => GROUP_CONFIGS
                 .iter()
-                .any(|(config, since)| *config == name && *since <= line),
+                .any(|(config, since)| *config == name && *since <= line.max(V4_2)),
             _ => false,
         }
     }

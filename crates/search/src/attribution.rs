@@ -174,6 +174,8 @@ impl<'a> Attribution<'a> {
             run,
             present_bugs: KNOWN_BUGS
                 .iter()
+                // A bug with neither a scenario nor symptoms cannot fail a run, and its fix could only hide a failure by chance.
+                .filter(|bug| bug.scenario.is_some() || KnownFailure::of(bug).is_some())
                 .filter(|bug| simulation.may_reach(bug))
                 .collect(),
             reruns: BTreeMap::new(),

@@ -154,10 +154,7 @@ impl Rerunnable for Execution<'_> {
     }
 
     fn may_reach(&self, bug: &KnownBug) -> bool {
-        let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
-        let mut releases = self.path.releases().into_iter();
-        let is_in_release = releases.any(|release| bug.is_in(release));
-        (is_in_release || lists_bug(&self.bugs.with)) && !lists_bug(&self.bugs.without)
+        self.bugs.has_bug(bug, self.path.releases())
     }
 
     fn loses_unsynced_tail(&self) -> bool {

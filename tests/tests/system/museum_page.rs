@@ -95,7 +95,9 @@ fn the_recorded_seeds_still_find_their_bugs() {
             .get(bug.id)
             .and_then(|search| search.median.as_ref())
         else {
-            bugs_without_seed.extend((!bug.is_outside_fault_model()).then_some(bug.id));
+            let is_searched =
+                !bug.is_outside_fault_model() && !bug.has(releases::BugProperty::FormerRule);
+            bugs_without_seed.extend(is_searched.then_some(bug.id));
             continue;
         };
         if !sample_or_full(index % 8 == 0 && !is_stall(hit), true) {

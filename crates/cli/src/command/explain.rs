@@ -12,7 +12,7 @@ use std::io;
 use clap::Args;
 use invariants::known_failures::findings;
 use invariants::{Invariants, Skip};
-use releases::{KNOWN_BUGS, KnownBug, Mutant, Release, RuleRow, Rules};
+use releases::{KNOWN_BUGS, KnownBug, Mutant, Release, RuleRow, Rules, history};
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
@@ -291,6 +291,9 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
         let releases = affected_releases(bug);
         writeln!(console.out, "  {} ({releases}) {}", bug.id, bug.summary)?;
     }
+    for entry in history::of_rule(&row.full_name()) {
+        writeln!(console.out, "  {entry}")?;
+    }
     writeln!(console.out, "  source: {}", row.source)
 }
 
@@ -301,6 +304,12 @@ fn print_known_bug(bug: &KnownBug, console: &mut Console) -> io::Result<()> {
     writeln!(console.out, "  releases that have it: {releases}")?;
     writeln!(console.out, "  it decides {}", bug.field)?;
     writeln!(console.out, "  source: {}", bug.source)?;
+    if let Some(commit) = bug.fix().and_then(|fix| fix.commit) {
+        writeln!(console.out, "  fixed by commit {commit}")?;
+    }
+    if let Some(workaround) = bug.workaround {
+        writeln!(console.out, "  workaround: {workaround}")?;
+    }
     if let Some(scenario) = bug.scenario {
         writeln!(console.out, "  reproduced by {scenario}")?;
     }

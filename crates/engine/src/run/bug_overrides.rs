@@ -1,4 +1,4 @@
-use releases::{KNOWN_BUGS, KnownBug, Release, Rules, UnknownBug};
+use releases::{BugProperty, KNOWN_BUGS, KnownBug, Release, Rules, UnknownBug};
 use scenario::Spanned;
 use scenario::action::Declaration;
 
@@ -17,7 +17,8 @@ impl BugOverrides {
     }
 
     /// Also removes every known bug of these releases that was not added, so that only new failures remain. Two kinds stay: those that
-    /// need a fault that random runs never inject, and those that only a [`pedantic`](KnownBug::is_pedantic) scenario reports.
+    /// need a fault that random runs never inject, and those that only a [`pedantic`](KnownBug::is_pedantic) scenario reports. So do
+    /// the [former rules](BugProperty::FormerRule), which a search accepts instead.
     #[must_use]
     pub fn without_known_bugs(self, releases: &[Release]) -> Self {
         self.without_matching(releases, |bug| {
@@ -32,7 +33,10 @@ impl BugOverrides {
     }
 
     fn without_matching(mut self, releases: &[Release], is_removed: fn(&KnownBug) -> bool) -> Self {
-        for bug in KNOWN_BUGS.iter().filter(|bug| is_removed(bug)) {
+        for bug in KNOWN_BUGS
+            .iter()
+            .filter(|bug| is_removed(bug) && !bug.has(BugProperty::FormerRule))
+        {
             let is_overridden = self
                 .with
                 .iter()
@@ -52,6 +56,23 @@ impl BugOverrides {
     /// Fails if there is no known bug with one of these ids.
     pub fn rules(&self, release: Release) -> Result<Rules, UnknownBug> {
         self.apply_to(release.rules())
+    }
+
+    /// Whether a node of one of these releases may have the bug after these changes.
+    pub fn has_bug(&self, bug: &KnownBug, releases: impl IntoIterator<Item = Release>) -> bool {
+        let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
+        // A rule change can add a former rule.
+        let is_added = |release| {
+            bug.has(BugProperty::FormerRule)
+                && !self.with.is_empty()
+                && self
+                    .rules(release)
+                    .is_ok_and(|rules| rules.active_bugs().any(|active| active == bug))
+        };
+        let mut releases = releases.into_iter();
+        !lists_bug(&self.without)
+            && (lists_bug(&self.with)
+                || releases.any(|release| bug.is_in(release) || is_added(release)))
     }
 
     /// Applies these changes to rules that may already have other changes.

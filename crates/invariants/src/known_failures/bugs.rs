@@ -149,4 +149,6 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_21252).symptoms(&[&[ReplicationFactorMismatch]]).signatures(&[Prefix("LIN-3/other-replication-factor")]),
     bug(Bug::KAFKA_21657).symptoms(&[&[RaftSpins]]).signatures(&[Prefix("LIVE-5/raft-spins")]),
     bug(Bug::KAFKA_19964).symptoms(&[&[FeaturesGuessed]]).signatures(&[Prefix("FEAT-1/features-guessed")]),
+    bug(Bug::KAFKA_19411).symptoms(&[&[UnexpectedError]]),
+    bug(Bug::IGNORED_LEADER_ADDRESS).exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]),
 ];

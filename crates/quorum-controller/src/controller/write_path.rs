@@ -5,7 +5,6 @@ use determinism::Time;
 use image::FaultPolicy;
 use listener::{AppendError, RaftClient};
 use records::metadata::{MetadataRecord, VersionedRecord};
-use releases::admin::AdminRules;
 use releases::controller::ZkMigration;
 use releases::mutant; // `mutant!` is true if a test has injected that bug.
 
@@ -292,7 +291,12 @@ impl Controller {
         let (view, active) = self.active_state()?;
         let (result, response) = acl_control::create_acls(view, &mut active.rng.ids, acls)?;
         // Some releases insert each ACL id both now and during replay. That can resize the hash table and reorder later deletions.
-        if AdminRules::of(self.rules.release).inserts_before_replay {
+        if !self
+            .rules
+            .safeguards
+            .acls_wait_for_their_records
+            .is_present()
+        {
             for record in &result.records {
                 if let MetadataRecord::AccessControlEntry(acl) = &record.record {
                     self.offsets.state_mut().acl_ids.insert(acl.id, ());

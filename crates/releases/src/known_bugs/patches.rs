@@ -1,8 +1,7 @@
 //! Behaviours in which a patch release differs from the rest of its minor release, and for which there is no [`KnownBug`](super::KnownBug).
 
 use crate::raft::EmptyAppend;
-use crate::replication::{CordonedAssignment, LastKnownLeaderNote};
-use crate::storage::FormatKRaftVersion;
+use crate::replication::LastKnownLeaderNote;
 use crate::{Release, Rules};
 
 /// A rule override for one patch release. Unlike a known bug, it cannot be removed, or added to another release.
@@ -21,12 +20,6 @@ pub struct Patch {
 pub const PATCHES: &[Patch] = &[
     Patch {
         release: Release::V3_9_0,
-        field: "storage.kraft_version",
-        source: "KAFKA-18028, in 3.9.1",
-        apply: |rules| rules.storage.kraft_version = FormatKRaftVersion::WithInitialVoters,
-    },
-    Patch {
-        release: Release::V3_9_0,
         field: "raft.empty_append",
         source: "KAFKA-18723, in 3.9.1",
         apply: |rules| rules.raft.empty_append = EmptyAppend::Accepted,
@@ -38,12 +31,6 @@ pub const PATCHES: &[Patch] = &[
         apply: |rules| {
             rules.replication.last_known_leader_note = LastKnownLeaderNote::WithInSyncReplicas;
         },
-    },
-    Patch {
-        release: Release::V4_3_2,
-        field: "replication.cordoned_assignment",
-        source: "KAFKA-20832, in 4.3.2",
-        apply: |rules| rules.replication.cordoned_assignment = CordonedAssignment::Refused,
     },
 ];
 

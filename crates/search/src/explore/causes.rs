@@ -81,19 +81,9 @@ impl Rerunnable for SeedRun<'_> {
     }
 
     fn may_reach(&self, bug: &KnownBug) -> bool {
-        let is_removed = |id: &String| Rules::known_bug(id) == Ok(bug.id);
-        let is_present = self
-            .exploration
-            .releases()
-            .any(|release| bug.is_in(release))
-            || self.injected_bugs().any(|id| id == bug.id);
-        is_present
-            && !self
-                .exploration
-                .bug_overrides()
-                .without
-                .iter()
-                .any(is_removed)
+        self.exploration
+            .bug_overrides()
+            .has_bug(bug, self.exploration.releases())
     }
 
     fn loses_unsynced_tail(&self) -> bool {

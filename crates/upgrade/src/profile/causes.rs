@@ -227,11 +227,7 @@ impl Outcome {
 
 impl Rerunnable for Outcome {
     fn may_reach(&self, bug: &KnownBug) -> bool {
-        let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
-        let releases = self.path.releases();
-        let is_present = lists_bug(&self.bug_overrides().with)
-            || releases.iter().any(|release| bug.is_in(*release));
-        is_present && !lists_bug(&self.bug_overrides().without)
+        self.bug_overrides().has_bug(bug, self.path.releases())
     }
 
     /// Always `false`, because upgrade paths inject no power loss.

@@ -1,6 +1,7 @@
 //! Releases, rules, known bugs and invariants as JSON. The keys `quirk` and `quirks` are older names of `known_bug` and `known_bugs`.
 
 use invariants::Invariants;
+use releases::history::{self, HistoryEntry, Purpose};
 use releases::{Behaviour, KNOWN_BUGS, KnownBug, Release, RuleRow, Rules};
 use serde::Serialize;
 
@@ -80,6 +81,11 @@ struct BugDocument {
     overridden_rule: &'static str,
     source: &'static str,
     scenario: Option<&'static str>,
+    fix_commit: Option<&'static str>,
+    workaround: Option<&'static str>,
+    /// This key and `see` are those of a ticket, which some bugs were before they could be switched.
+    ticket: Option<&'static str>,
+    see: &'static str,
 }
 
 pub(super) fn known_bug(bug: &KnownBug) -> impl Serialize {
@@ -91,6 +97,10 @@ pub(super) fn known_bug(bug: &KnownBug) -> impl Serialize {
         overridden_rule: bug.field,
         source: bug.source,
         scenario: bug.scenario,
+        fix_commit: bug.fix().and_then(|fix| fix.commit),
+        workaround: bug.workaround,
+        ticket: bug.id.starts_with("KAFKA-").then_some(bug.id),
+        see: "docs/generated/known-bugs.md",
     }
 }
 
@@ -123,6 +133,30 @@ struct RuleDocument {
     question: &'static str,
     behaviours: Vec<BehaviourDocument>,
     source: &'static str,
+    history: Vec<HistoryDocument>,
+}
+
+#[derive(Serialize)]
+struct HistoryDocument {
+    since: &'static str,
+    behaviour: &'static str,
+    commit: Option<&'static str>,
+    reference: &'static str,
+    /// The known bug that the change fixed; `None` if the change was intended.
+    fixes: Option<&'static str>,
+}
+
+fn history_entry(entry: &HistoryEntry) -> HistoryDocument {
+    HistoryDocument {
+        since: entry.since.name(),
+        behaviour: entry.behaviour,
+        commit: entry.commit,
+        reference: entry.reference,
+        fixes: match entry.purpose {
+            Purpose::Fix(bug) => Some(bug.id),
+            _ => None,
+        },
+    }
 }
 
 pub(super) fn rules(rows: &[RuleRow]) -> impl Serialize {
@@ -137,6 +171,10 @@ pub(super) fn rules(rows: &[RuleRow]) -> impl Serialize {
             question: row.question,
             behaviours: behaviours.collect(),
             source: row.source,
+            history: history::of_rule(&row.full_name())
+                .into_iter()
+                .map(history_entry)
+                .collect(),
         }
     });
     List::Rules(rules.collect())

@@ -4,7 +4,7 @@ use std::fmt::{self, Write as _};
 
 use records::feature::MetadataVersion;
 use releases::known_bugs::PATCHES;
-use releases::{KNOWN_BUGS, Release, RuleRow, RuleSet, Rules};
+use releases::{KNOWN_BUGS, Release, RuleRow, RuleSet, Rules, history};
 
 use crate::output::join;
 
@@ -20,7 +20,8 @@ A known bug overrides one rule, and is listed with that rule below. `--with BUG`
 
 `kip-1170` is not a published release. It follows the first drafts of KIP-1170, and 4.4 where the drafts are silent.
 
-Sources are paths in Kafka's source tree, on the branch of the release.
+Sources are paths in Kafka's source tree, on the branch of the release. Each change of a rule is listed with its commit, as intended or
+as the fix of a known bug. This division is model-labelled, from the commits' messages, diffs and tests.
 ";
 
 pub(super) fn page() -> String {
@@ -61,6 +62,12 @@ fn write_page(page: &mut String) -> fmt::Result {
         let active_behaviours: Vec<&'static str> =
             columns.iter().map(|rows| rows[at].behaviour.name).collect();
         write_rule(page, row, &active_behaviours)?;
+    }
+    writeln!(page, "\n## Differences that cannot be overridden\n")?;
+    for entry in history::entries() {
+        if columns[0].iter().all(|row| row.full_name() != entry.rule) {
+            writeln!(page, "* `{}`: {entry}", entry.rule)?;
+        }
     }
     Ok(())
 }
@@ -125,6 +132,9 @@ fn write_rule(page: &mut String, row: &RuleRow, active_behaviours: &[&str]) -> f
             let (id, releases) = (bug.id, releases.join(", "));
             writeln!(page, "\nReleases with {id}: {releases}.")?;
         }
+    }
+    for (index, entry) in history::of_rule(&row.full_name()).iter().enumerate() {
+        writeln!(page, "{}* {entry}", if index == 0 { "\n" } else { "" })?;
     }
     for patch in PATCHES
         .iter()

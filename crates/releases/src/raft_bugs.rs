@@ -1,0 +1,74 @@
+//! Bugs of raft that kraftsim first modelled as differences between releases. [`crate::history`] has the commits that fixed them. Most
+//! of these commits are about something else, so their tickets do not name the bugs.
+
+use crate::Release;
+use crate::bug_declaration::known_bugs;
+use crate::raft::{
+    FetchSnapshotError, LostFetchSnapshot, MissingSnapshot, SingleVoterStart, SnapshotAlignment,
+    UpdateVoter, UpdateVoterLeaderAddress,
+};
+use crate::release::between;
+
+known_bugs! {
+    RAFT_BUGS:
+    /// Raft lets a listener write a snapshot that ends inside a batch. A replica cannot continue to fetch from such a snapshot.
+    KAFKA_14619 = "KAFKA-14619" {
+        sets: raft.snapshot_alignment = SnapshotAlignment::AnyOffset,
+        affects: between(Release::V3_7_2, Release::V3_9_2),
+        source: "fixed in 4.0.0: core/src/main/scala/kafka/raft/KafkaMetadataLog.scala",
+        scenario: None,
+        properties: [FormerRule],
+    }
+    /// A replica reads a response to FETCH_SNAPSHOT with an unexpected error as if it had data, and exits over its snapshot id.
+    IGNORED_SNAPSHOT_ERROR = "IGNORED-SNAPSHOT-ERROR" {
+        sets: raft.fetch_snapshot_error = FetchSnapshotError::Overlooked,
+        affects: between(Release::V3_7_2, Release::V4_0_2),
+        source: "fixed in 4.1.0 (pull request 19416): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
+        scenario: None,
+        properties: [FormerRule],
+    }
+    /// A voter ignores the leader's address in a response to UPDATE_RAFT_VOTER. If that leader is not in its voter set yet, it exits.
+    IGNORED_LEADER_ADDRESS = "IGNORED-LEADER-ADDRESS" {
+        sets: raft.update_voter_leader_address = UpdateVoterLeaderAddress::WhenAbsent,
+        affects: between(Release::V3_9_0, Release::V4_0_2),
+        source: "fixed in 4.1.0 (pull request 19416): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
+        properties: [FormerRule],
+        workaround: "Start the process again.",
+    }
+    /// A replica does not notice that the connection of a FETCH_SNAPSHOT request has closed, and waits for the request timeout. A voter
+    /// starts an election meanwhile.
+    LOST_FETCH_SNAPSHOT = "LOST-FETCH-SNAPSHOT" {
+        sets: raft.lost_fetch_snapshot = LostFetchSnapshot::TimesOut,
+        affects: &[Release::V3_7_2],
+        source: "fixed in 3.8.0 (pull request 15986): raft/src/main/java/org/apache/kafka/raft/RaftUtil.java",
+        properties: [FormerRule, Pedantic],
+    }
+    /// A process exits if the file of a snapshot is deleted from outside before its first read, instead of forgetting the snapshot.
+    MISSING_SNAPSHOT_FILE = "MISSING-SNAPSHOT-FILE" {
+        sets: raft.missing_snapshot = MissingSnapshot::Fails,
+        affects: between(Release::V3_7_2, Release::V4_2_2),
+        source: "fixed in 4.3.0 (pull request 19762): core/src/main/scala/kafka/raft/KafkaMetadataLog.scala",
+        scenario: None,
+        properties: [FormerRule],
+        workaround: "Delete snapshots only while the node is stopped.",
+    }
+    /// The only voter fails to start once, if it was killed as a candidate. Runs report it as sole-voter-killed-while-voting.
+    SOLE_CANDIDATE_RESTART = "SOLE-CANDIDATE-RESTART" {
+        sets: raft.single_voter_start = SingleVoterStart::CandidateAtStart,
+        affects: between(Release::V3_7_2, Release::V3_9_2),
+        source: "fixed in 4.0.0 (pull request 18240): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java; \
+            docs/findings/sole-voter-killed-while-voting.md",
+        scenario: Some("simulations/findings/sole-voter-killed-while-voting.scenario"),
+        properties: [FormerRule, ChangesMostRuns],
+        workaround: "Start the process again.",
+    }
+    /// A voter with a new address skips its UPDATE_RAFT_VOTER request whenever a fetch is in flight, which is nearly always. The voter set
+    /// keeps the old address.
+    STALE_VOTER_ADDRESS = "STALE-VOTER-ADDRESS" {
+        sets: raft.update_voter = UpdateVoter::WhenOutOfDate,
+        affects: between(Release::V3_9_0, Release::V4_0_2),
+        source: "fixed in 4.1.0 (pull request 19416): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
+        properties: [FormerRule, Pedantic, OnlyDelays],
+        workaround: "Remove the voter, and add it again with its new address.",
+    }
+}
