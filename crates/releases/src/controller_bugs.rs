@@ -24,7 +24,7 @@ known_bugs! {
         properties: [FormerRule],
         precondition: "A broker with a new disk, or with a moved replica, reports its directories while a partition has eligible leader \
             replicas. The partition loses them.",
-        workaround: "Upgrade the controllers to 4.3 first, or replace disks only while every ISR has at least min.insync.replicas members.",
+        workaround: "Start the brokers that have their data first, or upgrade the controllers to 4.3.",
     }
     /// A reassignment completes when the added replicas are in sync, even if it removes more in-sync replicas than it adds. The ISR can
     /// shrink to one member.

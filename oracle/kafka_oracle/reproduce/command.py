@@ -10,10 +10,32 @@ from collections.abc import Callable
 from pathlib import Path
 
 from .. import home, jars
-from . import deleted_topics, eligible_leaders, faults, late_registration, scheduled, scram_users, standby_deletion, startup, two_leaders
+from . import (
+    deleted_topics,
+    eligible_leaders,
+    faults,
+    late_registration,
+    replaced_disk,
+    scheduled,
+    scram_users,
+    standby_deletion,
+    startup,
+    two_leaders,
+)
 from .finding import REPRODUCED, Finding, Run, verdict
 
-MODULES = (deleted_topics, eligible_leaders, faults, late_registration, scheduled, scram_users, standby_deletion, startup, two_leaders)
+MODULES = (
+    deleted_topics,
+    eligible_leaders,
+    faults,
+    late_registration,
+    replaced_disk,
+    scheduled,
+    scram_users,
+    standby_deletion,
+    startup,
+    two_leaders,
+)
 FINDINGS = {finding.name: finding for module in MODULES for finding in module.FINDINGS}
 RELEASES = ("3.9.1", "3.9.2", "4.0.0", "4.0.1", "4.0.2", "4.1.1", "4.1.2", "4.2.0", "4.2.1", "4.3.0", "4.3.1", "4.4.0")
 

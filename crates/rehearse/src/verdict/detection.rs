@@ -17,9 +17,6 @@ use crate::diagnose::{Cause, Finding, deduplicate};
 use crate::facts::underlying_feature;
 use crate::{DamageKind, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder, Step};
 
-const CLEARED_ELR: &str = "before Kafka 4.3, a reformatted broker empties the eligible leader replicas when it assigns a partition to its \
-    new directory, so a stopped replica with the records is no longer elected: start the other brokers first, or upgrade the controllers";
-
 pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
     let damage = inputs.inventory.damage().iter();
     let damage =
@@ -136,7 +133,12 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults, messages: &Message
         }
     }
     if messages.has_cleared_elr {
-        let finding = Finding::new(Cause::ReplicaBehind, CLEARED_ELR);
+        let description = format!(
+            "{}: before Kafka 4.3, a reformatted broker empties the eligible leader replicas when it assigns a partition to its new \
+             directory, so a stopped replica with the records is no longer elected: start the other brokers first, or upgrade the controllers",
+            releases::KnownBug::ELR_CLEARED_BY_ASSIGNMENT
+        );
+        let finding = Finding::new(Cause::ReplicaBehind, description);
         problems.push(ProblemKind::Irregularity(finding).into());
     }
     let groups = results.groups().iter().rev();

@@ -114,7 +114,9 @@ fn an_emptied_elr_is_named_as_the_cause_of_a_loss() {
         let verdict = rehearse(&incident, release, plan);
         let lost = strings_at(&verdict["messages"]["losses"], "partition");
         assert_eq!(lost.contains(&"orders-0"), has_bug, "{release}");
-        let names_cause = verdict["problems"].to_string().contains("before Kafka 4.3");
+        let names_cause = verdict["problems"]
+            .to_string()
+            .contains("ELR-CLEARED-BY-ASSIGNMENT: before Kafka 4.3");
         assert_eq!(names_cause, has_bug, "{release}");
     }
 }
