@@ -300,7 +300,7 @@ impl PathEvent {
 pub struct PathFailure {
     pub invariant: Option<String>,
     pub symptom: Option<String>,
-    exit: Option<String>,
+    pub exit: Option<String>,
     #[serde(rename = "ending")]
     outcome_kind: String,
     /// With real Kafka jars: the signature of the first violation.

@@ -1,4 +1,6 @@
-//! [`ExitJustification`]: why Kafka is right to exit.
+//! Why Kafka is right to exit: the faults that justify an exit, and the reasons for which Kafka refuses to run by design.
+
+use node::ExitReason;
 
 /// Why an exit does not violate EXIT-1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,4 +32,29 @@ impl ExitJustification {
             }
         }
     }
+}
+
+/// The exits with which Kafka refuses a setup on purpose. Without an injected cause they still violate EXIT-1, but they point to the
+/// node's configuration or files, and not to a new bug.
+#[rustfmt::skip]
+const DOCUMENTED_EXITS: [(ExitReason, &str); 6] = [
+    (ExitReason::Configuration, "Kafka refuses by design to run with a configuration that is invalid, or does not fit the cluster"),
+    (ExitReason::Directories, "Kafka refuses by design a log directory that is not formatted, or that is of another node or cluster"),
+    (ExitReason::LevelTooNew, "Kafka refuses by design a feature level that is too new for its release"),
+    (ExitReason::LevelTooOld, "Kafka refuses by design a feature level that its release no longer supports"),
+    (ExitReason::PartitionFolders, "Kafka refuses by design a log directory with a foreign, duplicate or incomplete partition folder"),
+    (ExitReason::TopicConfig, "Kafka refuses by design a topic config that is invalid in its release; its upgrade notes list the new limits"),
+];
+
+/// Why Kafka exits for this reason by design; `None` if such an exit can be a bug.
+pub fn documented_exit(reason: ExitReason) -> Option<&'static str> {
+    documented_exit_named(&reason.stored_name())
+}
+
+/// Like [`documented_exit`], for the [stored name](ExitReason::stored_name) of the reason.
+pub fn documented_exit_named(name: &str) -> Option<&'static str> {
+    let row = DOCUMENTED_EXITS
+        .iter()
+        .find(|(reason, _)| reason.stored_name() == name);
+    row.map(|(_, explanation)| *explanation)
 }

@@ -16,7 +16,7 @@ use releases::KnownBug;
 
 use self::bugs::BUG_ROWS;
 use self::findings::FINDING_ROWS;
-pub use self::findings::FORMATTED_IN_OUTAGE;
+pub use self::findings::{FORGOTTEN_OLD_EPOCHS, FORMATTED_IN_OUTAGE};
 pub(crate) use self::row::SignaturePattern;
 pub use self::row::{KnownFailure, Precondition};
 #[doc(hidden)]

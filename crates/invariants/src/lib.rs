@@ -87,7 +87,7 @@ pub use content::{CommittedBatch, is_no_op, records, sets_metadata_version};
 #[doc(hidden)]
 pub use coverage::Comparison;
 use coverage::Coverage;
-pub use exit_justification::ExitJustification;
+pub use exit_justification::{ExitJustification, documented_exit, documented_exit_named};
 pub use invariant::{CheckKind, CustomInvariant, Invariant};
 use invariant::{Checker, Context};
 pub use likely_causes::{bugs_of_real_nodes, is_known_consequence, likely_causes};

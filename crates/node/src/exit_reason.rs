@@ -190,6 +190,7 @@ impl From<&FatalFault> for ExitReason {
                 ReplayError::Offsets(_) => ExitReason::Transaction,
                 _ => ExitReason::Replay,
             },
+            FatalFault::Activation(ActivationError::ZkMigration(_)) => ExitReason::Configuration,
             _ => ExitReason::Controller,
         }
     }

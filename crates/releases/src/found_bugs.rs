@@ -29,7 +29,7 @@ known_bugs! {
         source: "storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java (maybeIncrementLogStartOffset, the \
             constructor); real controllers of 4.4.0 do so: docs/findings/missing-epochs.md",
         precondition: "A node restarts after retention has moved the start of its log, and forgets the epochs of its oldest records. \
-            Logs can diverge only if a controller was killed during that deletion.",
+            Logs can diverge if a controller was killed during that deletion.",
         workaround: "Stop controllers cleanly. After a kill, compare their logs with `kraftsim inspect --diff`.",
     }
     /// A controller that voted for itself, and does not find itself among the voters of its log, fails to start while that vote is
@@ -155,7 +155,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/metadata/PartitionRegistration.java (toRecord); \
             docs/findings/elr-not-in-snapshot.md",
         scenario: Some("simulations/findings/elr-not-in-snapshot.scenario"),
-        workaround: "Disable ELR only while every partition has a leader.",
+        workaround: "Disable ELR only while every partition has a leader and an empty ELR.",
     }
     /// If the registration of a killed broker process arrives just after that of its successor, the running broker stays fenced until it
     /// is restarted.

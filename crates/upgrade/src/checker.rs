@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use engine::judge::{AcceptedBugs, Policy, Status};
 use engine::run::BugOverrides;
-use invariants::known_failures::KnownFailure;
+use invariants::known_failures::{FORGOTTEN_OLD_EPOCHS, KnownFailure};
 use invariants::{CustomInvariant, Symptom};
 use node::ExitReason;
 use releases::Rules;
@@ -191,6 +191,9 @@ impl Checker {
         judgement.attribute(Status::Failed, &self.bugs.with, |violations| {
             let mut all_causes = causes(&execution, &evidence(violations, execution.events()));
             for (causes, violation) in all_causes.iter_mut().zip(violations) {
+                if is_harmless_epoch_loss(&execution, violation, causes) {
+                    *causes = vec![FORGOTTEN_OLD_EPOCHS];
+                }
                 if execution.cluster.run.has_real_node()
                     && self
                         .accepted_signatures
@@ -225,4 +228,18 @@ impl Checker {
     fn record_error(&mut self, message: String) {
         self.error.get_or_insert(Error::InvalidArgument(message));
     }
+}
+
+/// Whether a node has only forgotten old epochs, in a path that follows the workaround of that bug. The whole path counts, because the
+/// invariant reports only its first violation.
+fn is_harmless_epoch_loss(
+    execution: &Execution<'_>,
+    violation: &invariants::Violation,
+    causes: &[&str],
+) -> bool {
+    let bug = releases::KnownBug::MISSING_EPOCHS;
+    causes == [bug.id]
+        && violation.breach.symptom() == Symptom::EpochsIncomplete
+        && execution.has_only_clean_stops()
+        && !execution.injected_ids().contains(&bug.id)
 }

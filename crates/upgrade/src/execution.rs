@@ -14,7 +14,7 @@ use crate::fault::{InjectedFault, fault_effect_count};
 use crate::operator::Operator;
 use crate::path::{PlannedStep, UpgradePath};
 use crate::preamble;
-use crate::step::Step;
+use crate::step::{Fault, Step};
 use search::Failure;
 use search::evidence;
 use search::{Evidence, Rerunnable};
@@ -88,6 +88,13 @@ impl<'a> Execution<'a> {
 
     pub(crate) fn events(&self) -> u64 {
         self.cluster.run.world().events()
+    }
+
+    /// Whether every process that ended was stopped cleanly.
+    pub(crate) fn has_only_clean_stops(&self) -> bool {
+        let mut faults = self.executed.iter().filter_map(|(_, fault)| *fault);
+        self.summary.process_exits.is_empty()
+            && !faults.any(|fault| fault.kind == Fault::Crash && fault.has_fired)
     }
 
     pub(crate) fn evidence(&self) -> Evidence {

@@ -72,7 +72,7 @@ function violationArticle(run, one, go) {
     const bug = ABOUT.quirks.find(([known]) => known === id);
     return bug ? `This is the known bug ${id}. ${sentence(bug[1])}` : `This is the known finding ${id}.`;
   };
-  if (one.knownBugs && (one.knownBugs.length || !one.permittedBecause)) rule.before(element("p", one.knownBugs.map(summary).join(" ") || "No known bug explains this."));
+  if (one.knownBugs && (one.knownBugs.length || !one.permittedBecause)) rule.before(element("p", one.knownBugs.map(summary).join(" ") || (one.documentedBecause ? sentence(one.documentedBecause) : "No known bug explains this.")));
   article.append(what);
   return article;
 }

@@ -100,6 +100,9 @@ struct ViolationJson {
     /// Why Kafka exits by design, if this is an exit that the invariant permits.
     #[serde(skip_serializing_if = "Option::is_none")]
     permitted_because: Option<&'static str>,
+    /// Why Kafka exits by design, whether or not the invariant permits the exit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    documented_because: Option<&'static str>,
 }
 
 /// The indexes in the journal (the run's event log) of the events that the report includes, in ascending order.
@@ -289,6 +292,7 @@ fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
                 .breach
                 .exit_justification()
                 .map(invariants::ExitJustification::explanation),
+            documented_because: judge::explain_exit(violation),
             expected: judgement.status(entry) == judge::Status::Expected,
         }
     });

@@ -116,7 +116,7 @@ impl ShrinkResult {
                     describe_causes_of(&shrunk.violation, &bugs)
                 )
             } else {
-                format!("{id}: {}", describe_causes(&bugs))
+                format!("{id}: {}", describe_causes_of(&shrunk.violation, &bugs))
             },
             invariant: Some(id),
             violation: files::json::violation_with_bugs(&shrunk.violation, &bugs),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use invariants::{CheckSummary, ProcessExit, Violation};
+use invariants::{CheckSummary, ExitJustification, ProcessExit, Violation};
 use scenario::{Problem, Span};
 
 use super::checks::Checks;
@@ -339,8 +339,25 @@ pub fn describe_causes<S: std::borrow::Borrow<str>>(causes: &[S]) -> String {
 
 /// Like [`describe_causes`], but an exit that Kafka makes by design gets its reason, because it cannot be a new bug.
 pub fn describe_causes_of(violation: &Violation, causes: &[&str]) -> String {
-    match violation.breach.exit_justification() {
-        Some(justification) if causes.is_empty() => justification.explanation().to_owned(),
+    match explain_exit(violation) {
+        Some(explanation) if causes.is_empty() => explanation.to_owned(),
         _ => describe_causes(causes),
     }
+}
+
+/// Like [`describe_causes_of`], for a stored violation with the [stored name](node::ExitReason::stored_name) of its exit reason.
+pub fn describe_stored_causes(exit: Option<&str>, causes: &[String]) -> String {
+    match exit.and_then(invariants::documented_exit_named) {
+        Some(explanation) if causes.is_empty() => explanation.to_owned(),
+        _ => describe_causes(causes),
+    }
+}
+
+/// Why Kafka exits here by design; `None` if the violation is no such exit.
+pub fn explain_exit(violation: &Violation) -> Option<&'static str> {
+    let justified = violation
+        .breach
+        .exit_justification()
+        .map(ExitJustification::explanation);
+    justified.or_else(|| invariants::documented_exit(violation.breach.exit_reason()?))
 }

@@ -12,6 +12,9 @@ mod skip_notes;
 pub use checks::{CheckResult, Checks, NotChecked};
 pub use evidence::UnacknowledgedRequest;
 pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
-pub use judgement::{JudgedViolation, Judgement, describe_causes, describe_causes_of};
+pub use judgement::{
+    JudgedViolation, Judgement, describe_causes, describe_causes_of, describe_stored_causes,
+    explain_exit,
+};
 pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript};
 pub use skip_notes::skip_notes;

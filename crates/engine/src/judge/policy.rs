@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use invariants::known_failures::KnownFailure;
 use invariants::{Invariants, Violation};
 use node::ExitReason;
 use records::NodeId;
@@ -151,7 +152,10 @@ impl Policy {
         let is_accepted = |cause: &str| match &self.accepted {
             AcceptedBugs::Standard => is_accepted_by_default,
             AcceptedBugs::All => true,
-            AcceptedBugs::Only(names) => names.contains(cause),
+            AcceptedBugs::Only(names) => {
+                let harmful_case = KnownFailure::named(cause).and_then(|row| row.harmless_case_of);
+                names.contains(cause) || harmful_case.is_some_and(|bug| names.contains(bug.id))
+            }
         };
         !causes.is_empty()
             && causes

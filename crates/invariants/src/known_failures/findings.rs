@@ -11,6 +11,9 @@ use super::row::{KnownFailure, finding};
 /// The name of the finding for an upgrade path that fails only because it reformats a voter during an outage.
 pub const FORMATTED_IN_OUTAGE: &str = "formatted-during-an-outage";
 
+/// The name of the finding for an upgrade path that shows [`Bug::MISSING_EPOCHS`] although it follows the workaround.
+pub const FORGOTTEN_OLD_EPOCHS: &str = "forgotten-old-epochs";
+
 const RESTART: &str = "Start the process again.";
 
 #[rustfmt::skip]
@@ -73,4 +76,8 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .symptoms(&[&[NoProgress]]).needs(&[ClearedElr]).with_page()
         .workaround("Do not set min.insync.replicas during a roll. An affected partition needs an unclean election."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
+    finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
+                   is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")
+        .harmless_case_of(Bug::MISSING_EPOCHS)
+        .workaround("None is needed."),
 ];

@@ -105,6 +105,15 @@ fn every_upgrade_hazard_is_reported_and_shrinks_to_five_steps() {
 }
 
 #[test]
+fn a_path_that_follows_the_workaround_hits_only_the_harmless_case() {
+    let path = |seed| Generator::new([V3_9_2], [V4_4_0]).generate(seed).unwrap();
+    let (clean, with_kill) = (path(900_005), path(100));
+    let passes = |accepted, path| Checker::strict().accept(accepted).check(path).is_ok();
+    assert!(passes("forgotten-old-epochs", &clean) && !passes("forgotten-old-epochs", &with_kill));
+    assert!(passes("MISSING-EPOCHS", &clean) && passes("MISSING-EPOCHS", &with_kill));
+}
+
+#[test]
 fn paths_cover_every_release_and_feature() {
     let paths: Vec<_> = (1..=1_000)
         .map(|seed| any_release_generator().generate(seed).unwrap())

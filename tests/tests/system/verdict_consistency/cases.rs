@@ -73,6 +73,32 @@ fn an_exit_that_exit_1_permits_fails_with_its_reason_and_violates_nothing() {
 }
 
 #[test]
+fn a_refusal_that_kafka_documents_fails_with_its_reason() {
+    let migration = "format all\nstart all\nrun 1s\nset zookeeper.metadata.migration.enable true\nset zookeeper.connect zk:2181\nrestart 1";
+    let small_segments = "brokers 11\nformat all\nstart all\nrun until stable\nadmin create-topic t config segment.bytes 1000\nrun 1s\n\
+        upgrade 11 to 4.1.2";
+    for lines in [
+        "try start 1",
+        "format all with 4.2.1\ntry start 1",
+        migration,
+        small_segments,
+    ] {
+        let text = format!("version 3\nrelease 3.9.2\ncontrollers 1\n{lines}\nrun 5s\n");
+        let file = ScenarioFile::new(&text);
+        let path = file.folder.path().join("input.scenario");
+        for (command, code) in [(&["run"][..], 1), (&["shrink", "--effort", "0"], 0)] {
+            let output = run_cli(&[command, &[path.to_str().unwrap()]].concat());
+            let printed = output.out + &output.err;
+            assert_eq!(output.code, code, "{printed}");
+            assert!(
+                printed.contains("by design") && !printed.contains("no known bug"),
+                "{printed}"
+            );
+        }
+    }
+}
+
+#[test]
 fn an_expected_exit_does_not_allow_further_exits() {
     for line in ["expect exited 3", "expect violation EXIT-1"] {
         let expected = format!("version 3\n{THREE_VOTERS}{ROLLBACK}{line}\n");

@@ -5,7 +5,7 @@ use std::io;
 
 use campaign::{ComparedFailure, ProfileKind, Summary};
 use engine::describe::counted;
-use engine::judge::describe_causes;
+use engine::judge::describe_stored_causes;
 use invariants::Skip;
 use releases::Release;
 use search::explore::Profile;
@@ -36,8 +36,14 @@ impl ExploreArgs {
         jars_args::check_drivers(self.jars().into_iter().chain(self.baseline))
     }
 
-    /// Describes the cause of a failure, from its confirmed `causes` and its `likely` ones. "Introduced" means absent on the baseline.
-    pub(super) fn describe_causes(&self, causes: &[String], likely: &[String]) -> String {
+    /// Describes the cause of a failure, from its `exit` reason, its confirmed `causes` and its `likely` ones. "Introduced" means absent
+    /// on the baseline.
+    pub(super) fn describe_causes(
+        &self,
+        exit: Option<&str>,
+        causes: &[String],
+        likely: &[String],
+    ) -> String {
         match (self.baseline, comparison::describe_likely_causes(likely)) {
             (Some(_), None) => "introduced".to_owned(),
             (Some(_), Some(description)) => format!("introduced, {description}"),
@@ -45,7 +51,7 @@ impl ExploreArgs {
             (None, None) if self.has_jars() => {
                 "may be a known bug, which --baseline would show".to_owned()
             }
-            (None, None) => describe_causes(causes),
+            (None, None) => describe_stored_causes(exit, causes),
         }
     }
 }

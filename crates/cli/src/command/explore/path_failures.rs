@@ -23,6 +23,8 @@ pub(super) struct FailedPath {
     #[serde(rename = "seeds")]
     seed_count: u64,
     symptom: Option<String>,
+    #[serde(skip)]
+    exit: Option<String>,
     first_seeds: [u64; 1],
     folder: Option<String>,
     /// Whether an earlier invocation had already written `folder`.
@@ -91,6 +93,7 @@ pub(super) fn shrink_all(
                 normalized_message: "",
                 seed_count,
                 symptom: failure.and_then(|failure| failure.symptom.clone()),
+                exit: failure.and_then(|failure| failure.exit.clone()),
                 first_seeds: [seed],
                 folder: None,
                 existed: false,
@@ -169,7 +172,7 @@ impl FailedPath {
             "{}, {}: {}{explain}",
             self.id,
             counted(self.seed_count, "seed"),
-            args.describe_causes(&self.known_bugs, &self.likely_causes)
+            args.describe_causes(self.exit.as_deref(), &self.known_bugs, &self.likely_causes)
         )];
         for line in self.replay.description.lines() {
             lines.push(format!("  {line}"));

@@ -61,7 +61,11 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
         .map(|violation| {
             format!(
                 "{prefix} ({}): {violation}",
-                args.describe_causes(&violation.known_bugs, &violation.likely_causes)
+                args.describe_causes(
+                    violation.exit.as_deref(),
+                    &violation.known_bugs,
+                    &violation.likely_causes
+                )
             )
         })
         .collect();
@@ -73,9 +77,9 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
         lines.extend(first_occurrences.map(|failure| {
             format!(
                 "{prefix} ({}): {}",
-                super::comparison::describe_likely_causes(&failure.likely_causes)
-                    .as_deref()
-                    .unwrap_or("no known bug"),
+                super::comparison::describe_likely_causes(&failure.likely_causes).unwrap_or_else(
+                    || engine::judge::describe_stored_causes(failure.exit.as_deref(), &[])
+                ),
                 failure.invariant.as_deref().unwrap_or("upgrade path")
             )
         }));
@@ -114,7 +118,11 @@ pub(super) fn print_failures(
             let time = Time::from_micros(violation.at_us);
             let context = format!("  at {time}: {}", violation.statement);
             print_line(console, Tone::Faint, &context)?;
-            let causes = args.describe_causes(&violation.known_bugs, &violation.likely_causes);
+            let causes = args.describe_causes(
+                violation.exit.as_deref(),
+                &violation.known_bugs,
+                &violation.likely_causes,
+            );
             writeln!(console.out, "  {causes}")?;
         }
         let description = campaign::standard_description(&result.description);

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use campaign::{Campaign, Runner, Seeds, StopReason, Summary};
 use engine::describe::counted;
-use engine::judge::describe_causes;
+use engine::judge::describe_stored_causes;
 use files::json;
 use releases::Release;
 use search::explore::{QuorumKind, Selection, Situation};
@@ -207,7 +207,7 @@ fn print_row(console: &mut Console, args: &ExploreArgs, row: &Row) -> io::Result
     )?;
     for result in summary.failures.iter().take(MAX_FAILURES_PER_CELL) {
         let ids = result.violations.iter().map(|violation| {
-            let causes = describe_causes(&violation.known_bugs);
+            let causes = describe_stored_causes(violation.exit.as_deref(), &violation.known_bugs);
             format!("{} ({causes})", violation.id)
         });
         writeln!(

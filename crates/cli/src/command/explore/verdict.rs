@@ -37,7 +37,11 @@ fn group_lines(
     let mut lines = vec![format!(
         "{}: {} ({})",
         console.paint(Tone::Bad, &heading),
-        args.describe_causes(&first.known_bugs, &first.likely_causes),
+        args.describe_causes(
+            first.exit.as_deref(),
+            &first.known_bugs,
+            &first.likely_causes
+        ),
         join(explain, "; ")
     )];
     if first.known_bugs.is_empty() {
