@@ -66,15 +66,14 @@ test("a single run has its own heading, and a change of a disk is among its caus
   assert.match(await page.innerText("#result h1"), /^✗ Failed\s*given\.scenario$/);
   assert.match(await page.innerText("#summary"), /^✗ failed/);
   assert.match(await page.innerText(".why"), /crash 2[\s\S]*node 2's disk is changed from outside[\s\S]*node 2 is formatted[\s\S]*crash 1/);
-  assert.match(await page.innerText("#result"), /not checked: brokers/);
 });
 
-test("a run that passed says what was not checked", async (t) => {
-  const page = await opened(t, reportOf(START));
-  assert.equal((await page.innerText("header")).match(/not checked: brokers.*\s+partly checked: /g).length, 1);
+test("a run that passed warns of a safety check that stopped, and of nothing else", async (t) => {
+  const complete = await opened(t, reportOf(START));
+  assert.doesNotMatch(await complete.innerText("header"), /not checked|warning/);
+  const page = await opened(t, reportOf(`${START}crash all\nremove 1:__cluster_metadata-0\nremove 2:__cluster_metadata-0\nremove 3:__cluster_metadata-0\nstart all\nrun 5s\n`));
+  assert.match(await page.innerText("header"), /a safety check stopped.*LOG-1\/changed-files/);
   assert.ok(await page.isHidden("#unchecked"));
-  const museum = await opened(t, "museum.html");
-  assert.match(await museum.innerText("#unchecked"), /^In this run, not checked: /);
 });
 
 test("the times of many seeds are drawn", async (t) => {

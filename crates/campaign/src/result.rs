@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use invariants::{Breach, Violation};
+use invariants::Violation;
 use node::ExitReason;
 use scenario::Scenario;
 use search::Failure;

@@ -41,6 +41,8 @@ pub struct Invariants {
     pub(crate) reports: Reports,
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
+    /// The nodes that were formatted and have not started since.
+    formatted_disks: BTreeSet<NodeId>,
     /// The end offset and the hash of the last batch that the previous cluster committed, until the new one has committed that offset.
     previous_commit: Option<(i64, u64)>,
 }
@@ -387,6 +389,7 @@ impl Invariants {
                 if let Some(pedantic) = &mut self.pedantic {
                     pedantic.on_process_start(observation.node);
                 }
+                self.record_start_on_changed_files(now, observation.node);
                 self.started_nodes.insert(observation.node);
                 self.replaced_disks.remove(&observation.node);
             }

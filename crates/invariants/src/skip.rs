@@ -145,7 +145,7 @@ skips! {
         "Read errors, flipped bits, injected controller errors and records, small appends and combined nodes need the model.";
     Outage, "EXIT-1/outage", NotApplicable, ["EXIT-1"],
         "EXIT-1 accepts that a broker gives up its registration during an outage.";
-    NewCluster, "LOG-1/new-cluster", Stopped, ["LOG-1", "BOOT-3", "LDR-1", "LDR-2", "LIN-1", "LOG-2"],
+    NewCluster, "LOG-1/new-cluster", Omitted, ["LOG-1", "BOOT-3", "LDR-1", "LDR-2", "LIN-1", "LOG-2"],
         "The files of every node were changed, which begins a new cluster. What the old one committed can be lost unnoticed.";
     UnknownRecord, "SNAP-3/unknown-record", Omitted, ["SNAP-3", "BOOT-2", "BOOT-3", "FEAT-2", "LIN-3"],
         "A record of a type that only the jars know is carried as bytes. Its effect, its presence in snapshots and the \
@@ -166,7 +166,7 @@ skips! {
         "A rehearsal does not compare an image from before the records with which the input's log corrects it.";
     LargeInput, "SNAP-3/large-input", Omitted, ["SNAP-3"],
         "A long imported log is not audited. After a large imported snapshot, new snapshots are compared only when a node loads them.";
-    DamagedDisk, "DUR-3/damaged-disk", Stopped, ["DUR-3", "SNAP-6"],
+    DamagedDisk, "DUR-3/damaged-disk", Omitted, ["DUR-3", "SNAP-6"],
         "The disk of a running process has failed or was changed, so its memory may differ from its files, and its snapshots may be late.";
     Renunciation, "EXIT-2/disk-fault", NotApplicable, ["EXIT-2"],
         "EXIT-2 permits a controller to renounce after its own disk has failed or was changed.";
@@ -178,6 +178,8 @@ skips! {
         "Up to Kafka 4.0, a voter of an idle quorum may never report its new address.";
     Responses, "LIN-2/unknown-state", Omitted, ["LIN-2"],
         "LIN-2 predicts a response only if the records from offset 0 determine all metadata of every node.";
+    ChangedFiles, "LOG-1/changed-files", Stopped, ["LOG-1"],
+        "Every node's files were changed, and not by formatting. Whether the earlier commits survive is not checked; use a condition.";
     Handover, "LIVE-4/no-successor", NotApplicable, ["LIVE-4"],
         "LIVE-4 checks a handover only if the leader is one of at least three voters.";
 }

@@ -203,7 +203,7 @@ fn a_failed_registration_is_excused_only_by_an_outage_or_a_wrong_cluster_id() {
         (
             "format 11 cluster-id AAECAwQFBgcICQoLDA0ODw again",
             Some(ExitJustification::OtherCluster),
-            Some(Skip::DiskFault),
+            Some(Skip::OtherCluster),
         ),
         // The session of the first process outlasts the timeout of the second.
         ("start 11; run 2s; kill 11", None, None),

@@ -81,7 +81,7 @@ function violationArticle(run, one, go) {
 function showUnchecked(run) {
   const notes = [...by("notes").children].map((note) => note.textContent);
   by("notes").hidden = Boolean(run.request);
-  by("unchecked").hidden = !run.notChecked.length || (!run.request && (Boolean(by("result")) || run.notChecked.every((line) => notes.includes(line))));
+  by("unchecked").hidden = !run.notChecked.length || (!run.request && (Boolean(by("result")) || run.notChecked.every((line) => notes.some((note) => note?.endsWith(line)))));
   by("unchecked").textContent = `In this run, ${run.notChecked.join("; ")}`;
 }
 

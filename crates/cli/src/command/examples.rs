@@ -288,6 +288,6 @@ mod tests {
             let row = text.lines().find(|line| line.starts_with(name)).unwrap();
             assert!(row.contains(source), "{row}");
         }
-        assert!(text.contains("not checked: brokers") && !text.contains("BRK-1"));
+        assert!(!text.contains("not checked"), "{text}");
     }
 }

@@ -89,13 +89,13 @@ mod tests {
             notes_after(Skip::RealNode, 3),
             ["not checked: CB-2/real-node for node 3 (see --json)"]
         );
-        let notes = notes_after(Skip::DamagedDisk, 2);
+        let notes = notes_after(Skip::UnknownEffect, 2);
         assert!(
             notes[0].starts_with("warning: a safety check stopped after 2"),
             "{notes:?}"
         );
         assert!(
-            notes[0].contains("DUR-3/damaged-disk for node 2."),
+            notes[0].contains("SNAP-3/unknown-effect for node 2."),
             "{notes:?}"
         );
     }

@@ -262,6 +262,9 @@ impl Observer {
         results
             .reformatted
             .extend((is_formatted && machine.starts() > 0).then_some(node));
+        if is_formatted {
+            results.invariants.on_format(node);
+        }
         // The run hash, the digest that identifies a run, omits the exit, disk and snapshot violations of a node with altered files.
         if is_formatted
             && machine.has_role(ProcessRole::Controller)

@@ -87,16 +87,33 @@ impl Invariants {
             .take_if(|(end, _)| *end <= self.logs.committed_end())
             && self.logs.committed_at(end - 1).map(batch_hash) == Some(hash)
         {
-            summary
-                .skipped_parts
-                .remove(&(Skip::NewCluster, Subject::RecordsBefore(end)));
-            if summary
-                .skipped_parts
-                .keys()
-                .all(|(skip, _)| *skip != Skip::NewCluster)
-            {
-                summary.skipped.remove(&Skip::NewCluster);
+            let subject = Subject::RecordsBefore(end);
+            for skip in [Skip::NewCluster, Skip::ChangedFiles] {
+                summary.skipped_parts.remove(&(skip, subject.clone()));
+                if summary
+                    .skipped_parts
+                    .keys()
+                    .all(|(other, _)| *other != skip)
+                {
+                    summary.skipped.remove(&skip);
+                }
             }
+        }
+    }
+
+    /// Records that the storage tool has formatted the disk of `node`.
+    #[doc(hidden)]
+    pub fn on_format(&mut self, node: NodeId) {
+        self.formatted_disks.insert(node);
+    }
+
+    /// Formatting asks for a new cluster. A node that starts on other changed files claims to continue the old one.
+    pub(super) fn record_start_on_changed_files(&mut self, now: Time, node: NodeId) {
+        if !self.formatted_disks.remove(&node)
+            && self.replaced_disks.contains(&node)
+            && let Some((end, _)) = self.previous_commit
+        {
+            self.skip_from(now, Skip::ChangedFiles, Subject::RecordsBefore(end));
         }
     }
 

@@ -85,7 +85,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
         .signatures(&[Prefix("LIVE-1/feature-change-pending/kraft.version/1")]),
     // A rerun alone cannot confirm this bug, because its fix adds a sync at startup and so changes every run.
     bug(Bug::UNSYNCED_TAIL).symptoms(&[LOST_RECORDS, DIVERGED_METADATA]).needs(&[LostUnsyncedTail]),
-    bug(Bug::KAFKA_12619).symptoms(&[LOST_RECORDS, DIVERGED_METADATA, &[HighWatermarkDecreased]]),
+    bug(Bug::KAFKA_12619).symptoms(&[LOST_RECORDS, DIVERGED_METADATA, &[HighWatermarkDecreased, EarlierEpochCommitted]]),
     // A node registers only with a leader that is among its voters. A majority of the wrong voters can elect a leader that lacks
     // committed records, and its followers exit when they must truncate them.
     bug(Bug::VOTERS_AFTER_TRUNCATION).symptoms(&[WRONG_VOTERS, LOST_RECORDS, &[NodeBehind, NoActiveController]])

@@ -8,7 +8,6 @@ use scenario::action::{
 };
 use scenario::condition::Fact;
 use scenario::{Condition, Spanned};
-use world::Machine;
 
 use super::liveness::{CLUSTER_RECOVERS, greater_than};
 use super::situation::Situation;

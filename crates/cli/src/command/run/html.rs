@@ -125,7 +125,9 @@ impl HtmlOptions<'_> {
     }
 
     fn with_banner(banner: Option<Verdict>, remarks: Vec<String>, checks: &Checks) -> Self {
-        let skipped = skip_notes(checks, "--json");
+        let mut skipped = skip_notes(checks, "--json");
+        // The warnings of a scenario already include the stopped checks.
+        skipped.retain(|note| remarks.iter().all(|remark| !remark.ends_with(note)));
         match banner {
             Some(banner) => Self::with_verdict(Some(banner.details(remarks).not_checked(skipped))),
             None => HtmlOptions {
