@@ -248,7 +248,12 @@ impl Campaign {
             description: format!("{label}{}", outcome.drawn), // `drawn` describes the generated cluster.
             has_hidden,
             excused: to_strings(excused),
-            skipped: to_strings(skipped.iter().map(|skip| skip.name())),
+            skipped: to_strings(
+                skipped
+                    .iter()
+                    .flat_map(|skip| skip.counted_names())
+                    .collect::<BTreeSet<_>>(),
+            ),
             checks: StoredChecks::of(&judgement.checks()),
             reached: outcome
                 .reached

@@ -3,6 +3,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::judge::Checks;
 use files::limits::MAX_FAILURES_KEPT;
+use invariants::Skip;
 use serde::{Deserialize, Serialize};
 
 use crate::compared_failure::ComparedFailure;
@@ -296,8 +297,19 @@ impl Summary {
     pub fn checks(&self) -> Checks {
         let violations = self.distinct.iter().map(|failure| &failure.violation);
         let failed = violations.map(|violation| (&violation.id, &violation.known_bugs));
+        let seeds = |skip: &Skip| self.skipped.times(&skip.name().to_owned());
         self.checks.to_checks(failed, |skip| {
-            self.skipped.times(&skip.name().to_owned()) > 0
+            // A name also counts the skips that were split from it, and is no reason of its own if one of them explains all its seeds.
+            let is_part = |part: &&Skip| {
+                **part != skip && part.counted_names().any(|name| name == skip.name())
+            };
+            seeds(&skip)
+                > Skip::ALL
+                    .iter()
+                    .filter(is_part)
+                    .map(seeds)
+                    .max()
+                    .unwrap_or(0)
         })
     }
 

@@ -98,7 +98,13 @@ impl GeneratedPaths {
                 events: self.events(&verdict),
             }),
             excused: to_strings(excused.collect::<BTreeSet<_>>()),
-            skipped: to_strings(judgement.checks().skipped().map(invariants::Skip::name)),
+            skipped: to_strings(
+                judgement
+                    .checks()
+                    .skipped()
+                    .flat_map(invariants::Skip::counted_names)
+                    .collect::<std::collections::BTreeSet<_>>(),
+            ),
             checks: StoredChecks::of(&judgement.checks()),
             events: verdict.events,
             messages: verdict.messages,

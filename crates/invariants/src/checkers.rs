@@ -135,7 +135,7 @@ impl Invariants {
         let initial_count = self.violations().len();
         let mut report = |invariant, breach| {
             self.reports
-                .add_compared(now, node, invariant, breach, &self.logs)
+                .add_compared(now, node, invariant, breach, &self.logs);
         };
         if let Some(strict) = &mut self.strict {
             strict.inspect(&self.logs, node, event, &mut report);
@@ -279,7 +279,7 @@ impl Invariants {
         let node = observation.node;
         let mut report = |invariant, breach| {
             self.reports
-                .add_compared(now, node, invariant, breach, &self.logs)
+                .add_compared(now, node, invariant, breach, &self.logs);
         };
         let mut notify = |observation: &Observation<'_>| {
             self.checkers.observe(&self.logs, observation, &mut report);

@@ -142,7 +142,7 @@ impl ImageReplays {
     pub(super) fn observe(&mut self, input: ReplayInput<'_>, event: &Observed<'_>) {
         match event {
             Observed::RecordsFromZeroCheckpoint => {
-                (self.has_local_records, self.is_inexact) = (true, true)
+                (self.has_local_records, self.is_inexact) = (true, true);
             }
             Observed::Activated(_) => self.unknown_keys.on_activation(input.node),
             Observed::Image(view) | Observed::Stable(view) => {
@@ -152,7 +152,7 @@ impl ImageReplays {
             // The node's loader has published the image before its broker acts on it, so the replay has caught up.
             Observed::BrokerImage(view) => self.result = self.compare_image(input, view, event),
             Observed::CheckpointContent { id, records, .. } => {
-                self.result = self.compare_snapshot(input, id.offset, records)
+                self.result = self.compare_snapshot(input, id.offset, records);
             }
             _ => {}
         }

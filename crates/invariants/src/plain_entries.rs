@@ -66,7 +66,7 @@ impl Key {
             _ => {
                 let mut first = None;
                 entries_of_record(record, &mut |key, _| {
-                    _ = first.get_or_insert_with(|| key.into_owned())
+                    _ = first.get_or_insert_with(|| key.into_owned());
                 });
                 first.unwrap_or(Key::Other(record.name()))
             }

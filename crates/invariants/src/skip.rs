@@ -117,6 +117,21 @@ macro_rules! skips {
     };
 }
 
+impl Skip {
+    /// The name of this skip, and that of the skip from which it was split. Campaigns count both, so that released JSON keys stay.
+    #[doc(hidden)]
+    pub fn counted_names(self) -> impl Iterator<Item = &'static str> {
+        let former = match self {
+            Skip::OtherCluster | Skip::Renunciation | Skip::DamagedDisk => Some(Skip::DiskFault),
+            Skip::UnsupportedLevel => Some(Skip::StrandedNode),
+            Skip::AddressUpdate => Some(Skip::VoterChange),
+            Skip::Handover => Some(Skip::Promptness),
+            _ => None,
+        };
+        [self].into_iter().chain(former).map(Skip::name)
+    }
+}
+
 skips! {
     Replay, "SNAP-3/incomplete-log", NotApplicable, ["SNAP-3", "BOOT-2", "BRK-1", "FEAT-1", "TXN-1"],
         "The log's beginning is unknown, so a node is compared only once it has reached the snapshot at which the replay starts.";

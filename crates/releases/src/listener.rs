@@ -34,7 +34,7 @@ behaviours! {
     /// The guarantee that a listener has when it is notified that its replica is the leader.
     LeaderPromise {
         /// The listener has read the log, unless the replica has already resigned. This exception occurs at every restart of a leader
-        /// (KAFKA-17333), so it is not a violation of the contract in these releases.
+        /// (KAFKA-17333), and CB-1 reports it.
         UnlessResigned,
         /// The listener has read the log up to the start of the epoch.
         CaughtUp,

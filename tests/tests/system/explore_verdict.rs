@@ -130,6 +130,7 @@ fn a_skipped_liveness_check_of_a_voter_change_is_counted() {
         ),
         (&json!(true), &json!(1))
     );
+    assert_eq!(report["skipped"]["LIVE-1/address-update"]["seeds"], 1);
 }
 
 #[test]

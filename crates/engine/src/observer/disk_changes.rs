@@ -181,3 +181,23 @@ impl DiskChanges {
         damage
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn damage_lasts_until_kafka_has_overwritten_it() {
+        let (node, mut changes) = (NodeId(1), DiskChanges::default());
+        changes
+            .damage
+            .insert(node, [Damage::Election, Damage::Content].into());
+        let mut damage_at = |epoch, log_start, log_end| {
+            changes.forget_overwritten(node, FileState { epoch, log_end }, log_start);
+            Vec::from_iter(changes.damage_of(node))
+        };
+        assert_eq!(damage_at(2, 0, 10), [Damage::Election, Damage::Content]);
+        assert_eq!(damage_at(3, 10, 20), [Damage::Content]);
+        assert_eq!(damage_at(3, 11, 20), []);
+    }
+}

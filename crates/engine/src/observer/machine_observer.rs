@@ -202,7 +202,7 @@ impl MachineObserver<'_> {
             match (found, node.rules().listener.leader_promise) {
                 // The rule only keeps the stored hashes of these releases valid.
                 (Some(found), LeaderPromise::UnlessResigned) => {
-                    self.unhashed(|observer| observer.check(Observed::Contract(found)))
+                    self.unhashed(|observer| observer.check(Observed::Contract(found)));
                 }
                 _ => violation = violation.or(found),
             }

@@ -272,6 +272,15 @@ mod tests {
     }
 
     #[test]
+    fn the_first_missing_or_additional_record_is_named() {
+        let [a, b, c] = [20, 21, 22].map(crate::testing::metadata_version);
+        let (all, short) = ([a.clone(), b.clone(), c.clone()], [a, c]);
+        assert_eq!(super::first_difference(&all, &all), (None, None));
+        assert_eq!(super::first_difference(&short, &all), (Some(&b), None));
+        assert_eq!(super::first_difference(&all, &short), (None, Some(&b)));
+    }
+
+    #[test]
     fn the_formatted_records_must_be_written() {
         let formatted = [metadata_version(20), metadata_version(21)];
         let [first, second] = formatted.clone();

@@ -91,7 +91,10 @@ fn a_dropped_config_excuses_only_itself_and_only_after_a_snapshot() {
     assert_eq!(show(&mut run, (3, KEEPS), 3, &log[..2]), [""; 0]);
     let key = Subject::Key("config of 2 `orders`: obsolete".to_owned());
     assert_eq!(
-        Vec::from_iter(run.check_summary().skipped_parts.into_keys()),
+        run.check_summary()
+            .skipped_parts
+            .into_keys()
+            .collect::<Vec<_>>(),
         [(Skip::DroppedConfig, key)]
     );
 

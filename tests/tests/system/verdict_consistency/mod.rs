@@ -4,3 +4,4 @@ mod cases;
 mod entry_points;
 mod generator;
 mod properties;
+mod skips;

@@ -350,9 +350,13 @@ fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Resul
             (failure.violation.node, failure.causes.as_deref())
         {
             let (at, causes) = (failure.violation.at, describe_causes(causes));
+            let event = match failure.violation.breach.exit_reason() {
+                Some(_) => "exits".to_owned(),
+                None => format!("violates {}", failure.violation.id),
+            };
             writeln!(
                 console.out,
-                "{name}: node {node} exits after {at}: {causes}"
+                "{name}: node {node} {event} after {at}: {causes}"
             )?;
         }
     }

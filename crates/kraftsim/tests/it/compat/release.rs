@@ -95,7 +95,7 @@ pub(crate) static RELEASES: [Release; 4] = [
             "c74f8a573d4bc50434c5879212dfecbb2584046a6c2cf18374cfdd39b039d06f",
             "7ab9b611cd9cd4949c9a721049eb96fb2dd5ec294e7dcd899942bde86a6101b9",
         ],
-        corrected_scenarios: &[],
+        corrected_scenarios: &[RECORDS_FROM_A_LOCAL_FILE],
         // 0.1.2 listed only the first process exit of each run, although the transcripts show more. The run hashes below are unchanged.
         corrected_commands: &[
             (
@@ -116,7 +116,7 @@ pub(crate) static RELEASES: [Release; 4] = [
             "6b4249a3dc22c6750f641aea9826f232dfb90c29aeb67efdc7ef07bf2feb1653",
             "fa2190764d52c2eac087276a4ceacb82eb11ea23129f999c69b6a66aa4f1c28f",
         ],
-        corrected_scenarios: &[],
+        corrected_scenarios: &[RECORDS_FROM_A_LOCAL_FILE, EARLIER_EPOCH_COMMITTED],
         corrected_commands: &[],
         programs: frozen_code!("0.1.3"),
         superseded_programs: &[],
@@ -183,6 +183,17 @@ const CORRECTED_SCENARIOS_OF_0_1_1: [(&str, &str); 4] = [
         TRANSCRIPT_DIFFERS,
     ),
 ];
+/// The controller's state has records that are in no log, which switched the check off. Real Kafka does the same:
+/// `tests/golden/g-zero-scram-4.0.2`.
+const RECORDS_FROM_A_LOCAL_FILE: (&str, &str) = (
+    "simulations/activation/format-4.4-start-4.2.scenario",
+    "BOOT-2 violated",
+);
+/// The bug that the scenario injects, and which Kafka fixed in 3.0, switched off the check that states it.
+const EARLIER_EPOCH_COMMITTED: (&str, &str) = (
+    "simulations/museum/KAFKA-12619-planted.scenario",
+    "LOG-3 violated",
+);
 const TRANSCRIPT_DIFFERS: &str = "only the transcript differs";
 
 /// Library behaviour that changed after 0.1.0, as pairs of the old test program and its replacement. The changelog has an upgrade
