@@ -5,6 +5,7 @@ use determinism::{Rng, Time};
 use disk::{Disk, DiskError, path};
 use image::{FaultPolicy, Loader, LoaderConfig};
 use listener::{ListenerId, ReadMode};
+use quorum_controller::bootstrap::{self, Choice, LegacyFile, ZeroCheckpoint};
 use quorum_controller::{
     BootstrapError, BootstrapMetadata, Controller, ControllerConfig, LegacyBootstrap,
     RegistrationConfig, RegistrationManager,
@@ -16,7 +17,7 @@ use raft_log::log::{LogConfig, METADATA_LOG_DIR_NAME};
 use records::Uuid;
 use records::control::ControlRecord;
 use releases::Rules;
-use releases::bootstrap::{BothFiles, LegacyControlRecords, MissingFile};
+use releases::bootstrap::LegacyControlRecords;
 
 use crate::components::{Components, Listeners};
 use crate::config::endpoint_of;
@@ -270,14 +271,19 @@ pub fn bootstrap_metadata(
             })
         }
     };
-    if legacy.is_some()
-        && rules.bootstrap.both_files == BothFiles::Refused
+    let file = if legacy.is_some() {
+        LegacyFile::Present
+    } else {
+        LegacyFile::Absent
+    };
+    // Kafka leaves the zero checkpoint to raft, so the start reads it only if its content could be a reason to refuse.
+    let choice_if = |zero_checkpoint| bootstrap::choose(&rules.bootstrap, file, zero_checkpoint);
+    if choice_if(ZeroCheckpoint::WithMetadata) == Choice::RefuseBothFiles
         && zero_checkpoint_has_records(&server.metadata_log_dir, disk)?
     {
         return Err(StartRefusal::Bootstrap(BootstrapError::BothFiles(path)).into());
     }
-    if legacy.is_none()
-        && rules.bootstrap.missing_file == MissingFile::RefusedAtStart
+    if choice_if(ZeroCheckpoint::WithoutMetadata) == Choice::RefuseMissingFile
         && server.has_role(ProcessRole::Controller)
         && !zero_checkpoint_has_records(&server.metadata_log_dir, disk)?
         && !log_has_records(&server.metadata_log_dir, disk)?
@@ -289,11 +295,13 @@ pub fn bootstrap_metadata(
 }
 
 fn is_allowed_in_legacy_file(record: &ControlRecord, rules: &Rules) -> bool {
-    rules.bootstrap.legacy_control_records == LegacyControlRecords::AlsoVoters
-        || !matches!(
+    match rules.bootstrap.legacy_control_records {
+        LegacyControlRecords::AlsoVoters => true,
+        LegacyControlRecords::WithoutVoters => !matches!(
             record,
             ControlRecord::KRaftVersion(_) | ControlRecord::KRaftVoters(_)
-        )
+        ),
+    }
 }
 
 /// The configuration of raft for this node. The caller sets the clock and the cluster id.

@@ -1,21 +1,23 @@
-//! The first records that a new active controller writes
-//! (`4.4:metadata/…/controller/ActivationRecordsGenerator.java`).
+//! The first records that a new active controller writes (`4.4:metadata/…/controller/ActivationRecordsGenerator.java`).
+//!
+//! An activation asks whether the log is empty (`log_content`), and makes a plan: for an empty log, to write the records that
+//! [`bootstrap::choose`](crate::bootstrap::choose) has selected. The plan then gives the records and the log message.
+
+mod message;
+mod mutants;
+mod plan;
 
 use determinism::Time;
 use image::MetadataImage;
 use image::parts::configs::BROKER;
-use records::feature::{
-    Capability, ELIGIBLE_LEADER_REPLICAS_VERSION, FeatureTable, KRAFT_VERSION, METADATA_VERSION,
-    MetadataVersion,
+use records::feature::{Capability, ELIGIBLE_LEADER_REPLICAS_VERSION, MetadataVersion};
+use records::metadata::{ConfigRecord, VersionedRecord, ZkMigrationStateRecord};
+use releases::Rules;
+use releases::controller::{
+    ElrConfigRecord, EmptyLogTest, OpenTransactionRecords, ZkMigration, ZkStateRecord,
 };
-use records::metadata::{
-    AbortTransactionRecord, BeginTransactionRecord, ConfigRecord, EndTransactionRecord,
-    MetadataRecord, VersionedRecord, ZkMigrationStateRecord,
-};
-use releases::bootstrap::MissingFile;
-use releases::controller::{ElrConfigRecord, ZkMigration, ZkStateRecord};
-use releases::{ControllerRules, Mutants, mutant}; // `mutant!` is true if a test has injected that bug.
 
+use self::plan::{Plan, Transactions, ZkStep};
 use crate::bootstrap::{BootstrapError, BootstrapMetadata, BootstrapSource, version_name};
 use crate::config::{ControllerConfig, ZkMigrationConfig};
 use crate::result::{Atomicity, ControllerResult};
@@ -74,42 +76,6 @@ pub enum ActivationError {
     ZkMigration(String),
 }
 
-pub(crate) struct ActivationInput<'a> {
-    pub(crate) now: Time,
-    pub(crate) epoch: i32,
-    pub(crate) config: &'a ControllerConfig,
-    pub(crate) rules: &'a ControllerRules,
-    pub(crate) mutants: Mutants,
-    pub(crate) features: &'static FeatureTable,
-    pub(crate) bootstrap: &'a BootstrapMetadata,
-    pub(crate) missing_file: MissingFile,
-    pub(crate) log: LogContent,
-    pub(crate) transaction_start: Option<i64>,
-    /// The current metadata.version, if the log is not empty.
-    pub(crate) current_version: Option<MetadataVersion>,
-    pub(crate) image: &'a MetadataImage,
-}
-
-impl ActivationInput<'_> {
-    /// The bootstrap records, or an error if no bootstrap file exists and the release does not fall back to defaults.
-    fn usable_bootstrap(&self) -> Result<&BootstrapMetadata, BootstrapError> {
-        match (self.missing_file, self.bootstrap.source()) {
-            (MissingFile::Default, _)
-            | (_, BootstrapSource::LegacyFile(_) | BootstrapSource::ZeroCheckpoint) => {
-                Ok(self.bootstrap)
-            }
-            _ => Err(BootstrapError::MissingFile),
-        }
-    }
-}
-
-pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, ActivationError> {
-    match input.log {
-        LogContent::Empty => for_empty_log(input),
-        LogContent::NotEmpty => for_non_empty_log(input),
-    }
-}
-
 impl Activation {
     /// Whether the records must be written in one append.
     pub fn atomicity(&self) -> Atomicity {
@@ -124,138 +90,184 @@ impl Activation {
     }
 }
 
-fn abort_record() -> VersionedRecord {
-    let reason = Some("Controller failover".to_owned());
-    let record = AbortTransactionRecord {
-        reason,
-        ..Default::default()
-    };
-    VersionedRecord::new(0, record)
+/// What a controller knows when it becomes active.
+pub(crate) struct ActivationInput<'a> {
+    pub(crate) now: Time,
+    pub(crate) epoch: i32,
+    pub(crate) config: &'a ControllerConfig,
+    pub(crate) rules: &'a Rules,
+    pub(crate) bootstrap: &'a BootstrapMetadata,
+    /// The metadata, including the records of an open transaction.
+    pub(crate) image: &'a MetadataImage,
+    /// The start offset of the transaction that an earlier leader has left open.
+    pub(crate) transaction_start: Option<i64>,
+    /// The metadata before that transaction, if it is known.
+    pub(crate) image_before_transaction: Option<&'a MetadataImage>,
+    /// Whether the process has replayed a record, even one that it reverted later.
+    pub(crate) has_ever_replayed: bool,
+    pub(crate) current_version: Option<MetadataVersion>,
 }
 
-fn begin_record() -> VersionedRecord {
-    let name = Some("Bootstrap records".to_owned());
-    let record = BeginTransactionRecord {
-        name,
-        ..Default::default()
+pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, ActivationError> {
+    let log = mutants::log_content(input).unwrap_or_else(|| log_content(input));
+    let mut plan = match log {
+        LogContent::Empty => plan_for_empty_log(input)?,
+        LogContent::NotEmpty => plan_for_non_empty_log(input)?,
     };
-    VersionedRecord::new(0, record)
-}
-
-fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationError> {
-    let bootstrap = input.usable_bootstrap()?;
-    let version = bootstrap.metadata_version(input.features)?;
-    let version_label = version_name(input.features, version);
-    let supports_transactions = input
-        .features
-        .supports(version, Capability::MetadataTransactions);
-    let mutants = input.mutants;
-    // Injected bug: an open transaction is continued instead of being aborted and begun again.
-    let continues_transaction =
-        input.transaction_start.is_some() && mutant!(mutants, OpenTransactionGoesOn);
-    let writes_markers = supports_transactions && !mutant!(mutants, BootstrapWithoutTransaction);
-    let count = bootstrap.records().len();
-    let summary = format!(
-        "{count} bootstrap record(s) at metadata.version {version_label} from {}, {}",
-        bootstrap.source().description(),
-        if supports_transactions {
-            "in a metadata transaction"
-        } else {
-            "in one atomic batch"
-        }
-    );
-    let mut records = Vec::with_capacity(count + 4);
-    let mut message_parts = Vec::new();
-    if let Some(start) = input.transaction_start {
-        if !supports_transactions {
-            return Err(ActivationError::TransactionUnsupported {
-                start,
-                version: version_label,
-            });
-        }
-        if !continues_transaction {
-            records.push(abort_record());
-        }
-        message_parts.push(format!(
-            "the bootstrap transaction left open at offset {start} is aborted and written anew: {summary}"
-        ));
-    } else {
-        message_parts.push(format!("the log is empty: {summary}"));
-    }
-    if writes_markers && !continues_transaction {
-        records.push(begin_record());
-    }
-    let bootstrap_start = records.len();
-    records.extend_from_slice(bootstrap.records());
-    if mutant!(mutants, BootstrapLacksARecord) {
-        records.pop();
-    }
-    if mutant!(mutants, MetadataVersionIsLast) {
-        records[bootstrap_start..].reverse();
-    }
-    if let Some(text) = push_zk_state(input, supports_transactions, &version_label, &mut records)? {
-        message_parts.push(text);
-    }
-    if !mutant!(mutants, MinIsrNotWritten) {
-        push_elr_config(input, &mut records);
-    }
-    if writes_markers && !mutant!(mutants, BootstrapWithoutEnd) {
-        records.push(VersionedRecord::new(0, EndTransactionRecord::default()));
-    }
+    mutants::apply(input, &mut plan);
     Ok(Activation {
         at: input.now,
         epoch: input.epoch,
-        log: LogContent::Empty,
-        source: Some(bootstrap.source().clone()),
-        bootstrap_records: count,
-        records,
-        shape: if supports_transactions {
-            Atomicity::MayBeSplit
-        } else {
-            Atomicity::Atomic
-        },
+        log,
+        source: plan.bootstrap.map(|bootstrap| bootstrap.source().clone()),
+        bootstrap_records: plan
+            .bootstrap
+            .map_or(0, |bootstrap| bootstrap.records().len()),
+        records: plan.to_records(),
+        shape: plan.atomicity(),
         aborted_transaction: input.transaction_start,
-        metadata_version: version_label,
-        message: message_parts.join("; "),
+        message: message::describe(&plan, input.transaction_start),
+        metadata_version: plan.version,
     })
 }
 
-/// Adds the initial ZK migration state (3.9), and returns its log message. A migration requires transactions.
-fn push_zk_state(
+/// Whether the cluster still has to be bootstrapped. A wrong "no" leaves the log without a metadata.version (KAFKA-20839).
+fn log_content(input: &ActivationInput<'_>) -> LogContent {
+    let rules = &input.rules.controller;
+    let image = match rules.open_transaction_records {
+        OpenTransactionRecords::NotCounted => input.image_before_transaction.unwrap_or(input.image),
+        OpenTransactionRecords::Counted => input.image,
+    };
+    let is_empty = match rules.empty_log_test {
+        EmptyLogTest::NoRecordEverReplayed => !input.has_ever_replayed,
+        EmptyLogTest::NoRecordInState => *image == MetadataImage::empty(),
+        EmptyLogTest::MetadataVersionUnknown => image.features().metadata_version().is_none(),
+    };
+    if is_empty {
+        LogContent::Empty
+    } else {
+        LogContent::NotEmpty
+    }
+}
+
+fn plan_for_empty_log<'a>(input: &ActivationInput<'a>) -> Result<Plan<'a>, ActivationError> {
+    let bootstrap = input.bootstrap;
+    bootstrap.check_source(input.rules)?;
+    let version = bootstrap.metadata_version(input.rules.features)?;
+    let plan = abort_open_transaction(input, Some(version))?;
+    let uses_transaction = plan.transactions == Transactions::Supported;
+    Ok(Plan {
+        bootstrap: Some(bootstrap),
+        begin: uses_transaction,
+        records: bootstrap.records().to_vec(),
+        zk: initial_zk_state(input, &plan)?,
+        elr_config: elr_config(input),
+        end: uses_transaction,
+        ..plan
+    })
+}
+
+fn plan_for_non_empty_log<'a>(input: &ActivationInput<'a>) -> Result<Plan<'a>, ActivationError> {
+    let plan = abort_open_transaction(input, input.current_version)?;
+    Ok(Plan {
+        zk: next_zk_state(input)?,
+        ..plan
+    })
+}
+
+/// The plan that only aborts the open transaction, if there is one. `version` is the metadata.version that applies.
+fn abort_open_transaction<'a>(
+    input: &ActivationInput<'a>,
+    version: Option<MetadataVersion>,
+) -> Result<Plan<'a>, ActivationError> {
+    let features = input.rules.features;
+    let name = version.map_or_else(
+        || "unknown".to_owned(),
+        |version| version_name(features, version),
+    );
+    let transactions = match version {
+        Some(version) if features.supports(version, Capability::MetadataTransactions) => {
+            Transactions::Supported
+        }
+        _ => Transactions::Unsupported,
+    };
+    match (input.transaction_start, transactions) {
+        (Some(start), Transactions::Unsupported) => Err(ActivationError::TransactionUnsupported {
+            start,
+            version: name,
+        }),
+        (start, _) => Ok(Plan {
+            abort: start.is_some(),
+            ..Plan::empty(name, transactions)
+        }),
+    }
+}
+
+/// The first state of the migration from `ZooKeeper` (3.9). A migration requires transactions.
+fn initial_zk_state(
     input: &ActivationInput<'_>,
-    supports_transactions: bool,
-    version: &str,
-    records: &mut Vec<VersionedRecord>,
-) -> Result<Option<String>, ActivationError> {
-    match input.rules.zk_state_record {
-        ZkStateRecord::Never => Ok(None),
-        ZkStateRecord::InTransaction if supports_transactions => {
-            let (zk_migration_state, text) = zk_migration::initial_state(input.config.zk_migration);
+    plan: &Plan<'_>,
+) -> Result<ZkStep, ActivationError> {
+    let config = input.config.zk_migration;
+    match (
+        input.rules.controller.zk_state_record,
+        plan.transactions,
+        config,
+    ) {
+        (ZkStateRecord::Never, ..)
+        | (ZkStateRecord::InTransaction, Transactions::Unsupported, ZkMigrationConfig::Disabled) => {
+            Ok(ZkStep::default())
+        }
+        (ZkStateRecord::InTransaction, Transactions::Unsupported, ZkMigrationConfig::Enabled) => {
+            let text = format!(
+                "the bootstrap metadata.version {} does not support it",
+                plan.version
+            );
+            Err(ActivationError::ZkMigration(text))
+        }
+        (ZkStateRecord::InTransaction, Transactions::Supported, _) => {
+            let (zk_migration_state, text) = zk_migration::initial_state(config);
             let record = ZkMigrationStateRecord {
                 zk_migration_state,
                 ..Default::default()
             };
-            records.push(VersionedRecord::new(0, record));
-            Ok(Some(text.to_owned()))
+            Ok(ZkStep {
+                record: Some(VersionedRecord::new(0, record)),
+                messages: vec![text.to_owned()],
+            })
         }
-        ZkStateRecord::InTransaction => match input.config.zk_migration {
-            ZkMigrationConfig::Disabled => Ok(None),
-            ZkMigrationConfig::Enabled => {
-                let text = format!("the bootstrap metadata.version {version} does not support it");
-                Err(ActivationError::ZkMigration(text))
-            }
-        },
     }
 }
 
-/// Adds a cluster-wide `min.insync.replicas` if the bootstrap records enable eligible leader replicas, which require it.
-fn push_elr_config(input: &ActivationInput<'_>, records: &mut Vec<VersionedRecord>) {
+/// The next state of the migration from `ZooKeeper` (3.9).
+fn next_zk_state(input: &ActivationInput<'_>) -> Result<ZkStep, ActivationError> {
+    let features = input.rules.features;
+    match input.rules.controller.zk_migration {
+        ZkMigration::Gone => Ok(ZkStep::default()),
+        ZkMigration::Supported => {
+            let context = zk_migration::MigrationContext {
+                config: input.config.zk_migration,
+                features,
+                // In 3.9 there is always a current version.
+                version: input.current_version.unwrap_or(features.minimum_supported),
+                state: input.image.features().zk_migration_state(),
+            };
+            let (record, messages) =
+                zk_migration::continue_migration(&context).map_err(ActivationError::ZkMigration)?;
+            Ok(ZkStep { record, messages })
+        }
+    }
+}
+
+/// A cluster-wide `min.insync.replicas`, if the bootstrap records enable eligible leader replicas, which require it.
+fn elr_config(input: &ActivationInput<'_>) -> Option<VersionedRecord> {
     let is_elr_enabled = input
         .bootstrap
         .feature_level(ELIGIBLE_LEADER_REPLICAS_VERSION)
         > 0;
-    match input.rules.elr_config_record {
-        ElrConfigRecord::WhenElrEnabled if is_elr_enabled => {
+    match input.rules.controller.elr_config_record {
+        ElrConfigRecord::Never => None,
+        ElrConfigRecord::WhenElrEnabled => is_elr_enabled.then(|| {
             let record = ConfigRecord {
                 resource_type: BROKER,
                 resource_name: String::new(),
@@ -263,80 +275,7 @@ fn push_elr_config(input: &ActivationInput<'_>, records: &mut Vec<VersionedRecor
                 value: Some(input.config.min_insync_replicas.to_string()),
                 ..Default::default()
             };
-            records.push(VersionedRecord::new(0, record));
-        }
-        ElrConfigRecord::WhenElrEnabled | ElrConfigRecord::Never => {}
+            VersionedRecord::new(0, record)
+        }),
     }
-}
-
-fn enables_feature(record: &VersionedRecord, image: &MetadataImage) -> bool {
-    let MetadataRecord::FeatureLevel(feature) = &record.record else {
-        return false;
-    };
-    ![METADATA_VERSION, KRAFT_VERSION].contains(&feature.name.as_str())
-        && feature.feature_level > 0
-        && image.features().level(&feature.name) == 0
-}
-
-fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationError> {
-    let supports = |capability| {
-        input
-            .current_version
-            .is_some_and(|v| input.features.supports(v, capability))
-    };
-    let version_label = input
-        .current_version
-        .map_or_else(|| "unknown".to_owned(), |v| version_name(input.features, v));
-    let mut records = Vec::new();
-    let mut message_parts = Vec::new();
-    if let Some(start) = input.transaction_start {
-        if !supports(Capability::MetadataTransactions) {
-            return Err(ActivationError::TransactionUnsupported {
-                start,
-                version: version_label,
-            });
-        }
-        message_parts.push(format!(
-            "the transaction left open at offset {start} is aborted"
-        ));
-        records.push(abort_record());
-    } else {
-        message_parts.push("the log is not empty: no bootstrap records are written".to_owned());
-    }
-    if mutant!(input.mutants, DisabledFeatureReturns) {
-        // Injected bug: rewriting its bootstrap record enables a disabled feature again.
-        let bootstrap = input.bootstrap.records().iter();
-        records.extend(
-            bootstrap
-                .filter(|record| enables_feature(record, input.image))
-                .cloned(),
-        );
-    }
-    if input.rules.zk_migration == ZkMigration::Supported {
-        let context = zk_migration::MigrationContext {
-            config: input.config.zk_migration,
-            features: input.features,
-            // In 3.9 there is always a current version.
-            version: input
-                .current_version
-                .unwrap_or(input.features.minimum_supported),
-            state: input.image.features().zk_migration_state(),
-        };
-        let (record, migration_message) =
-            zk_migration::continue_migration(&context).map_err(ActivationError::ZkMigration)?;
-        records.extend(record);
-        message_parts.extend(migration_message);
-    }
-    Ok(Activation {
-        at: input.now,
-        epoch: input.epoch,
-        log: LogContent::NotEmpty,
-        source: None,
-        bootstrap_records: 0,
-        records,
-        shape: Atomicity::Atomic,
-        aborted_transaction: input.transaction_start,
-        metadata_version: version_label,
-        message: message_parts.join("; "),
-    })
 }

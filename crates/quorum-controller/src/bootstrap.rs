@@ -1,5 +1,7 @@
-//! Selects and validates the bootstrap records of a new cluster (`4.4:metadata/…/metadata/bootstrap/BootstrapMetadata.java`,
-//! `4.3:…/BootstrapDirectory.java`).
+//! The bootstrap records of a new cluster. [`choose`] selects their source, and [`BootstrapMetadata`] holds and validates them
+//! (`4.4:metadata/…/metadata/bootstrap/BootstrapMetadata.java`, `4.3:…/BootstrapDirectory.java`).
+
+mod choice;
 
 use std::sync::Arc;
 
@@ -9,6 +11,8 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Rules;
 use releases::bootstrap::{DefaultSource, LegacyFileLevel};
 
+pub(crate) use self::choice::{Callback, Handling, handling};
+pub use self::choice::{Choice, LegacyFile, ZeroCheckpoint, choose};
 #[doc(hidden)]
 pub use crate::compat::BootstrapRefusal;
 
@@ -41,6 +45,17 @@ impl BootstrapSource {
             BootstrapSource::Minimum(name) => {
                 format!("the oldest metadata.version that may be, {name}")
             }
+        }
+    }
+
+    /// Whether these records, which a controller has from its start, show that it has a legacy file.
+    pub(crate) fn legacy_file(&self) -> LegacyFile {
+        match self {
+            BootstrapSource::LegacyFile(_) => LegacyFile::Present,
+            BootstrapSource::ZeroCheckpoint
+            | BootstrapSource::Default
+            | BootstrapSource::Configured(_)
+            | BootstrapSource::Minimum(_) => LegacyFile::Absent,
         }
     }
 
@@ -189,6 +204,20 @@ impl BootstrapMetadata {
                 source_name: source.description(),
                 records: records.len(),
             }),
+        }
+    }
+
+    /// Fails if no file has supplied these records, and the release does not bootstrap without one.
+    pub(crate) fn check_source(&self, rules: &Rules) -> Result<(), BootstrapError> {
+        let is_from_file = matches!(
+            self.source,
+            BootstrapSource::LegacyFile(_) | BootstrapSource::ZeroCheckpoint
+        );
+        let without_files = choose(&rules.bootstrap, LegacyFile::Absent, ZeroCheckpoint::Absent);
+        if is_from_file || without_files == Choice::Default {
+            Ok(())
+        } else {
+            Err(BootstrapError::MissingFile)
         }
     }
 

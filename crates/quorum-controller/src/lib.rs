@@ -7,9 +7,9 @@
 //! This crate contains no Raft elections, file access, clocks or networking. All differences between Kafka releases
 //! come from the `releases` crate.
 //!
-//! Reading order: [`Controller`] (queue and state) with its parts `listener_events` (Raft events; claiming and
-//! renouncing leadership), `write_path` (how records reach raft, and how this can fail), `replay` and `periodic`;
-//! [`activation`] (the first write) and [`bootstrap`] (the source of the first records of a new cluster); `view` (the
+//! Reading order: [`bootstrap::choose`] (the source of the first records of a new cluster) and [`activation`] (the first
+//! write); [`Controller`] (queue and state) with its parts `listener_events` (Raft events; claiming and renouncing
+//! leadership), `write_path` (how records reach raft, and how this can fail), `replay` and `periodic`; `view` (the
 //! input of the control managers); the control managers, with one file for each kind of request: `feature_control`,
 //! `cluster_control`, `broker_control`, `topic_control`, `partition_control`, `config_control`, `acl_control`,
 //! `scram_control`, `quota_control`, `election`, `alter_partition` and `reassignment_control`; their shared helpers

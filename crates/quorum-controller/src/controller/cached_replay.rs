@@ -11,7 +11,7 @@ use raft_log::batch::Batch;
 use releases::Rules;
 
 use super::Controller;
-use super::listener_events::CommitOutcome;
+use super::listener_events::CommitError;
 use crate::bootstrap::BootstrapMetadata;
 use crate::config::ControllerConfig;
 use crate::control_state::ControlState;
@@ -35,14 +35,12 @@ impl Controller {
         &mut self,
         now: Time,
         mut batches: &[Batch],
-    ) -> CommitOutcome {
+    ) -> Result<(), CommitError> {
         while let Some((batch_count, bytes)) = self.cache.shared_prefix(batches) {
             let (shared, rest) = batches.split_at(batch_count);
-            if let Err(fault) = self.replay_cached(&bytes, (), |controller| {
+            self.replay_cached(&bytes, (), |controller| {
                 controller.commit_batches(now, shared)
-            })? {
-                return Ok(Err(fault));
-            }
+            })?;
             batches = rest;
         }
         if !batches.is_empty() {

@@ -4,24 +4,27 @@ use determinism::Time;
 use image::{SnapshotRecords, shared_metadata_records};
 use listener::{CommittedBatches, LeaderAndEpoch, RaftClient, SnapshotReader};
 use raft_log::batch::Batch;
-use records::OffsetAndEpoch;
+use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 use records::metadata::VersionedRecord;
-use releases::bootstrap::{BothFiles, ZeroCheckpointUse};
 use releases::{Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::Controller;
 use super::event::ControllerEvent;
-use crate::bootstrap::{BootstrapMetadata, BootstrapSource};
+use crate::bootstrap::{
+    self, BootstrapMetadata, BootstrapSource, Callback, Choice, Handling, ZeroCheckpoint,
+};
 use crate::fault::{CheckpointError, FatalFault};
 use crate::heartbeats::Heartbeats;
 use crate::request::RequestError;
 use crate::sessions::BrokerIdAndEpoch;
 
-/// The id of the zero checkpoint, the snapshot that `kafka-storage format` writes.
-const ZERO_CHECKPOINT: OffsetAndEpoch = OffsetAndEpoch::new(0, 0);
-
-/// The result of a commit. The inner error describes a non-fatal fault, after which an active controller renounces leadership.
-pub(super) type CommitOutcome = Result<Result<(), String>, FatalFault>;
+/// Why the controller cannot handle a committed batch.
+#[derive(Clone, Debug)]
+pub(super) enum CommitError {
+    /// The process continues, but an active controller renounces leadership.
+    NonFatal(String),
+    Fatal(FatalFault),
+}
 
 impl Controller {
     pub(super) fn handle_commit(
@@ -33,35 +36,44 @@ impl Controller {
         let outcome = self.commit_through_cache(now, &commit.batches);
         // As in Kafka, the reader of the committed batches is closed even after an error.
         raft.close_reader(self.config.listener, commit.next_offset());
-        if let Err(text) = outcome? {
-            self.record_non_fatal_fault("handleCommit", text);
-            if self.is_active() {
-                self.renounce(raft)?;
+        match outcome {
+            Ok(()) => Ok(()),
+            Err(CommitError::Fatal(fault)) => Err(fault),
+            Err(CommitError::NonFatal(text)) => {
+                self.record_non_fatal_fault("handleCommit", text);
+                if self.is_active() {
+                    self.renounce(raft)
+                } else {
+                    Ok(())
+                }
             }
         }
-        Ok(())
     }
 
-    pub(super) fn commit_batches(&mut self, now: Time, batches: &[Batch]) -> CommitOutcome {
+    pub(super) fn commit_batches(
+        &mut self,
+        now: Time,
+        batches: &[Batch],
+    ) -> Result<(), CommitError> {
         let is_active = self.is_active();
-        for batch in batches {
-            if let Err(fault) = self.commit_batch(now, batch, is_active)? {
-                return Ok(Err(fault));
-            }
-        }
-        Ok(Ok(()))
+        batches
+            .iter()
+            .try_for_each(|batch| self.commit_batch(now, batch, is_active))
     }
 
-    fn commit_batch(&mut self, now: Time, batch: &Batch, is_active: bool) -> CommitOutcome {
-        let records = match shared_metadata_records(batch) {
-            Ok(records) => records,
-            Err(error) => return Ok(Err(error.to_string())),
-        };
+    fn commit_batch(
+        &mut self,
+        now: Time,
+        batch: &Batch,
+        is_active: bool,
+    ) -> Result<(), CommitError> {
+        let records = shared_metadata_records(batch)
+            .map_err(|error| CommitError::NonFatal(error.to_string()))?;
         let safeguards = &self.rules.safeguards;
         let is_replay_error_fatal = safeguards.standby_ends_at_bad_record.is_present();
         // Control batches must not advance the offsets, because no in-memory snapshot exists for them (KAFKA-17608).
         if records.is_empty() && safeguards.control_batches_are_skipped.is_present() {
-            return Ok(Ok(()));
+            return Ok(());
         }
         if !is_active {
             for (index, record) in records.iter().enumerate() {
@@ -69,21 +81,18 @@ impl Controller {
                 if let Err(reason) = self.replay(now, record, offset)
                     && is_replay_error_fatal
                 {
-                    return Err(FatalFault::CommittedRecord {
+                    return Err(CommitError::Fatal(FatalFault::CommittedRecord {
                         record: record.record.name(),
                         offset,
                         base_offset: batch.base_offset(),
                         reason,
-                    });
+                    }));
                 }
             }
         }
-        if let Err(error) = self
-            .offsets
+        self.offsets
             .handle_commit_batch(batch.last_offset(), batch.leader_epoch())
-        {
-            return Ok(Err(error.to_string()));
-        }
+            .map_err(|error| CommitError::NonFatal(error.to_string()))?;
         if is_active {
             let completed = self
                 .deferred
@@ -92,7 +101,7 @@ impl Controller {
                 self.reply(request, response);
             }
         }
-        Ok(Ok(()))
+        Ok(())
     }
 
     pub(super) fn handle_load_snapshot(
@@ -100,9 +109,9 @@ impl Controller {
         now: Time,
         reader: &SnapshotReader,
     ) -> Result<(), FatalFault> {
-        let is_bootstrap = reader.snapshot_id == ZERO_CHECKPOINT
-            && self.rules.bootstrap.zero_checkpoint == ZeroCheckpointUse::IsBootstrap;
-        if is_bootstrap {
+        if reader.snapshot_id == BOOTSTRAP_SNAPSHOT_ID
+            && bootstrap::handling(&self.rules.bootstrap, Callback::LoadSnapshot) == Handling::Read
+        {
             return self.load_bootstrap(reader);
         }
         self.ensure_standby(reader)?;
@@ -154,24 +163,43 @@ impl Controller {
         };
         let records = read_all_records(SnapshotRecords::new(reader, &self.rules.safeguards))
             .map_err(|text| to_fault(CheckpointError::Unreadable(text)))?;
-        let prefers_legacy_file = self.rules.bootstrap.both_files == BothFiles::LegacyFile
-            && matches!(self.bootstrap.source(), BootstrapSource::LegacyFile(_));
-        if records.is_empty() || prefers_legacy_file || mutant!(self.rules, ZeroCheckpointIgnored) {
+        if records.is_empty() || mutant!(self.rules, ZeroCheckpointIgnored) {
             return Ok(());
         }
-        let bootstrap = BootstrapMetadata::from_records(records, BootstrapSource::ZeroCheckpoint)
-            .map_err(|error| to_fault(error.into()))?;
-        if let (ZeroCheckpointUse::IsBootstrap, BootstrapSource::LegacyFile(path)) = (
-            self.rules.bootstrap.zero_checkpoint,
-            self.bootstrap.source(),
+        let source = self.bootstrap.source();
+        let warning = match (
+            bootstrap::choose(
+                &self.rules.bootstrap,
+                source.legacy_file(),
+                ZeroCheckpoint::WithMetadata,
+            ),
+            source,
         ) {
-            let text = format!(
-                "both the zero checkpoint and {path} hold bootstrap records; those of the zero \
+            (
+                Choice::LegacyFile
+                | Choice::Default
+                | Choice::ExitAtActivation
+                | Choice::RefuseMissingFile,
+                _,
+            ) => return Ok(()),
+            (Choice::ZeroCheckpointWithWarning, BootstrapSource::LegacyFile(path)) => {
+                Some(format!(
+                    "both the zero checkpoint and {path} hold bootstrap records; those of the zero \
                  checkpoint are used, although formatting never leaves both"
-            );
-            self.warnings.push(text);
-        }
-        self.bootstrap = bootstrap;
+                ))
+            }
+            // The last two arise only if a caller of this crate delivers the file where a node would not.
+            (
+                Choice::ZeroCheckpoint
+                | Choice::ZeroCheckpointWithWarning
+                | Choice::NothingToWrite
+                | Choice::RefuseBothFiles,
+                _,
+            ) => None,
+        };
+        self.bootstrap = BootstrapMetadata::from_records(records, BootstrapSource::ZeroCheckpoint)
+            .map_err(|error| to_fault(error.into()))?;
+        self.warnings.extend(warning);
         Ok(())
     }
 

@@ -15,14 +15,12 @@ pub use event::EventKind;
 use image::{Dialect, FaultPolicy, MetadataImage, ReplayCache};
 use listener::{Event, RaftClient};
 use records::feature::{METADATA_VERSION, MetadataVersion};
-use releases::bootstrap::ZeroCheckpointUse;
-use releases::controller::{EmptyLogTest, OpenTransactionRecords};
+use releases::Rules;
 use releases::replication::SessionTracking;
-use releases::{Rules, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use self::event::ControllerEvent;
-use crate::activation::{Activation, LogContent};
-use crate::bootstrap::BootstrapMetadata;
+use crate::activation::Activation;
+use crate::bootstrap::{self, BootstrapMetadata, Callback, Handling};
 use crate::config::ControllerConfig;
 use crate::control_state::ControlState;
 use crate::deferred_events::DeferredEvents;
@@ -134,7 +132,8 @@ impl Controller {
         match event {
             Event::BeginShutdown => self.queue.begin_shutdown(),
             Event::LoadBootstrap(_)
-                if self.rules.bootstrap.zero_checkpoint == ZeroCheckpointUse::Discarded => {}
+                if bootstrap::handling(&self.rules.bootstrap, Callback::LoadBootstrap)
+                    == Handling::Discard => {}
             event => {
                 // Events that arrive after the beginning of the shutdown are ignored.
                 let _ = self.queue.append(now, ControllerEvent::Raft(event));
@@ -336,36 +335,6 @@ impl Controller {
                 .chain([(METADATA_VERSION.to_owned(), version.0)])
                 .collect(),
         )
-    }
-
-    /// The image that an activation inspects to decide whether the log is empty. Some releases exclude an open transaction.
-    fn activation_image(&self) -> &MetadataImage {
-        let transaction_start = self.offsets.transaction_start_offset();
-        let prior_state =
-            transaction_start.and_then(|start| self.offsets.timeline().state_at(start - 1));
-        match (self.rules.controller.open_transaction_records, prior_state) {
-            (OpenTransactionRecords::NotCounted, Some(prior_state)) => prior_state.image(),
-            _ => self.image(),
-        }
-    }
-
-    /// Whether an activation would treat the log as empty now.
-    fn log_content(&self) -> LogContent {
-        let is_empty = match self.rules.controller.empty_log_test {
-            EmptyLogTest::NoRecordEverReplayed => !self.has_ever_replayed,
-            EmptyLogTest::NoRecordInState => *self.activation_image() == MetadataImage::empty(),
-            EmptyLogTest::MetadataVersionUnknown => {
-                let features = self.activation_image().features();
-                features.metadata_version().is_none()
-            }
-        };
-        let open_transaction_makes_non_empty = self.offsets.transaction_start_offset().is_some()
-            && mutant!(self.rules, OpenBootstrapCounts);
-        if is_empty && !open_transaction_makes_non_empty {
-            LogContent::Empty
-        } else {
-            LogContent::NotEmpty
-        }
     }
 
     fn run_event(

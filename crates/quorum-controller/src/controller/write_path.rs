@@ -12,6 +12,7 @@ use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use super::Controller;
 use super::event::ControllerEvent;
 use crate::activation::{self, ActivationInput};
+use crate::control_state::ControlState;
 use crate::fault::FatalFault;
 use crate::periodic_task::PeriodicTask;
 use crate::request::{
@@ -144,19 +145,20 @@ impl Controller {
     ) -> Result<(ControllerResult, RequestResult), WriteError> {
         let result = match event {
             ControllerEvent::CompleteActivation => {
+                let transaction_start = self.offsets.transaction_start_offset();
+                let state_before =
+                    transaction_start.and_then(|start| self.offsets.timeline().state_at(start - 1));
                 let input = ActivationInput {
                     now,
                     epoch,
                     config: &self.config,
-                    rules: &self.rules.controller,
-                    mutants: self.rules.mutants,
-                    features: self.rules.features,
+                    rules: &self.rules,
                     bootstrap: &self.bootstrap,
-                    missing_file: self.rules.bootstrap.missing_file,
-                    log: self.log_content(),
-                    transaction_start: self.offsets.transaction_start_offset(),
-                    current_version: self.metadata_version(),
                     image: self.image(),
+                    transaction_start,
+                    image_before_transaction: state_before.map(ControlState::image),
+                    has_ever_replayed: self.has_ever_replayed,
+                    current_version: self.metadata_version(),
                 };
                 let activation = activation::generate(&input).map_err(FatalFault::Activation)?;
                 let result = activation.result();
