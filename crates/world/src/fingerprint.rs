@@ -28,6 +28,7 @@ impl World {
             messages_sent: _,
             digest: _,
             trace: _,
+            controller_traffic: _,
             touched_machine: _,
             touched_thread: _,
             disk_latency: _,

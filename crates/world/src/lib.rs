@@ -13,6 +13,7 @@ mod alarms;
 mod choice;
 mod clock;
 mod compat;
+mod controller_traffic;
 mod direction;
 mod disk;
 mod event;
@@ -38,6 +39,8 @@ mod world;
 
 pub use administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
 pub use choice::{Choice, EnabledEvent, NotEnabled};
+#[doc(hidden)]
+pub use controller_traffic::ControllerMessage;
 pub use direction::Direction;
 pub use machine::{DownReason, EPOCH_MS, Machine};
 pub use message_rule::MessageRule;

@@ -315,6 +315,8 @@ impl World {
                         return;
                     }
                 };
+                self.controller_traffic
+                    .on_arrival(direction.to, connection, &payload);
                 if counts_for_check_quorum(&payload) {
                     machine.record_fetch(direction.from, now);
                 } else if is_begin_epoch_response(&payload) {

@@ -38,6 +38,8 @@ impl World {
         payload: Payload,
     ) {
         self.messages_sent += 1;
+        self.controller_traffic
+            .on_send(from, &destination, &payload);
         match self.scheduler {
             Scheduler::Seeded(_) => self.transmit(from, sender_rules, &destination, payload),
             Scheduler::Manual(_) => {

@@ -9,6 +9,7 @@ use releases::Rules;
 
 use super::administrator::Administrator;
 use super::alarms::Alarms;
+use super::controller_traffic::ControllerTraffic;
 use super::in_flight::InFlight;
 use super::machine::Machine;
 use super::network_client::NetworkClients;
@@ -50,6 +51,7 @@ pub struct World {
     pub(super) wire: Wire,
     pub(super) wire_faults: Vec<String>,
     pub(super) trace: TraceBuffer,
+    pub(super) controller_traffic: ControllerTraffic,
     /// The disk latency of the current event, which delays the messages that the event sends.
     pub(super) disk_latency: Time,
     /// Whether any machine ever had listener or security settings that can reject a request.
@@ -82,6 +84,7 @@ impl World {
             wire: Wire::Off,
             wire_faults: Vec::new(),
             trace: TraceBuffer::default(),
+            controller_traffic: ControllerTraffic::default(),
             disk_latency: Time::ZERO,
             may_reject: false,
             components: Components::Server,
