@@ -17,12 +17,14 @@ use super::observation::AdminChange;
 use super::one_line::joined;
 
 macro_rules! breaches {
-    ($($variant:ident $name:literal { $($field:ident: $kind:ty),* } => ($($text:tt)+) $(standard ($($standard:tt)+))?;)*) => {
+    ($($variant:ident $name:literal { $($field:ident: $kind:ty),* } => ($($text:tt)+) $(standard ($($standard:tt)+))?;)*
+     @metadata $($promise:ident $promise_name:literal $statement:literal;)*) => {
         /// The kind of an invariant violation, with the observed values.
         #[derive(Clone, Debug, PartialEq, Eq)]
         #[non_exhaustive]
         pub enum Breach {
             $(#[doc = $name] $variant { $($field: $kind),* },)*
+            $(#[doc = $statement] $promise { subject: String, offset: i64 },)*
             /// Like [`Self::ImageDiffers`], with the differing record. Used in runs with real Kafka nodes.
             RecordDiffers { offset: i64, difference: String },
             /// An exit that EXIT-1 permits. It fails only a scenario that does not expect it.
@@ -34,6 +36,7 @@ macro_rules! breaches {
         #[non_exhaustive]
         pub enum Symptom {
             $(#[doc = $name] $variant,)*
+            $(#[doc = $promise_name] $promise,)*
         }
 
         impl Symptom {
@@ -41,6 +44,7 @@ macro_rules! breaches {
             pub fn name(self) -> &'static str {
                 match self {
                     $(Symptom::$variant => $name,)*
+                    $(Symptom::$promise => $promise_name,)*
                 }
             }
         }
@@ -49,6 +53,7 @@ macro_rules! breaches {
             pub fn symptom(&self) -> Symptom {
                 match self {
                     $(Breach::$variant { .. } => Symptom::$variant,)*
+                    $(Breach::$promise { .. } => Symptom::$promise,)*
                     Breach::RecordDiffers { .. } => Symptom::ImageDiffers,
                     Breach::PermittedExit { .. } => Symptom::ProcessExits,
                 }
@@ -65,6 +70,7 @@ macro_rules! breaches {
                         })?
                         write!(f, $($text)+)
                     })*
+                    $(Breach::$promise { subject, offset } => write!(f, "{subject} at offset {offset}: {}", $statement),)*
                     Breach::RecordDiffers { offset, .. } => fmt::Display::fmt(&Breach::ImageDiffers { offset: *offset }, f),
                     Breach::PermittedExit { description, .. } => write!(f, "it exits: {}", standard_wording(description)),
                 }
@@ -253,9 +259,62 @@ breaches! {
     FetchWaits "fetch-waits" { epoch: i32 } => ("it does not lead epoch {epoch}, and leaves a fetch waiting until its timeout");
     ReplicationFactorMismatch "other-replication-factor" { topic: String, found: usize, expected: usize } => (
         "a new partition of {topic} has the replication factor {found}, and partition 0 has {expected}");
+
+    // Run hashes do not cover the variants from here on: see `Breach::is_hashed`.
+
+    // The promises about metadata name what is wrong, such as a broker or a replica, and the offset of the record that shows it.
+    @metadata
+    FormattedRecordLost "formatted-record-lost" "it is in a bootstrap file, and not among the records that the controller writes";
+    RecordWithoutSubject "record-without-subject" "it refers to something that does not exist";
+    CreatedTwice "created-twice" "it creates what exists already";
+    InvalidRecord "invalid-record" "its content is not valid";
+    NeedlessChange "needless-change" "a record changes only its epochs";
+    LevelNotSupported "level-not-supported" "the level is finalized, and the node is registered without supporting it";
+    DependencyUnmet "dependency-unmet" "the first level is finalized without the second, which it depends on";
+    LossyDowngrade "lossy-downgrade" "it changed the format of the metadata, and is undone";
+    RunningBrokerChanged "running-broker-changed" "the same process registers again, and gets another epoch or state";
+    BrokerEpochReused "broker-epoch-reused" "a new process gets no higher epoch";
+    NewBrokerNotFenced "new-broker-not-fenced" "a new process does not begin as a fenced broker";
+    StaleEpochAccepted "stale-epoch-accepted" "a request with one of its earlier epochs is accepted";
+    UnfencedTooEarly "unfenced-too-early" "it is unfenced, although no heartbeat has shown that it has caught up";
+    LiveBrokerFenced "live-broker-fenced" "it is fenced, although its session has not expired";
+    LiveBrokerReplaced "live-broker-replaced" "a new process replaces it, although its session has not expired";
+    SilentBrokerNotFenced "silent-broker-not-fenced" "it has sent nothing for two session timeouts, and is not fenced";
+    DeadSessionBlocks "dead-session-blocks" "a new process is refused as a duplicate, although the old one is fenced and silent";
+    FencedLeaderElected "fenced-leader-elected" "it wins an unclean election while its broker is fenced";
+    ReplacedBrokerStays "replaced-broker-stays" "its broker has restarted and is fenced, and it still leads or is in the ISR";
+    InactiveReplicaJoins "inactive-replica-joins" "it joins the ISR, although its broker is fenced or shutting down";
+    LeadsInShutdown "leads-in-shutdown" "it leads, although its broker is in a controlled shutdown";
+    DirectoryShared "directory-shared" "both are registered with the same log directory";
+    DirectoryNotRequested "directory-not-requested" "it is assigned to a directory that its broker has not named for it";
+    LeadsWhileOffline "leads-while-offline" "it leads, although its directory is offline";
+    PlacedOnCordonedBroker "placed-on-cordoned-broker" "it is new, although all directories of its broker are cordoned";
+    ElrMemberDropped "elr-member-dropped" "it leaves the ELR, although it still has all committed records";
+    ElrMemberNotAdded "elr-member-not-added" "it leaves an ISR that is below its minimum, and does not join the ELR";
+    IneligibleReplicaInElr "ineligible-replica-in-elr" "it joins the ELR, although it may lack committed records";
+    UncleanReplicaStays "unclean-replica-stays" "it stays in the ISR or the ELR after an unclean restart of its broker";
+    MinIsrMisplaced "min-isr-misplaced" "with eligible leader replicas, the cluster must have a min.insync.replicas, and no node";
+    ElrNotCleared "elr-not-cleared" "its min.insync.replicas changes, and the ELRs are not cleared";
+    ElrClearedWithoutReason "elr-cleared-without-reason" "its ELRs are cleared, although its min.insync.replicas does not change";
+    InSyncReplicaPassedOver "in-sync-replica-passed-over" "it is elected, although a safer replica could lead";
+    UncleanElectionNotAllowed "unclean-election-not-allowed" "it is elected without being in sync, although unclean elections are neither enabled nor requested";
+    CandidateNotElected "candidate-not-elected" "it could lead, and the partition has no leader";
+    ReplicaMisplaced "replica-misplaced" "its broker is not registered, or has two replicas";
+    RemovedWithinLeaderEpoch "removed-within-leader-epoch" "it is removed without a new leader epoch";
+    ReassignmentEndsEarly "reassignment-ends-early" "the reassignment ends before this replica is in sync";
+    ReassignmentWaits "reassignment-waits" "the added replicas are in sync, and the reassignment goes on";
+    ConfirmedWithoutEffect "confirmed-without-effect" "its change is confirmed, but the committed state is not as requested";
+    RefusedWithEffect "refused-with-effect" "its change is refused or only validated, but the committed state has changed";
+    KnownResourceRefused "known-resource-refused" "a change of its configs is refused as if it did not exist";
+    RemovedConfigBlocks "removed-config-blocks" "a valid change is refused, because the topic has a config that Kafka has removed";
 }
 
 impl Breach {
+    /// Whether run hashes cover this kind of violation. They omit those that kraftsim 0.1.3 could not find, so that seeds keep their hashes.
+    pub(crate) fn is_hashed(&self) -> bool {
+        self.symptom() <= Symptom::ReplicationFactorMismatch
+    }
+
     /// The reason of a process exit; `None` for any other breach.
     pub fn exit_reason(&self) -> Option<ExitReason> {
         match self {

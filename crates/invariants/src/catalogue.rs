@@ -1,6 +1,9 @@
 //! The ids, definitions and kinds of the built-in invariants.
 
-use crate::checker_groups::{Checkers, StrictCheckers, definition};
+use crate::checker_groups::{
+    Checkers, MetadataPromises, PedanticPromises, StrictCheckers, definition,
+};
+use crate::metadata_checks::MetadataChecks;
 use crate::{CheckKind, Invariants, LIVENESS_PROPERTIES, LivenessProperty, StrictProperty};
 
 impl Invariants {
@@ -20,7 +23,10 @@ impl Invariants {
     /// Id, description and source of all invariants, sorted by id.
     pub fn catalogue() -> Vec<(&'static str, &'static str, &'static str)> {
         let (checkers, strict) = (Checkers::default(), StrictCheckers::default());
-        let event_checks = checkers.all().into_iter().chain(strict.all());
+        let metadata = MetadataChecks::new(true);
+        let event_checks = [checkers.all(), strict.all(), metadata.all()]
+            .into_iter()
+            .flatten();
         let liveness = LIVENESS_PROPERTIES.map(LivenessProperty::definition);
         let history_properties = [StrictProperty::ResponsesMatch, StrictProperty::EffectsMatch];
         let mut entries: Vec<_> = event_checks
@@ -34,7 +40,14 @@ impl Invariants {
 
     /// The kind of the invariant `id`; `None` if it is not built in.
     pub fn kind(id: &str) -> Option<CheckKind> {
-        let mut kinds = Checkers::KINDS.iter().chain(StrictCheckers::KINDS);
+        let mut kinds = [
+            Checkers::KINDS,
+            StrictCheckers::KINDS,
+            MetadataPromises::KINDS,
+            PedanticPromises::KINDS,
+        ]
+        .into_iter()
+        .flatten();
         match kinds.find(|(other, _)| *other == id) {
             Some((_, kind)) => Some(*kind),
             // The reference model, and the waits of the liveness properties, read the release's rules.
@@ -42,13 +55,23 @@ impl Invariants {
         }
     }
 
+    /// Whether the invariant `id` is checked only in a strict run.
+    pub fn needs_strict(id: &str) -> bool {
+        let mut promises = MetadataPromises::KINDS
+            .iter()
+            .chain(PedanticPromises::KINDS);
+        promises.any(|(other, _)| *other == id)
+            || StrictProperty::all().any(|property| property.definition().0 == id)
+    }
+
     /// The input that the check `id` needs, such as "a snapshot"; `None` if the check is not built in. A [`StrictProperty`] also needs
     /// a strict run.
     pub fn required_input(id: &str) -> Option<&'static str> {
-        let checkers = Checkers::default();
+        let (checkers, metadata) = (Checkers::default(), MetadataChecks::new(true));
         let event_checks = checkers
             .all()
             .into_iter()
+            .chain(metadata.all())
             .map(|(checker, input, _)| (checker.id(), input));
         let strict =
             StrictProperty::all().map(|property| (property.definition().0, property.input()));

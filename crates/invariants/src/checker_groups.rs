@@ -4,7 +4,7 @@ use records::NodeId;
 
 use super::conformance::{
     bootstrap_as_formatted, brokers, checkpoints, format_matches, formatted_as_requested,
-    image_ladder, partitions, responses_match_log, versions_allowed,
+    image_ladder, responses_match_log, versions_allowed,
 };
 use super::fact::Fact;
 use super::inspection::Inspection;
@@ -14,6 +14,10 @@ use super::promise::{
     exits, log_matching, log_start, majority_holds, memory_is_stored, metadata_version_first,
     monotonic_epoch, one_voter_change, process, raft_requests, reported_features, single_leader,
     snapshots,
+};
+use super::promise::{
+    bootstrap_records, directories, elections, eligible_leaders, feature_levels, inactive_brokers,
+    partitions, reassignments, refusals, registration, responses, sessions, valid_records,
 };
 use super::violation::Definition;
 use super::{Breach, CheckKind, Checker, Context, Coverage, Invariant, Observation, Observed};
@@ -56,7 +60,7 @@ impl<C: Checker> TrackedChecker<C> {
 }
 
 /// Declares a struct with one field per checker. The checkers receive each event in the order of the fields.
-macro_rules! checkers {
+macro_rules! group {
     ($group:ident; $($name:ident: $kind:ty,)*) => {
         #[derive(Clone, Debug, Default)]
         pub(crate) struct $group {
@@ -71,7 +75,16 @@ macro_rules! checkers {
             pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, Coverage)> {
                 vec![$((&self.$name.checker, <$kind>::EXERCISED_BY, self.$name.coverage),)*]
             }
+        }
+    };
+}
 
+/// Declares a group that receives every observation and inspection.
+macro_rules! checkers {
+    ($group:ident; $($name:ident: $kind:ty,)*) => {
+        group! { $group; $($name: $kind,)* }
+
+        impl $group {
             /// Passes an observation to every checker. Static dispatch lets the compiler omit the checkers that ignore it.
             pub(crate) fn observe(&mut self, logs: &Logs, observation: &Observation<'_>, report: &mut dyn FnMut(Definition, Breach)) {
                 let fact = Fact::from_observed(&observation.what);
@@ -83,6 +96,21 @@ macro_rules! checkers {
             pub(crate) fn inspect(&mut self, logs: &Logs, node: NodeId, event: &Inspection<'_>, report: &mut dyn FnMut(Definition, Breach)) {
                 let fact = Fact::from_inspection(event);
                 $(if let Err(breach) = self.$name.inspect(logs, node, event, fact.as_ref()) {
+                    report(definition(&self.$name.checker), breach);
+                })*
+            }
+        }
+    };
+}
+
+/// Declares a group of promises that receives the facts about metadata.
+macro_rules! promises {
+    ($group:ident; $($name:ident: $kind:ty,)*) => {
+        group! { $group; $($name: $kind,)* }
+
+        impl $group {
+            pub(crate) fn check_fact(&mut self, logs: &Logs, node: NodeId, fact: &Fact<'_>, report: &mut dyn FnMut(Definition, Breach)) {
+                $(if let Err(breach) = self.$name.checker.check_fact(&mut Context::new(logs, node, &mut self.$name.coverage), fact) {
                     report(definition(&self.$name.checker), breach);
                 })*
             }
@@ -135,4 +163,32 @@ checkers! {
     broker_features: brokers::BrokerFeatures,
     partitions: partitions::Partitions,
     transactions_hidden: image_ladder::TransactionsAreHidden,
+}
+
+promises! {
+    MetadataPromises;
+    formatted_records: bootstrap_records::FormattedRecordsAreWritten,
+    records_apply: valid_records::RecordsApply,
+    records_are_valid: valid_records::RecordsAreValid,
+    levels_are_supported: feature_levels::LevelsAreSupported,
+    levels_fit_together: feature_levels::LevelsFitTogether,
+    broker_epochs: registration::EpochsIdentifyProcesses,
+    sessions_are_kept: sessions::SessionsAreKept,
+    inactive_brokers: inactive_brokers::InactiveBrokersStayOut,
+    directories: directories::DirectoriesAreTracked,
+    cordons: directories::CordonsAreRespected,
+    elr_is_kept: eligible_leaders::ElrIsKept,
+    min_isr: eligible_leaders::MinIsrIsFixed,
+    elections_are_safe: elections::ElectionsAreSafe,
+    partitions_have_leaders: elections::PartitionsHaveLeaders,
+    reassignments_are_safe: reassignments::ReassignmentsAreSafe,
+    responses_are_true: responses::ResponsesAreTrue,
+    refusals_are_true: refusals::RefusalsAreTrue,
+}
+
+promises! {
+    PedanticPromises;
+    sessions_end: sessions::SessionsEnd,
+    reassignments_end: reassignments::ReassignmentsEnd,
+    changes_are_needed: valid_records::ChangesAreNeeded,
 }

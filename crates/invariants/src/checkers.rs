@@ -19,6 +19,7 @@ use super::known_failures::{
 };
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
+use super::metadata_checks::MetadataChecks;
 use super::observation::{Observation, Observed};
 use super::process_exit::ProcessExit;
 use super::promise::pedantic::PedanticChecks;
@@ -35,6 +36,8 @@ pub struct Invariants {
     custom: Vec<CustomChecker>,
     strict: Option<Box<StrictCheckers>>,
     pedantic: Option<PedanticChecks>,
+    /// Present in a strict run.
+    metadata: Option<Box<MetadataChecks>>,
     pub(crate) reports: Reports,
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
@@ -96,6 +99,7 @@ impl Invariants {
     pub fn strict() -> Self {
         let mut invariants = Invariants {
             strict: Some(Box::default()),
+            metadata: Some(Box::default()),
             ..Invariants::default()
         };
         *invariants.checkers.history_mut() = History::strict();
@@ -106,6 +110,7 @@ impl Invariants {
     pub fn pedantic() -> Self {
         Invariants {
             pedantic: Some(PedanticChecks::default()),
+            metadata: Some(Box::new(MetadataChecks::new(true))),
             ..Invariants::strict()
         }
     }
@@ -132,6 +137,9 @@ impl Invariants {
             strict.inspect(&self.logs, node, event, &mut report);
         }
         self.checkers.inspect(&self.logs, node, event, &mut report);
+        if let Some(metadata) = &mut self.metadata {
+            metadata.inspect(now, &self.logs, node, event, &mut report);
+        }
         if let Some((property, breach)) = self.checkers.history_mut().take_strict_violation() {
             report(property.definition(), breach);
         }
@@ -186,6 +194,14 @@ impl Invariants {
         self.logs.first_checked_image = offset;
     }
 
+    /// Makes the promises about metadata judge the records that were written before the run too, as far as they can without the requests.
+    #[doc(hidden)]
+    pub fn check_recorded_log(&mut self) {
+        if let Some(metadata) = &mut self.metadata {
+            metadata.history.includes_recorded_log = true;
+        }
+    }
+
     /// Records that a check does not apply to part of the run.
     pub fn skip(&mut self, skip: Skip) {
         self.reports.summary.skipped.insert(skip);
@@ -208,9 +224,6 @@ impl Invariants {
         if checked < sent {
             summary.skipped.insert(Skip::ExactEffect);
         }
-        if self.checkers.partitions.checker.tolerated_states > 0 {
-            summary.skipped.insert(Skip::FencedLeader);
-        }
         summary
     }
 
@@ -218,6 +231,7 @@ impl Invariants {
         let strict = self.strict.iter().flat_map(|strict| strict.all());
         let built_in = strict
             .chain(self.checkers.all())
+            .chain(self.metadata.iter().flat_map(|metadata| metadata.all()))
             .map(|(checker, _, coverage)| (checker.id(), coverage));
         let custom = self
             .custom
@@ -286,6 +300,9 @@ impl Invariants {
             self.checkers.observe(&self.logs, observation, &mut report);
             if let Some(strict) = &mut self.strict {
                 strict.observe(&self.logs, observation, &mut report);
+            }
+            if let Some(metadata) = &mut self.metadata {
+                metadata.observe(now, &self.logs, observation, &mut report);
             }
             if let Some((property, breach)) = self.checkers.history_mut().take_strict_violation() {
                 report(property.definition(), breach);
@@ -397,6 +414,8 @@ impl Invariants {
                     self.checkers = Checkers::default();
                     if self.strict.is_some() {
                         *self.checkers.history_mut() = History::strict();
+                        self.metadata =
+                            Some(Box::new(MetadataChecks::new(self.pedantic.is_some())));
                     }
                     for custom in &mut self.custom {
                         custom.current = custom.initial.clone();

@@ -7,13 +7,15 @@ use determinism::Time;
 use image::MetadataImage;
 use listener::ContractViolation;
 use node::{Callback, HandledRequest, Lifecycle, Listener, LoaderView, NodeView, Thread};
+use protocol::controller::ControllerRequest;
 use raft::{Role, VoterSet};
 use raft_log::batch::Batch;
 use records::control::VotersRecord;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 
 use crate::content::CommittedBatch;
-use crate::inspection::{EventRate, Inspection, LogFiles};
+use crate::inspection::{Bootstrap, EventRate, Inspection, LogFiles};
+use crate::metadata_facts::{Change, Exchange, Operations};
 use crate::observation::{
     AdminChange, AdminOutcome, ElectionState, Leadership, LogStartState, Observed, SnapshotContent,
     Voters,
@@ -100,6 +102,18 @@ pub enum Fact<'a> {
         voted: Option<NodeId>,
     },
     EventRate(EventRate),
+    /// A controller has written the bootstrap records. The committed log ends at `offset`.
+    Bootstrap {
+        offset: i64,
+        bootstrap: Bootstrap<'a>,
+    },
+    Change(&'a Change<'a>),
+    Operations(&'a Operations<'a>),
+    RequestArrived {
+        now: Time,
+        request: &'a ControllerRequest,
+    },
+    Exchange(&'a Exchange<'a>),
 }
 
 impl<'a> Fact<'a> {
@@ -208,6 +222,10 @@ impl<'a> Process<'a> {
     pub(crate) fn log_config(self) -> &'a config::MetadataLogSettings {
         &self.0.config().server().metadata_log
     }
+
+    pub(crate) fn session_timeout(self) -> Time {
+        crate::inspection::LeaderSettings::of(self.0.config()).session_timeout
+    }
 }
 
 macro_rules! forward {
@@ -224,6 +242,7 @@ macro_rules! forward {
 }
 
 forward! {
+    active_image() -> Option<&'a MetadataImage>;
     cached_epoch_at(offset: i64) -> Option<i32>;
     callbacks() -> &'a [(Listener, Callback)];
     claim_epoch() -> Option<i32>;

@@ -2,6 +2,7 @@
 //! a stable API.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use config::ServerConfig;
 use determinism::Time;
@@ -76,6 +77,23 @@ pub enum Inspection<'a> {
         /// The highest raft epoch among the nodes.
         highest_epoch: i32,
     },
+    /// A controller has completed its activation.
+    Activated {
+        epoch: i32,
+        settings: LeaderSettings,
+        /// `None` if it has written no bootstrap records.
+        bootstrap: Option<Bootstrap<'a>>,
+    },
+    /// A request for the quorum controller has arrived, from any client.
+    RequestArrived {
+        key: RequestKey,
+        request: &'a Arc<ControllerRequest>,
+    },
+    /// The node has sent its response to that request.
+    ResponseSent {
+        key: RequestKey,
+        outcome: &'a Result<ControllerResponse, RequestError>,
+    },
     /// An audit of all metadata of a process.
     AuditedImage(ObservedImage<'a>),
     AuditedSnapshot {
@@ -85,6 +103,47 @@ pub enum Inspection<'a> {
         /// The releases that must be able to load the snapshot if they support its feature levels.
         readers: &'a [Rules],
     },
+}
+
+/// Pairs a request with its response: the connection, and the client's number for the request.
+pub type RequestKey = (u64, u32);
+
+/// The static configuration of an active controller, as far as the promises depend on it.
+#[derive(Clone, Copy, Debug)]
+pub struct LeaderSettings {
+    pub(crate) session_timeout: Time,
+    pub(crate) allows_unclean_elections: bool,
+    /// The number of records after which the controller splits an operation, if a scenario has lowered it.
+    pub(crate) small_appends: Option<usize>,
+}
+
+impl LeaderSettings {
+    /// Reads the settings from a node's configuration.
+    pub fn of(config: &node::NodeConfig) -> Self {
+        let server = config.server();
+        let unclean = server.lines.get("unclean.leader.election.enable");
+        LeaderSettings {
+            session_timeout: Time::from_millis(
+                server
+                    .quorum
+                    .broker_session_timeout_ms
+                    .max(0)
+                    .unsigned_abs()
+                    .into(),
+            ),
+            allows_unclean_elections: unclean
+                .is_some_and(|value| value.trim().eq_ignore_ascii_case("true")),
+            small_appends: config.small_appends().map(|count| count as usize),
+        }
+    }
+}
+
+/// The records of an activation that bootstraps, and those on the controller's disk.
+#[derive(Clone, Copy, Debug)]
+pub struct Bootstrap<'a> {
+    pub written: &'a [VersionedRecord],
+    /// The metadata records of the zero checkpoint and of `bootstrap.checkpoint`.
+    pub files: [&'a [VersionedRecord]; 2],
 }
 
 /// An unrequested process exit or a failed start, with the facts that decide whether it is expected.

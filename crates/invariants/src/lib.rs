@@ -36,6 +36,7 @@ mod conformance;
 mod content;
 pub mod controller_model;
 mod coverage;
+mod documented_configs;
 mod exit_justification;
 mod fact;
 pub mod format_model;
@@ -48,6 +49,9 @@ pub mod known_failures;
 mod likely_causes;
 mod liveness_property;
 pub mod logs;
+mod metadata_checks;
+mod metadata_facts;
+mod metadata_history;
 pub mod observation;
 mod offset_map;
 #[doc(hidden)]

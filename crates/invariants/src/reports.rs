@@ -49,11 +49,18 @@ impl Reports {
     ) -> bool {
         let id = definition.0;
         self.summary.checked.insert(id);
-        if self
+        let is_new_symptom = self
             .symptoms
-            .insert((id, breach.symptom(), breach.exit_reason()))
-        {
+            .insert((id, breach.symptom(), breach.exit_reason()));
+        if is_new_symptom {
             self.summary.last_symptom.insert(id, at);
+        }
+        if !breach.is_hashed() {
+            // Each symptom is reported once, so that an accepted one cannot hide another.
+            self.summary
+                .exits
+                .extend(is_new_symptom.then(|| Violation::new(at, node, definition, breach)));
+            return false;
         }
         let has_id = |list: &[Violation]| list.iter().any(|other| other.id == id);
         if has_id(&self.violations) {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use invariants::{CheckSummary, Invariants, Skip, StrictProperty};
+use invariants::{CheckSummary, Invariants, Skip};
 
 use super::policy::Status;
 
@@ -121,9 +121,7 @@ impl Checks {
             CheckResult::Passed {
                 skipped: skipped.collect(),
             }
-        } else if !self.is_strict
-            && StrictProperty::all().any(|property| property.definition().0 == id)
-        {
+        } else if !self.is_strict && Invariants::needs_strict(id) {
             CheckResult::NotChecked(NotChecked::NotStrict)
         } else {
             let no_input =

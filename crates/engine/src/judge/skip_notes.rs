@@ -2,17 +2,21 @@
 
 use super::{CheckResult, Checks, NotChecked};
 
-const CATEGORY_BY_ID_PREFIX: [(&str, &str); 15] = [
+const CATEGORY_BY_ID_PREFIX: [(&str, &str); 19] = [
     ("BOOT-", "bootstrap records"),
     ("BRK-", "brokers"),
     ("CB-", "listener callbacks"),
+    ("DIR-", "log directories"),
     ("DUR-", "durability"),
+    ("ELR-", "eligible leaders"),
     ("EXIT-", "exits"),
     ("FEAT-", "feature levels"),
     ("LDR-", "elections"),
     ("LIN-", "admin requests"),
     ("LIVE-", "liveness"),
     ("LOG-", "replication"),
+    ("META-", "metadata records"),
+    ("PART-", "partitions"),
     ("Q-", "voter changes"),
     ("RPC-", "raft requests"),
     ("SNAP-", "snapshots"),

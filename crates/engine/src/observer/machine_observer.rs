@@ -374,6 +374,9 @@ impl MachineObserver<'_> {
             let observed =
                 expected_bootstrap::observed_activation(activation, self.machine, end_offset);
             self.check(Observed::Activated(&observed));
+            if self.results.is_strict {
+                self.check_activation(&observed, node);
+            }
         }
         state.activations = activations.len();
         let warnings = node.warnings();

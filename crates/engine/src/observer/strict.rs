@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use invariants::inspection::{Inspection, LogFiles, PERIOD};
-use invariants::{Comparison, Observed, Skip};
+use invariants::inspection::{Bootstrap, Inspection, LeaderSettings, LogFiles, PERIOD};
+use invariants::{Comparison, Observed, ObservedActivation, Skip, SourceKind};
 use node::NodeView;
 use raft::Role;
+use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 use records::feature::METADATA_VERSION;
 
+use super::activation::{checkpoint_content, legacy_records};
 use super::listing::Listing;
 use super::machine_observer::MachineObserver;
 use super::machine_state::MachineState;
@@ -53,6 +55,24 @@ impl MachineObserver<'_> {
                     .and_then(|(_, files)| Some(files.voted?.id)),
             });
         }
+    }
+
+    /// Reports an activation to the promises about metadata.
+    pub(super) fn check_activation(&mut self, activation: &ObservedActivation, node: NodeView<'_>) {
+        let files = (activation.source != SourceKind::None).then(|| {
+            [
+                checkpoint_content(self.machine, BOOTSTRAP_SNAPSHOT_ID).1,
+                legacy_records(self.machine),
+            ]
+        });
+        self.inspect(&Inspection::Activated {
+            epoch: activation.epoch,
+            settings: LeaderSettings::of(node.config()),
+            bootstrap: files.as_ref().map(|[zero_checkpoint, legacy]| Bootstrap {
+                written: &activation.written,
+                files: [zero_checkpoint, legacy],
+            }),
+        });
     }
 
     pub(super) fn check_strict(&mut self, state: &mut MachineState, node: NodeView<'_>) {

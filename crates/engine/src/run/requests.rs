@@ -187,6 +187,26 @@ impl Run {
             .check(now, node, Observed::Answered { number, answer });
     }
 
+    /// Reports the requests that have reached a controller, from any client, and the responses to them.
+    #[inline]
+    pub(super) fn report_controller_messages(&mut self) {
+        for message in self.world.take_controller_messages() {
+            let key = message.key;
+            let arrival = message
+                .request
+                .as_ref()
+                .map(|request| Inspection::RequestArrived { key, request });
+            let response = message
+                .response
+                .as_ref()
+                .map(|outcome| Inspection::ResponseSent { key, outcome });
+            if let Some(inspection) = arrival.or(response) {
+                self.observer
+                    .inspect(self.world.now(), message.node, &inspection);
+            }
+        }
+    }
+
     /// The number of requests that LIN-3 has compared with its model.
     pub fn checked_request_count(&self) -> u64 {
         self.observer.invariants().effect_check_counts().0

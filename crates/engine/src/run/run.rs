@@ -107,6 +107,9 @@ impl Run {
             world.enable_brokers();
         }
         configure_jitter(&mut world, &spec);
+        if spec.is_strict {
+            world.record_controller_messages();
+        }
         let mut placeholders = IdPlaceholders::default();
         placeholders.add_cluster_id(super::setting::CLUSTER_ID);
         Run {
@@ -299,6 +302,7 @@ impl Run {
         } else {
             self.record_responses();
         }
+        self.report_controller_messages();
         event_node
     }
 

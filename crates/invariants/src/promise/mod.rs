@@ -3,11 +3,17 @@
 //! A promise receives only [`Fact`]s, so it cannot expect a release's bugs.
 
 pub mod acknowledged_is_durable;
+pub(crate) mod bootstrap_records;
 pub mod callback_contract;
 pub mod check_quorum;
 pub mod checkpoint_voters;
 pub mod committed_is_kept;
+pub(crate) mod directories;
+pub(crate) mod elections;
+pub(crate) mod eligible_leaders;
 pub(crate) mod exits;
+pub(crate) mod feature_levels;
+pub(crate) mod inactive_brokers;
 pub mod log_matching;
 pub(crate) mod log_start;
 pub mod majority_holds;
@@ -15,12 +21,48 @@ pub mod memory_is_stored;
 pub mod metadata_version_first;
 pub mod monotonic_epoch;
 pub mod one_voter_change;
+pub(crate) mod partitions;
 pub(crate) mod pedantic;
 pub(crate) mod process;
 pub(crate) mod raft_requests;
+pub(crate) mod reassignments;
+pub(crate) mod refusals;
+pub(crate) mod registration;
 pub mod reported_features;
+pub(crate) mod responses;
+pub(crate) mod sessions;
 pub mod single_leader;
 pub(crate) mod snapshots;
+pub(crate) mod valid_records;
+
+use records::metadata::MetadataRecord;
 
 use crate::fact::{Fact, Process};
 use crate::invariant::Promise;
+
+/// Names a record by its type and its subject. It leaves out all values, because they can be secrets.
+fn describe(record: &MetadataRecord) -> String {
+    let subject = match record {
+        MetadataRecord::FeatureLevel(feature) => {
+            format!("{} {}", feature.name, feature.feature_level)
+        }
+        MetadataRecord::Config(config) => format!("{} of `{}`", config.name, config.resource_name),
+        MetadataRecord::Topic(topic) => topic.name.clone(),
+        MetadataRecord::Partition(partition) => format!(
+            "partition {} of topic {}",
+            partition.partition_id, partition.topic_id
+        ),
+        MetadataRecord::PartitionChange(change) => format!(
+            "partition {} of topic {}",
+            change.partition_id, change.topic_id
+        ),
+        MetadataRecord::AccessControlEntry(acl) => {
+            format!("{} on {}", acl.principal, acl.resource_name)
+        }
+        MetadataRecord::UserScramCredential(credential) => credential.name.clone(),
+        MetadataRecord::RemoveUserScramCredential(credential) => credential.name.clone(),
+        MetadataRecord::ClientQuota(quota) => quota.key.clone(),
+        _ => return record.name().to_owned(),
+    };
+    format!("{} for {subject}", record.name())
+}

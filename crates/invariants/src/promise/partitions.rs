@@ -5,64 +5,43 @@ use std::collections::BTreeSet;
 use image::MetadataImage;
 use records::NodeId;
 use records::metadata::PartitionRecord;
-use releases::replication::{LastKnownLeader, NewIncarnation};
 
-use crate::{Breach, Checker, Context, Coverage, Observed};
-
-const NO_LEADER: i32 = -1;
-/// The `leader_recovery_state` after an unclean election.
-const RECOVERING: i8 = 1;
+use super::{Fact, Promise};
+use crate::metadata_facts::{NO_LEADER, RECOVERING};
+use crate::{Breach, Context, Coverage};
 
 /// Compares each metadata image with the previous one. A partition is checked only if it changed, or an ISR member was fenced.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Partitions {
-    has_brokers: bool,
-    /// Whether the run has used a release that elects the last known leader at its registration, while it is still fenced.
-    elects_fenced: bool,
-    /// Whether the run has used a release in which a broker keeps its leaderships when it re-registers while unfenced.
-    reregistration_keeps_leadership: bool,
-    /// The brokers that re-registered while unfenced on such a release. They count as unfenced while their new registration is fenced.
+    /// The fenced brokers whose predecessor was unfenced in the image before their registration.
     replaced_brokers: BTreeSet<i32>,
-    /// The number of states that were accepted only because of `elects_fenced` or `reregistration_keeps_leadership`.
-    pub(crate) tolerated_states: usize,
     last_image: Option<(i64, MetadataImage)>,
 }
 
-impl Checker for Partitions {
+impl Promise for Partitions {
     const ID: &str = "BRK-3";
     const STATEMENT: &str = "A leader is an unfenced member of the ISR, and only an unclean election takes it from outside the ISR and \
         the ELR; an ISR has no fenced member except its last one; a new leader has a higher leader epoch, and no \
         epoch decreases.";
     const SOURCE: &str = "KIP-631; KIP-841; KIP-966";
-    const EXERCISED_BY: &str = "a change of a partition while brokers run";
+    const EXERCISED_BY: &str = "a change of a partition";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        if let Observed::Image(view) = *event
-            && self.has_brokers
-        {
-            let rules = &view.rules.replication;
-            self.elects_fenced |= rules.last_known_leader == LastKnownLeader::EvenIfFenced;
-            self.reregistration_keeps_leadership |=
-                rules.new_incarnation == NewIncarnation::UncleanWithElrRecords;
-        }
-        match *event {
-            Observed::BrokerStarted { .. } => self.has_brokers = true,
-            Observed::Image(view)
-                if self.has_brokers
-                    && self
-                        .last_image
-                        .as_ref()
-                        .is_none_or(|(at, _)| *at < view.offset) =>
-            {
-                let before = self.last_image.replace((view.offset, view.image.clone()));
-                if let Some((_, before)) = before.filter(|(_, before)| before.hash() != view.hash) {
-                    return self.compare(&before, view.image, view.offset, cx.coverage);
-                }
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Image { offset, image } = *fact else {
+            return Ok(());
+        };
+        match &mut self.last_image {
+            Some((last_offset, _)) if *last_offset >= offset => Ok(()),
+            Some((last_offset, last)) if last.hash() == image.hash() => {
+                *last_offset = offset;
+                Ok(())
             }
-            _ => {}
+            last_image => match last_image.replace((offset, image.clone())) {
+                Some((_, before)) => self.compare(&before, image, offset, cx.coverage),
+                None => Ok(()),
+            },
         }
-        Ok(())
     }
 }
 
@@ -82,23 +61,18 @@ impl Partitions {
                 .map(|broker| broker.broker_id)
                 .collect()
         };
-        let (unfenced_before, mut unfenced_after) = (unfenced(before), unfenced(after));
-        let epoch = |image: &MetadataImage, id: i32| {
-            image
-                .cluster()
-                .broker(NodeId(id))
-                .map(|broker| broker.broker_epoch)
-        };
-        let is_replaced = |id: &&i32| {
-            self.reregistration_keeps_leadership && epoch(before, **id) < epoch(after, **id)
-        };
+        let (unfenced_before, unfenced) = (unfenced(before), unfenced(after));
+        let epoch =
+            |image: &MetadataImage, id: i32| Some(image.cluster().broker(NodeId(id))?.broker_epoch);
+        let is_replaced = |id: &&i32| epoch(before, **id) < epoch(after, **id);
+        let was_serving = &unfenced_before | &self.replaced_brokers;
         self.replaced_brokers
             .extend(unfenced_before.iter().filter(is_replaced));
-        self.replaced_brokers
-            .retain(|id| !unfenced_after.contains(id));
-        self.tolerated_states += self.replaced_brokers.len();
-        unfenced_after.extend(&self.replaced_brokers);
-        let newly_fenced: Vec<&i32> = unfenced_before.difference(&unfenced_after).collect();
+        self.replaced_brokers.retain(|id| !unfenced.contains(id));
+        let newly_fenced: Vec<&i32> = was_serving.difference(&unfenced).collect();
+        let unfenced_or_replaced = &unfenced | &self.replaced_brokers;
+        // Two ways to get a fenced leader have their own symptoms, which must not hide another violation.
+        let mut result = Ok(());
         for topic in after.topics().iter() {
             let old_topic = before.topics().by_id(topic.id());
             // An unchanged topic is the same allocation in both images.
@@ -111,25 +85,36 @@ impl Partitions {
                     continue;
                 }
                 coverage.mark();
-                let is_tolerated = self.elects_fenced
-                    && new.leader_recovery_state == RECOVERING
-                    && new.isr == [new.leader];
-                let error = state_violation(new, &unfenced_after);
-                self.tolerated_states += usize::from(is_tolerated && error.is_some());
-                if let Some(reason) = error
-                    .filter(|_| !is_tolerated)
-                    .or_else(|| change_violation(old?, new))
+                let partition = || format!("{}-{}", topic.name(), new.partition_id);
+                let replica = |id: i32| format!("replica {id} of partition {}", partition());
+                let mut reason = state_violation(new, &unfenced_or_replaced);
+                if new.leader_recovery_state == RECOVERING
+                    && new.isr == [new.leader]
+                    && !unfenced_or_replaced.contains(&new.leader)
                 {
-                    let partition = format!("{}-{}", topic.name(), new.partition_id);
-                    return Err(Breach::PartitionState {
-                        partition,
+                    reason = None;
+                    result = Err(Breach::FencedLeaderElected {
+                        subject: replica(new.leader),
                         offset,
-                        what: reason,
+                    });
+                } else if state_violation(new, &unfenced).is_some()
+                    && let Some(id) = new.isr.iter().find(|id| self.replaced_brokers.contains(id))
+                {
+                    result = Err(Breach::ReplacedBrokerStays {
+                        subject: replica(*id),
+                        offset,
+                    });
+                }
+                if let Some(what) = reason.or_else(|| change_violation(old?, new)) {
+                    return Err(Breach::PartitionState {
+                        partition: partition(),
+                        offset,
+                        what,
                     });
                 }
             }
         }
-        Ok(())
+        result
     }
 }
 

@@ -1,0 +1,237 @@
+//! The [facts](crate::fact::Fact) about the cluster's metadata: committed records with the state around them, and requests to a controller.
+
+use determinism::Time;
+use image::MetadataImage;
+use image::parts::configs::{BROKER, TOPIC};
+use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
+use records::feature::METADATA_VERSION;
+use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord, VersionedRecord};
+use records::{NodeId, Uuid};
+
+use crate::inspection::LeaderSettings;
+
+pub(crate) const NO_LEADER: i32 = -1;
+/// The `leader_recovery_state` after an unclean election.
+pub(crate) const RECOVERING: i8 = 1;
+pub(crate) const MIN_ISR: &str = "min.insync.replicas";
+/// The directory of a replica whose log is lost (KIP-858).
+const LOST_DIRECTORY: Uuid = Uuid::from_bytes(2_u128.to_be_bytes());
+
+/// The metadata after some committed records.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Metadata {
+    pub(crate) image: MetadataImage,
+    /// The metadata.version, or 0. It is kept apart, because an image holds only the levels that one release knows.
+    pub(crate) version: i16,
+}
+
+impl Metadata {
+    pub(crate) fn level(&self, feature: &str) -> i16 {
+        if feature == METADATA_VERSION {
+            self.version
+        } else {
+            self.image.features().level(feature)
+        }
+    }
+
+    pub(crate) fn levels(&self) -> impl Iterator<Item = (&str, i16)> {
+        let version = (self.version > 0).then_some((METADATA_VERSION, self.version));
+        self.image.features().levels().chain(version)
+    }
+
+    pub(crate) fn is_elr_enabled(&self) -> bool {
+        self.image.features().is_elr_enabled()
+    }
+
+    pub(crate) fn broker(&self, id: i32) -> Option<&RegisterBrokerRecord> {
+        self.image.cluster().broker(NodeId(id))
+    }
+
+    pub(crate) fn partition(&self, topic: Uuid, index: i32) -> Option<&PartitionRecord> {
+        self.image.topics().by_id(topic)?.partition(index)
+    }
+
+    pub(crate) fn topic_name(&self, topic: Uuid) -> &str {
+        self.image
+            .topics()
+            .by_id(topic)
+            .map_or("", |topic| topic.name())
+    }
+
+    /// Names a partition in a violation.
+    pub(crate) fn describe(&self, partition: &PartitionRecord) -> String {
+        format!(
+            "partition {}-{}",
+            self.topic_name(partition.topic_id),
+            partition.partition_id
+        )
+    }
+
+    /// Names a replica in a violation.
+    pub(crate) fn describe_replica(&self, partition: &PartitionRecord, broker: i32) -> String {
+        format!("replica {broker} of {}", self.describe(partition))
+    }
+
+    /// Whether the broker is registered, unfenced, and not in a controlled shutdown.
+    pub(crate) fn is_active(&self, id: i32) -> bool {
+        self.broker(id)
+            .is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown)
+    }
+
+    /// Whether the broker has a replica of the partition that is not known to be in an offline directory.
+    pub(crate) fn is_online(&self, partition: &PartitionRecord, id: i32) -> bool {
+        let directory = directory_of(partition, id);
+        self.broker(id)
+            .zip(directory)
+            .is_some_and(|(broker, directory)| {
+                directory != LOST_DIRECTORY
+                    && (directory.is_reserved()
+                        || broker.log_dirs.is_empty()
+                        || broker.log_dirs.contains(&directory))
+            })
+    }
+
+    pub(crate) fn can_lead(&self, partition: &PartitionRecord, id: i32) -> bool {
+        self.is_active(id) && self.is_online(partition, id)
+    }
+
+    /// The dynamic value of a topic's config, as the controller `node` sees it. The key must be the same for topics and brokers.
+    pub(crate) fn topic_config(
+        &self,
+        topic: &str,
+        node: Option<NodeId>,
+        key: &str,
+    ) -> Option<&str> {
+        let configs = self.image.configs();
+        let of_node = || configs.get(BROKER, &node?.to_string(), key);
+        let value = configs
+            .get(TOPIC, topic, key)
+            .or_else(of_node)
+            .or_else(|| configs.get(BROKER, "", key));
+        value.map(str::trim)
+    }
+}
+
+pub(crate) fn directory_of(partition: &PartitionRecord, broker: i32) -> Option<Uuid> {
+    let index = partition.replicas.iter().position(|id| *id == broker)?;
+    Some(
+        partition
+            .directories
+            .get(index)
+            .copied()
+            .unwrap_or(Uuid::ZERO),
+    )
+}
+
+pub(crate) fn elr(partition: &PartitionRecord) -> &[i32] {
+    partition
+        .eligible_leader_replicas
+        .as_deref()
+        .unwrap_or_default()
+}
+
+/// The first member of `replicas` that `others` lacks.
+pub(crate) fn first_missing(replicas: &[i32], others: &[i32]) -> Option<i32> {
+    replicas.iter().copied().find(|id| !others.contains(id))
+}
+
+/// The controller that was active in an epoch of this run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Leader {
+    pub(crate) node: NodeId,
+    /// When raft elected it.
+    pub(crate) since: Time,
+    pub(crate) settings: LeaderSettings,
+}
+
+/// A committed record that a controller has decided on. Injected records and no-op records are left out.
+#[derive(Clone, Copy, Debug)]
+pub struct Change<'a> {
+    pub(crate) now: Time,
+    pub(crate) offset: i64,
+    pub(crate) record: &'a MetadataRecord,
+    pub(crate) before: &'a Metadata,
+    pub(crate) after: &'a Metadata,
+    /// Whether the record could be applied.
+    pub(crate) is_applied: bool,
+    /// All records of its batch.
+    pub(crate) batch: &'a [VersionedRecord],
+    /// Whether the controller may have written other records of the same operation into another batch.
+    pub(crate) may_be_split: bool,
+    /// The writer; `None` for a recorded log, whose requests are unknown.
+    pub(crate) leader: Option<&'a Leader>,
+}
+
+impl<'a> Change<'a> {
+    /// The partition before and after the record, if the record changes one.
+    pub(crate) fn partition(&self) -> Option<(&'a PartitionRecord, &'a PartitionRecord)> {
+        let MetadataRecord::PartitionChange(change) = self.record else {
+            return None;
+        };
+        let find =
+            |metadata: &'a Metadata| metadata.partition(change.topic_id, change.partition_id);
+        find(self.before).zip(find(self.after))
+    }
+
+    /// Whether the record's operation may include a record for which `is_match` holds.
+    pub(crate) fn may_come_with(&self, is_match: impl Fn(&MetadataRecord) -> bool) -> bool {
+        self.may_be_split || self.batch.iter().any(|other| is_match(&other.record))
+    }
+
+    /// Whether the record may be a part of the broker's restart or unregistration.
+    pub(crate) fn may_replace(&self, broker: i32) -> bool {
+        self.may_come_with(|record| match record {
+            MetadataRecord::RegisterBroker(record) => record.broker_id == broker,
+            MetadataRecord::UnregisterBroker(record) => record.broker_id == broker,
+            _ => false,
+        })
+    }
+}
+
+/// One or more complete operations of a controller. No transaction is open before or after them.
+#[derive(Clone, Copy, Debug)]
+pub struct Operations<'a> {
+    /// The offset of their last record.
+    pub(crate) offset: i64,
+    pub(crate) before: &'a Metadata,
+    pub(crate) after: &'a Metadata,
+}
+
+impl<'a> Operations<'a> {
+    /// The partitions that existed before, each with its old and its new state. Without a change of a broker, only those that differ.
+    pub(crate) fn partitions(
+        &self,
+    ) -> impl Iterator<Item = (&'a PartitionRecord, &'a PartitionRecord)> {
+        let (before, after) = (&self.before.image, &self.after.image);
+        let brokers_differ = !before.cluster().brokers().eq(after.cluster().brokers());
+        let topics = after.topics().iter().filter_map(move |new| {
+            // An unchanged topic is the same allocation in both images.
+            let old = before.topics().by_id(new.id())?;
+            (brokers_differ || !std::ptr::eq(old, new)).then_some((old, new))
+        });
+        topics.flat_map(|(old, new)| old.partitions().zip(new.partitions()))
+    }
+}
+
+/// A request to a controller, at the moment when the controller sends its response.
+#[derive(Clone, Copy, Debug)]
+pub struct Exchange<'a> {
+    pub(crate) request: &'a ControllerRequest,
+    pub(crate) outcome: &'a Result<ControllerResponse, RequestError>,
+    pub(crate) arrived: Time,
+    pub(crate) now: Time,
+    /// The offset of the last committed record.
+    pub(crate) offset: i64,
+    /// `None` unless the controller had written the newest committed batch, both at the arrival and now.
+    pub(crate) state: Option<ExchangeState<'a>>,
+}
+
+/// The committed metadata around a request to the current leader.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ExchangeState<'a> {
+    pub(crate) leader: &'a Leader,
+    pub(crate) before: &'a Metadata,
+    pub(crate) after: &'a Metadata,
+    /// Whether the controller had no other request in the meantime, apart from heartbeats.
+    pub(crate) is_alone: bool,
+}

@@ -1,0 +1,285 @@
+//! [`MetadataHistory`] follows the committed log and the requests to the controllers, and turns them into facts about metadata.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, LazyLock};
+
+use determinism::Time;
+use image::{Delta, Dialect};
+use protocol::controller::ControllerRequest;
+use records::NodeId;
+use records::metadata::{MetadataRecord, VersionedRecord};
+use releases::Release;
+
+use crate::content::CommittedBatch;
+use crate::fact::Fact;
+use crate::inspection::{Inspection, RequestKey};
+use crate::metadata_facts::{Change, Exchange, ExchangeState, Leader, Metadata, Operations};
+use crate::observation::{Observed, ObservedImage};
+
+/// One way to apply records for every run, whatever its releases are. This release rejects the fewest records, and keeps every config.
+static DIALECT: LazyLock<Dialect> = LazyLock::new(|| Dialect::from_rules(&Release::V3_9_2.rules()));
+
+/// The most records that Kafka's controller puts into one append.
+const MAX_APPEND: usize = 10_000;
+
+#[derive(Clone, Default)]
+pub(crate) struct MetadataHistory {
+    current: Metadata,
+    /// If set, records up to this offset are unknown, and so is `current` until a node has published an image that includes them.
+    unknown_until: Option<i64>,
+    before_transaction: Option<Metadata>,
+    /// The metadata before the operations that may be incomplete; `None` if there are none.
+    before_operations: Option<Metadata>,
+    /// The offset after the last committed batch, and the epoch of that batch.
+    end: (i64, i32),
+    was_last_batch_full: bool,
+    elected_at: BTreeMap<i32, Time>,
+    leaders: BTreeMap<i32, Leader>,
+    /// The records that a scenario has made a controller write.
+    injected: Vec<VersionedRecord>,
+    pending: BTreeMap<(NodeId, RequestKey), Pending>,
+    /// Whether the records that were written before the run are passed on too.
+    pub(crate) includes_recorded_log: bool,
+}
+
+#[derive(Clone)]
+struct Pending {
+    request: Arc<ControllerRequest>,
+    arrived: Time,
+    /// The epoch and the committed metadata at the arrival, if the receiver had written the newest committed batch.
+    state: Option<(i32, Metadata)>,
+    is_alone: bool,
+}
+
+impl MetadataHistory {
+    #[inline]
+    pub(crate) fn observe(
+        &mut self,
+        now: Time,
+        node: NodeId,
+        event: &Observed<'_>,
+        emit: &mut dyn FnMut(&Fact<'_>),
+    ) {
+        match *event {
+            Observed::Started => self.pending.retain(|(receiver, _), _| *receiver != node),
+            Observed::Leads(epoch) => _ = self.elected_at.entry(epoch).or_insert(now),
+            Observed::Committed(batch) => self.on_commit(now, batch, emit),
+            Observed::RecordsFromZeroCheckpoint => self.forget_until(self.end.0),
+            Observed::Image(view)
+                if self
+                    .unknown_until
+                    .is_some_and(|offset| offset <= view.offset) =>
+            {
+                self.continue_from(&view);
+            }
+            _ => {}
+        }
+    }
+
+    #[inline]
+    pub(crate) fn inspect(
+        &mut self,
+        now: Time,
+        node: NodeId,
+        event: &Inspection<'_>,
+        emit: &mut dyn FnMut(&Fact<'_>),
+    ) {
+        match *event {
+            Inspection::Activated {
+                epoch,
+                settings,
+                bootstrap,
+            } => {
+                let since = self.elected_at.get(&epoch).copied().unwrap_or(now);
+                self.leaders.insert(
+                    epoch,
+                    Leader {
+                        node,
+                        since,
+                        settings,
+                    },
+                );
+                if let Some(bootstrap) = bootstrap {
+                    emit(&Fact::Bootstrap {
+                        offset: self.end.0,
+                        bootstrap,
+                    });
+                }
+            }
+            Inspection::RequestArrived { key, request } => {
+                self.on_request(now, node, key, request);
+                emit(&Fact::RequestArrived { now, request });
+            }
+            Inspection::ResponseSent { key, outcome } => {
+                let Some(pending) = self.pending.remove(&(node, key)) else {
+                    return;
+                };
+                let before = pending
+                    .state
+                    .as_ref()
+                    .filter(|(epoch, _)| *epoch == self.end.1);
+                let state = before
+                    .zip(self.current_leader(node))
+                    .map(|((_, before), leader)| ExchangeState {
+                        leader,
+                        before,
+                        after: &self.current,
+                        is_alone: pending.is_alone,
+                    });
+                emit(&Fact::Exchange(&Exchange {
+                    request: &pending.request,
+                    outcome,
+                    arrived: pending.arrived,
+                    now,
+                    offset: self.end.0 - 1,
+                    state,
+                }));
+            }
+            _ => {}
+        }
+    }
+
+    /// `node`, if it has written the newest committed batch, and the committed metadata are known.
+    fn current_leader(&self, node: NodeId) -> Option<&Leader> {
+        let leader = self.leaders.get(&self.end.1);
+        leader.filter(|leader| {
+            leader.node == node && self.unknown_until.is_none() && self.before_transaction.is_none()
+        })
+    }
+
+    fn on_request(
+        &mut self,
+        now: Time,
+        node: NodeId,
+        key: RequestKey,
+        request: &Arc<ControllerRequest>,
+    ) {
+        if let ControllerRequest::WriteRecords(records) = &**request {
+            self.injected.extend_from_slice(records);
+        }
+        let is_heartbeat =
+            |request: &ControllerRequest| matches!(request, ControllerRequest::BrokerHeartbeat(_));
+        let mut is_alone = true;
+        for (_, other) in self
+            .pending
+            .iter_mut()
+            .filter(|((receiver, _), _)| *receiver == node)
+        {
+            other.is_alone &= is_heartbeat(request);
+            is_alone &= is_heartbeat(&other.request);
+        }
+        let state = self
+            .current_leader(node)
+            .map(|_| (self.end.1, self.current.clone()));
+        self.pending.insert(
+            (node, key),
+            Pending {
+                request: request.clone(),
+                arrived: now,
+                state,
+                is_alone,
+            },
+        );
+    }
+
+    fn forget_until(&mut self, offset: i64) {
+        self.unknown_until = Some(offset);
+        (self.before_transaction, self.before_operations) = (None, None);
+    }
+
+    fn continue_from(&mut self, view: &ObservedImage<'_>) {
+        let version = view.image.features().metadata_version();
+        self.current = Metadata {
+            image: view.image.clone(),
+            version: version.map_or(0, |version| version.0),
+        };
+        self.unknown_until = None;
+    }
+
+    fn on_commit(&mut self, now: Time, batch: &CommittedBatch, emit: &mut dyn FnMut(&Fact<'_>)) {
+        let epoch = batch.leader_epoch();
+        let (previous_end, previous_epoch) =
+            std::mem::replace(&mut self.end, (batch.next_offset(), epoch));
+        if previous_end != batch.base_offset() {
+            self.forget_until(batch.base_offset() - 1);
+        }
+        if previous_epoch != epoch {
+            // The new leader does not finish an operation of the old one.
+            (self.before_operations, self.was_last_batch_full) = (None, false);
+        }
+        let leader = self.leaders.get(&epoch).copied();
+        let is_no_op = |record: &VersionedRecord| {
+            matches!(record.record, MetadataRecord::NoOp(_)) && record.as_opaque().is_none()
+        };
+        let limit = leader
+            .and_then(|leader| leader.settings.small_appends)
+            .unwrap_or(MAX_APPEND);
+        let is_full = batch.metadata().len() >= limit && !batch.metadata().iter().all(is_no_op);
+        let may_be_split = std::mem::replace(&mut self.was_last_batch_full, is_full) || is_full;
+        for (offset, record) in batch.with_offsets().filter(|(_, record)| !is_no_op(record)) {
+            // A record of an unknown type may change anything.
+            if self.unknown_until.is_some() || record.as_opaque().is_some() {
+                self.forget_until(offset);
+                continue;
+            }
+            let before = self.current.clone();
+            let is_applied = self.apply(record);
+            if self.injected.contains(record) || leader.is_none() && !self.includes_recorded_log {
+                self.before_operations = None;
+                continue;
+            }
+            emit(&Fact::Change(&Change {
+                now,
+                offset,
+                record: &record.record,
+                before: &before,
+                after: &self.current,
+                is_applied,
+                batch: batch.metadata(),
+                may_be_split,
+                leader: leader.as_ref(),
+            }));
+            if matches!(record.record, MetadataRecord::AbortTransaction(_)) {
+                self.before_operations = None;
+            } else {
+                self.before_operations.get_or_insert(before);
+            }
+        }
+        if !is_full
+            && self.before_transaction.is_none()
+            && let Some(before) = self.before_operations.take()
+        {
+            emit(&Fact::Operations(&Operations {
+                offset: batch.last_offset(),
+                before: &before,
+                after: &self.current,
+            }));
+        }
+    }
+
+    /// Applies a record, and returns whether that was possible.
+    fn apply(&mut self, record: &VersionedRecord) -> bool {
+        match &record.record {
+            MetadataRecord::BeginTransaction(_) => self
+                .before_transaction
+                .replace(self.current.clone())
+                .is_none(),
+            MetadataRecord::EndTransaction(_) => self.before_transaction.take().is_some(),
+            MetadataRecord::AbortTransaction(_) => {
+                let before = self.before_transaction.take();
+                before.map(|before| self.current = before).is_some()
+            }
+            other => match other.metadata_version() {
+                Some(version) => {
+                    self.current.version = version.0;
+                    true
+                }
+                None => self
+                    .current
+                    .image
+                    .apply(record, &DIALECT, &mut Delta::default())
+                    .is_ok(),
+            },
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! DIR-1 and DIR-2: the log directories of brokers, and of their replicas.
+
+use std::collections::BTreeSet;
+
+use protocol::controller::ControllerRequest;
+use records::Uuid;
+use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
+
+use super::{Fact, Promise};
+use crate::metadata_facts::{Change, Operations, directory_of};
+use crate::{Breach, Context};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct DirectoriesAreTracked {
+    /// The assignments that brokers have requested: topic, partition, broker and directory.
+    requested: BTreeSet<(Uuid, i32, i32, Uuid)>,
+    /// The brokers that have registered in the current operations.
+    registered: Vec<i32>,
+}
+
+impl Promise for DirectoriesAreTracked {
+    const ID: &str = "DIR-1";
+    const STATEMENT: &str = "A log directory belongs to one broker. A replica moves to another directory only at its broker's request, and \
+        does not lead from an offline one.";
+    const SOURCE: &str = "KIP-858";
+    const EXERCISED_BY: &str = "a broker with log directories";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::RequestArrived {
+                request: ControllerRequest::AssignReplicas(request),
+                ..
+            } => {
+                for (directory, topics) in &request.directories {
+                    for (topic, indexes) in topics {
+                        self.requested.extend(
+                            indexes
+                                .iter()
+                                .map(|index| (*topic, *index, request.broker, *directory)),
+                        );
+                    }
+                }
+                Ok(())
+            }
+            Fact::Change(change) => match (change.record, change.partition()) {
+                (MetadataRecord::RegisterBroker(broker), _) => {
+                    cx.coverage.mark_if(!broker.log_dirs.is_empty());
+                    self.registered.push(broker.broker_id);
+                    check_owner(change, broker)
+                }
+                (MetadataRecord::Partition(new), _) => self.check_replicas(change, None, new),
+                (_, Some((old, new))) => self.check_replicas(change, Some(old), new),
+                _ => Ok(()),
+            },
+            Fact::Operations(operations) => {
+                check_leaders(operations, &std::mem::take(&mut self.registered))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl DirectoriesAreTracked {
+    fn check_replicas(
+        &self,
+        change: &Change<'_>,
+        old: Option<&PartitionRecord>,
+        new: &PartitionRecord,
+    ) -> Result<(), Breach> {
+        for (id, directory) in new
+            .replicas
+            .iter()
+            .copied()
+            .zip(new.directories.iter().copied())
+        {
+            let is_valid = match old.and_then(|old| directory_of(old, id)) {
+                Some(previous) => {
+                    previous == directory
+                        || change.leader.is_none()
+                        || self
+                            .requested
+                            .contains(&(new.topic_id, new.partition_id, id, directory))
+                }
+                None => {
+                    directory.is_reserved()
+                        || change
+                            .before
+                            .broker(id)
+                            .is_none_or(|broker| broker.log_dirs.contains(&directory))
+                }
+            };
+            if !is_valid {
+                return Err(Breach::DirectoryNotRequested {
+                    subject: change.after.describe_replica(new, id),
+                    offset: change.offset,
+                });
+            }
+        }
+        Ok(())
+    }
+}
+
+fn check_owner(change: &Change<'_>, broker: &RegisterBrokerRecord) -> Result<(), Breach> {
+    let mut others = change
+        .before
+        .image
+        .cluster()
+        .brokers()
+        .filter(|other| other.broker_id != broker.broker_id);
+    match others.find(|other| {
+        other
+            .log_dirs
+            .iter()
+            .any(|directory| broker.log_dirs.contains(directory))
+    }) {
+        Some(other) => Err(Breach::DirectoryShared {
+            subject: format!("brokers {} and {}", other.broker_id, broker.broker_id),
+            offset: change.offset,
+        }),
+        None => Ok(()),
+    }
+}
+
+/// A registration replaces a broker's directories without a report that any has failed, so the `registered` brokers are exempt.
+fn check_leaders(operations: &Operations<'_>, registered: &[i32]) -> Result<(), Breach> {
+    let (before, after) = (operations.before, operations.after);
+    let offline = operations.partitions().find(|(old, new)| {
+        let leader = new.leader;
+        after.is_active(leader)
+            && !after.is_online(new, leader)
+            && !registered.contains(&leader)
+            && (old.leader != leader || before.is_online(old, leader))
+    });
+    offline.map_or(Ok(()), |(_, new)| {
+        Err(Breach::LeadsWhileOffline {
+            subject: after.describe_replica(new, new.leader),
+            offset: operations.offset,
+        })
+    })
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CordonsAreRespected;
+
+impl Promise for CordonsAreRespected {
+    const ID: &str = "DIR-2";
+    const STATEMENT: &str =
+        "No new replica is placed on a broker whose log directories are all cordoned.";
+    const SOURCE: &str = "KIP-1066";
+    const EXERCISED_BY: &str = "a new replica while a directory is cordoned";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Change(change) = *fact else {
+            return Ok(());
+        };
+        let (old_replicas, new) = match (change.record, change.partition()) {
+            (MetadataRecord::Partition(new), _) => (&[][..], new),
+            (_, Some((old, new))) => (&old.replicas[..], new),
+            _ => return Ok(()),
+        };
+        let added = new.replicas.iter().filter(|id| !old_replicas.contains(id));
+        let has_cordon = |broker: &RegisterBrokerRecord| {
+            broker
+                .cordoned_log_dirs
+                .as_ref()
+                .is_some_and(|cordoned| !cordoned.is_empty())
+        };
+        for broker in added.filter_map(|id| change.before.broker(*id)) {
+            cx.coverage
+                .mark_if(change.before.image.cluster().brokers().any(has_cordon));
+            let cordoned = broker.cordoned_log_dirs.as_deref().unwrap_or_default();
+            if !broker.log_dirs.is_empty()
+                && broker
+                    .log_dirs
+                    .iter()
+                    .all(|directory| cordoned.contains(directory))
+            {
+                return Err(Breach::PlacedOnCordonedBroker {
+                    subject: change.after.describe_replica(new, broker.broker_id),
+                    offset: change.offset,
+                });
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,161 @@
+//! PART-1 and PART-2: which replica becomes the leader of a partition.
+
+use std::collections::BTreeSet;
+
+use protocol::controller::{ControllerRequest, ElectionKind};
+use records::metadata::PartitionRecord;
+
+use super::{Fact, Promise};
+use crate::metadata_facts::{Change, Metadata, NO_LEADER, RECOVERING, elr};
+use crate::{Breach, Context};
+
+const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ElectionsAreSafe {
+    /// The partitions for which an unclean election was requested.
+    requested: BTreeSet<(String, i32)>,
+}
+
+impl Promise for ElectionsAreSafe {
+    const ID: &str = "PART-1";
+    const STATEMENT: &str = "A new leader is from the ISR, or from the ELR if no other member of the ISR remains. Any other is elected only \
+        if neither has a replica that can lead, and only if it is the last known leader, unclean elections are enabled, \
+        or an administrator asks for one.";
+    const SOURCE: &str =
+        "KIP-460; KIP-704; KIP-966; 4.4:docs/operations/eligible-leader-replicas.md";
+    const EXERCISED_BY: &str = "an election of a partition's leader";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::RequestArrived {
+                request: ControllerRequest::ElectLeaders(request),
+                ..
+            } if request.kind == ElectionKind::Unclean => {
+                for (topic, indexes) in &request.partitions {
+                    self.requested
+                        .extend(indexes.iter().map(|index| (topic.clone(), *index)));
+                }
+                Ok(())
+            }
+            Fact::Change(change) => match change.partition() {
+                Some((old, new)) if new.leader != old.leader && new.leader != NO_LEADER => {
+                    cx.coverage.mark();
+                    self.check_election(change, old, new)
+                }
+                _ => Ok(()),
+            },
+            _ => Ok(()),
+        }
+    }
+}
+
+impl ElectionsAreSafe {
+    fn check_election(
+        &self,
+        change: &Change<'_>,
+        old: &PartitionRecord,
+        new: &PartitionRecord,
+    ) -> Result<(), Breach> {
+        let (subject, offset) = (
+            change.after.describe_replica(new, new.leader),
+            change.offset,
+        );
+        // A leader can add a replica to the ISR, and thereby complete its own reassignment.
+        let is_handover =
+            old.removing_replicas.contains(&old.leader) && !new.replicas.contains(&old.leader);
+        if old.isr.contains(&new.leader) || is_handover && new.leader_recovery_state != RECOVERING {
+            return Ok(());
+        }
+        // The old leader is the one replica that may be unable to lead although the metadata do not say so yet.
+        let can_lead = |id: &i32| {
+            *id != old.leader && new.replicas.contains(id) && change.before.can_lead(old, *id)
+        };
+        if old.isr.iter().any(can_lead) {
+            return Err(Breach::InSyncReplicaPassedOver { subject, offset });
+        }
+        if elr(old).contains(&new.leader) {
+            return Ok(());
+        }
+        if elr(old)
+            .iter()
+            .any(|id| can_lead(id) && !change.may_replace(*id))
+        {
+            return Err(Breach::InSyncReplicaPassedOver { subject, offset });
+        }
+        let is_last_resort = old.last_known_elr.as_deref() == Some(&[new.leader])
+            && old
+                .isr
+                .iter()
+                .chain(elr(old))
+                .all(|id| change.may_replace(*id));
+        if is_last_resort || self.allows_unclean_election(change, new) {
+            Ok(())
+        } else {
+            Err(Breach::UncleanElectionNotAllowed { subject, offset })
+        }
+    }
+
+    fn allows_unclean_election(&self, change: &Change<'_>, partition: &PartitionRecord) -> bool {
+        let Some(leader) = change.leader else {
+            return true;
+        };
+        let topic = change.before.topic_name(partition.topic_id);
+        let value = change
+            .before
+            .topic_config(topic, Some(leader.node), UNCLEAN_ELECTIONS);
+        value.map_or(leader.settings.allows_unclean_elections, |value| {
+            value.eq_ignore_ascii_case("true")
+        }) || self
+            .requested
+            .contains(&(topic.to_owned(), partition.partition_id))
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PartitionsHaveLeaders;
+
+impl Promise for PartitionsHaveLeaders {
+    const ID: &str = "PART-2";
+    const STATEMENT: &str = "When a partition loses its leader, or a broker is unfenced, a member of the ISR that can lead is elected at \
+        once. With an empty ISR, the same holds for the ELR.";
+    const SOURCE: &str = "KIP-631; KIP-966";
+    const EXERCISED_BY: &str = "a partition whose leader is fenced, or that has none";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Operations(operations) = *fact else {
+            return Ok(());
+        };
+        let (before, after) = (operations.before, operations.after);
+        for (old, new) in operations.partitions() {
+            cx.coverage.mark_if(old.leader != new.leader);
+            let is_occasion = |id: &i32| {
+                old.leader != NO_LEADER || before.broker(*id).is_none_or(|broker| broker.fenced)
+            };
+            if new.leader == NO_LEADER
+                && let Some(id) = candidates(after, new).find(is_occasion)
+            {
+                return Err(Breach::CandidateNotElected {
+                    subject: after.describe_replica(new, id),
+                    offset: operations.offset,
+                });
+            }
+        }
+        Ok(())
+    }
+}
+
+fn candidates<'a>(
+    metadata: &'a Metadata,
+    partition: &'a PartitionRecord,
+) -> impl Iterator<Item = i32> + 'a {
+    let replicas = if partition.isr.is_empty() {
+        elr(partition)
+    } else {
+        &partition.isr
+    };
+    replicas
+        .iter()
+        .copied()
+        .filter(|id| metadata.can_lead(partition, *id))
+}

@@ -1,0 +1,264 @@
+//! ELR-1 and ELR-2: the eligible leader replicas (ELR) of a partition are those that have all its committed records.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+use image::parts::configs::{BROKER, TOPIC};
+use image::parts::topics::TopicImage;
+use protocol::controller::ControllerRequest;
+use records::Uuid;
+use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
+
+use super::{Fact, Promise};
+use crate::metadata_facts::{Change, MIN_ISR, Metadata, NO_LEADER, elr};
+use crate::{Breach, Context};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ElrIsKept {
+    /// For each process of a broker, the epoch in which it says that its predecessor shut down cleanly.
+    previous_epochs: BTreeMap<Uuid, Option<i64>>,
+}
+
+impl Promise for ElrIsKept {
+    const ID: &str = "ELR-1";
+    const STATEMENT: &str = "The ELR has the replicas that left the ISR while it was below min.insync.replicas. A replica leaves the ELR only \
+        if it joins the ISR, the ISR reaches its minimum, an election is unclean, it is reassigned away, or its broker \
+        is unregistered or restarts uncleanly; after such a restart it must leave.";
+    const SOURCE: &str = "KIP-966";
+    const EXERCISED_BY: &str = "a change of a partition with eligible leader replicas enabled";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::RequestArrived {
+                request: ControllerRequest::RegisterBroker(registration),
+                ..
+            } => {
+                self.previous_epochs
+                    .insert(registration.incarnation_id, registration.previous_epoch);
+                Ok(())
+            }
+            Fact::Change(change) if change.before.is_elr_enabled() => {
+                match (change.record, change.partition()) {
+                    (MetadataRecord::RegisterBroker(broker), _) => {
+                        self.check_restart(change, broker)
+                    }
+                    (_, Some((old, new))) => {
+                        cx.coverage.mark();
+                        self.check_partition(change, old, new)
+                    }
+                    _ => Ok(()),
+                }
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl ElrIsKept {
+    /// Whether this registration is that of a new process after an unclean shutdown; `None` if its request is unknown.
+    fn is_unclean(&self, before: &Metadata, new: &RegisterBrokerRecord) -> Option<bool> {
+        let old = before.broker(new.broker_id);
+        if old.is_some_and(|old| old.incarnation_id == new.incarnation_id) {
+            return Some(false);
+        }
+        let previous_epoch = self.previous_epochs.get(&new.incarnation_id)?;
+        Some(old.is_none_or(|old| *previous_epoch != Some(old.broker_epoch)))
+    }
+
+    fn check_restart(
+        &self,
+        change: &Change<'_>,
+        broker: &RegisterBrokerRecord,
+    ) -> Result<(), Breach> {
+        if self.is_unclean(change.before, broker) != Some(true) {
+            return Ok(());
+        }
+        let (id, topics) = (broker.broker_id, change.after.image.topics());
+        let mut partitions = topics.iter().flat_map(TopicImage::partitions);
+        match partitions
+            .find(|partition| elr(partition).contains(&id) || partition.isr.contains(&id))
+        {
+            Some(partition) => Err(Breach::UncleanReplicaStays {
+                subject: change.after.describe_replica(partition, id),
+                offset: change.offset,
+            }),
+            None => Ok(()),
+        }
+    }
+
+    fn check_partition(
+        &self,
+        change: &Change<'_>,
+        old: &PartitionRecord,
+        new: &PartitionRecord,
+    ) -> Result<(), Breach> {
+        let Some(min_isr) = min_isr(change.before, old, new) else {
+            return Ok(());
+        };
+        let (offset, describe) = (change.offset, |id| change.after.describe_replica(new, id));
+        let is_joining = |id: &&i32| !elr(old).contains(id);
+        if let Some(id) = elr(new)
+            .iter()
+            .filter(is_joining)
+            .find(|id| !old.isr.contains(id) || new.isr.len() >= *min_isr.end())
+        {
+            return Err(Breach::IneligibleReplicaInElr {
+                subject: describe(*id),
+                offset,
+            });
+        }
+        let is_candidate = |id: &i32| old.isr.contains(id) || elr(old).contains(id);
+        let is_unclean_election = new.leader != old.leader
+            && new.leader != NO_LEADER
+            && (!is_candidate(&new.leader) || self.may_lose_data(change, new.leader));
+        if new.isr.len() >= *min_isr.start() || is_unclean_election {
+            return Ok(());
+        }
+        let is_lost = |id: &i32| {
+            !elr(new).contains(id)
+                && !new.isr.contains(id)
+                && new.replicas.contains(id)
+                && !self.may_lose_data(change, *id)
+        };
+        if let Some(id) = elr(old).iter().copied().find(is_lost) {
+            return Err(Breach::ElrMemberDropped {
+                subject: describe(id),
+                offset,
+            });
+        }
+        old.isr.iter().copied().find(is_lost).map_or(Ok(()), |id| {
+            Err(Breach::ElrMemberNotAdded {
+                subject: describe(id),
+                offset,
+            })
+        })
+    }
+
+    /// Whether the record may be a part of the broker's unclean restart or unregistration.
+    fn may_lose_data(&self, change: &Change<'_>, id: i32) -> bool {
+        change.may_come_with(|record| match record {
+            MetadataRecord::RegisterBroker(broker) => {
+                broker.broker_id == id && self.is_unclean(change.before, broker) != Some(false)
+            }
+            MetadataRecord::UnregisterBroker(broker) => broker.broker_id == id,
+            _ => false,
+        })
+    }
+}
+
+/// The effective minimum of the ISR. It is capped by the replication factor, which is ambiguous while replicas are reassigned.
+fn min_isr(
+    metadata: &Metadata,
+    old: &PartitionRecord,
+    new: &PartitionRecord,
+) -> Option<RangeInclusive<usize>> {
+    let configured: usize = metadata
+        .topic_config(metadata.topic_name(old.topic_id), None, MIN_ISR)?
+        .parse()
+        .ok()?;
+    let factors = [metadata.partition(old.topic_id, 0)?, old, new]
+        .map(|partition| partition.replicas.len().min(configured));
+    Some(*factors.iter().min()?..=*factors.iter().max()?)
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MinIsrIsFixed;
+
+impl Promise for MinIsrIsFixed {
+    const ID: &str = "ELR-2";
+    const STATEMENT: &str = "With eligible leader replicas enabled, the cluster has a min.insync.replicas and no node has its own. A change \
+        of this config clears the ELRs that it affects, and nothing else clears all of them.";
+    const SOURCE: &str = "KIP-966; 4.4:docs/operations/eligible-leader-replicas.md";
+    const EXERCISED_BY: &str = "eligible leader replicas enabled";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::Change(change) if change.before.is_elr_enabled() && change.before.version > 0 => {
+                check_clearing(change)
+            }
+            Fact::Operations(operations) if operations.after.is_elr_enabled() => {
+                cx.coverage.mark();
+                let was_wrong = || {
+                    operations.before.is_elr_enabled() && wrong_min_isr(operations.before).is_some()
+                };
+                match wrong_min_isr(operations.after).filter(|_| !was_wrong()) {
+                    Some(subject) => Err(Breach::MinIsrMisplaced {
+                        subject,
+                        offset: operations.offset,
+                    }),
+                    None => Ok(()),
+                }
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Names the cluster if it lacks the config, or a node that has it.
+fn wrong_min_isr(metadata: &Metadata) -> Option<String> {
+    let configs = metadata.image.configs();
+    if configs.get(BROKER, "", MIN_ISR).is_none() {
+        return Some("the cluster".to_owned());
+    }
+    let mut nodes = configs
+        .non_topic_resources()
+        .filter(|(kind, name)| *kind == BROKER && !name.is_empty());
+    let (_, name) = nodes.find(|(_, name)| configs.get(BROKER, name, MIN_ISR).is_some())?;
+    Some(format!("node {name}"))
+}
+
+/// The topic whose `min.insync.replicas` the record changes; an empty name stands for all topics.
+fn min_isr_scope(record: &MetadataRecord) -> Option<&str> {
+    match record {
+        MetadataRecord::Config(config)
+            if config.name == MIN_ISR && config.resource_type == TOPIC =>
+        {
+            Some(&config.resource_name)
+        }
+        MetadataRecord::Config(config)
+            if config.name == MIN_ISR && config.resource_type == BROKER =>
+        {
+            Some("")
+        }
+        _ => None,
+    }
+}
+
+fn check_clearing(change: &Change<'_>) -> Result<(), Breach> {
+    let offset = change.offset;
+    let describe = |scope: &str| {
+        if scope.is_empty() {
+            "the cluster".to_owned()
+        } else {
+            format!("topic {scope}")
+        }
+    };
+    if let MetadataRecord::ClearElr(clear) = change.record
+        && !change.may_come_with(|other| min_isr_scope(other) == Some(&clear.topic_name))
+    {
+        return Err(Breach::ElrClearedWithoutReason {
+            subject: describe(&clear.topic_name),
+            offset,
+        });
+    }
+    let Some(scope) = min_isr_scope(change.record) else {
+        return Ok(());
+    };
+    let topics = change
+        .before
+        .image
+        .topics()
+        .iter()
+        .filter(|topic| scope.is_empty() || topic.name() == scope);
+    let has_elr = topics
+        .flat_map(TopicImage::partitions)
+        .any(|partition| !elr(partition).is_empty());
+    let clears = |other: &MetadataRecord| matches!(other, MetadataRecord::ClearElr(clear) if clear.topic_name.is_empty() || clear.topic_name == scope);
+    if has_elr && !change.may_come_with(clears) {
+        return Err(Breach::ElrNotCleared {
+            subject: describe(scope),
+            offset,
+        });
+    }
+    Ok(())
+}

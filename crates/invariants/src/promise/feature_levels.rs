@@ -1,0 +1,150 @@
+//! FEAT-3 and FEAT-4: the finalized feature levels suit the registered nodes, and each other.
+
+use records::feature::{
+    FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataChange, ReleaseLine,
+};
+use records::metadata::{FeatureLevelRecord, MetadataRecord, RegisterBrokerRecord};
+
+use super::{Fact, Promise};
+use crate::metadata_facts::{Change, Metadata};
+use crate::{Breach, Context};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LevelsAreSupported;
+
+impl Promise for LevelsAreSupported {
+    const ID: &str = "FEAT-3";
+    const STATEMENT: &str = "A feature level is finalized only if every registered broker and controller supports it, and a broker is \
+        registered only if it supports every finalized level.";
+    const SOURCE: &str = "KIP-584; KIP-778; KIP-919";
+    const EXERCISED_BY: &str =
+        "a change of a feature level or a broker's registration, after the bootstrap";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Change(change) = *fact else {
+            return Ok(());
+        };
+        let offset = change.offset;
+        match change.record {
+            // Raft keeps kraft.version, and checks it itself.
+            MetadataRecord::FeatureLevel(feature)
+                if feature.name != KRAFT_VERSION
+                    && change.before.level(&feature.name) != feature.feature_level =>
+            {
+                cx.coverage
+                    .mark_if(!change.before.image.cluster().is_empty());
+                node_without(change, feature).map_or(Ok(()), |node| {
+                    let subject = format!("{} {} and {node}", feature.name, feature.feature_level);
+                    Err(Breach::LevelNotSupported { subject, offset })
+                })
+            }
+            MetadataRecord::RegisterBroker(broker) => {
+                cx.coverage.mark();
+                let mut levels = change
+                    .before
+                    .levels()
+                    .filter(|(name, _)| *name != KRAFT_VERSION);
+                levels
+                    .find(|(name, level)| !broker_supports(broker, name, *level))
+                    .map_or(Ok(()), |(name, level)| {
+                        let subject = format!("{name} {level} and broker {}", broker.broker_id);
+                        Err(Breach::LevelNotSupported { subject, offset })
+                    })
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// A node that does not list a feature supports only its level 0.
+fn broker_supports(broker: &RegisterBrokerRecord, name: &str, level: i16) -> bool {
+    let range = broker.features.iter().find(|feature| feature.name == name);
+    range
+        .map_or(0..=0, |range| {
+            range.min_supported_version..=range.max_supported_version
+        })
+        .contains(&level)
+}
+
+/// Names a registered node that does not support the level.
+fn node_without(change: &Change<'_>, feature: &FeatureLevelRecord) -> Option<String> {
+    let (cluster, level) = (change.before.image.cluster(), feature.feature_level);
+    if let Some(broker) = cluster
+        .brokers()
+        .find(|broker| !broker_supports(broker, &feature.name, level))
+    {
+        return Some(format!("broker {}", broker.broker_id));
+    }
+    // The active controller knows its own levels, and its registration may be that of an earlier process.
+    let active = change.leader?.node.0;
+    let mut others = cluster
+        .controllers()
+        .filter(|controller| controller.controller_id != active);
+    let controller = others.find(|controller| {
+        let range = controller
+            .features
+            .iter()
+            .find(|other| other.name == feature.name);
+        !range
+            .map_or(0..=0, |range| {
+                range.min_supported_version..=range.max_supported_version
+            })
+            .contains(&level)
+    })?;
+    Some(format!("controller {}", controller.controller_id))
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LevelsFitTogether;
+
+impl Promise for LevelsFitTogether {
+    const ID: &str = "FEAT-4";
+    const STATEMENT: &str = "Every finalized feature level has the levels that it depends on, and metadata.version is never lowered past a \
+        level that changed the metadata's format.";
+    const SOURCE: &str = "KIP-778; KIP-1022";
+    const EXERCISED_BY: &str = "a change of a feature level";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Operations(operations) = *fact else {
+            return Ok(());
+        };
+        let (before, after, offset) = (operations.before, operations.after, operations.offset);
+        if before.levels().eq(after.levels()) {
+            return Ok(());
+        }
+        cx.coverage.mark();
+        let mut versions = newest_table().metadata_versions.iter();
+        let lost = versions.find(|info| {
+            (after.version + 1..=before.version).contains(&info.version.0)
+                && info.changes_metadata == MetadataChange::Changed
+        });
+        if let Some(info) = lost {
+            return Err(Breach::LossyDowngrade {
+                subject: format!("{METADATA_VERSION} {}", info.name),
+                offset,
+            });
+        }
+        match unmet_dependency(after).filter(|_| unmet_dependency(before).is_none()) {
+            Some(subject) => Err(Breach::DependencyUnmet { subject, offset }),
+            None => Ok(()),
+        }
+    }
+}
+
+/// A published level never changes its meaning, so the newest description holds for every release.
+fn newest_table() -> &'static FeatureTable {
+    FeatureTable::for_line(ReleaseLine::ALL[ReleaseLine::ALL.len() - 1])
+}
+
+fn unmet_dependency(metadata: &Metadata) -> Option<String> {
+    metadata
+        .levels()
+        .filter(|(name, _)| *name != KRAFT_VERSION)
+        .find_map(|(name, level)| {
+            let dependencies = newest_table().feature(name)?.level(level)?.dependencies;
+            let (other, minimum) = dependencies
+                .iter()
+                .find(|(other, minimum)| metadata.level(other) < *minimum)?;
+            Some(format!("{name} {level} and {other} {minimum}"))
+        })
+}

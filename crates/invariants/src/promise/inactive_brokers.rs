@@ -1,0 +1,84 @@
+//! BRK-6: a broker that is fenced or shutting down takes on no partitions.
+
+use records::metadata::{MetadataRecord, PartitionRecord};
+
+use super::{Fact, Promise};
+use crate::metadata_facts::{Change, Operations};
+use crate::{Breach, Context};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct InactiveBrokersStayOut;
+
+impl Promise for InactiveBrokersStayOut {
+    const ID: &str = "BRK-6";
+    const STATEMENT: &str = "A broker that is fenced or in a controlled shutdown joins no ISR. One in a controlled shutdown gives up its \
+        leaderships, and gets no new ones.";
+    const SOURCE: &str = "KIP-841";
+    const EXERCISED_BY: &str = "a new partition, or a change of one";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::Change(change) => {
+                let (old, new) = match (change.record, change.partition()) {
+                    (MetadataRecord::Partition(new), _) => (None, new),
+                    (_, Some((old, new))) => (Some(old), new),
+                    _ => return Ok(()),
+                };
+                cx.coverage.mark();
+                check_partition(change, old, new)
+            }
+            Fact::Operations(operations) => check_shutdowns(operations),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn check_partition(
+    change: &Change<'_>,
+    old: Option<&PartitionRecord>,
+    new: &PartitionRecord,
+) -> Result<(), Breach> {
+    let (before, offset) = (change.before, change.offset);
+    let is_new_member = |id: &i32| old.is_none_or(|old| !old.isr.contains(id));
+    // BRK-3 reports a fenced leader.
+    let mut followers = new.isr.iter().copied().filter(|id| *id != new.leader);
+    if let Some(id) = followers.find(|id| is_new_member(id) && !before.is_active(*id)) {
+        return Err(Breach::InactiveReplicaJoins {
+            subject: change.after.describe_replica(new, id),
+            offset,
+        });
+    }
+    // The mark of a shutdown stays until the next registration, so it says nothing about a process that asks to serve again.
+    let is_unfencing = |record: &MetadataRecord| matches!(record, MetadataRecord::BrokerRegistrationChange(record) if record.broker_id == new.leader && record.fenced < 0);
+    if old.is_none_or(|old| old.leader != new.leader)
+        && before
+            .broker(new.leader)
+            .is_some_and(|broker| broker.in_controlled_shutdown && !broker.fenced)
+        && !change.may_come_with(is_unfencing)
+    {
+        return Err(Breach::LeadsInShutdown {
+            subject: change.after.describe_replica(new, new.leader),
+            offset,
+        });
+    }
+    Ok(())
+}
+
+fn check_shutdowns(operations: &Operations<'_>) -> Result<(), Breach> {
+    let after = operations.after;
+    let brokers = after.image.cluster().brokers();
+    for broker in brokers.filter(|broker| {
+        broker.in_controlled_shutdown && operations.before.is_active(broker.broker_id)
+    }) {
+        if let Some((_, new)) = operations
+            .partitions()
+            .find(|(_, new)| new.leader == broker.broker_id)
+        {
+            return Err(Breach::LeadsInShutdown {
+                subject: after.describe_replica(new, new.leader),
+                offset: operations.offset,
+            });
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,116 @@
+//! PART-3 and PART-4: where the replicas of a partition are, and when a reassignment ends.
+
+use records::metadata::{MetadataRecord, PartitionRecord};
+
+use super::{Fact, Promise};
+use crate::metadata_facts::{Change, first_missing};
+use crate::{Breach, Context};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ReassignmentsAreSafe;
+
+impl Promise for ReassignmentsAreSafe {
+    const ID: &str = "PART-3";
+    const STATEMENT: &str = "A partition's replicas are on distinct brokers, and a new one is on a registered broker. A reassignment removes \
+        replicas only when the added ones are in sync, or all remaining ones if it lowers the replication factor, and in \
+        a new leader epoch.";
+    const SOURCE: &str = "KIP-455";
+    const EXERCISED_BY: &str = "a new partition, or a reassignment";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Change(change) = *fact else {
+            return Ok(());
+        };
+        let (old, new) = match (change.record, change.partition()) {
+            (MetadataRecord::Partition(new), _) => (None, new),
+            (_, Some((old, new))) if old.replicas != new.replicas => (Some(old), new),
+            _ => return Ok(()),
+        };
+        cx.coverage.mark();
+        let is_misplaced = |(index, id): &(usize, &i32)| {
+            let is_new = old.is_none_or(|old| !old.replicas.contains(id));
+            new.replicas[..*index].contains(id) || is_new && change.before.broker(**id).is_none()
+        };
+        if let Some((_, id)) = new.replicas.iter().enumerate().find(is_misplaced) {
+            return Err(Breach::ReplicaMisplaced {
+                subject: change.after.describe_replica(new, *id),
+                offset: change.offset,
+            });
+        }
+        old.map_or(Ok(()), |old| check_removal(change, old, new))
+    }
+}
+
+fn check_removal(
+    change: &Change<'_>,
+    old: &PartitionRecord,
+    new: &PartitionRecord,
+) -> Result<(), Breach> {
+    let (offset, describe) = (change.offset, |id| change.after.describe_replica(new, id));
+    let Some(removed) = first_missing(&old.replicas, &new.replicas) else {
+        return Ok(());
+    };
+    if new.leader_epoch == old.leader_epoch {
+        return Err(Breach::RemovedWithinLeaderEpoch {
+            subject: describe(removed),
+            offset,
+        });
+    }
+    let original: Vec<i32> = old
+        .replicas
+        .iter()
+        .copied()
+        .filter(|id| !old.adding_replicas.contains(id))
+        .collect();
+    // A cancellation removes only the replicas that were being added.
+    if first_missing(&original, &new.replicas).is_none() {
+        return Ok(());
+    }
+    let is_required = |id: &&i32| !original.contains(id) || new.replicas.len() < original.len();
+    match new
+        .replicas
+        .iter()
+        .filter(is_required)
+        .find(|id| !new.isr.contains(id))
+    {
+        Some(id) => Err(Breach::ReassignmentEndsEarly {
+            subject: describe(*id),
+            offset,
+        }),
+        None => Ok(()),
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ReassignmentsEnd;
+
+impl Promise for ReassignmentsEnd {
+    const ID: &str = "PART-4";
+    const STATEMENT: &str = "A reassignment that does not lower the replication factor ends as soon as the added replicas are in sync.";
+    const SOURCE: &str = "KIP-455; KIP-860";
+    const EXERCISED_BY: &str = "`pedantic`, and a reassignment";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Change(change) = *fact else {
+            return Ok(());
+        };
+        let Some((old, new)) = change.partition() else {
+            return Ok(());
+        };
+        cx.coverage.mark_if(!old.adding_replicas.is_empty());
+        let (adding, removing) = (&new.adding_replicas, &new.removing_replicas);
+        let is_ready = !adding.is_empty()
+            && adding.len() >= removing.len()
+            && adding
+                .iter()
+                .all(|id| new.isr.contains(id) && !removing.contains(id));
+        // An election that changes the ISR comes after the controller's test for completion.
+        if is_ready && new.leader == old.leader {
+            return Err(Breach::ReassignmentWaits {
+                subject: change.after.describe(new),
+                offset: change.offset,
+            });
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,105 @@
+//! LIN-5: the reason for refusing a change of configs is true.
+
+use protocol::api_error::ErrorCode;
+use protocol::controller::{
+    ConfigChange, ConfigOperation, ConfigResource, ControllerRequest, ControllerResponse,
+    ResourceKind,
+};
+use records::NodeId;
+
+use super::{Fact, Promise};
+use crate::documented_configs::{is_always_valid, was_removed};
+use crate::metadata_facts::Metadata;
+use crate::{Breach, Context};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RefusalsAreTrue;
+
+impl Promise for RefusalsAreTrue {
+    const ID: &str = "LIN-5";
+    const STATEMENT: &str = "A change of configs is not refused as unknown for an existing topic or a registered node, nor as invalid only \
+        because the topic still has a config that Kafka has removed.";
+    const SOURCE: &str = "KIP-339; KIP-724; KIP-919";
+    const EXERCISED_BY: &str = "a change of configs that overlaps with no other request";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Exchange(exchange) = *fact else {
+            return Ok(());
+        };
+        let (Some(state), Ok(response)) = (
+            exchange.state.filter(|state| state.is_alone),
+            exchange.outcome,
+        ) else {
+            return Ok(());
+        };
+        let general = exchange.request.to_general_variant();
+        let ControllerRequest::AlterConfigs(request) = general.as_ref().unwrap_or(exchange.request)
+        else {
+            return Ok(());
+        };
+        cx.coverage.mark();
+        for (resource, changes) in &request.resources {
+            let outcome = match response {
+                ControllerResponse::Configs { outcome, .. } => Some(outcome),
+                ControllerResponse::ConfigsAltered(outcomes) => outcomes
+                    .iter()
+                    .find(|(other, _)| other == resource)
+                    .map(|(_, outcome)| outcome),
+                _ => None,
+            };
+            let (subject, offset) = (resource.to_string(), exchange.offset);
+            match outcome
+                .and_then(|outcome| outcome.as_ref().err())
+                .map(|refusal| refusal.error)
+            {
+                Some(ErrorCode::BrokerIdNotRegistered | ErrorCode::UnknownTopicOrPartition)
+                    if exists(state.before, resource) =>
+                {
+                    return Err(Breach::KnownResourceRefused { subject, offset });
+                }
+                Some(ErrorCode::InvalidConfig)
+                    if is_blocked_by_removed_config(state.before, resource, changes) =>
+                {
+                    return Err(Breach::RemovedConfigBlocks { subject, offset });
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+}
+
+fn exists(metadata: &Metadata, resource: &ConfigResource) -> bool {
+    let cluster = metadata.image.cluster();
+    match resource.kind {
+        ResourceKind::Topic => metadata.image.topics().by_name(&resource.name).is_some(),
+        ResourceKind::Broker => resource
+            .name
+            .parse()
+            .map(NodeId)
+            .is_ok_and(|id| cluster.broker(id).is_some() || cluster.controller(id).is_some()),
+        ResourceKind::Unknown | ResourceKind::BrokerLogger => false,
+    }
+}
+
+/// Whether the topic has a removed config, and nothing else that is stored or requested could be invalid.
+fn is_blocked_by_removed_config(
+    metadata: &Metadata,
+    resource: &ConfigResource,
+    changes: &[ConfigChange],
+) -> bool {
+    let stored = || {
+        metadata
+            .image
+            .configs()
+            .for_resource(resource.kind as i8, &resource.name)
+    };
+    let is_valid_change = |change: &ConfigChange| match (change.operation, &change.value) {
+        (ConfigOperation::Set, Some(value)) => is_always_valid(&change.name, value),
+        (operation, _) => operation == ConfigOperation::Delete,
+    };
+    resource.kind == ResourceKind::Topic
+        && stored().any(|(key, _)| was_removed(key))
+        && stored().all(|(key, value)| was_removed(key) || is_always_valid(key, value))
+        && changes.iter().all(is_valid_change)
+}

@@ -1,0 +1,87 @@
+//! BRK-4: a broker's epoch identifies its process.
+
+use protocol::controller::ControllerRequest;
+use records::metadata::{MetadataRecord, RegisterBrokerRecord};
+
+use super::{Fact, Promise};
+use crate::metadata_facts::Exchange;
+use crate::{Breach, Context};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct EpochsIdentifyProcesses;
+
+impl Promise for EpochsIdentifyProcesses {
+    const ID: &str = "BRK-4";
+    const STATEMENT: &str = "A new process of a broker registers fenced and with a higher epoch, a process that registers again keeps its \
+        epoch and its state, and a request with an earlier epoch is refused.";
+    const SOURCE: &str = "KIP-380; KIP-631; KIP-858";
+    const EXERCISED_BY: &str = "a broker's registration";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::Change(change) => {
+                let MetadataRecord::RegisterBroker(new) = change.record else {
+                    return Ok(());
+                };
+                cx.coverage.mark();
+                check_registration(change.before.broker(new.broker_id), new, change.offset)
+            }
+            Fact::Exchange(exchange) => check_request(exchange),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn check_registration(
+    old: Option<&RegisterBrokerRecord>,
+    new: &RegisterBrokerRecord,
+    offset: i64,
+) -> Result<(), Breach> {
+    let subject = format!("broker {}", new.broker_id);
+    let state = |broker: &RegisterBrokerRecord| {
+        (
+            broker.broker_epoch,
+            broker.fenced,
+            broker.in_controlled_shutdown,
+        )
+    };
+    match old {
+        Some(old) if old.incarnation_id == new.incarnation_id => {
+            if state(old) == state(new) {
+                Ok(())
+            } else {
+                Err(Breach::RunningBrokerChanged { subject, offset })
+            }
+        }
+        Some(old) if new.broker_epoch <= old.broker_epoch => {
+            Err(Breach::BrokerEpochReused { subject, offset })
+        }
+        _ if !new.fenced || new.in_controlled_shutdown => {
+            Err(Breach::NewBrokerNotFenced { subject, offset })
+        }
+        _ => Ok(()),
+    }
+}
+
+fn check_request(exchange: &Exchange<'_>) -> Result<(), Breach> {
+    let (broker, epoch) = match exchange.request {
+        ControllerRequest::BrokerHeartbeat(request) => (request.broker_id.0, request.broker_epoch),
+        ControllerRequest::AlterPartition(request) => (request.broker, request.broker_epoch),
+        ControllerRequest::AssignReplicas(request) => (request.broker, request.broker_epoch),
+        ControllerRequest::AllocateProducerIds {
+            broker,
+            broker_epoch,
+        } => (broker.0, *broker_epoch),
+        _ => return Ok(()),
+    };
+    let registered = exchange.state.and_then(|state| state.before.broker(broker));
+    if exchange.outcome.is_ok()
+        && registered.is_some_and(|registered| epoch < registered.broker_epoch)
+    {
+        return Err(Breach::StaleEpochAccepted {
+            subject: format!("broker {broker}"),
+            offset: exchange.offset,
+        });
+    }
+    Ok(())
+}

@@ -1,0 +1,372 @@
+//! LIN-4: the response to a request says what the request has changed.
+
+use image::MetadataImage;
+use protocol::api_error::ApiError;
+use protocol::controller::{
+    AclBinding, AlterClientQuotas, AlterConfigs, AlterScramCredentials, ConfigOperation,
+    ControllerRequest, ControllerResponse, CreatePartitions, Execution, Outcomes, QuotaEntity,
+};
+
+use super::{Fact, Promise};
+use crate::{Breach, Context};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ResponsesAreTrue;
+
+impl Promise for ResponsesAreTrue {
+    const ID: &str = "LIN-4";
+    const STATEMENT: &str = "Each item of a request about partitions, configs, ACLs, credentials, quotas or registrations has its whole \
+        effect if it is confirmed, and none if it is refused or only validated.";
+    const SOURCE: &str = "KIP-140; KIP-195; KIP-339; KIP-546; KIP-554; KIP-631";
+    const EXERCISED_BY: &str = "such a request that overlaps with no other";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Exchange(exchange) = *fact else {
+            return Ok(());
+        };
+        let (Some(state), Ok(response)) = (
+            exchange.state.filter(|state| state.is_alone),
+            exchange.outcome,
+        ) else {
+            return Ok(());
+        };
+        let general = exchange.request.to_general_variant();
+        let images = Images {
+            before: &state.before.image,
+            after: &state.after.image,
+        };
+        let Some(result) = images.check(general.as_ref().unwrap_or(exchange.request), response)
+        else {
+            return Ok(());
+        };
+        cx.coverage.mark();
+        result.map_err(|mismatch| match mismatch {
+            Mismatch::NoEffect(subject) => Breach::ConfirmedWithoutEffect {
+                subject,
+                offset: exchange.offset,
+            },
+            Mismatch::Effect(subject) => Breach::RefusedWithEffect {
+                subject,
+                offset: exchange.offset,
+            },
+        })
+    }
+}
+
+/// Names the item whose state contradicts the response.
+enum Mismatch {
+    NoEffect(String),
+    Effect(String),
+}
+
+/// Judges one item, which the response reports as made or as not made.
+fn judge(
+    is_confirmed: bool,
+    is_as_requested: bool,
+    is_unchanged: bool,
+    subject: impl Fn() -> String,
+) -> Result<(), Mismatch> {
+    match (is_confirmed, is_as_requested, is_unchanged) {
+        (true, false, _) => Err(Mismatch::NoEffect(subject())),
+        (false, _, false) => Err(Mismatch::Effect(subject())),
+        _ => Ok(()),
+    }
+}
+
+fn is_confirmed<K: PartialEq>(outcomes: &Outcomes<K>, key: &K, execution: Execution) -> bool {
+    execution == Execution::Apply
+        && outcomes
+            .iter()
+            .any(|(other, outcome)| other == key && outcome.is_ok())
+}
+
+/// The committed metadata at the arrival of the request, and at its response.
+struct Images<'a> {
+    before: &'a MetadataImage,
+    after: &'a MetadataImage,
+}
+
+impl Images<'_> {
+    /// `None` for a request that this promise does not cover.
+    fn check(
+        &self,
+        request: &ControllerRequest,
+        response: &ControllerResponse,
+    ) -> Option<Result<(), Mismatch>> {
+        use {ControllerRequest as Request, ControllerResponse as Response};
+        let cluster = self.after.cluster();
+        Some(match (request, response) {
+            (Request::CreatePartitions(request), Response::PartitionsCreated(outcomes)) => {
+                self.partitions(request, outcomes)
+            }
+            (Request::AlterConfigs(request), Response::ConfigsAltered(outcomes)) => {
+                self.configs(request, outcomes)
+            }
+            (Request::AlterConfigs(request), Response::Configs { resource, outcome }) => {
+                self.configs(request, &vec![(resource.clone(), outcome.clone())])
+            }
+            (Request::CreateAcls(bindings), Response::AclsCreated(outcomes)) => {
+                self.created_acls(bindings, outcomes)
+            }
+            (Request::DeleteAcls(_), Response::AclsDeleted(outcomes)) => {
+                self.deleted_acls(outcomes)
+            }
+            (
+                Request::AlterScramCredentials(request),
+                Response::ScramCredentialsAltered(outcomes),
+            ) => self.credentials(request, outcomes),
+            (Request::AlterClientQuotas(request), Response::ClientQuotasAltered(outcomes)) => {
+                self.quotas(request, outcomes)
+            }
+            (Request::RegisterBroker(request), Response::BrokerRegistered { epoch }) => {
+                let registered = cluster
+                    .broker(request.broker_id)
+                    .map(|broker| (broker.incarnation_id, broker.broker_epoch));
+                judge(
+                    true,
+                    registered == Some((request.incarnation_id, *epoch)),
+                    false,
+                    || format!("broker {}", request.broker_id),
+                )
+            }
+            (Request::RegisterController(request), _) => {
+                let registered = cluster
+                    .controller(request.controller_id)
+                    .map(|controller| controller.incarnation_id);
+                judge(
+                    true,
+                    registered == Some(request.incarnation_id),
+                    false,
+                    || format!("controller {}", request.controller_id),
+                )
+            }
+            (Request::UnregisterBroker(id), _) => {
+                judge(true, cluster.broker(*id).is_none(), false, || {
+                    format!("broker {id}")
+                })
+            }
+            (Request::UnregisterController(id), _) => {
+                judge(true, cluster.controller(*id).is_none(), false, || {
+                    format!("controller {id}")
+                })
+            }
+            (
+                Request::AllocateProducerIds { broker, .. },
+                Response::ProducerIds { first, count },
+            ) => {
+                let [old, new] = [self.before, self.after]
+                    .map(|image| image.producer_ids().next_producer_id().unwrap_or(0));
+                judge(
+                    true,
+                    (old, new) == (*first, first + i64::from(*count)),
+                    false,
+                    || format!("the producer ids of broker {broker}"),
+                )
+            }
+            _ => return None,
+        })
+    }
+
+    fn partitions(
+        &self,
+        request: &CreatePartitions,
+        outcomes: &Outcomes<String>,
+    ) -> Result<(), Mismatch> {
+        request.topics.iter().try_for_each(|item| {
+            let [old, new] = [self.before, self.after].map(|image| {
+                image
+                    .topics()
+                    .by_name(&item.topic)
+                    .map(|topic| topic.partitions().count())
+            });
+            let is_confirmed = is_confirmed(outcomes, &item.topic, request.execution);
+            judge(
+                is_confirmed,
+                new == usize::try_from(item.count).ok(),
+                old == new,
+                || format!("topic {}", item.topic),
+            )
+        })
+    }
+
+    fn configs(
+        &self,
+        request: &AlterConfigs,
+        outcomes: &Outcomes<protocol::controller::ConfigResource>,
+    ) -> Result<(), Mismatch> {
+        for (resource, changes) in &request.resources {
+            let is_confirmed = is_confirmed(outcomes, resource, request.execution);
+            for change in changes {
+                let [old, new] = [self.before, self.after].map(|image| {
+                    image
+                        .configs()
+                        .get(resource.kind as i8, &resource.name, &change.name)
+                });
+                let has_item =
+                    |item: &str| new.is_some_and(|list| list.split(',').any(|other| other == item));
+                let mut operands = change
+                    .value
+                    .iter()
+                    .flat_map(|list| list.split(','))
+                    .filter(|item| !item.is_empty());
+                let is_as_requested = match change.operation {
+                    ConfigOperation::Set => new == change.value.as_deref(),
+                    ConfigOperation::Delete => new.is_none(),
+                    ConfigOperation::Append => operands.all(has_item),
+                    // A subtraction removes only one of several equal items.
+                    _ => true,
+                };
+                judge(is_confirmed, is_as_requested, old == new, || {
+                    format!("{} of {resource}", change.name)
+                })?;
+            }
+        }
+        Ok(())
+    }
+
+    fn created_acls(
+        &self,
+        bindings: &[AclBinding],
+        outcomes: &[Result<(), ApiError>],
+    ) -> Result<(), Mismatch> {
+        let [old, new] = [self.before, self.after].map(acls);
+        bindings
+            .iter()
+            .zip(outcomes)
+            .try_for_each(|(binding, outcome)| {
+                let count = |acls: &[AclKey<'_>]| {
+                    acls.partition_point(|acl| *acl <= key(binding))
+                        - acls.partition_point(|acl| *acl < key(binding))
+                };
+                judge(
+                    outcome.is_ok(),
+                    count(&new) > 0,
+                    count(&old) == count(&new),
+                    || describe_acl(key(binding)),
+                )
+            })
+    }
+
+    fn deleted_acls(&self, outcomes: &[Result<Vec<AclBinding>, ApiError>]) -> Result<(), Mismatch> {
+        let mut reported: Vec<AclKey<'_>> = outcomes.iter().flatten().flatten().map(key).collect();
+        reported.sort_unstable();
+        let [old, new] = [self.before, self.after].map(acls);
+        old.iter().chain(&reported).try_for_each(|acl| {
+            let [is_reported, existed, exists] =
+                [&reported, &old, &new].map(|acls| acls.binary_search(acl).is_ok());
+            judge(is_reported, existed && !exists, exists, || {
+                describe_acl(*acl)
+            })
+        })
+    }
+
+    fn credentials(
+        &self,
+        request: &AlterScramCredentials,
+        outcomes: &Outcomes<String>,
+    ) -> Result<(), Mismatch> {
+        let deletions = request
+            .deletions
+            .iter()
+            .map(|(user, mechanism)| (user, *mechanism, None));
+        let upsertions = request.upsertions.iter().map(|new| {
+            (
+                &new.user,
+                new.mechanism,
+                Some((new.iterations, &new.salt[..])),
+            )
+        });
+        deletions
+            .chain(upsertions)
+            .try_for_each(|(user, mechanism, requested)| {
+                let [old, new] = [self.before, self.after].map(|image| {
+                    let stored = image
+                        .scram()
+                        .iter()
+                        .find(|stored| stored.name == *user && stored.mechanism == mechanism);
+                    stored.map(|stored| (stored.iterations, &stored.salt[..]))
+                });
+                judge(
+                    is_confirmed(outcomes, user, Execution::Apply),
+                    new == requested,
+                    old == new,
+                    || format!("the credential of {user}"),
+                )
+            })
+    }
+
+    fn quotas(
+        &self,
+        request: &AlterClientQuotas,
+        outcomes: &Outcomes<QuotaEntity>,
+    ) -> Result<(), Mismatch> {
+        // The response does not say which of two entries for one entity it is about.
+        let is_unique = |entity: &QuotaEntity| {
+            request
+                .entries
+                .iter()
+                .filter(|(other, _)| other == entity)
+                .count()
+                == 1
+        };
+        for (entity, changes) in request
+            .entries
+            .iter()
+            .filter(|(entity, _)| is_unique(entity))
+        {
+            for (key, requested) in changes {
+                let [old, new] = [self.before, self.after].map(|image| {
+                    let mut quotas = image.client_quotas().iter();
+                    let quota = quotas.find(|(other, name, _)| {
+                        name == key && (*other).clone().into_iter().eq(entity.clone())
+                    });
+                    quota.map(|(.., value)| value)
+                });
+                judge(
+                    is_confirmed(outcomes, entity, request.execution),
+                    new == *requested,
+                    old == new,
+                    || format!("the quota {key}"),
+                )?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// An ACL's principal, resource name and host, and its four codes.
+type AclKey<'a> = ([&'a str; 3], [i8; 4]);
+
+fn key(acl: &AclBinding) -> AclKey<'_> {
+    (
+        [&acl.principal, &acl.resource_name, &acl.host],
+        [
+            acl.resource_type,
+            acl.pattern_type,
+            acl.operation,
+            acl.permission_type,
+        ],
+    )
+}
+
+/// All ACLs, sorted.
+fn acls(image: &MetadataImage) -> Vec<AclKey<'_>> {
+    let keys = image.acls().iter().map(|acl| {
+        (
+            [&*acl.principal, &acl.resource_name, &acl.host],
+            [
+                acl.resource_type,
+                acl.pattern_type,
+                acl.operation,
+                acl.permission_type,
+            ],
+        )
+    });
+    let mut keys: Vec<AclKey<'_>> = keys.collect();
+    keys.sort_unstable();
+    keys
+}
+
+fn describe_acl(([principal, resource, _], _): AclKey<'_>) -> String {
+    format!("an ACL of {principal} for {resource}")
+}

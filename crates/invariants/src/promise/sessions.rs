@@ -1,0 +1,200 @@
+//! BRK-5 and BRK-7: a broker's session begins with a heartbeat, and lasts for the session timeout.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use determinism::Time;
+use protocol::api_error::ErrorCode;
+use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
+use records::NodeId;
+use records::metadata::MetadataRecord;
+
+use super::{Fact, Process, Promise};
+use crate::inspection::PERIOD;
+use crate::metadata_facts::{Change, Exchange};
+use crate::{Breach, Context};
+
+/// A broker's id and epoch.
+type Session = (i32, i64);
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SessionsAreKept {
+    caught_up: BTreeSet<Session>,
+    /// The brokers that have asked to be fenced or to shut down.
+    leaving: BTreeSet<Session>,
+    /// For each controller and broker, the arrival of the last heartbeat that the controller has accepted.
+    contacts: BTreeMap<(NodeId, Session), Time>,
+}
+
+impl Promise for SessionsAreKept {
+    const ID: &str = "BRK-5";
+    const STATEMENT: &str = "A broker is unfenced only after a heartbeat that shows that it has caught up. It is then fenced, or replaced by \
+        a new process, only at its own request or after its session has expired.";
+    const SOURCE: &str = "KIP-631";
+    const EXERCISED_BY: &str = "a broker that is unfenced";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::RequestArrived {
+                request: ControllerRequest::BrokerHeartbeat(heartbeat),
+                ..
+            } => {
+                let session = (heartbeat.broker_id.0, heartbeat.broker_epoch);
+                if heartbeat.want_fence() || heartbeat.want_shut_down() {
+                    self.leaving.insert(session);
+                } else if heartbeat.metadata_offset >= heartbeat.broker_epoch {
+                    // A broker's epoch is at most the offset of its registration.
+                    self.caught_up.insert(session);
+                }
+            }
+            Fact::Exchange(exchange) => {
+                if let (
+                    ControllerRequest::BrokerHeartbeat(heartbeat),
+                    Ok(ControllerResponse::Heartbeat(reply)),
+                ) = (exchange.request, exchange.outcome)
+                    && !reply.is_fenced
+                {
+                    self.contacts.insert(
+                        (cx.node, (heartbeat.broker_id.0, heartbeat.broker_epoch)),
+                        exchange.arrived,
+                    );
+                }
+            }
+            Fact::Change(change) => return self.check_change(cx, change),
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl SessionsAreKept {
+    fn check_change(&self, cx: &mut Context<'_>, change: &Change<'_>) -> Result<(), Breach> {
+        let id = match change.record {
+            MetadataRecord::RegisterBroker(record) => record.broker_id,
+            MetadataRecord::BrokerRegistrationChange(record) => record.broker_id,
+            MetadataRecord::FenceBroker(record) => record.id,
+            MetadataRecord::UnfenceBroker(record) => record.id,
+            _ => return Ok(()),
+        };
+        let (Some(old), Some(new), Some(leader)) = (
+            change.before.broker(id),
+            change.after.broker(id),
+            change.leader,
+        ) else {
+            return Ok(());
+        };
+        cx.coverage.mark();
+        let (session, subject, offset) = (
+            (id, old.broker_epoch),
+            format!("broker {id}"),
+            change.offset,
+        );
+        // A new active controller gives each unfenced broker a whole session. The record was written before its commit, which is now.
+        let contact = self
+            .contacts
+            .get(&(leader.node, session))
+            .map_or(leader.since, |contact| leader.since.max(*contact));
+        let has_session = !old.fenced && change.now < contact + leader.settings.session_timeout;
+        if old.incarnation_id != new.incarnation_id {
+            if has_session {
+                return Err(Breach::LiveBrokerReplaced { subject, offset });
+            }
+        } else if old.broker_epoch != new.broker_epoch {
+            // BRK-4 reports this.
+        } else if has_session && new.fenced && !self.leaving.contains(&session) {
+            return Err(Breach::LiveBrokerFenced { subject, offset });
+        } else if old.fenced && !new.fenced && !self.caught_up.contains(&session) {
+            return Err(Breach::UnfencedTooEarly { subject, offset });
+        }
+        Ok(())
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SessionsEnd {
+    /// For each controller and broker, when the controller last received or answered a heartbeat.
+    heartbeats: BTreeMap<(NodeId, i32), Time>,
+    /// For each controller and unfenced broker, the controller's epoch and the number of periods without a request of the broker.
+    silences: BTreeMap<(NodeId, i32), (i32, u64)>,
+}
+
+impl Promise for SessionsEnd {
+    const ID: &str = "BRK-7";
+    const STATEMENT: &str = "A broker that sends no heartbeats is fenced within two session timeouts, and a fenced broker that sends none \
+        does not keep a new process from registering.";
+    const SOURCE: &str = "KIP-631";
+    const EXERCISED_BY: &str = "`pedantic`, and a registered broker";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::RequestArrived { now, request } => self.on_contact(cx.node, now, request),
+            Fact::Exchange(exchange) => {
+                let result = self.check_refusal(cx, exchange);
+                self.on_contact(cx.node, exchange.now, exchange.request);
+                return result;
+            }
+            Fact::Periodic { process, .. } => return self.check_silence(cx, process),
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl SessionsEnd {
+    fn on_contact(&mut self, node: NodeId, now: Time, request: &ControllerRequest) {
+        match request {
+            ControllerRequest::BrokerHeartbeat(heartbeat) => {
+                self.heartbeats.insert((node, heartbeat.broker_id.0), now);
+                self.silences.remove(&(node, heartbeat.broker_id.0));
+            }
+            ControllerRequest::RegisterBroker(registration) => {
+                self.silences.remove(&(node, registration.broker_id.0));
+            }
+            _ => {}
+        }
+    }
+
+    fn check_refusal(&self, cx: &mut Context<'_>, exchange: &Exchange<'_>) -> Result<(), Breach> {
+        let (ControllerRequest::RegisterBroker(registration), Some(state)) =
+            (exchange.request, exchange.state)
+        else {
+            return Ok(());
+        };
+        cx.coverage.mark();
+        let id = registration.broker_id.0;
+        let is_duplicate = matches!(exchange.outcome, Err(RequestError::Refused(refusal)) if refusal.error == ErrorCode::DuplicateBrokerRegistration);
+        let last_heartbeat = self.heartbeats.get(&(cx.node, id));
+        let is_silent = last_heartbeat
+            .is_none_or(|at| *at + state.leader.settings.session_timeout < exchange.arrived);
+        if is_duplicate && is_silent && state.before.broker(id).is_some_and(|broker| broker.fenced)
+        {
+            return Err(Breach::DeadSessionBlocks {
+                subject: format!("broker {id}"),
+                offset: exchange.offset,
+            });
+        }
+        Ok(())
+    }
+
+    /// Counts periods and not time, because a paused controller cannot fence anybody.
+    fn check_silence(&mut self, cx: &mut Context<'_>, process: Process<'_>) -> Result<(), Breach> {
+        let (Some(epoch), Some(image)) = (process.claim_epoch(), process.active_image()) else {
+            return Ok(());
+        };
+        let max_periods = 2 * process.session_timeout().as_millis() / PERIOD.as_millis() + 2;
+        for broker in image.cluster().brokers().filter(|broker| !broker.fenced) {
+            cx.coverage.mark();
+            let silence = self
+                .silences
+                .entry((cx.node, broker.broker_id))
+                .or_insert((epoch, 0));
+            *silence = (epoch, if silence.0 == epoch { silence.1 + 1 } else { 1 });
+            if silence.1 > max_periods {
+                return Err(Breach::SilentBrokerNotFenced {
+                    subject: format!("broker {}", broker.broker_id),
+                    offset: process.log_end_offset() - 1,
+                });
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,185 @@
+//! META-1 to META-3: each committed record makes sense in the metadata before it.
+
+use image::parts::configs::TOPIC;
+use records::metadata::{MetadataRecord, PartitionRecord};
+
+use super::{Fact, Promise, describe};
+use crate::metadata_facts::{Change, NO_LEADER};
+use crate::{Breach, Context};
+
+/// The codes for `UNKNOWN` and `ANY` in the fields of an ACL, which only a filter may use.
+const FILTER_CODES: [i8; 2] = [0, 1];
+/// The pattern type `MATCH`, which only a filter may use.
+const MATCH_PATTERN: i8 = 2;
+const SCRAM_ITERATIONS: std::ops::RangeInclusive<i32> = 4096..=16384;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RecordsApply;
+
+impl Promise for RecordsApply {
+    const ID: &str = "META-1";
+    const STATEMENT: &str = "A record changes or removes only what exists, and creates only what does not: a topic with a new name and id, \
+        the next partition of a topic, an ACL, or the next producer ids.";
+    const SOURCE: &str = "KIP-516; KIP-631; KIP-730; KIP-801";
+    const EXERCISED_BY: &str = "a committed metadata record";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Change(change) = *fact else {
+            return Ok(());
+        };
+        cx.coverage.mark();
+        let (subject, offset) = (|| describe(change.record), change.offset);
+        if !change.is_applied || refers_to_nothing(change) {
+            Err(Breach::RecordWithoutSubject {
+                subject: subject(),
+                offset,
+            })
+        } else if creates_again(change) {
+            Err(Breach::CreatedTwice {
+                subject: subject(),
+                offset,
+            })
+        } else {
+            Ok(())
+        }
+    }
+}
+
+/// Finds the records that an image accepts although their subject is missing.
+fn refers_to_nothing(change: &Change<'_>) -> bool {
+    let (before, image) = (change.before, &change.before.image);
+    match change.record {
+        MetadataRecord::Config(config) => {
+            config.resource_type == TOPIC && image.topics().by_name(&config.resource_name).is_none()
+        }
+        MetadataRecord::Partition(new) => {
+            new.partition_id > 0
+                && before
+                    .partition(new.topic_id, new.partition_id - 1)
+                    .is_none()
+        }
+        MetadataRecord::UnregisterBroker(record) => before
+            .broker(record.broker_id)
+            .is_none_or(|broker| broker.broker_epoch != record.broker_epoch),
+        MetadataRecord::UnregisterController(record) => image
+            .cluster()
+            .controller(records::NodeId(record.controller_id))
+            .is_none(),
+        MetadataRecord::RemoveUserScramCredential(record) => {
+            !image.scram().has(record.mechanism, &record.name)
+        }
+        _ => false,
+    }
+}
+
+fn creates_again(change: &Change<'_>) -> bool {
+    let image = &change.before.image;
+    match change.record {
+        MetadataRecord::Topic(topic) => image
+            .topics()
+            .by_name(&topic.name)
+            .or(image.topics().by_id(topic.topic_id))
+            .is_some(),
+        MetadataRecord::Partition(new) => change
+            .before
+            .partition(new.topic_id, new.partition_id)
+            .is_some(),
+        MetadataRecord::AccessControlEntry(acl) => image.acls().get(acl.id).is_some(),
+        MetadataRecord::ProducerIds(ids) => {
+            image.producer_ids().next_producer_id() >= Some(ids.next_producer_id)
+        }
+        _ => false,
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RecordsAreValid;
+
+impl Promise for RecordsAreValid {
+    const ID: &str = "META-2";
+    const STATEMENT: &str = "A new partition has a leader. A stored ACL has a principal of the form type:name and no wildcard code, a quota \
+        is positive, and a credential that an administrator sets has 4096 to 16384 iterations.";
+    const SOURCE: &str = "KIP-11; KIP-140; KIP-546; KIP-554";
+    const EXERCISED_BY: &str = "a new partition, ACL, quota or credential";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Change(change) = *fact else {
+            return Ok(());
+        };
+        let is_valid = match change.record {
+            MetadataRecord::Partition(partition) => {
+                partition.leader != NO_LEADER && partition.isr.contains(&partition.leader)
+            }
+            MetadataRecord::AccessControlEntry(acl) => {
+                let codes = [
+                    acl.resource_type,
+                    acl.pattern_type,
+                    acl.operation,
+                    acl.permission_type,
+                ];
+                acl.principal.contains(':')
+                    && acl.pattern_type != MATCH_PATTERN
+                    && !codes.iter().any(|code| FILTER_CODES.contains(code))
+            }
+            MetadataRecord::ClientQuota(quota) => {
+                quota.remove || quota.value.get() > 0.0 || quota.value.get().is_nan()
+            }
+            // The storage tool has its own limits for the bootstrap credentials.
+            MetadataRecord::UserScramCredential(credential)
+                if !change.may_come_with(|record| record.metadata_version().is_some()) =>
+            {
+                SCRAM_ITERATIONS.contains(&credential.iterations)
+            }
+            _ => return Ok(()),
+        };
+        cx.coverage.mark();
+        if is_valid {
+            Ok(())
+        } else {
+            Err(Breach::InvalidRecord {
+                subject: describe(change.record),
+                offset: change.offset,
+            })
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ChangesAreNeeded;
+
+impl Promise for ChangesAreNeeded {
+    const ID: &str = "META-3";
+    const STATEMENT: &str = "A change of a partition changes more than its epochs.";
+    const SOURCE: &str = "KIP-631";
+    const EXERCISED_BY: &str = "`pedantic`, and a change of a partition";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Change(change) = *fact else {
+            return Ok(());
+        };
+        let Some((old, new)) = change.partition() else {
+            return Ok(());
+        };
+        cx.coverage.mark();
+        let same_epochs = PartitionRecord {
+            leader_epoch: old.leader_epoch,
+            partition_epoch: old.partition_epoch,
+            ..new.clone()
+        };
+        // One operation can decide the same change twice, because it does not see its own records.
+        let is_repeated = change.may_be_split
+            || change
+                .batch
+                .iter()
+                .filter(|other| other.record == *change.record)
+                .count()
+                > 1;
+        if same_epochs == *old && !is_repeated {
+            return Err(Breach::NeedlessChange {
+                subject: change.after.describe(new),
+                offset: change.offset,
+            });
+        }
+        Ok(())
+    }
+}
