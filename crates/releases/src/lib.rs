@@ -8,7 +8,8 @@
 //!
 //! Start with [`release`] (the simulated releases), [`rule`] (how a rule is declared) and [`rules`] (all rules of one release).
 //! Modules such as [`raft`] and [`controller`] declare the rules of one component. [`known_bugs`], [`mod@mutant`] (artificial bugs)
-//! and [`RuleChange`] (user overrides) modify the rules. [`definitions`], [`keys`] and [`topic_configs`] describe Kafka's configs.
+//! and [`RuleChange`] (user overrides) modify the rules. [`history`] has the commit behind each difference.
+//! [`definitions`], [`keys`] and [`topic_configs`] describe Kafka's configs.
 //!
 //! ```
 //! use releases::Release;
@@ -23,6 +24,7 @@
 
 pub mod admin;
 pub mod bootstrap;
+mod bug_declaration;
 mod change;
 pub mod classes;
 pub mod client;
@@ -30,9 +32,11 @@ mod compat;
 pub mod config;
 mod conflicts;
 pub mod controller;
+mod controller_bugs;
 pub mod definitions;
 mod early_bugs;
 mod found_bugs;
+pub mod history;
 mod interner;
 pub mod keys;
 pub mod known_bugs;
@@ -42,6 +46,7 @@ pub mod mutant;
 mod names;
 mod published_bugs;
 pub mod raft;
+mod raft_bugs;
 pub mod release;
 pub mod replication;
 mod rpc;
@@ -55,6 +60,7 @@ pub mod variation;
 
 pub use admin::controller_api_versions;
 pub use bootstrap::BootstrapRules;
+pub use bug_declaration::BugProperty;
 pub use change::RuleChange;
 pub use client::ClientFormats;
 #[doc(hidden)]
