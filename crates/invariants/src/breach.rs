@@ -311,7 +311,8 @@ breaches! {
 
 impl Breach {
     /// Whether run hashes cover this kind of violation. They omit those that kraftsim 0.1.3 could not find, so that seeds keep their hashes.
-    pub(crate) fn is_hashed(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_hashed(&self) -> bool {
         self.symptom() <= Symptom::ReplicationFactorMismatch
     }
 

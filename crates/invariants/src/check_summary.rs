@@ -150,6 +150,9 @@ skips! {
         "The new fields of a record version that only the jars know are not checked.";
     Spin, "LIVE-5/not-pedantic", ["LIVE-5"],
         "A raft thread polls without waiting, as observers without a leader do (KAFKA-21657). Only `pedantic` fails for that.";
+    DivergedNode, "META-1/diverged-node", ["META-1", "BOOT-4", "BRK-3", "BRK-4", "BRK-5", "BRK-6", "BRK-7", "DIR-1", "DIR-2", "ELR-1", "ELR-2",
+        "FEAT-3", "FEAT-4", "LIN-4", "LIN-5", "META-2", "META-3", "PART-1", "PART-2", "PART-3", "PART-4"],
+        "A node's metadata differ from the committed log, which is reported. Until it restarts, the wrong decisions that follow are not.";
     DeltaBugs, "SNAP-3/without-delta-bugs", ["SNAP-3"],
         "This profile runs without the bugs of Kafka that a deletion and a restart trigger. The profile `limits` has them.";
 }

@@ -291,6 +291,7 @@ impl Invariants {
     pub fn observe(&mut self, now: Time, observation: &Observation<'_>) -> usize {
         let initial_count = self.violations().len();
         self.track_disk_replacement(observation);
+        self.reports.has_brokers |= matches!(observation.what, Observed::BrokerStarted { .. });
         let first_new_batch = self.logs.observe(observation);
         let (old_batches, new_batches) = self.logs.committed().split_at(first_new_batch);
         let node = observation.node;
@@ -399,6 +400,7 @@ impl Invariants {
                     pedantic.on_process_start(observation.node);
                 }
                 self.started_nodes.insert(observation.node);
+                self.reports.diverged_nodes.remove(&observation.node);
                 self.replaced_disks.remove(&observation.node);
             }
             Observed::DiskReplaced => {

@@ -130,6 +130,11 @@ pub(crate) fn elr(partition: &PartitionRecord) -> &[i32] {
         .unwrap_or_default()
 }
 
+/// Whether a reassignment removes the leader. The leader's request that completes it can add the successor to the ISR in the same record.
+pub(crate) fn is_handover(old: &PartitionRecord, new: &PartitionRecord) -> bool {
+    old.removing_replicas.contains(&old.leader) && !new.replicas.contains(&old.leader)
+}
+
 /// The first member of `replicas` that `others` lacks.
 pub(crate) fn first_missing(replicas: &[i32], others: &[i32]) -> Option<i32> {
     replicas.iter().copied().find(|id| !others.contains(id))

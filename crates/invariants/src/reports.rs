@@ -25,6 +25,9 @@ pub(crate) struct Reports {
     symptoms: BTreeSet<(&'static str, Symptom, Option<ExitReason>)>,
     /// The nodes whose violations are unhashed if a disk fault can cause them (see [`Skip::DiskFault`]).
     pub(crate) unhashed_nodes: BTreeSet<NodeId>,
+    pub(crate) has_brokers: bool,
+    /// The nodes whose current process has been reported for metadata that do not match the committed log.
+    pub(crate) diverged_nodes: BTreeSet<NodeId>,
 }
 
 /// This output is hashed to detect equal simulation states, so it omits the fields that do not affect the rest of a run.
@@ -49,13 +52,28 @@ impl Reports {
     ) -> bool {
         let id = definition.0;
         self.summary.checked.insert(id);
+        // kraftsim 0.1.3 checked BRK-3 only in runs with brokers.
+        let is_hashed =
+            breach.is_hashed() && (self.has_brokers || breach.symptom() != Symptom::PartitionState);
+        if matches!(
+            breach.symptom(),
+            Symptom::ImageDiffers | Symptom::ReplayDiffers | Symptom::Contract
+        ) {
+            self.diverged_nodes.extend(node);
+        } else if !is_hashed
+            && !self.diverged_nodes.is_empty()
+            && Skip::DivergedNode.invariants().contains(&id)
+        {
+            self.summary.skipped.insert(Skip::DivergedNode);
+            return false;
+        }
         let is_new_symptom = self
             .symptoms
             .insert((id, breach.symptom(), breach.exit_reason()));
         if is_new_symptom {
             self.summary.last_symptom.insert(id, at);
         }
-        if !breach.is_hashed() {
+        if !is_hashed {
             // Each symptom is reported once, so that an accepted one cannot hide another.
             self.summary
                 .exits

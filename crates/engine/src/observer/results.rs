@@ -74,11 +74,10 @@ impl Results {
 
     /// Reports a change on a node to the invariants, and records any violation.
     pub(super) fn check(&mut self, now: Time, node: NodeId, event: Observed<'_>) {
-        let previous_count = self.invariants.all_violations().count();
         let new_count = self
             .invariants
             .observe(now, &Observation { node, what: event });
-        self.record_new_violations(now, previous_count, new_count);
+        self.record_last_violations(now, new_count);
     }
 
     /// Records and checks appended batches that come from a loaded input file, which the nodes share.
@@ -95,26 +94,16 @@ impl Results {
     pub(super) fn inspect(&mut self, now: Time, node: NodeId, inspection: &Inspection<'_>) {
         let previous_count = self.invariants.all_violations().count();
         let new_count = self.invariants.inspect(now, node, inspection);
-        self.record_new_violations(now, previous_count, new_count);
-    }
-
-    /// Records the `new_count` new violations that the run hash covers. If there are none, records those that it omits.
-    #[inline]
-    fn record_new_violations(&mut self, now: Time, previous_count: usize, new_count: usize) {
         self.record_last_violations(now, new_count);
-        if self.reports_all_exits
-            && new_count == 0
-            && self.invariants.all_violations().count() > previous_count
-        {
-            let unhashed: Vec<Violation> = self
+        // `new_count` omits the violations that are excluded from the run hash. Stored transcripts have those of the older kinds.
+        if self.reports_all_exits && new_count == 0 {
+            let unhashed = self
                 .invariants
                 .all_violations()
-                .skip(previous_count)
-                .cloned()
-                .collect();
-            for violation in &unhashed {
-                self.record_violation(now, violation);
-            }
+                .nth(previous_count)
+                .filter(|violation| violation.breach.is_hashed())
+                .cloned();
+            unhashed.inspect(|violation| self.record_violation(now, violation));
         }
     }
 

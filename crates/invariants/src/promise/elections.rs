@@ -6,7 +6,7 @@ use protocol::controller::{ControllerRequest, ElectionKind};
 use records::metadata::PartitionRecord;
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{Change, Metadata, NO_LEADER, RECOVERING, elr};
+use crate::metadata_facts::{Change, Metadata, NO_LEADER, RECOVERING, elr, is_handover};
 use crate::{Breach, Context};
 
 const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
@@ -61,10 +61,9 @@ impl ElectionsAreSafe {
             change.after.describe_replica(new, new.leader),
             change.offset,
         );
-        // A leader can add a replica to the ISR, and thereby complete its own reassignment.
-        let is_handover =
-            old.removing_replicas.contains(&old.leader) && !new.replicas.contains(&old.leader);
-        if old.isr.contains(&new.leader) || is_handover && new.leader_recovery_state != RECOVERING {
+        if old.isr.contains(&new.leader)
+            || is_handover(old, new) && new.leader_recovery_state != RECOVERING
+        {
             return Ok(());
         }
         // The old leader is the one replica that may be unable to lead although the metadata do not say so yet.
@@ -129,8 +128,10 @@ impl Promise for PartitionsHaveLeaders {
         let (before, after) = (operations.before, operations.after);
         for (old, new) in operations.partitions() {
             cx.coverage.mark_if(old.leader != new.leader);
+            // The metadata cannot say that a broker's last directory has failed, so the old leader may only seem able to lead.
             let is_occasion = |id: &i32| {
-                old.leader != NO_LEADER || before.broker(*id).is_none_or(|broker| broker.fenced)
+                ![NO_LEADER, *id].contains(&old.leader)
+                    || before.broker(*id).is_none_or(|broker| broker.fenced)
             };
             if new.leader == NO_LEADER
                 && let Some(id) = candidates(after, new).find(is_occasion)

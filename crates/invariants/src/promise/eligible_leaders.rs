@@ -75,9 +75,9 @@ impl ElrIsKept {
         }
         let (id, topics) = (broker.broker_id, change.after.image.topics());
         let mut partitions = topics.iter().flat_map(TopicImage::partitions);
-        match partitions
-            .find(|partition| elr(partition).contains(&id) || partition.isr.contains(&id))
-        {
+        match partitions.find(|partition| {
+            elr(partition).contains(&id) || partition.isr.contains(&id) && partition.leader != id
+        }) {
             Some(partition) => Err(Breach::UncleanReplicaStays {
                 subject: change.after.describe_replica(partition, id),
                 offset: change.offset,

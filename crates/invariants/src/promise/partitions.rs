@@ -7,7 +7,7 @@ use records::NodeId;
 use records::metadata::PartitionRecord;
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{NO_LEADER, RECOVERING};
+use crate::metadata_facts::{NO_LEADER, RECOVERING, is_handover};
 use crate::{Breach, Context, Coverage};
 
 /// Compares each metadata image with the previous one. A partition is checked only if it changed, or an ISR member was fenced.
@@ -160,6 +160,7 @@ fn change_violation(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'st
             "its leader has changed within a leader epoch"
         } else if is_elected
             && is_single_update
+            && !is_handover(old, new)
             && new.leader_recovery_state != RECOVERING
             && !candidates.any(|id| *id == new.leader)
         {

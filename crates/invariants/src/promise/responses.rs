@@ -1,10 +1,13 @@
 //! LIN-4: the response to a request says what the request has changed.
 
+use std::collections::BTreeMap;
+
 use image::MetadataImage;
 use protocol::api_error::ApiError;
 use protocol::controller::{
     AclBinding, AlterClientQuotas, AlterConfigs, AlterScramCredentials, ConfigOperation,
-    ControllerRequest, ControllerResponse, CreatePartitions, Execution, Outcomes, QuotaEntity,
+    ConfigResource, ControllerRequest, ControllerResponse, CreatePartitions, Execution, Outcomes,
+    QuotaEntity,
 };
 
 use super::{Fact, Promise};
@@ -192,11 +195,16 @@ impl Images<'_> {
     fn configs(
         &self,
         request: &AlterConfigs,
-        outcomes: &Outcomes<protocol::controller::ConfigResource>,
+        outcomes: &Outcomes<ConfigResource>,
     ) -> Result<(), Mismatch> {
         for (resource, changes) in &request.resources {
             let is_confirmed = is_confirmed(outcomes, resource, request.execution);
-            for change in changes {
+            // Of several changes of one key, the last one applies.
+            let last_changes: BTreeMap<_, _> = changes
+                .iter()
+                .map(|change| (&change.name, change))
+                .collect();
+            for change in last_changes.into_values() {
                 let [old, new] = [self.before, self.after].map(|image| {
                     image
                         .configs()
