@@ -13,11 +13,11 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use super::file_report::{Content, FileReport, PositionedBatch};
 
 // Byte positions within a batch header.
-const LEADER_EPOCH_POSITION: u64 = 12;
+pub(super) const LEADER_EPOCH_POSITION: u64 = 12;
 const LAST_OFFSET_DELTA_POSITION: u64 = 23;
 
 /// Returns all batches with a readable header, and the corruption found. The scan continues past checksum errors.
-fn scan(path: &str, content: &Bytes) -> (Vec<PositionedBatch>, Vec<Corrupt>) {
+pub(super) fn scan(path: &str, content: &Bytes) -> (Vec<PositionedBatch>, Vec<Corrupt>) {
     let (mut batches, mut damage) = (Vec::new(), Vec::new());
     let mut position = 0;
     while position < content.len() as u64 {

@@ -14,6 +14,7 @@ mod same_records;
 pub mod source;
 pub mod text;
 mod topic_folders;
+mod topic_segment;
 
 use disk::tree::Budget;
 pub use document::Document;
@@ -45,7 +46,8 @@ impl InspectReport {
 /// Reads a directory, an archive or a file. It writes nothing.
 pub fn inspect(path: &str, budget: &mut Budget) -> Result<InspectReport, Diagnosis> {
     let source = source::open(path, budget)?;
-    let files: Vec<FileReport> = source.files.iter().map(read::read).collect();
+    let read = |file| topic_segment::read(&source, file).unwrap_or_else(|| read::read(file));
+    let files: Vec<FileReport> = source.files.iter().map(read).collect();
     let are_all_unknown = files.iter().all(|file| file.kind == FileKind::Unknown);
     if are_all_unknown && !source.not_read.is_empty() {
         return Err(Diagnosis::new("none of it could be read")
