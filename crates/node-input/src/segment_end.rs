@@ -1,11 +1,12 @@
 //! Finds the end offset of a topic's segment by reading and verifying the batches from the last index entry onwards.
 
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
+use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
 use bytes::Buf as _;
-use crc32c::{Crc32cWriter, crc32c};
+use crc32c::{Crc32cWriter, crc32c, crc32c_append};
 use disk::regular::{self, RegularFile};
 use raft_log::batch::{BATCH_OVERHEAD, LOG_OVERHEAD};
 use serde::{Deserialize, Serialize};
@@ -17,6 +18,8 @@ const CRC_AT: usize = 17;
 const ATTRIBUTES_AT: usize = 21;
 const LAST_OFFSET_DELTA_AT: usize = 23;
 const INDEX_ENTRY_BYTES: u64 = 8;
+/// How far to search for the end of a batch whose length cannot be right. By default, Kafka accepts batches of about 1 MiB.
+const MAX_SEARCH_BYTES: u64 = 16 << 20;
 
 /// Why the offsets of a partition folder are unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -52,8 +55,13 @@ pub(crate) struct SegmentEnd {
     pub(crate) trailing_bytes: u64,
     /// Whether the last offset index entry does not point to its batch. Kafka trusts this entry after a clean shutdown.
     pub(crate) has_wrong_index: bool,
-    /// Whether there is an offset gap between two batches that were read.
-    pub(crate) skips_offsets: bool,
+    /// The position of the last batch that follows an offset gap, among those that were read.
+    pub(crate) after_gap_at: Option<u64>,
+    /// The position of a complete batch with a wrong length or magic, at which the scan ended.
+    pub(crate) unframed_at: Option<u64>,
+    /// The position of a batch whose offset or leader epoch contradicts its neighbours, the segment's name or the index.
+    pub(crate) misordered_at: Option<u64>,
+    pub(crate) last_batch_at: u64,
     pub(crate) first_batch: Option<Fingerprint>,
     pub(crate) last_batch: Option<Fingerprint>,
 }
@@ -68,61 +76,119 @@ fn fingerprint(header: &[u8]) -> Fingerprint {
     )
 }
 
-/// Scans the batches in the next `remaining` bytes. `end` is the end offset so far, initially the segment's base offset. As in Kafka's
-/// recovery, the log ends before the first invalid header.
-pub(crate) fn scan_stream(
+/// What a header and the bytes after it turn out to be.
+enum Frame {
+    /// A batch of this size, with a valid checksum.
+    Batch(u64),
+    /// A complete batch by its checksum, which covers neither the length nor the magic. One of these is wrong.
+    Unframed,
+    /// The start of a batch, or garbage.
+    Torn,
+}
+
+/// Reads the rest of a batch. `remaining` includes the header, and `end` is the end offset so far.
+fn read_frame(
+    header: &[u8; HEADER_BYTES],
     input: &mut dyn Read,
-    mut remaining: u64,
-    mut end: i64,
-) -> Result<SegmentEnd, UnreadableReason> {
-    let (mut torn_end, mut summary) = (None, SegmentEnd::default());
-    while remaining > 0 {
-        let mut header = [0; HEADER_BYTES];
-        input.read_exact(&mut header[..remaining.min(HEADER_BYTES as u64) as usize])?;
-        let mut fields = header.as_slice();
-        let (base, length) = (fields.get_i64(), fields.get_i32());
-        let delta = (&header[LAST_OFFSET_DELTA_AT..]).get_i32();
-        let size = u64::try_from(length).unwrap_or(0) + LOG_OVERHEAD as u64;
-        if header[MAGIC_AT] < 2 && length > 0 && base >= end && size <= remaining {
-            return Err(UnreadableReason::OldFormat);
-        }
-        if header[MAGIC_AT] != 2
-            || base < end
-            || delta < 0
-            || !(BATCH_OVERHEAD as u64..=remaining).contains(&size)
-        {
-            // Trust the offset delta of a torn batch only if its magic and base offset are right; otherwise assume one record.
-            let torn_delta = if (header[MAGIC_AT], base) == (2, end) {
-                delta.max(0)
-            } else {
-                0
-            };
-            // An all-zero header is the padding of a preallocated segment, not a torn batch.
-            torn_end = (header != [0; HEADER_BYTES])
-                .then(|| end.saturating_add(i64::from(torn_delta) + 1));
-            break;
-        }
+    remaining: u64,
+    end: i64,
+) -> Result<Frame, UnreadableReason> {
+    let mut fields = header.as_slice();
+    let (base, length) = (fields.get_i64(), fields.get_i32());
+    let size = u64::try_from(length).unwrap_or(0) + LOG_OVERHEAD as u64;
+    let is_framed = (BATCH_OVERHEAD as u64..=remaining).contains(&size);
+    if is_framed {
         let mut crc = Crc32cWriter::new_with_seed(io::sink(), crc32c(&header[ATTRIBUTES_AT..]));
         io::copy(&mut input.take(size - HEADER_BYTES as u64), &mut crc)?;
-        // Kafka truncates a batch with a bad CRC after a crash, but not after a clean shutdown, so the end offset is ambiguous.
-        if crc.crc32c() != (&header[CRC_AT..]).get_u32() {
-            return Err(UnreadableReason::WrongChecksum);
+        if crc.crc32c() == (&header[CRC_AT..]).get_u32() {
+            return Ok(match header[MAGIC_AT] {
+                2 => Frame::Batch(size),
+                _ => Frame::Unframed,
+            });
         }
-        summary.skips_offsets |= summary.last_batch.is_some() && base > end;
-        summary.last_batch = Some(fingerprint(&header));
-        summary.first_batch = summary.first_batch.or(summary.last_batch);
-        (remaining, end) = (
-            remaining - size,
-            base.checked_add(i64::from(delta) + 1)
-                .ok_or(UnreadableReason::Unreadable)?,
-        );
     }
-    Ok(SegmentEnd {
-        offset: end,
-        torn_end,
-        trailing_bytes: remaining,
-        ..summary
-    })
+    match header[MAGIC_AT] {
+        ..2 if length > 0 && base >= end && size <= remaining => Err(UnreadableReason::OldFormat),
+        // Kafka truncates a batch with a bad CRC after a crash, but not after a clean shutdown, so the end offset is ambiguous.
+        2 if is_framed && base >= end => Err(UnreadableReason::WrongChecksum),
+        2 if !is_framed && is_complete(header, input, remaining)? => Ok(Frame::Unframed),
+        _ => Ok(Frame::Torn),
+    }
+}
+
+/// Whether the checksum in `header` matches the bytes up to the next header, the padding, or the end of the file.
+fn is_complete(header: &[u8], input: &mut dyn Read, remaining: u64) -> io::Result<bool> {
+    let limit = remaining.saturating_sub(HEADER_BYTES as u64);
+    let mut rest = Vec::new();
+    input
+        .take(limit.min(MAX_SEARCH_BYTES))
+        .read_to_end(&mut rest)?;
+    let mut crc = crc32c(&header[ATTRIBUTES_AT..]);
+    Ok((1..=rest.len()).any(|end| {
+        crc = crc32c_append(crc, &rest[end - 1..end]);
+        crc == (&header[CRC_AT..]).get_u32()
+            && matches!(rest.get(end + MAGIC_AT), None | Some(0 | 2))
+    }))
+}
+
+/// Scans a whole segment of `size` bytes whose name has the offset `base`.
+pub(crate) fn scan_stream(
+    input: &mut dyn Read,
+    size: u64,
+    base: i64,
+) -> Result<SegmentEnd, UnreadableReason> {
+    scan(input, 0..size, base, &mut |_| ())
+}
+
+/// Scans the batches at these positions of a segment, and passes the end offset of each to `on_batch`. As in Kafka's recovery, the log
+/// ends before the first invalid header.
+fn scan(
+    input: &mut dyn Read,
+    mut positions: Range<u64>,
+    segment_base: i64,
+    on_batch: &mut dyn FnMut(i64),
+) -> Result<SegmentEnd, UnreadableReason> {
+    let mut summary = SegmentEnd {
+        offset: segment_base,
+        ..SegmentEnd::default()
+    };
+    while !positions.is_empty() {
+        let (at, remaining) = (positions.start, positions.end - positions.start);
+        let (mut header, end) = ([0; HEADER_BYTES], summary.offset);
+        input.read_exact(&mut header[..remaining.min(HEADER_BYTES as u64) as usize])?;
+        let ((base, epoch), _) = fingerprint(&header);
+        let delta = (&header[LAST_OFFSET_DELTA_AT..]).get_i32().max(0);
+        let frame = read_frame(&header, input, remaining, end)?;
+        let Frame::Batch(size) = frame else {
+            // Trust the offset delta of a torn batch only if its magic and base offset are right; otherwise assume one record.
+            let is_trusted = (header[MAGIC_AT], base) == (2, end);
+            let count = 1 + if is_trusted { i64::from(delta) } else { 0 };
+            // An all-zero header is the padding of a preallocated segment, not a torn batch.
+            summary.torn_end = (header != [0; HEADER_BYTES]).then(|| end.saturating_add(count));
+            summary.unframed_at = matches!(frame, Frame::Unframed).then_some(at);
+            break;
+        };
+        // The indexes store offsets in 32 bits, relative to the segment's name.
+        let offsets = end..segment_base.saturating_add(1 << 31);
+        let previous_epoch = summary.last_batch.map(|((_, epoch), _)| epoch);
+        if !offsets.contains(&base) || Some(epoch) < previous_epoch {
+            // If the previous batch has skipped offsets, its offset is more likely to be the wrong one.
+            let skipping = summary.after_gap_at;
+            let skipping = skipping.filter(|gap| base < end && *gap == summary.last_batch_at);
+            summary.misordered_at = skipping.or(Some(at));
+            break;
+        }
+        if base > end && (at == 0 || summary.last_batch.is_some()) {
+            summary.after_gap_at = Some(at);
+        }
+        (summary.last_batch, summary.last_batch_at) = (Some(fingerprint(&header)), at);
+        summary.first_batch = summary.first_batch.or(summary.last_batch);
+        summary.offset = base.saturating_add(i64::from(delta) + 1);
+        on_batch(summary.offset);
+        positions.start += size;
+    }
+    summary.trailing_bytes = positions.end.saturating_sub(positions.start);
+    Ok(summary)
 }
 
 /// Finds the end of a segment file. The scan starts at the last offset index entry, so a full segment needs only a few reads.
@@ -131,29 +197,40 @@ pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, Unreadable
     let entry = last_index_entry(&path.with_extension("index"));
     let RegularFile { file, metadata } = regular::open(path)?;
     let mut input = BufReader::new(&file);
-    let mut scan_from = |position: u64| {
+    let mut scan_from = |position: u64, on_batch: &mut dyn FnMut(i64)| {
         input.seek(SeekFrom::Start(position))?;
-        scan_stream(&mut input, metadata.len().saturating_sub(position), base)
+        scan(&mut input, position..metadata.len(), base, on_batch)
+    };
+    let Some((delta, position)) = entry else {
+        return scan_from(0, &mut |_| ());
     };
     // Try the index entry first. If it is wrong, or points past the end after a crash, fall back to scanning the whole segment.
-    if let Some((delta, position)) = entry {
-        match scan_from(position.into()) {
-            Ok(end) if end.offset - base > delta.into() => {
-                let mut header = [0; HEADER_BYTES];
-                file.read_exact_at(&mut header, 0)?;
-                return Ok(SegmentEnd {
-                    first_batch: Some(fingerprint(&header)),
-                    ..end
-                });
-            }
-            Err(UnreadableReason::WrongChecksum) => return Err(UnreadableReason::WrongChecksum),
-            _ => {}
+    let (indexed, position) = (base.saturating_add(delta.into()), u64::from(position));
+    let mut ends_a_batch = false;
+    let tail = match scan_from(position, &mut |end| ends_a_batch |= end - 1 == indexed) {
+        Err(UnreadableReason::WrongChecksum) => return Err(UnreadableReason::WrongChecksum),
+        tail => tail.ok().filter(|tail| tail.offset > indexed),
+    };
+    let tail_base = tail.and_then(|tail| Some(tail.first_batch?.0.0));
+    if let Some((tail, tail_base)) = tail.zip(tail_base).filter(|_| ends_a_batch) {
+        let mut header = [0; HEADER_BYTES];
+        file.read_exact_at(&mut header, 0)?;
+        let first @ ((first_base, _), _) = fingerprint(&header);
+        let length = u64::from((&header[8..]).get_u32());
+        if header[MAGIC_AT] == 2 && (base..tail_base).contains(&first_base) && length < position {
+            return Ok(SegmentEnd {
+                first_batch: Some(first),
+                after_gap_at: tail.after_gap_at.or((first_base > base).then_some(0)),
+                ..tail
+            });
         }
     }
-    let end = scan_from(0)?;
-    let is_inside = |(_, position)| u64::from(position) < metadata.len() - end.trailing_bytes;
+    let end = scan_from(0, &mut |_| ())?;
+    // An entry has the offset of its batch or of a later one.
+    let contradicts_index = tail_base > Some(indexed) && end.after_gap_at == Some(position);
     Ok(SegmentEnd {
-        has_wrong_index: entry.is_some_and(is_inside),
+        has_wrong_index: tail.is_none() && position < metadata.len() - end.trailing_bytes,
+        misordered_at: end.misordered_at.or(contradicts_index.then_some(position)),
         ..end
     })
 }
@@ -220,6 +297,48 @@ mod tests {
         }
     }
 
+    /// The checksum starts after these bytes. A raised epoch at the end and a lowered one at the start need the checkpoint to be seen.
+    #[test]
+    fn every_bit_flip_before_the_checksum_is_seen() {
+        let folder = tempfile::tempdir().unwrap();
+        let segment = folder.path().join("0.log");
+        // Only the first batch and those from the index entry on are read.
+        for (index, batches) in [
+            (&[][..], &[0, 100, 200][..]),
+            (&[0, 0, 0, 14, 0, 0, 0, 200], &[200]),
+        ] {
+            std::fs::write(segment.with_extension("index"), index).unwrap();
+            for (at, bit) in batches
+                .iter()
+                .flat_map(|at| (0..CRC_AT * 8).map(move |bit| (at, bit)))
+            {
+                let mut bytes = [batch(20), batch(25), batch(30)].concat();
+                bytes[at + bit / 8] ^= 1 << (bit % 8);
+                std::fs::write(&segment, &bytes).unwrap();
+                let is_seen = scan_file(&segment, 20).map_or_else(
+                    |reason| reason == UnreadableReason::WrongChecksum,
+                    |end| {
+                        let mut ends = end.first_batch.iter().chain(&end.last_batch);
+                        end.unframed_at
+                            .or(end.misordered_at)
+                            .or(end.after_gap_at)
+                            .is_some()
+                            || ends.any(|((_, epoch), _)| *epoch != 0)
+                    },
+                );
+                assert!(is_seen, "bit {bit} of the batch at {at}, index {index:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_gaps_of_a_compacted_segment_are_no_damage() {
+        let bytes = [batch(22), batch(40), batch(45)].concat();
+        let end = scan_stream(&mut &bytes[..], 300, 20).unwrap();
+        assert_eq!((end.offset, end.after_gap_at), (50, Some(100)));
+        assert_eq!(end.unframed_at.or(end.misordered_at), None);
+    }
+
     #[test]
     fn a_truncated_segment_ends_after_its_last_complete_batch_with_any_index() {
         let folder = tempfile::tempdir().unwrap();
@@ -243,6 +362,7 @@ mod tests {
                     offset,
                     torn_end,
                     trailing_bytes: size as u64 % 100,
+                    last_batch_at: (size as u64 / 100).saturating_sub(1) * 100,
                     first_batch: (size >= 100).then(|| fingerprint(&content)),
                     last_batch: content[..size].chunks_exact(100).last().map(fingerprint),
                     ..SegmentEnd::default()

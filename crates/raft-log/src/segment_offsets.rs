@@ -20,6 +20,13 @@ pub struct SegmentOffsets {
     pub excess: Vec<(String, u64, bool)>,
     /// Whether offsets are missing before a batch inside a segment, as after a compaction.
     pub skips_offsets: bool,
+    /// The last batch before which offsets are missing inside its segment, as `(file name, position, is last batch of the log)`.
+    pub batch_after_gap: Option<(String, u64, bool)>,
+    /// A batch that is complete, but has a wrong length or magic, as `(file name, position)`. It counts as torn in the other fields.
+    pub unframed_batch: Option<(String, u64)>,
+    /// A batch whose offset or leader epoch contradicts the batches around it or the index, as `(file name, position)`. The other
+    /// fields are then unreliable.
+    pub misordered_batch: Option<(String, u64)>,
     /// Fingerprints of the first and the last batch, as `((base offset, leader epoch), 16 bits of the checksum)`.
     pub samples: Vec<((i64, i32), u16)>,
 }

@@ -112,6 +112,7 @@ pub(super) struct Folder {
 /// The serialized offset summary of a partition's log. [`SegmentOffsets`] documents the fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[expect(clippy::large_enum_variant, reason = "nearly every log is known")]
 pub(super) enum Log {
     Known {
         offsets: Range<i64>,
@@ -123,6 +124,12 @@ pub(super) enum Log {
         excess: Vec<(String, u64, bool)>,
         #[serde(default)]
         skips_offsets: bool,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        batch_after_gap: Option<(String, u64, bool)>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        unframed_batch: Option<(String, u64)>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        misordered_batch: Option<(String, u64)>,
         #[serde(default)]
         samples: Vec<((i64, i32), u16)>,
     },
@@ -139,6 +146,9 @@ impl From<Result<SegmentOffsets, UnreadableReason>> for Log {
             misnamed: summary.misnamed,
             excess: summary.excess,
             skips_offsets: summary.skips_offsets,
+            batch_after_gap: summary.batch_after_gap,
+            unframed_batch: summary.unframed_batch,
+            misordered_batch: summary.misordered_batch,
             samples: summary.samples,
         })
     }
@@ -156,12 +166,18 @@ impl From<Log> for Result<SegmentOffsets, UnreadableReason> {
                 misnamed,
                 excess,
                 skips_offsets,
+                batch_after_gap,
+                unframed_batch,
+                misordered_batch,
                 samples,
             } => {
                 let mut summary = SegmentOffsets::from(offsets);
                 (summary.gaps, summary.truncated, summary.torn_end) = (gaps, truncated, torn_end);
                 (summary.misnamed, summary.excess) = (misnamed, excess);
                 (summary.skips_offsets, summary.samples) = (skips_offsets, samples);
+                summary.batch_after_gap = batch_after_gap;
+                summary.unframed_batch = unframed_batch;
+                summary.misordered_batch = misordered_batch;
                 Ok(summary)
             }
         }

@@ -224,16 +224,7 @@ impl PartitionFiles {
         offsets.truncated = truncated.filter(|range| !range.is_empty()).collect();
         let gaps = pairs.filter_map(|(end, next)| Some(end.ok()?.offset..*next));
         offsets.gaps = gaps.filter(|gap| !gap.is_empty()).collect();
-        let ends = self
-            .segments
-            .iter()
-            .filter_map(|(base, end)| Some((*base, end.ok()?)));
-        offsets.skips_offsets = ends.clone().any(|(base, end)| {
-            end.skips_offsets || end.first_batch.is_some_and(|((first, _), _)| first != base)
-        });
-        let fingerprints = &mut offsets.samples;
-        fingerprints.extend(ends.clone().find_map(|(_, end)| end.first_batch));
-        fingerprints.extend(ends.rev().find_map(|(_, end)| end.last_batch));
+        self.describe_headers(&mut offsets);
         // `torn_end` is evidence that the log once ended later. For example, an index without its segment shows a lost segment.
         let orphan_end = self
             .last_index
@@ -267,6 +258,33 @@ impl PartitionFiles {
         offsets.misnamed.clone_from(&self.misnamed);
         offsets.misnamed.sort();
         Ok(offsets)
+    }
+
+    /// Adds what the scans have found in the header fields that no checksum covers.
+    fn describe_headers(&self, offsets: &mut SegmentOffsets) {
+        let name = |base: i64| format!("{base:020}.log");
+        let mut is_last = true;
+        let mut next_base = i64::MAX;
+        let (mut first_batch, mut last_batch) = (None, None);
+        for (base, end) in self.segments.iter().rev() {
+            let Ok(end) = end else { continue };
+            let overlap = (end.offset > next_base).then_some(end.last_batch_at);
+            if let Some(at) = end.misordered_at.or(overlap) {
+                offsets.misordered_batch = Some((name(*base), at));
+            }
+            if let Some(at) = end.unframed_at {
+                offsets.unframed_batch = Some((name(*base), at));
+            }
+            if let Some(at) = end.after_gap_at {
+                let batch = (name(*base), at, is_last && at == end.last_batch_at);
+                offsets.batch_after_gap.get_or_insert(batch);
+            }
+            first_batch = end.first_batch.or(first_batch);
+            last_batch = last_batch.or(end.last_batch);
+            (is_last, next_base) = (last_batch.is_none(), *base);
+        }
+        offsets.skips_offsets = offsets.batch_after_gap.is_some();
+        offsets.samples = first_batch.into_iter().chain(last_batch).collect();
     }
 }
 

@@ -92,6 +92,9 @@ impl CrossCheck {
                 _ => faults.push(finding),
             }
         }
+        for (node, (names, header)) in inventory.partitions.damaged_headers() {
+            faults.push(damaged_replica(node, header, &names));
+        }
         CrossCheck {
             faults,
             warnings,

@@ -1,6 +1,7 @@
 //! Inspects the partition folders and checkpoint files of brokers before any node starts.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
 use disk::path;
 use engine::describe::counted;
@@ -11,7 +12,7 @@ use records::NodeId;
 use super::cause::Cause;
 use super::finding::{Finding, RecoveryProcedure};
 use crate::inventory::Inventory;
-use crate::messages::{Candidacy, Placement, UnknownReason};
+use crate::messages::{Candidacy, Placement};
 use crate::plan::{Edit, Plan};
 use crate::text::truncated_list;
 
@@ -63,7 +64,7 @@ pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> 
 
 pub(super) fn damaged_replica(
     node: NodeId,
-    reason: UnknownReason,
+    reason: impl Display,
     partitions: &[String],
 ) -> Finding {
     let names = truncated_list(partitions);

@@ -13,7 +13,7 @@ use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::partitions::Partitions;
 use super::placement::Placement;
 use super::shutdown::Shutdown;
-use super::{Candidacy, MessageLoss, Messages, UnknownReason, UnknownReplica};
+use super::{Candidacy, MessageLoss, Messages, UnknownReason, UnknownReplica, UnreadFolder};
 
 /// The state of one partition at the end of a phase, for comparing its leader's log with the replicas that were on disk before the run.
 pub(super) struct Comparison<'a> {
@@ -175,7 +175,9 @@ impl Comparison<'_> {
             return Err(UnknownReason::RestoredDisks);
         }
         let containment = self.containment(&replica.log)?;
-        if !partition
+        if replica.log.has_damaged_header() {
+            Err(UnknownReason::Unread(UnreadFolder::WrongHeader))
+        } else if !partition
             .on_disk
             .iter()
             .any(|other| other.has_high_watermark)

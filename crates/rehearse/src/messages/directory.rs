@@ -10,6 +10,7 @@ use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
 use records::{NodeId, Uuid};
 use world::unloaded_copies::{is_renamed_by_kafka, marker};
 
+use super::batch_headers::SuspectHeader;
 use super::copies::CopySummaries;
 use super::log::{Log, UNKNOWN};
 use super::partition::{Folder, Partition, ReplicaFiles};
@@ -172,7 +173,12 @@ impl DirectoryReader<'_> {
         let file = path::join(&path::join(self.dir, folder), leader_epochs::FILE_NAME);
         let bytes = self.node.disk.peek(&file);
         let epochs = bytes.and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
-        let log = Log::new(epochs, self.segments(folder), 0, 0);
+        let segments = self.segments(folder).and_then(|segments| {
+            let is_whole = segments.misordered_batch.is_none() && segments.unframed_batch.is_none();
+            let damage = UnknownReason::Unread(UnreadFolder::WrongHeader);
+            is_whole.then_some(segments).ok_or(damage)
+        });
+        let log = Log::new(epochs, segments, 0, 0);
         partition.strays.push((self.node.id(), log));
         self.add_unloaded_copies(partition, folder);
     }
@@ -242,9 +248,9 @@ impl DirectoryReader<'_> {
             .node
             .disk
             .has_entry(&path::join(self.dir, CLEAN_SHUTDOWN_FILE));
-        // `excess` lists the segments that end in invalid bytes.
+        // `excess` lists the segments that end in invalid bytes. After a misordered batch, they are valid batches.
         for (file, bytes, is_last) in &segments.excess {
-            if !is_last || is_clean {
+            if (!is_last || is_clean) && segments.misordered_batch.is_none() {
                 let path = path::join(&path::join(self.dir, name), file);
                 let tail = (self.node.id(), path, *bytes);
                 self.anomalies.invalid_tails.push(tail);
@@ -277,6 +283,10 @@ impl DirectoryReader<'_> {
         let end = segments.as_ref().ok().map(|segments| segments.offsets.end);
         let is_of_old_topic = self.recreated.contains(&partition_name) && high_watermark > end;
         let (mut compacted_gaps, mut skips_offsets, mut samples) = (Vec::new(), false, Vec::new());
+        let suspect_header = segments.as_ref().ok().and_then(|segments| {
+            let epochs = epochs.as_deref().unwrap_or_default();
+            SuspectHeader::find(&path::join(self.dir, name), segments, epochs)
+        });
         if let Ok(segments) = &mut segments {
             self.record_anomalies(name, segments);
             let policy = server.lines.get("log.cleanup.policy");
@@ -314,6 +324,7 @@ impl DirectoryReader<'_> {
             has_high_watermark: high_watermark.is_some() && !is_contradicted,
             compacted_gaps,
             samples,
+            suspect_header,
             cleaned: cleaned.unwrap_or(0),
             catches_up_with: None,
             log: Log::new(

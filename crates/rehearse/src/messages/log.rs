@@ -5,7 +5,8 @@ use std::ops::Range;
 use raft_log::SegmentOffsets;
 use raft_log::leader_epochs::EpochEntry;
 
-use super::UnknownReason;
+use super::batch_headers::Sign;
+use super::{UnknownReason, UnreadFolder};
 
 /// A replica's log, as derived from its checkpoint files and the batch headers at the ends of its segments.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +23,7 @@ pub(super) struct Log {
     torn_end: Option<i64>,
     /// Whether its segments skip offsets, although compaction has not rewritten them. No checksum covers the base offset of a batch.
     pub(super) skips_offsets: bool,
+    header_damage: Option<Sign>,
     /// Whether the log was copied from a running broker, so that a torn end is no sign of a loss.
     pub(super) is_live_copy: bool,
     /// Whether the replica is in the ISR or ELR, and so should have every committed record, and its files are consistent with that.
@@ -39,6 +41,7 @@ pub(super) static EMPTY: Log = Log {
     gaps: Vec::new(),
     torn_end: None,
     skips_offsets: false,
+    header_damage: None,
     is_live_copy: false,
     is_in_sync: false,
     known: Ok(()),
@@ -52,6 +55,7 @@ pub(super) static UNKNOWN: Log = Log {
     gaps: Vec::new(),
     torn_end: None,
     skips_offsets: false,
+    header_damage: None,
     is_live_copy: false,
     is_in_sync: false,
     known: Err(UnknownReason::BrokerNotGiven),
@@ -100,6 +104,7 @@ impl Log {
             gaps,
             torn_end,
             skips_offsets: false,
+            header_damage: None,
             is_live_copy: false,
             is_in_sync: false,
             known,
@@ -112,6 +117,21 @@ impl Log {
             skips_offsets,
             ..self
         }
+    }
+
+    pub(super) fn mark_damaged(&mut self, sign: Sign) {
+        self.header_damage = Some(sign);
+        // A wrong offset would show records that never existed, or hide those after it.
+        if matches!(sign, Sign::Misordered | Sign::AfterGap { .. }) {
+            (self.segments, self.gaps, self.torn_end) = (None, Vec::new(), None);
+            self.known = Err(UnknownReason::Unread(UnreadFolder::WrongHeader));
+        }
+    }
+
+    /// Whether a batch header is damaged. The checkpoint of a running broker can be older than the copy of its segments.
+    pub(super) fn has_damaged_header(&self) -> bool {
+        self.header_damage
+            .is_some_and(|sign| sign != Sign::OtherEpoch || !self.is_live_copy)
     }
 
     pub(super) fn ensure_known(&self) -> Result<(), UnknownReason> {
@@ -128,13 +148,13 @@ impl Log {
             Err(UnknownReason::Unread(_)) => true,
             // The files of a running broker can contradict each other without any damage.
             Err(UnknownReason::WrongLogStart) => !self.is_live_copy,
-            _ => self.skips_offsets,
+            _ => self.skips_offsets || self.has_damaged_header(),
         }
     }
 
     /// Whether the replica is known to have every committed record, so that it can lead whatever the other replicas hold.
     pub(super) fn is_intact(&self) -> bool {
-        self.is_known() && self.is_in_sync && !self.skips_offsets
+        self.is_known() && self.is_in_sync && !self.is_unreadable()
     }
 
     /// Whether the segments lack records that the replica's own checkpoint shows as committed, or records before its last segment.

@@ -6,6 +6,7 @@ use std::ops::Range;
 use records::NodeId;
 use records::metadata::PartitionRecord;
 
+use super::batch_headers::SuspectHeader;
 use super::log::{EMPTY, Log, UNKNOWN};
 
 #[derive(Clone, Debug)]
@@ -32,6 +33,7 @@ pub(super) struct ReplicaFiles {
     pub(super) compacted_gaps: Vec<Range<i64>>,
     /// The offset, leader epoch and checksum of some batches. Empty if compaction may have rewritten them.
     pub(super) samples: Vec<((i64, i32), u16)>,
+    pub(super) suspect_header: Option<SuspectHeader>,
     /// The offset up to which the cleaner has compacted the log.
     pub(super) cleaned: i64,
     /// The index in `Partition::on_disk` of a longer log of the ISR, which this replica would have fetched by the time of the last copy.

@@ -98,6 +98,9 @@ impl Partitions {
                 read_directory(node, dir, copies, &mut by_name, &mut anomalies);
             }
         }
+        by_name
+            .values_mut()
+            .for_each(Partition::mark_damaged_headers);
         // A copy of the metadata alone is indistinguishable from a cluster that has lost every trace of its partitions.
         let on_disk = by_name.values().flat_map(|partition| &partition.on_disk);
         let with_partitions: BTreeSet<NodeId> = on_disk.map(|replica| replica.node).collect();

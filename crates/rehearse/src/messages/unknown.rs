@@ -20,6 +20,8 @@ pub enum UnreadFolder {
     Unreadable,
     /// A batch at the end of a segment is damaged.
     WrongChecksum,
+    /// A batch is damaged in a field that its checksum does not cover: the offset, length, leader epoch or magic.
+    WrongHeader,
 }
 
 /// Why a replica's messages could not be verified. "Not given" means missing from the input; `Display` describes every variant.
@@ -97,6 +99,7 @@ impl fmt::Display for UnknownReason {
             Self::Unread(UnreadFolder::OldFormat) => "a segment has a message format before version 2",
             Self::Unread(UnreadFolder::WrongIndex) => "the last offset index does not match its segment",
             Self::Unread(UnreadFolder::WrongChecksum) => "a batch has a wrong checksum",
+            Self::Unread(UnreadFolder::WrongHeader) => "a batch has a damaged header",
             Self::Unread(UnreadFolder::Unreadable) => "a file of the folder could not be read",
         })
     }

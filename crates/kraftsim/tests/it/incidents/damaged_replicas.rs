@@ -4,7 +4,7 @@
 use serde_json::{Value, json};
 
 use super::evidence::strip_segments;
-use super::{Incident, list};
+use super::{Incident, causes, list};
 
 const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-30 --seeds 2";
 const ZERO_THE_TAIL: &str = "truncate -s -30 $log; truncate -s +30 $log";
@@ -54,6 +54,99 @@ fn a_damaged_broker_starts_after_an_intact_replica_leads() {
             assert!(nodes.iter().all(is_delayed), "{damage}: {procedure}");
         }
     }
+}
+
+/// Marks `orders` as compacted in the way that needs no change of the metadata log.
+const COMPACT: &str = "for file in ?.properties; do echo log.cleanup.policy=compact >> $file; done";
+
+/// Adds `amount` to the big-endian field that ends at the byte `end` of `orders-0` on each of `nodes`.
+fn raise(incident: &Incident, nodes: &[i32], end: usize, amount: u64) {
+    for node in nodes {
+        let file = incident
+            .0
+            .join(&format!("n{node}/data/orders-0/{:020}.log", 0));
+        let mut bytes = std::fs::read(&file).unwrap();
+        let field = bytes[..end].last_chunk_mut().unwrap();
+        *field = (u64::from_be_bytes(*field) + amount).to_be_bytes();
+        std::fs::write(file, bytes).unwrap();
+    }
+}
+
+/// The batches start at 0, 311 and 622. In each, the offset, the length, the leader epoch and the magic end after 8, 12, 16 and 17 bytes.
+#[test]
+fn a_damaged_header_is_unhealthy_even_as_the_only_fault() {
+    for (setup, end, amount) in [
+        ("true", 8, 1),
+        ("true", 311 + 8, 1_000),
+        ("true", 622 + 8, 1),
+        ("true", 622 + 8, 1 << 40),
+        ("true", 311 + 12, 1 << 20),
+        ("true", 622 + 16, 7),
+        ("true", 622 + 17, 1),
+        (COMPACT, 311 + 8, 1),
+        (COMPACT, 622 + 8, 1),
+    ] {
+        let incident = Incident::new("empty-partitions");
+        incident.shell(setup);
+        raise(&incident, &[2], end, amount);
+        let document = incident.json(DIAGNOSE);
+        let (case, verdict) = (format!("{setup} {end} {amount}"), &document["verdict"]);
+        assert_eq!(verdict["exit_status"], 1, "{case}");
+        assert!(causes(&document).contains(&"damaged-file"), "{case}");
+        assert!(
+            starts_after_election(&document["procedures"][0], 2),
+            "{case}"
+        );
+        assert_eq!(
+            document["procedures"][0]["then"]["messages"]["losses"],
+            json!([]),
+            "{case}"
+        );
+    }
+}
+
+#[test]
+fn a_header_that_is_damaged_on_every_replica_is_named_in_collected_archives() {
+    for (end, amount) in [(622 + 8, 1), (622 + 12, 1)] {
+        let incident = Incident::new("empty-partitions");
+        raise(&incident, &[1, 2, 3], end, amount);
+        let archives = incident.collect(&[1, 2, 3]);
+        let document = incident.0.json(&format!("{DIAGNOSE} {archives}"));
+        assert_eq!(document["procedures"], json!([]));
+        let place = "at byte 622 of n1/data/orders-0/00000000000000000000.log";
+        assert!(
+            document["findings"].to_string().contains(place),
+            "{document}"
+        );
+        let gate = "rehearse --on 4.3.1 --now 2026-12-30 --seeds 1 --require healthy";
+        assert_eq!(incident.exit_code(gate), Some(1));
+    }
+}
+
+#[test]
+fn a_gap_that_compaction_can_have_left_is_no_damage() {
+    let cleaned = r"printf '0\n1\norders 0 41\n' > n2/data/cleaner-offset-checkpoint";
+    let committed = "sed -i 's/orders 0 40/orders 0 41/' n?/data/replication-offset-checkpoint";
+    for setup in [cleaned, committed] {
+        let incident = Incident::new("empty-partitions");
+        incident.shell(setup);
+        raise(&incident, &[1, 2, 3], 622 + 8, 1);
+        assert_eq!(causes(&incident.json(DIAGNOSE)), [""; 0], "{setup}");
+    }
+}
+
+#[test]
+fn inspect_checks_the_batches_of_a_topic_but_not_its_messages() {
+    let incident = Incident::new("empty-partitions");
+    let statuses = || {
+        ["", "/00000000000000000000.log"].map(|file| {
+            let output = incident.0.run(&format!("inspect n2/data/orders-0{file}"));
+            output.status.code().unwrap()
+        })
+    };
+    assert_eq!(statuses(), [0, 0]);
+    raise(&incident, &[2], 311 + 8, 1);
+    assert_eq!(statuses(), [1, 1]);
 }
 
 #[test]

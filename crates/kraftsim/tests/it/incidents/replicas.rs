@@ -66,7 +66,7 @@ fn an_unknown_replica_is_reported_with_a_reason() {
             "swap-file",
         ),
         (
-            r"printf '\1' | dd of=$(ls orders-0/*30.log) bs=1 seek=16 conv=notrunc",
+            r"printf '\1\1' | dd of=$(ls orders-0/*30.log) bs=1 seek=16 conv=notrunc",
             "orders-0",
             "old-format",
         ),
