@@ -22,7 +22,7 @@ pub(super) struct StepHost<'r, 'a> {
 impl<'a> PlanRunner<'a> {
     pub(super) fn pacing(&self) -> Pacing {
         let mut pacing = Pacing::REHEARSAL;
-        pacing.timeout = self.plan.phase_limit;
+        pacing.timeout = self.plan.wait_limit();
         pacing
     }
 

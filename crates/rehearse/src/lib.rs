@@ -37,6 +37,7 @@ mod serial;
 mod settling;
 mod step_audit;
 mod text;
+mod timeouts;
 mod tools;
 mod trial;
 pub mod verdict;

@@ -25,7 +25,7 @@ pub struct Plan {
     pub quirks: BugOverrides,
     /// The seed of all random choices: delays, elections and pauses between starts.
     pub seed: u64,
-    /// The maximum duration of a phase, in simulated time.
+    /// The maximum duration of a phase, in simulated time. Quorum timeouts above their defaults extend it.
     pub phase_limit: Time,
     /// The initial wall-clock time of the nodes, in milliseconds since 1970.
     pub clock_ms: i64,

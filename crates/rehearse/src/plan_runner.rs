@@ -171,7 +171,7 @@ impl<'a> PlanRunner<'a> {
     pub(super) fn run_until_active(&mut self) {
         self.start(&self.cluster.ids(), &self.plan.order);
         let has_leader = |run: &Run| !run.observer().activations().is_empty();
-        self.run_until(self.plan.phase_limit, has_leader);
+        self.run_until(self.plan.wait_limit(), has_leader);
     }
 
     /// Executes a step without waiting for the cluster to become quiet.
@@ -328,7 +328,7 @@ impl<'a> PlanRunner<'a> {
         self.record_quorum_loss(&[id]);
         self.cluster.crash_without_restart(id);
         let has_leader = |run: &Run| !run.is_up(id) && run.active().is_some();
-        self.run_until(self.plan.phase_limit, has_leader);
+        self.run_until(self.plan.wait_limit(), has_leader);
         self.brokers.record_outage(&self.cluster.run, &[id]);
         self.start(&[id], &StartOrder::default());
     }

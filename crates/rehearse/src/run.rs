@@ -9,7 +9,7 @@ use records::{NodeId, Uuid};
 use workload::{Cluster, SCRIPTED_BROKERS};
 use world::{DownReason, Machine, SimDisk, World};
 
-use super::diagnose::{findings, short_fetch_timeout};
+use super::diagnose::{findings, short_fetch_timeout, timeouts_without_leader};
 use super::facts::{QuorumFacts, has_running_leader, replaced_voters};
 use super::inventory::{Audit, Auditor, Inventory, losses};
 use super::loss::LogsByNode;
@@ -204,6 +204,9 @@ fn run_phase(
         outcome
             .findings
             .extend(crate::diagnose::resignation_finding(runner.run().world()));
+    }
+    if outcome.leader.is_none() && outcome.findings.is_empty() {
+        outcome.findings = timeouts_without_leader(runner.run().world());
     }
     if let Some(instability) = runner.instability.take() {
         record_instability(&mut outcome, instability, runner.run().world());

@@ -21,7 +21,7 @@ impl PlanRunner<'_> {
     /// Runs the simulation until the cluster has settled or the phase times out. Returns whether it has settled.
     pub(super) fn settle(&mut self) -> bool {
         let mut quiet = QuiescenceDetector::new(self.goal);
-        let (limit, activations_before) = (self.plan.phase_limit, self.activation_count());
+        let (limit, activations_before) = (self.plan.wait_limit(), self.activation_count());
         let planned_ids = self.plan.node_ids();
         let excluded: Vec<NodeId> = planned_ids.chain(self.abandoned_brokers.clone()).collect();
         let mut is_quiet = false;

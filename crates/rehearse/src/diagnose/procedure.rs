@@ -166,7 +166,7 @@ impl RecoveryProcedure {
                 .filter(|(index, _)| late_mask.unbounded_shr(*index) & 1 == 0);
             first
                 .map(|(_, id)| StartEvent::Start(*id))
-                .chain([StartEvent::Wait(plan.phase_limit)])
+                .chain([StartEvent::Wait(plan.wait_limit())])
                 .collect()
         });
         orders

@@ -1,4 +1,4 @@
-//! Findings about a leader that is elected but makes no progress, or does not last.
+//! Findings about a leader that makes no progress or does not last, and about timeouts that prevent its election.
 
 use engine::describe::nodes;
 use engine::run::fetch_hold_ms;
@@ -11,11 +11,41 @@ use super::finding::Finding;
 use super::quorum::Quorum;
 use super::shared_procedures::missing_version_procedures;
 use crate::plan::Edit;
+use crate::timeouts::{MAX_EXTRA_WAIT, QUORUM_TIMEOUTS};
 
 const FETCH_TIMEOUT: &str = "controller.quorum.fetch.timeout.ms";
 const DEFAULT_FETCH_TIMEOUT_MS: i32 = 2_000;
 /// What a fetch can take beyond the time for which the leader holds it.
 const FETCH_MARGIN_MS: i32 = 100;
+/// What a vote can take: a round trip, and a sync of the voter's disk.
+const VOTE_MS: i32 = 100;
+
+/// Reports the timeouts that are too short for a vote, or too long to wait for. This matters only if nothing else explains why no
+/// controller is active.
+pub(crate) fn timeouts_without_leader(world: &World) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    let processes = world.machines().filter_map(Machine::process);
+    for node in processes.filter(|node| node.has_controller()) {
+        let (id, settings) = (node.id(), &node.config().server().quorum);
+        for timeout in &QUORUM_TIMEOUTS {
+            let (key, ms) = (timeout.key, (timeout.value_ms)(settings));
+            let effect = if timeout.limits_vote && ms < VOTE_MS {
+                "which can expire before a vote is answered"
+            } else if timeout.extra_wait(settings) > MAX_EXTRA_WAIT {
+                "so an election can take longer than a rehearsal waits"
+            } else {
+                continue;
+            };
+            let (fact, default) = (format!("has {key}={ms}, {effect}"), timeout.default_ms);
+            let title = format!("set {key}={default} in the configuration of node {id}");
+            let finding = Finding::for_node(Cause::Configuration, id, &fact)
+                .with_node_and_tag(Some(id), key)
+                .with_edits(title, [Edit::set(id, key, Some(default.to_string()))]);
+            findings.push(finding);
+        }
+    }
+    findings
+}
 
 /// Reports the voters whose fetch timeout can expire while an idle leader holds their fetch. This matters only if the cluster does
 /// not settle.

@@ -179,7 +179,7 @@ impl Execution<'_, '_> {
         }
         let fencing_time = time_to_register(self.runner.run()).unwrap_or(Time::ZERO);
         self.runner
-            .run_until(self.plan.phase_limit + fencing_time, holds)
+            .run_until(self.plan.wait_limit() + fencing_time, holds)
     }
 }
 

@@ -15,7 +15,7 @@ use crate::release_args::OverrideArgs;
 
 const AFTER_HELP: &str = "\
 A step ends when the nodes that run are registered and have converged, or after 12 s of simulated time; a broker gets one more session \
-timeout. The rehearsal works on copies in memory; the directories are only read. If Kafka would not start, the rehearsal says so and \
+timeout, and long quorum timeouts extend the wait. The rehearsal works on copies in memory; the directories are only read. If Kafka would not start, the rehearsal says so and \
 has status 0: this is a result, not an error. In a pipeline, add --require healthy.\n\n\
 Exit status: 0 the rehearsal ran; 1 loss, a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 bad usage \
 or input, such as a directory that does not exist, or files that cannot be read completely: nothing can be concluded from a part. \

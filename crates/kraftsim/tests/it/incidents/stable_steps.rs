@@ -17,15 +17,20 @@ fn controllers(dir: &Workdir, name: &str, lines: &str, option: &str) -> String {
 }
 
 fn with_fetch_timeout(command: &str, release: &str, lines: &str) -> Value {
+    with_setting(command, release, &format!("fetch.timeout.ms={lines}"))
+}
+
+fn with_setting(command: &str, release: &str, setting: &str) -> Value {
     let dir = Workdir::new();
     let lines = format!(
         "controller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093\ncontroller.listener.names=CONTROLLER\n\
-         listeners=CONTROLLER://cID:9093\ncontroller.quorum.fetch.timeout.ms={lines}"
+         listeners=CONTROLLER://cID:9093\ncontroller.quorum.{setting}"
     );
     let nodes = controllers(&dir, "", &lines, "-c ");
-    dir.json(&format!(
-        "{command} --new-cluster --on {release} --seeds 4 {nodes}"
-    ))
+    let mut words: Vec<&str> = command.split(' ').collect();
+    let cluster = format!("--new-cluster --on {release} --seeds 4 {nodes}");
+    words.insert(1, &cluster);
+    dir.json(&words.join(" "))
 }
 
 /// With a timeout of 400 ms, real Kafka 3.9.2 had 41 leaders in 50 s.
@@ -58,6 +63,31 @@ fn a_fetch_timeout_that_outlasts_the_fetches_is_healthy() {
             let document = with_fetch_timeout("rehearse", release, lines);
             assert_eq!(document["verdict"]["status"], "passed", "{release} {lines}");
         }
+    }
+}
+
+#[test]
+fn the_waits_follow_long_timeouts() {
+    for setting in ["election.timeout.ms=20000", "fetch.timeout.ms=60000"] {
+        for release in ["3.9.2", "4.4.0"] {
+            let command = format!("rehearse --kill 1 --roll {release} --require active");
+            let verdict = &with_setting(&command, release, setting)["verdict"];
+            assert_eq!(verdict["exit_status"], 0, "{release} {setting}: {verdict}");
+        }
+    }
+}
+
+#[test]
+fn a_timeout_that_prevents_elections_is_the_cause() {
+    for (key, value, default) in [
+        ("request.timeout.ms", 5, 2_000),
+        ("election.timeout.ms", 2, 1_000),
+        ("election.timeout.ms", i32::MAX, 1_000),
+    ] {
+        let diagnosis = with_setting("diagnose", "4.4.0", &format!("{key}={value}"));
+        assert_eq!(causes(&diagnosis), ["configuration"], "{key}={value}");
+        let commands = diagnosis["procedures"][0]["commands"].to_string();
+        assert!(commands.contains(&format!("{key}={default}")), "{commands}");
     }
 }
 
