@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io::{self, BufWriter, Read as _, Write as _};
+use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
 use files::new_folder::{Access, check_new_file, discard_partial_file, write_error};
@@ -10,14 +11,19 @@ use terminal::Diagnosis;
 const OPTION: &str = "--report";
 /// Only the styles, the verdict and the list of runs precede the part that identifies a report.
 const MAX_EXAMINED_BYTES: u64 = 16 << 20;
+const PAGE_END: &[u8] = b"</script>\n</body>\n</html>\n";
 
-/// Whether `path` is a report of kraftsim. A link is not, because its target can be anywhere.
+/// Whether `path` is a report of kraftsim. A link is not, because its target can be anywhere, and nor is a report with text after its end.
 pub(crate) fn exists(path: &Path) -> bool {
-    let mut start = Vec::new();
+    let is_report = |file: File| -> io::Result<bool> {
+        let (mut start, mut end) = (Vec::new(), [0; PAGE_END.len()]);
+        let end_at = file.metadata()?.len().saturating_sub(end.len() as u64);
+        file.read_exact_at(&mut end, end_at)?;
+        file.take(MAX_EXAMINED_BYTES).read_to_end(&mut start)?;
+        Ok(end == PAGE_END && viewer::is_report(&String::from_utf8_lossy(&start)))
+    };
     path.symlink_metadata().is_ok_and(|file| file.is_file())
-        && File::open(path)
-            .and_then(|file| file.take(MAX_EXAMINED_BYTES).read_to_end(&mut start))
-            .is_ok_and(|_| viewer::is_report(&String::from_utf8_lossy(&start)))
+        && File::open(path).and_then(is_report).unwrap_or(false)
 }
 
 /// Checks that [`save`] could write this file, if there is one, so that a long run fails early.
@@ -28,7 +34,7 @@ pub(crate) fn check(path: Option<&Path>) -> Result<(), Diagnosis> {
             write_error(path, &error).advice("use another name, or make the earlier report and its folder writable")
         }),
         Some(path) if path.symlink_metadata().is_ok() && !path.is_dir() => {
-            Err(Diagnosis::new("this file exists, and is not a report of kraftsim")
+            Err(Diagnosis::new("this file exists, and is not a report of kraftsim, or has additions")
                 .at(path.display().to_string())
                 .advice("--report creates a new file, or replaces an earlier report; use another name, or remove the file"))
         }

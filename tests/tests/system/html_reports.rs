@@ -82,6 +82,7 @@ fn a_report_replaces_an_earlier_one_but_no_other_file() {
             "<!doctype html>\n<title>kraftsim</title>\n".to_owned(),
         ),
         ("quoted.html", format!("<p>My notes</p>\n{first}")),
+        ("appended.html", format!("{first}<p>My notes</p>\n")),
     ];
     for (name, content) in &others {
         folder.write(name, content);
@@ -98,6 +99,7 @@ fn a_report_replaces_an_earlier_one_but_no_other_file() {
             "empty.html",
             "notes.html",
             "quoted.html",
+            "appended.html",
             "link.html",
             "a.scenario",
         ] {
