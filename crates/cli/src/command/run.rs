@@ -3,6 +3,7 @@
 pub(crate) mod baseline;
 mod distribution;
 pub(crate) mod document;
+mod failed_lines;
 pub(crate) mod html;
 pub(crate) mod insertion;
 pub(crate) mod kafka_logs;

@@ -31,6 +31,12 @@ impl IneffectiveCommand {
         matches!(self.effect, Effect::Refused(_))
     }
 
+    /// Whether the storage tool has left a node unformatted.
+    #[doc(hidden)]
+    pub fn is_refused_format(&self) -> bool {
+        self.effect == Effect::Refused(Refusal::Format)
+    }
+
     /// The scenario failure for this command, with a suggested fix.
     pub(super) fn failure(&self) -> Problem {
         let Problem { span, message, .. } = &self.problem;

@@ -5,17 +5,16 @@ use std::collections::BTreeMap;
 use engine::describe::{counted, escape_unprintable, shell};
 use engine::judge::{Checks, Status, describe_causes, describe_causes_of};
 use engine::observer::ActivationRow;
-use engine::playback::Mismatch;
-use files::problems::render;
 use files::scenarios::ScenarioText;
 use invariants::SourceKind;
 use scenario::{LineColumn, Problem};
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
+use super::failed_lines::{print_diff, print_failed_lines};
 use super::kafka_logs::KafkaLogs;
 use super::report::{RunReport, RunStatus};
-use crate::output::{print_line, strings};
+use crate::output::print_line;
 
 const MAX_CAUSAL_EVENTS: usize = 20;
 
@@ -270,10 +269,7 @@ pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result
             "{name}: note: no node is upgraded to {target}, because --kafka runs every process on {forced}"
         )?;
     }
-    for failure in &report.outcome.failures {
-        let failure = render(name, text, failure, console.style);
-        write!(console.out, "{failure}")?;
-    }
+    print_failed_lines(console, report, name, text)?;
     print_violations(console, report)?;
     print_causal_chain(console, report)?;
     if report.status() == RunStatus::Failed && !report.only_output_differs() {
@@ -442,44 +438,6 @@ fn print_causal_chain(console: &mut Console, report: &RunReport) -> Result<(), C
     }
     for line in &lines[tail_start..] {
         writeln!(console.out, "  {}", escape_unprintable(line))?;
-    }
-    Ok(())
-}
-
-fn print_diff(
-    console: &mut Console,
-    name: &str,
-    text: &str,
-    mismatch: &Mismatch,
-) -> Result<(), CommandError> {
-    let LineColumn { line, .. } = LineColumn::from_offset(text, mismatch.span.start);
-    let command = escape_unprintable(&text[mismatch.span.clone()]);
-    let message = if mismatch.expected.is_empty() {
-        "printed lines that are not in the scenario"
-    } else {
-        "did not print the lines that are in the scenario"
-    };
-    writeln!(console.out, "{name}:{line}: `{command}` {message}")?;
-    let escape = |lines: &[String]| strings(lines.iter().map(|line| escape_unprintable(line)));
-    let (expected, printed) = (&escape(&mismatch.expected), &escape(&mismatch.printed));
-    let head = expected
-        .iter()
-        .zip(printed)
-        .take_while(|(line, other)| line == other)
-        .count();
-    let rest = (expected.len() - head).min(printed.len() - head);
-    let tail = expected.iter().rev().zip(printed.iter().rev()).take(rest);
-    let tail = tail.take_while(|(line, other)| line == other).count();
-    for line in &expected[..head] {
-        writeln!(console.out, "    {line}")?;
-    }
-    for (tone, sign, lines) in [(Tone::Bad, '-', expected), (Tone::Good, '+', printed)] {
-        for line in &lines[head..lines.len() - tail] {
-            print_line(console, tone, &format!("  {sign} {line}"))?;
-        }
-    }
-    for line in &expected[expected.len() - tail..] {
-        writeln!(console.out, "    {line}")?;
     }
     Ok(())
 }

@@ -83,8 +83,9 @@ impl Run {
             }
             had_effect |= effect != Effect::None;
             if effect != Effect::None || self.selects_individually(&format.nodes, id) {
+                let advice = self.observer_advice(id, format, effect);
                 self.effects
-                    .record(effect, || format!("node {id}: {message}"));
+                    .record(effect, || format!("node {id}: {message}{advice}"));
             }
             self.print_line(format!("node {id}: {message}"));
             self.effects.record_release_use(format.release);
@@ -94,6 +95,16 @@ impl Run {
             self.effects.no_effect("no directory is formatted");
         }
         Ok(())
+    }
+
+    /// An observer has no `controller.quorum.voters` even in a static quorum, so a plain `format all` cannot format it.
+    fn observer_advice(&self, id: NodeId, format: &Format, effect: Effect) -> String {
+        let is_refused = matches!(effect, Effect::Refused(_));
+        if is_refused && format.voters.is_none() && self.spec.observers.contains(&id) {
+            format!("; an observer needs its own line, `format {id} no-initial-controllers`")
+        } else {
+            String::new()
+        }
     }
 
     fn format_rng(&self, purpose: &str) -> Rng {

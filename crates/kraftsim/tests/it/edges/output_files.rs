@@ -37,3 +37,25 @@ fn an_exported_scenario_escapes_a_line_break_in_a_config_value() {
     assert_contains(&text, r#"$"RULE:^CN=(.*?)$/$1/,\nDEFAULT""#);
     dir.run_ok("run out");
 }
+
+#[test]
+fn a_refused_format_is_printed_without_its_consequences() {
+    let dir = Workdir::new();
+    let text =
+        "version 3\ncontrollers 1\nobservers 4\nformat all\nstart all\nrun 1s\nexpect running 4\n";
+    dir.write("a.scenario", text);
+    let printed = String::from_utf8(dir.run("run a.scenario").stdout).unwrap();
+    assert_eq!(printed.matches("error: ").count(), 1, "{printed}");
+    assert!(
+        printed.contains("`format 4 no-initial-controllers`"),
+        "{printed}"
+    );
+    let document = dir.json("run a.scenario");
+    assert_eq!(
+        document["scenarios"][0]["failures"]
+            .as_array()
+            .unwrap()
+            .len(),
+        3
+    );
+}
