@@ -6,6 +6,7 @@ use engine::judge::AddedFaults;
 use engine::playback::Options;
 use records::NodeId;
 use scenario::verbs::assertion::Assertion;
+use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, Problem, Scenario, ScenarioLine, Spanned};
 
 use super::bounds::{Bounds, Budget};
@@ -70,6 +71,7 @@ impl ExhaustiveSearch {
     ) -> Result<Self, StartError> {
         let (before, expectations) = split_trailing_expectations(scenario);
         let mut search = Self::from_end_of(&before, options, expectations, files, bounds)?;
+        search.warnings.extend(finished_request_warning(&before));
         if !scenario.is_version_2_or_later() && !search.expectations.is_empty() {
             search.drop_preconditions();
         }
@@ -281,4 +283,15 @@ fn split_trailing_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Co
         _ => None,
     });
     (Scenario { lines }, expectations.collect())
+}
+
+/// Warns if the last command is an `admin`, which waits for its response, so that the search cannot disturb the request.
+fn finished_request_warning(scenario: &Scenario) -> Option<Problem> {
+    let last = &scenario::document::statements(&scenario.lines)
+        .last()?
+        .command;
+    let message =
+        "this request has finished before the faults begin; without `admin`, they hit it in flight";
+    matches!(last.value, Command::Timing(Timing::Admin(_)))
+        .then(|| Problem::new(last.span.clone(), message))
 }

@@ -218,6 +218,18 @@ fn a_fault_without_effect_is_a_warning() {
 }
 
 #[test]
+fn a_request_that_finishes_before_the_faults_is_a_warning() {
+    let warnings = |prefix| {
+        let text = format!(
+            "version 3\n{ONE_NODE}start 1\nrun until stable\n{prefix}alter-config cluster set log.retention.ms 9\nexpect active\n"
+        );
+        let bounds = drops_within(1, determinism::Time::from_millis(10));
+        search(&text, bounds).warnings.len()
+    };
+    assert_eq!([warnings("admin "), warnings("")], [1, 0]);
+}
+
+#[test]
 fn a_stopped_search_is_incomplete() {
     let result = search(ONE_NODE, bounds(1, 0)).search(1, 0, &|| true);
     assert!(result.is_incomplete && result.paths == 0);

@@ -116,12 +116,25 @@ impl fmt::Display for SweepPoint {
                 if from == to {
                     write!(f, "the {kind} of node {from} to itself at {at} is lost")
                 } else {
-                    write!(
-                        f,
-                        "the {kind} from node {from} to node {to} at {at} is lost"
-                    )
+                    let [from, to] = [from, to].map(|id| match *id {
+                        world::ADMINISTRATOR => "the admin client".to_owned(),
+                        id => format!("node {id}"),
+                    });
+                    write!(f, "the {kind} from {from} to {to} at {at} is lost")
                 }
             }
         }
     }
+}
+
+#[test]
+fn the_admin_client_is_not_called_a_node() {
+    let loss = SweepPoint::Loss {
+        from: world::ADMINISTRATOR,
+        to: NodeId(2),
+        kind: "request",
+        number: 1,
+        at: Time::ZERO,
+    };
+    assert!(loss.to_string().contains("from the admin client to node 2"));
 }
