@@ -152,6 +152,10 @@ pub enum Fact {
     VoterAt(Spanned<NodeId>, u16),
     /// The voter set of the leader is committed and does not contain this node.
     NonVoter(Spanned<NodeId>),
+    /// Like `Voter`, for every node that has a role.
+    Voters(Spanned<NodeSelector>),
+    /// Like `NonVoter`, for every node that has a role.
+    NonVoters(Spanned<NodeSelector>),
     Running(Nodes),
     /// None of these nodes has a running process.
     Down(Nodes),

@@ -113,6 +113,11 @@ fn cluster_facts(input: &mut Input<'_>) -> ParseResult<Fact> {
 }
 
 fn role_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
+    let voter_id =
+        (node_number, opt(after("port", number("a port")))).map(|(id, port)| match port {
+            Some(port) => Fact::VoterAt(id, port),
+            None => Fact::Voter(id),
+        });
     alt((
         after("active", opt(group.node())).map(Fact::Active),
         after("claimed", opt(group.node())).map(Fact::Claimed),
@@ -124,13 +129,11 @@ fn role_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
             (nodes, after("beyond", number("an offset"))),
         )
         .map(|(nodes, offset)| Fact::advanced(nodes, offset)),
-        after("voter", (node_number, opt(after("port", number("a port"))))).map(|(id, port)| {
-            match port {
-                Some(port) => Fact::VoterAt(id, port),
-                None => Fact::Voter(id),
-            }
-        }),
-        after("non-voter", node_number).map(Fact::NonVoter),
+        after("voter", alt((voter_id, node.map(Fact::Voters)))),
+        after(
+            "non-voter",
+            alt((node_number.map(Fact::NonVoter), node.map(Fact::NonVoters))),
+        ),
     ))
     .parse_next(input)
 }

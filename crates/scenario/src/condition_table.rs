@@ -51,12 +51,12 @@ pub const CONDITIONS: &[(&str, &str)] = &[
         "a controller is active, and the running nodes have registered and loaded all its records except no-ops. Running brokers were unfenced once, and have nothing to report",
     ),
     (
-        "voter ID [port N]",
-        "the leader's voter set contains the id",
+        "voter NODE [port N]",
+        "the leader's voter set contains the node; `port` needs an id",
     ),
     (
-        "non-voter ID",
-        "the leader's voter set does not contain the id",
+        "non-voter NODE",
+        "the leader's voter set does not contain the node",
     ),
     ("running NODES", "the process runs"),
     ("down NODES", "the process does not run, for any reason"),

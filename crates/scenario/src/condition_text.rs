@@ -72,6 +72,8 @@ impl fmt::Display for Fact {
             Fact::Voter(id) => write!(f, "voter {id}"),
             Fact::VoterAt(id, port) => write!(f, "voter {id} port {port}"),
             Fact::NonVoter(id) => write!(f, "non-voter {id}"),
+            Fact::Voters(role) => write!(f, "voter {role}"),
+            Fact::NonVoters(role) => write!(f, "non-voter {role}"),
             Fact::Down(nodes) => write!(f, "down {}", group(nodes)),
             Fact::Running(nodes) => write!(f, "running {}", group(nodes)),
             Fact::Exited(nodes, None) => write!(f, "exited {}", group(nodes)),

@@ -396,7 +396,11 @@ fn relies_on(expectation: &Command, request: &ClientAction) -> bool {
             Fact::Feature(..) | Fact::MetadataVersion(..) => {
                 matches!(request, ClientAction::UpdateFeature { .. })
             }
-            Fact::Voter(_) | Fact::VoterAt(..) | Fact::NonVoter(_) => matches!(
+            Fact::Voter(_)
+            | Fact::VoterAt(..)
+            | Fact::NonVoter(_)
+            | Fact::Voters(_)
+            | Fact::NonVoters(_) => matches!(
                 request,
                 ClientAction::AddVoter(_) | ClientAction::RemoveVoter { .. }
             ),

@@ -37,6 +37,17 @@ fn with_topic(nodes: &str, replicas: u32) -> String {
 }
 
 #[test]
+fn voter_and_non_voter_take_a_role() {
+    let removal = "controllers 1 2 3;format all initial-controllers;start all;run until stable;\
+                   admin remove-voter leader;run until stable and voter leader";
+    let check = |line| problems(3, &format!("{removal};{line}"));
+    assert_eq!(check("expect non-voter old-leader"), NO_PROBLEMS);
+    for line in ["expect voter old-leader", "expect non-voter leader"] {
+        assert_eq!(check(line), failure(line));
+    }
+}
+
+#[test]
 fn a_setting_without_effect_is_reported() {
     let script = |line: &str| {
         format!(

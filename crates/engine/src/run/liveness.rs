@@ -274,7 +274,14 @@ impl Run {
         {
             Breach::NodeBehind { unmet }
         } else if awaits(|fact| {
-            matches!(fact, Fact::Voter(_) | Fact::VoterAt(..) | Fact::NonVoter(_))
+            matches!(
+                fact,
+                Fact::Voter(_)
+                    | Fact::VoterAt(..)
+                    | Fact::NonVoter(_)
+                    | Fact::Voters(_)
+                    | Fact::NonVoters(_)
+            )
         }) {
             Breach::VoterChangePending { unmet }
         } else if awaits(|fact| matches!(fact, Fact::Feature(..) | Fact::MetadataVersion(..))) {

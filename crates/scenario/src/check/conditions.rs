@@ -23,6 +23,7 @@ impl Checker {
             Fact::Active(node) | Fact::Claimed(node) | Fact::Leader(node) => {
                 node.iter().try_for_each(|node| self.check_node(node))
             }
+            Fact::Voters(role) | Fact::NonVoters(role) => self.check_node(role),
             Fact::Quantified(_, fact) => self.check_fact(fact),
             // `MovedOn`: one of the nodes is active, with its high watermark above an offset.
             Fact::Running(nodes)

@@ -128,6 +128,10 @@ impl<'a> Reference<'a> {
                 voter.is_some_and(|voter| voter.listeners.iter().any(|(_, at)| at.port == *port))
             }),
             Fact::NonVoter(id) => not(self.is_voter(id.value)),
+            Fact::Voters(role) => self.all(&[role.value], |machine| self.is_voter(machine.id())),
+            Fact::NonVoters(role) => {
+                self.all(&[role.value], |machine| not(self.is_voter(machine.id())))
+            }
             Fact::Running(nodes) => self.each(nodes, is_running_and(|_| true)),
             Fact::Down(nodes) => self.each(nodes, |machine| Some(machine.node().is_none())),
             Fact::Exited(nodes, text) => {

@@ -127,6 +127,8 @@ impl Run {
             Fact::Voter(id) => self.is_voter(id.value, reason),
             Fact::VoterAt(id, port) => self.is_voter_at(id.value, *port, reason),
             Fact::NonVoter(id) => !self.is_voter(id.value, reason),
+            Fact::Voters(role) => self.check_voters(role, |is_voter| is_voter, reason),
+            Fact::NonVoters(role) => self.check_voters(role, |is_voter| !is_voter, reason),
             Fact::Running(nodes) => self.check_each(nodes, reason, |machine, reason| {
                 is_running(machine, reason).into()
             }),

@@ -4,7 +4,8 @@ use invariants::is_no_op;
 use invariants::one_line::joined;
 use node::{NodeView, RegistrationState, Thread};
 use records::NodeId;
-use scenario::action::Nodes;
+use scenario::Spanned;
+use scenario::action::{NodeSelector, Nodes};
 
 use super::{Reason, Truth};
 use crate::run::{Phrase, Run, Wording, is_active};
@@ -154,6 +155,18 @@ impl Run {
             Phrase::NonVoter(id)
         });
         is_voter.into()
+    }
+
+    /// Whether `test` is true of [`Self::is_voter`] for every node with a role.
+    pub(super) fn check_voters(
+        &self,
+        role: &Spanned<NodeSelector>,
+        test: fn(Truth) -> Truth,
+        reason: &mut Reason<'_>,
+    ) -> Truth {
+        self.check_each(&Nodes(vec![role.clone()]), reason, |machine, reason| {
+            test(self.is_voter(machine.id(), reason))
+        })
     }
 
     pub(super) fn is_voter_at(&self, id: NodeId, port: u16, reason: &mut Reason<'_>) -> Truth {
