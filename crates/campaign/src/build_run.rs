@@ -37,12 +37,26 @@ impl SeedResult {
             }
         });
         self.violations = records.collect();
+        let faults = judgement.logged_faults().iter();
+        let faults = faults.map(ViolationRecord::of_fault);
         let mut build_run = BuildRun {
             hash: self.hash,
-            violations: self.violations.clone(),
+            violations: self.violations.iter().cloned().chain(faults).collect(),
         };
         self.excused = build_run.remove_accepted(accepted);
-        self.keep_violations(build_run.violations);
+        let records = build_run.violations.into_iter();
+        let (faults, violations) = records.partition(ViolationRecord::is_logged_fault);
+        self.logged_faults = faults;
+        self.keep_violations(violations);
+    }
+
+    /// What a comparison with another build covers. The faults come last, so that no violation passes for a fault's consequence.
+    pub(crate) fn comparable_failures(&self) -> Vec<ViolationRecord> {
+        let faults = self.logged_faults.iter().map(|fault| ViolationRecord {
+            stack_trace: String::new(),
+            ..fault.clone()
+        });
+        self.violations.iter().cloned().chain(faults).collect()
     }
 }
 

@@ -321,7 +321,8 @@ impl Campaign {
                 .judge(exploration, &outcome)
                 .failures()
                 .any(|entry| !entry.is_hashed());
-        let (hash, scenario, violations) = if has_unhashed_failure {
+        let has_fault = !outcome.check_summary().logged_faults.is_empty();
+        let (hash, scenario, violations) = if has_unhashed_failure || has_fault {
             let scenario = outcome.scenario_with_all_violations();
             let run = attempt(&scenario, &Options::default(), &mut |_| Err(String::new()));
             let hash = run.map_or(outcome.hash, |(run, _)| run.hash());

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use invariants::{Breach, Violation};
+use invariants::{Breach, LoggedFault, Violation};
 use node::ExitReason;
 use scenario::Scenario;
 use search::Failure;
@@ -22,6 +22,9 @@ pub struct SeedResult {
     pub description: String,
     /// The invariant violations. For an upgrade path, they are listed only if it runs real Kafka jars; otherwise see `path`.
     pub violations: Vec<ViolationRecord>,
+    /// The faults that real nodes have logged. They are warnings, and join `violations` only for a comparison with a baseline.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub logged_faults: Vec<ViolationRecord>,
     /// Whether violations were omitted from `violations` because their cause is an accepted known bug.
     pub has_hidden: bool,
     /// The accepted known causes of the seed's failures. They do not fail the campaign.
@@ -74,10 +77,14 @@ impl SeedResult {
         let Some(path) = self
             .path
             .as_mut()
-            .filter(|path| path.end != PathOutcome::Completed)
+            .filter(|path| path.end != PathOutcome::Completed || !self.violations.is_empty())
         else {
             return;
         };
+        // An introduced fault fails a path that has completed.
+        if path.end == PathOutcome::Completed {
+            path.end = PathOutcome::Unknown;
+        }
         path.new_failure = self.violations.first().map(PathFailure::of_record);
         if self.violations.is_empty() {
             path.end = PathOutcome::KnownCause;
@@ -155,9 +162,32 @@ pub struct ViolationRecord {
     /// The known bugs and findings that the violation resembles; empty unless the run uses real Kafka jars.
     #[serde(rename = "probably", default, skip_serializing_if = "Vec::is_empty")]
     pub likely_causes: Vec<String>,
+    /// Empty except in [`SeedResult::logged_faults`].
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub stack_trace: String,
 }
 
 impl ViolationRecord {
+    pub(crate) fn of_fault(fault: &LoggedFault) -> Self {
+        ViolationRecord {
+            id: LoggedFault::ID.to_owned(),
+            node: Some(fault.node.0),
+            at_us: fault.at.as_micros(),
+            symptom: "logged".to_owned(),
+            what: format!("Kafka logs {}: {}", fault.signature, fault.message),
+            statement: "A build passes no fault to a fault handler that its baseline does not."
+                .to_owned(),
+            signature: fault.signature.clone(),
+            stack_trace: fault.stack_trace.clone(),
+            ..Self::default()
+        }
+    }
+
+    /// Whether this stands for a [`LoggedFault`], and not for the violation of an invariant.
+    pub fn is_logged_fault(&self) -> bool {
+        self.id == LoggedFault::ID
+    }
+
     pub(crate) fn of(violation: &Violation, known_bugs: Vec<String>) -> Self {
         let failure = Failure::of(violation);
         ViolationRecord {
@@ -205,9 +235,14 @@ impl ViolationRecord {
 impl fmt::Display for ViolationRecord {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let node = self.node.map(|node| format!(" on node {node}"));
+        let verb = if self.is_logged_fault() {
+            ""
+        } else {
+            " violated"
+        };
         write!(
             f,
-            "{} violated{}: {}",
+            "{}{verb}{}: {}",
             self.id,
             node.unwrap_or_default(),
             invariants::standard_wording(&self.what)

@@ -31,6 +31,9 @@ pub struct Summary {
     pub failures: Vec<SeedResult>,
     /// The distinct failures, new ones first.
     pub distinct: Vec<DistinctFailure>,
+    /// The [faults](SeedResult::logged_faults) that real nodes have logged, by signature.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub logged_faults: BTreeMap<String, DistinctFailure>,
     pub by_invariant: Counts<String>,
     pub coverage: Counts<CoveragePoint>,
     pub events: u64,
@@ -117,6 +120,15 @@ impl Summary {
         } else {
             Summary::from_final_result(result)
         };
+        let faults = result.logged_faults.iter();
+        summary.logged_faults = faults
+            .map(|fault| {
+                (
+                    fault.signature.clone(),
+                    DistinctFailure::of(result.seed, fault),
+                )
+            })
+            .collect();
         summary.hashes.insert(result.seed, vec![result.hash]);
         summary.coverage = Counts::of(result.seed, result.reached.iter().cloned());
         summary.diverged = result
@@ -160,11 +172,8 @@ impl Summary {
             .iter()
             .filter(|_| path.is_none())
             .map(|violation| DistinctFailure {
-                count: 1,
-                seeds: vec![seed],
-                earliest: seed,
-                violation: violation.clone(),
                 follows: result.predecessor_of(violation).map(ViolationRecord::key),
+                ..DistinctFailure::of(seed, violation)
             });
         let mut distinct: Vec<_> = distinct.collect();
         distinct.sort_by(|a, b| a.violation.identity().cmp(&b.violation.identity()));
@@ -234,6 +243,12 @@ impl Summary {
             match self.search_distinct(&failure.violation) {
                 Ok(index) => self.distinct[index].merge(failure),
                 Err(index) => self.distinct.insert(index, failure),
+            }
+        }
+        for (signature, fault) in other.logged_faults {
+            match self.logged_faults.get_mut(&signature) {
+                Some(known) => known.merge(fault),
+                None => _ = self.logged_faults.insert(signature, fault),
             }
         }
         self.by_invariant.merge(other.by_invariant);
@@ -342,6 +357,16 @@ impl Summary {
 }
 
 impl DistinctFailure {
+    fn of(seed: u64, violation: &ViolationRecord) -> Self {
+        DistinctFailure {
+            count: 1,
+            seeds: vec![seed],
+            earliest: seed,
+            violation: violation.clone(),
+            follows: None,
+        }
+    }
+
     fn merge(&mut self, other: DistinctFailure) {
         self.count += other.count;
         self.seeds.extend(other.seeds);
@@ -356,10 +381,11 @@ impl DistinctFailure {
     }
 }
 
-/// A copy without the coverage and the checks, which the summary aggregates separately.
+/// A copy without the coverage, the checks and the logged faults, which the summary aggregates separately.
 fn without_details(result: &SeedResult) -> SeedResult {
     SeedResult {
         reached: Vec::new(),
+        logged_faults: Vec::new(),
         checks: StoredChecks::default(),
         ..result.clone()
     }

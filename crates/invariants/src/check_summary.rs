@@ -26,6 +26,8 @@ pub struct CheckSummary {
     pub is_strict: bool,
     /// Every spontaneous exit and every refused start, in order, even if the run is not strict.
     pub process_exits: Vec<ProcessExit>,
+    /// The first fault with each signature that a real node has logged.
+    pub logged_faults: Vec<crate::LoggedFault>,
     /// The error of the JVM driver of a real Kafka node, if it failed. All other results of the run are then invalid.
     pub driver_failure: Option<String>,
     /// The periods in which each cluster-wide precondition of a known failure held. An open period ends at `Time::MAX`.

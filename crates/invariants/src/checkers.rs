@@ -274,6 +274,16 @@ impl Invariants {
         self.violations().iter().chain(&self.reports.summary.exits)
     }
 
+    /// Records a fault that a real node has logged, unless an earlier one has its signature.
+    #[doc(hidden)]
+    pub fn record_logged_fault(&mut self, now: Time, node: NodeId, fault: &node::external::Fault) {
+        let new = crate::LoggedFault::new(now, node, fault);
+        let faults = &mut self.reports.summary.logged_faults;
+        if faults.iter().all(|old| old.signature != new.signature) {
+            faults.push(new);
+        }
+    }
+
     /// The number of controller requests whose effect was compared with the model (LIN-3), and the number sent; 0 unless strict.
     pub fn effect_check_counts(&self) -> (u64, u64) {
         self.checkers.history().effect_check_counts()

@@ -133,7 +133,7 @@ fn difference_kind(difference: &str) -> String {
     words.collect::<Vec<_>>().join("-")
 }
 
-fn hyphenate(text: &str) -> String {
+pub(crate) fn hyphenate(text: &str) -> String {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"._".contains(c));
     words
         .filter(|word| !word.is_empty())

@@ -177,6 +177,7 @@ fn endless_loop_fault() -> Output {
         exception: None,
         method: "",
         message: "Kafka's code does not return".to_owned(),
+        stack_trace: String::new(),
     })
 }
 

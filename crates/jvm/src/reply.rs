@@ -150,15 +150,7 @@ impl Reader {
                 open_transaction: non_negative(self.long()?),
                 records: self.list(Self::blob)?,
             }),
-            15 => Output::Fault(Fault {
-                severity: *[Severity::Logged, Severity::Fatal, Severity::Endless]
-                    .get(self.int::<usize>()?)?,
-                exception: Some(self.string()?)
-                    .filter(|name| !name.is_empty())
-                    .map(intern),
-                method: intern(self.string()?),
-                message: self.string()?,
-            }),
+            15 => Output::Fault(self.fault()?),
             16 => Output::State(self.state()?),
             17 => Output::Stopped,
             // The last stable offset, with the metadata at that offset if it has changed.
@@ -222,6 +214,23 @@ impl Reader {
             b"Leader" => Role::Leader,
             b"Resigned" => Role::Resigned,
             _ => return None,
+        })
+    }
+
+    fn fault(&mut self) -> Option<Fault> {
+        let severities = [Severity::Logged, Severity::Fatal, Severity::Endless];
+        let severity = *severities.get(self.int::<usize>()?)?;
+        Some(Fault {
+            severity,
+            exception: Some(self.string()?)
+                .filter(|name| !name.is_empty())
+                .map(intern),
+            method: intern(self.string()?),
+            message: self.string()?,
+            stack_trace: match severity {
+                Severity::Logged => self.string()?,
+                Severity::Fatal | Severity::Endless => String::new(),
+            },
         })
     }
 

@@ -10,7 +10,7 @@ use records::feature::Capability;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 use releases::Rules;
 
-use crate::external::ExternalNode;
+use crate::external::{ExternalNode, Fault};
 use crate::{
     Broker, Callback, ExitReason, HandledRequest, Lifecycle, Listener, Node, NodeConfig,
     Process as _, RegistrationState, Thread,
@@ -104,6 +104,8 @@ getters! {
     activations -> &'a [Activation] { node => node.activations(), &node.reported.activations }
     /// The warnings that the controller has logged; for an external process, every fault.
     warnings -> &'a [String] { node => node.controller().map_or(&[], Controller::warnings), &node.reported.warnings }
+    /// The first fault of each kind that a fault handler has only logged. Always empty for a modelled process.
+    logged_faults -> &'a [Fault] { _node => &[], &_node.reported.logged_faults }
     /// The controller's last non-fatal fault.
     controller_fault -> Option<&'a str> {
         node => Some(&node.controller()?.faults().last()?.text), node.reported.controller_fault.as_deref()

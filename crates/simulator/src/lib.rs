@@ -40,7 +40,7 @@ pub use world::{
 pub mod judge {
     #[doc(hidden)]
     pub use self::ExitJustification as ExitExcuse;
-    pub use ::invariants::{ExitJustification, ProcessExit, Skip};
+    pub use ::invariants::{ExitJustification, LoggedFault, ProcessExit, Skip};
     pub use engine::judge::{
         AcceptedBugs, AddedFaults, CheckResult, Checks, Exits, JudgedViolation, Judgement,
         NotChecked, Policy, Status, Transcript,

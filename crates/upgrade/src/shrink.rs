@@ -158,10 +158,10 @@ impl Checker {
     ) -> Verdict {
         self.minimize(verdict, event_budget, should_stop, |execution| {
             Some(self.judge(execution)).filter(|verdict| {
-                verdict
-                    .judgement
-                    .violations()
-                    .any(|entry| invariants::signature(&entry.violation) == target)
+                let mut faults = verdict.judgement.logged_faults().iter();
+                let mut violations = verdict.judgement.violations();
+                violations.any(|entry| invariants::signature(&entry.violation) == target)
+                    || faults.any(|fault| fault.signature == target)
             })
         })
     }

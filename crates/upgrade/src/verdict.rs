@@ -193,7 +193,8 @@ impl fmt::Display for Verdict {
                 write!(f, "; probably {}", likely.join(" or "))?;
             }
         }
-        Ok(())
+        let mut faults = self.judgement.logged_faults().iter();
+        faults.try_for_each(|fault| write!(f, "\n  warning: {fault}"))
     }
 }
 

@@ -67,10 +67,11 @@ impl Gate {
     /// Runs the seed of `result` on the baseline, unless the run is cached, and attaches the run for [`Self::conclude`].
     pub(crate) fn run_baseline(&self, result: &mut SeedResult, campaign: &Campaign) {
         let mut build_run = self.cache.get(result.seed).unwrap_or_else(|| {
-            let SeedResult {
-                hash, violations, ..
-            } = self.baseline.run_seed(result.seed, &[]);
-            let build_run = BuildRun { hash, violations };
+            let baseline = self.baseline.run_seed(result.seed, &[]);
+            let build_run = BuildRun {
+                hash: baseline.hash,
+                violations: baseline.comparable_failures(),
+            };
             if !self.baseline.has_driver_failure() {
                 self.cache.add(result.seed, &build_run);
             }
@@ -78,6 +79,7 @@ impl Gate {
         });
         build_run.remove_accepted(campaign.accepted());
         result.baseline = Some(build_run);
+        result.violations = result.comparable_failures();
     }
 
     /// Classifies each failure, and fails the seeds whose failure the patch introduced. Reproduction stops at about `deadline`.
@@ -185,7 +187,9 @@ impl Gate {
             // The failure's position among the run's violations: `Some(None)` if it is absent, `None` if the build cannot run.
             let position = |build| {
                 let judgement = reproducer.as_ref()?.run(build, schedule)?;
-                let mut signatures = distinct_violations(&judgement).into_iter().map(signature);
+                let violations = distinct_violations(&judgement).into_iter().map(signature);
+                let faults = judgement.logged_faults().iter();
+                let mut signatures = violations.chain(faults.map(|fault| fault.signature.clone()));
                 Some(signatures.position(|name| name == failure.signature))
             };
             // If the baseline cannot run the reproducer of a new failure, the round counts as a pass on the baseline.

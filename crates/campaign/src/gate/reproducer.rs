@@ -56,6 +56,11 @@ impl<'a> Reproducer<'a> {
         }
         let explorations = [suspected.exploration(seed)?, other.exploration(seed)?];
         let outcome = explorations[0].run_seed(seed);
+        let mut faults = outcome.check_summary().logged_faults.iter();
+        // The shrinker needs a violation.
+        if faults.any(|fault| fault.signature == target) {
+            return Some(Reproducer::Faults(explorations, seed, None));
+        }
         let violation = outcome
             .all_violations()
             .find(|violation| signature(violation) == target)?;

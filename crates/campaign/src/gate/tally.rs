@@ -61,12 +61,13 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
                 .chain(failing_seed_ranks(BASELINE))
                 .all(|(_, _, is_later, ..)| is_later)
                 .then(|| first.signature.clone())
-                // A failure with its own known cause is not a consequence of the first one.
+                // A failure with its own known cause is not a consequence of the first one. Faults are not listed in time order.
                 .filter(|_| {
-                    violation
-                        .likely_causes
-                        .iter()
-                        .all(|cause| first.likely_causes.contains(cause))
+                    !violation.is_logged_fault()
+                        && violation
+                            .likely_causes
+                            .iter()
+                            .all(|cause| first.likely_causes.contains(cause))
                 }),
             search: Attempts::default(),
         })

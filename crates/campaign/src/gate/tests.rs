@@ -172,3 +172,35 @@ fn a_torn_line_of_the_cache_is_a_miss() {
     let cache = Cache::open(&path);
     assert_eq!([cache.get(1), cache.get(2)], [None, Some(run("b"))]);
 }
+
+#[test]
+fn a_logged_fault_is_a_warning_unless_it_is_introduced() {
+    let fault = ViolationRecord {
+        id: invariants::LoggedFault::ID.to_owned(),
+        signature: "f".to_owned(),
+        stack_trace: "at Kafka".to_owned(),
+        ..ViolationRecord::default()
+    };
+    let mut result = SeedResult {
+        logged_faults: vec![fault],
+        ..SeedResult::default()
+    };
+    let summary = Summary::of(&result);
+    assert_eq!((summary.failed, summary.logged_faults["f"].count), (0, 1));
+
+    result.violations = run("a").violations;
+    (result.violations, result.baseline) = (result.comparable_failures(), Some(run("a")));
+    for (change, failed) in [(Change::Shared, 0), (Change::Introduced, 1)] {
+        let stored = serde_json::to_string(&Summary::of(&result)).unwrap();
+        let mut summary: Summary = serde_json::from_str(&stored).unwrap();
+        let mut failures = tally(summary.pending.iter());
+        assert_eq!(
+            (&*failures[1].signature, &failures[1].follows),
+            ("f", &None)
+        );
+        failures[1].result = change;
+        summary.resolve_pending(|result| apply_verdicts(&failures, result));
+        assert_eq!(summary.failed, failed);
+        assert_eq!(summary.logged_faults["f"].violation.stack_trace, "at Kafka");
+    }
+}

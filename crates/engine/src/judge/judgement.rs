@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use invariants::{CheckSummary, ProcessExit, Violation};
+use invariants::{CheckSummary, LoggedFault, ProcessExit, Violation};
 use scenario::{Problem, Span};
 
 use super::checks::Checks;
@@ -116,7 +116,9 @@ impl Judgement {
 
     pub fn has_denied_warnings(&self) -> bool {
         self.policy.denies_warnings
-            && (!self.warnings.is_empty() || self.with_status(Status::Warning).next().is_some())
+            && (!self.warnings.is_empty()
+                || !self.logged_faults().is_empty()
+                || self.with_status(Status::Warning).next().is_some())
     }
 
     /// The status of a violation under the current policy.
@@ -221,6 +223,11 @@ impl Judgement {
         &self.warnings
     }
 
+    /// The faults that real nodes have logged and survived, the first of each kind. Each is a warning.
+    pub fn logged_faults(&self) -> &[LoggedFault] {
+        &self.summary.logged_faults
+    }
+
     /// Every exit that a process initiated itself, and every startup failure, in order.
     pub fn exits(&self) -> &[ProcessExit] {
         &self.summary.process_exits
@@ -321,6 +328,9 @@ impl fmt::Display for Judgement {
         }
         for warning in &self.warnings {
             write!(f, "\nwarning: {warning}")?;
+        }
+        for fault in self.logged_faults() {
+            write!(f, "\nwarning: {fault}\n{}", fault.stack_trace)?;
         }
         self.checks()
             .describe_coverage_gaps()

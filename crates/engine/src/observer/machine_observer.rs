@@ -380,6 +380,12 @@ impl MachineObserver<'_> {
         for warning in warnings.get(state.warnings..).unwrap_or_default() {
             self.record(JournalEvent::Warned(warning.clone()));
         }
+        if warnings.len() > state.warnings {
+            for fault in node.logged_faults() {
+                let invariants = &mut self.results.invariants;
+                invariants.record_logged_fault(self.now, self.id, fault);
+            }
+        }
         state.warnings = warnings.len();
     }
 

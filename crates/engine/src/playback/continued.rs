@@ -131,7 +131,7 @@ impl PendingChecks {
         }
         let mut warnings = std::mem::take(&mut agent.warnings);
         warnings.extend(coverage_warnings(scenario, &run));
-        warnings.extend(agent.exit_warnings(&agent.judge(&run, &[])));
+        warnings.extend(agent.process_warnings(&agent.judge(&run, &[])));
         Ok((run, PendingChecks(agent), warnings))
     }
 

@@ -72,8 +72,8 @@ impl ScenarioAgent {
         judgement
     }
 
-    /// A warning for each exit that would fail the scenario if it declared `version 3`.
-    pub(super) fn exit_warnings(&self, judgement: &Judgement) -> Vec<Problem> {
+    /// A warning for each exit that would fail the scenario if it declared `version 3`, and for each logged fault.
+    pub(super) fn process_warnings(&self, judgement: &Judgement) -> Vec<Problem> {
         let warnings = judgement.with_status(Status::Warning).filter_map(|entry| {
             let Violation { id, node, at, .. } = &entry.violation;
             let mut exits = judgement.exits().iter().zip(&self.exit_spans);
@@ -83,7 +83,9 @@ impl ScenarioAgent {
             let message = format!("node {node}, after {at}: {message}; in version 3 this fails without `expect {expectation}`");
             Some(Problem::new(exit_and_span.map_or(0..0, |(_, span)| span.clone()), message))
         });
-        warnings.collect()
+        let faults = judgement.logged_faults().iter();
+        let faults = faults.map(|fault| Problem::new(0..0, fault.to_string()));
+        warnings.chain(faults).collect()
     }
 }
 
@@ -123,13 +125,13 @@ impl Executor<'_, '_> {
                 )
             })
             .collect();
-        let exit_warnings = agent.exit_warnings(&judgement);
+        let process_warnings = agent.process_warnings(&judgement);
         let mut warnings = agent.warnings;
         warnings.extend(format_release_warning(scenario, options));
         warnings.extend(coverage_warnings(scenario, &run));
         warnings.extend(super::pitfalls::bootstrap_warning(scenario, &run));
         judgement.warnings.clone_from(&warnings);
-        warnings.extend(exit_warnings);
+        warnings.extend(process_warnings);
         let recorded = agent.recorder.map(|recorder| recorder.finish());
         let (changes, steps) = recorded.unwrap_or_default();
         let observer = run.observer();

@@ -1,5 +1,7 @@
 package kraftsim;
 
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -72,7 +74,18 @@ final class Faults {
         String message = Objects.requireNonNullElse(root.getMessage(), context);
         Bridge.PIPE.item(Pipe.Item.FAULT).number(severity.ordinal()).string(wasThrown ? root.getClass().getSimpleName() : "")
             .string(place).string(mirror.simulated(message));
+        if (severity == Severity.LOGGED) {
+            Bridge.PIPE.string(mirror.simulated(stackTrace(context, thrown)));
+        }
         mirror.hasHalted = severity != Severity.LOGGED;
+    }
+
+    /** Omits the frames of the bridge and of reflection, which depend on what this JVM has run before. */
+    private static String stackTrace(String context, Throwable thrown) {
+        StringWriter writer = new StringWriter().append(context).append('\n');
+        thrown.printStackTrace(new PrintWriter(writer));
+        return writer.toString()
+            .replaceAll("\t+(at (java.base/)?(kraftsim\\.|jdk.internal.reflect|jdk.proxy|java.lang.reflect).*|\\.{3} \\d+ more)\\R", "").strip();
     }
 
     /** The innermost cause. For a class whose initializer has failed in an earlier process, it is what a new JVM would throw. */

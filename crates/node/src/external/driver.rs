@@ -185,6 +185,8 @@ pub struct Fault {
     /// The class and the method of Kafka that threw the exception.
     pub method: &'static str,
     pub message: String,
+    /// The handler's message and the stack trace. Empty unless the fault is only logged.
+    pub stack_trace: String,
 }
 
 /// The effect of a fault on its process.

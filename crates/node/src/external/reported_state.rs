@@ -36,6 +36,7 @@ pub(crate) struct ReportedState {
     pub(crate) activations: Vec<Activation>,
     /// Kafka's log messages for its fatal and non-fatal faults.
     pub(crate) warnings: Vec<String>,
+    pub(crate) logged_faults: Vec<Fault>,
     /// The controller's last non-fatal fault.
     pub(crate) controller_fault: Option<String>,
     /// The exit reason and Java exception class of the first fatal fault.
@@ -62,6 +63,7 @@ impl ReportedState {
             callbacks: Vec::new(),
             activations: Vec::new(),
             warnings: Vec::new(),
+            logged_faults: Vec::new(),
             controller_fault: None,
             exit: None,
             legacy_file: has_file(disk, directory, name).then(|| path::join(directory, name)),
@@ -130,6 +132,10 @@ impl ReportedState {
         let exit = termination_for(thread, fault);
         if exit.is_none() && thread == Thread::Controller {
             self.controller_fault = Some(fault.summary());
+        }
+        let is_same = |other: &Fault| other.summary() == fault.summary();
+        if exit.is_none() && !self.logged_faults.iter().any(is_same) {
+            self.logged_faults.push(fault.clone());
         }
         if fault.severity != Severity::Endless {
             self.warnings

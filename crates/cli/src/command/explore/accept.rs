@@ -10,9 +10,10 @@ const NONE: &str = "none";
 /// Whether `name` has the form of a [signature](invariants::signature), which identifies a kind of violation: `INVARIANT/DETAIL`.
 pub(super) fn is_signature(name: &str) -> bool {
     let is_invariant = |id| {
-        invariants::Invariants::catalogue()
-            .iter()
-            .any(|(known, ..)| *known == id)
+        id == invariants::LoggedFault::ID
+            || invariants::Invariants::catalogue()
+                .iter()
+                .any(|(known, ..)| *known == id)
     };
     name.split_once('/')
         .is_some_and(|(id, detail)| is_invariant(id) && !detail.is_empty())

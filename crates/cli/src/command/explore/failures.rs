@@ -172,13 +172,14 @@ fn folder_name(violation: &ViolationRecord) -> String {
     format!("{}-{last}", violation.id)
 }
 
-/// Shrinks a failure. Returns the original run, the shrunk scenario, and the run of the shrunk scenario.
+/// Shrinks a failure. Returns the original run, the shrunk scenario, and the run of the shrunk scenario. A logged fault is not shrunk,
+/// because the shrinker needs a violation.
 fn shrink_failure(
     args: &ExploreArgs,
     campaign: &Campaign,
     failure: &DistinctFailure,
     shrinker: &Shrinker<'_>,
-) -> Result<(RunReport, ShrunkScenario, RunReport), Diagnosis> {
+) -> Result<(RunReport, Option<ShrunkScenario>, RunReport), Diagnosis> {
     let replay = &campaign.replay(failure.earliest);
     let names = KNOWN_BUGS
         .iter()
@@ -188,6 +189,9 @@ fn shrink_failure(
         .filter(|name| failure.violation.known_bugs.iter().any(|bug| bug == name))
         .collect();
     let original = as_scenario::run_without_causes(args, replay)?;
+    if failure.violation.is_logged_fault() {
+        return Ok((original, None, as_scenario::run_as_scenario(args, replay)?));
+    }
     let violation = replay.violations.iter().find(|violation| {
         let exit_reason = violation.breach.exit_reason();
         violation.id == failure.violation.id
@@ -208,7 +212,7 @@ fn shrink_failure(
             .advice("this is a bug in kraftsim: please report it with the command that you ran")
     })?;
     let report = run_shrunk_scenario(&shrunk, &original, bugs)?;
-    Ok((original, shrunk, report))
+    Ok((original, Some(shrunk), report))
 }
 
 /// The runs for the HTML report: the shortest scenario of each group of failures, or else the last seed.
@@ -258,10 +262,10 @@ fn write(
     let (original, shrunk, mut report) = shrink_failure(args, campaign, failure, shrinker)?;
     SHRUNK_NAME.clone_into(&mut report.source.name);
     let is_interrupted = shrinker.should_stop();
-    let summary = document(args, failure, &shrunk);
+    let summary = document(args, failure, shrunk.as_ref(), &original);
     write_folder(&args.failures, name, (&original, &report), &summary)?;
     Ok(WrittenFailure {
-        command_count: shrunk.commands as u64,
+        command_count: summary.commands as u64,
         is_interrupted,
         run: args.report.is_some().then_some(report),
     })
@@ -331,19 +335,25 @@ pub(super) struct FailureFile {
     pub(super) likely_causes: Option<Vec<String>>,
 }
 
-fn document(args: &ExploreArgs, failure: &DistinctFailure, shrunk: &ShrunkScenario) -> FailureFile {
+fn document(
+    args: &ExploreArgs,
+    failure: &DistinctFailure,
+    shrunk: Option<&ShrunkScenario>,
+    original: &RunReport,
+) -> FailureFile {
+    let unshrunk_count = original.scenario.statements().count();
     let repeat_command = |seed: &u64| args.repeat_command(*seed);
     FailureFile {
         version: format_version::CURRENT,
-        violation: Some(files::json::violation(&shrunk.violation)),
+        violation: shrunk.map(|shrunk| files::json::violation(&shrunk.violation)),
         known_bugs: failure.violation.known_bugs.clone(),
         profile: args.profile.name().to_owned(),
         kafka: args.kafka_argument(),
         failing_seeds: failure.count,
         seeds: failure.seeds.clone(),
         original_seed: failure.earliest,
-        commands_before: shrunk.commands_before,
-        commands: shrunk.commands,
+        commands_before: shrunk.map_or(unshrunk_count, |shrunk| shrunk.commands_before),
+        commands: shrunk.map_or(unshrunk_count, |shrunk| shrunk.commands),
         steps: None,
         repeat_commands: failure.seeds.iter().map(repeat_command).collect(),
         signature: args.has_jars().then(|| failure.violation.signature.clone()),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use campaign::{ComparedFailure, ProfileKind, Summary};
+use campaign::{Change, ComparedFailure, ProfileKind, Summary};
 use engine::describe::counted;
 use engine::judge::describe_causes;
 use invariants::Skip;
@@ -15,6 +15,7 @@ use terminal::{Console, Diagnosis};
 
 use super::arguments::ExploreArgs;
 use super::{accept, comparison, verdict};
+use crate::command::run::kafka_logs::printable;
 use crate::jars_args;
 use crate::output::print_line;
 
@@ -136,6 +137,7 @@ pub(super) fn print(
     for line in comparison::lines(args, summary) {
         writeln!(console.out, "{line}")?;
     }
+    print_logged_faults(console, args, summary)?;
     if args.has_jars() {
         let line = format!(
             "real nodes ran in {} of {}. {}",
@@ -148,11 +150,42 @@ pub(super) fn print(
     Ok(())
 }
 
+/// Warns of each fault that Kafka has logged. One that the baseline shares is already listed as such.
+fn print_logged_faults(
+    console: &mut Console,
+    args: &ExploreArgs,
+    summary: &Summary,
+) -> io::Result<()> {
+    for (signature, fault) in &summary.logged_faults {
+        let is_shared = |failure: &ComparedFailure| {
+            failure.signature == *signature && failure.result == Change::Shared
+        };
+        if args.verbose || !summary.compared.iter().any(is_shared) {
+            let (seeds, seed) = (counted(fault.count, "seed"), fault.earliest);
+            let line = format!("warning: Kafka logs {signature} in {seeds}, such as {seed}:");
+            print_line(console, Tone::Warning, &line)?;
+            for line in printable(&fault.violation.stack_trace).lines() {
+                writeln!(console.out, "  {line}")?;
+            }
+        }
+    }
+    Ok(())
+}
+
+#[derive(Serialize)]
+struct LoggedFault<'a> {
+    signature: &'a str,
+    seeds: u64,
+    example_seed: u64,
+    stack_trace: &'a str,
+}
+
 #[derive(Serialize)]
 pub(super) struct Document<'a> {
     not_on_real_nodes: Vec<&'static str>,
     seeds_with_real_nodes: u64,
     jars_notes: Vec<String>,
+    logged_faults: Vec<LoggedFault<'a>>,
     #[serde(flatten)]
     baseline: Option<BaselineResult<'a>>,
 }
@@ -178,7 +211,15 @@ pub(super) fn document<'a>(args: &ExploreArgs, summary: &'a Summary) -> Option<D
         fixed: verdict::document(&summary.fixed),
         shared: verdict::document(&summary.shared),
     });
+    let faults = summary.logged_faults.iter();
+    let faults = faults.map(|(signature, fault)| LoggedFault {
+        signature,
+        seeds: fault.count,
+        example_seed: fault.earliest,
+        stack_trace: &fault.violation.stack_trace,
+    });
     args.has_jars().then(|| Document {
+        logged_faults: faults.collect(),
         not_on_real_nodes: jars_args::limitations().to_vec(),
         seeds_with_real_nodes: seeds_with_real_nodes(summary),
         jars_notes: jars_args::notes(args.jars()),

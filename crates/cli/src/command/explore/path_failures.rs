@@ -6,6 +6,7 @@ use std::time::Instant;
 use campaign::{Campaign, PathFailure, Replay, Runner, Summary};
 use engine::describe::{counted, shell};
 use files::format_version;
+use invariants::LoggedFault;
 use serde::Serialize;
 use terminal::Diagnosis;
 
@@ -124,7 +125,7 @@ impl FailedPath {
             let original = campaign.replay(seed);
             let mut shrunk = run_as_scenario(&args.for_html(), &self.replay)?;
             SHRUNK_NAME.clone_into(&mut shrunk.source.name);
-            if shrunk.status() != RunStatus::Failed {
+            if shrunk.status() != RunStatus::Failed && self.id != LoggedFault::ID {
                 shrunk.source.text.push_str(NOT_REPRODUCED_NOTE);
             }
             let commands = self.replay.scenario.statements().count();
@@ -133,7 +134,7 @@ impl FailedPath {
             let violation = violations
                 .iter()
                 .find(|violation| violation.id == self.id)
-                .or(violations.first());
+                .or(violations.first().filter(|_| self.id != LoggedFault::ID));
             let summary = FailureFile {
                 version: format_version::CURRENT,
                 violation: violation.map(files::json::violation),
@@ -163,6 +164,7 @@ impl FailedPath {
             .first()
             .or(self.symptom.as_ref().and(Some(&self.id)));
         let explain = topic
+            .filter(|name| *name != LoggedFault::ID)
             .map(|name| format!(" (kraftsim explain {name})"))
             .unwrap_or_default();
         let mut lines = vec![format!(

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use campaign::{Counts, FailureGroup, Summary};
-use engine::describe::counted;
+use engine::describe::{counted, escape_unprintable};
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
@@ -34,14 +34,16 @@ fn group_lines(
         causes => causes,
     };
     let explain = topics.iter().map(|name| format!("kraftsim explain {name}"));
+    let explain = (!first.is_logged_fault()).then(|| format!(" ({})", join(explain, "; ")));
     let mut lines = vec![format!(
-        "{}: {} ({})",
+        "{}: {}{}",
         console.paint(Tone::Bad, &heading),
         args.describe_causes(&first.known_bugs, &first.likely_causes),
-        join(explain, "; ")
+        explain.unwrap_or_default()
     )];
     if first.known_bugs.is_empty() {
-        lines.push(format!("  {}", invariants::standard_wording(&first.what)));
+        let what = invariants::standard_wording(&first.what);
+        lines.push(format!("  {}", escape_unprintable(&what)));
     }
     if worst != first {
         lines.push(format!("  at worst: {worst}"));

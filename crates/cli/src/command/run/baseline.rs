@@ -22,6 +22,8 @@ enum Failure {
     Output(usize, Vec<String>),
     /// The n-th unrequested node exit, from 0. Exits alone do not fail a scenario, but a patch must not add any.
     Exit(usize),
+    /// A logged fault, identified by its signature. It does not fail a scenario either.
+    Fault(String),
 }
 
 fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failure> {
@@ -38,7 +40,9 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failure> {
         .iter()
         .map(|mismatch| Failure::Output(mismatch.span.start, mismatch.printed.clone()));
     let exits = (0..outcome.bootstrap.exited.len()).map(Failure::Exit);
+    let faults = outcome.judgement.logged_faults().iter();
     violations
+        .chain(faults.map(|fault| Failure::Fault(fault.signature.clone())))
         .chain(commands)
         .chain(outputs)
         .chain(exits)
@@ -104,7 +108,7 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
     );
     comparison
         .shared
-        .retain(|failure| !matches!(failure, Failure::Exit(_)));
+        .retain(|failure| !matches!(failure, Failure::Exit(_) | Failure::Fault(_)));
     let overlaps_patched_run = |set: &BTreeSet<Failure>| !set.is_disjoint(&patched_failures);
     Ok(match comparison {
         _ if overlaps_patched_run(&comparison.introduced) => Some(Change::Introduced),

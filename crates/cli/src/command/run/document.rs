@@ -121,6 +121,35 @@ struct RealNodeResult<'a> {
     real_nodes: bool,
     /// How the failures compare with those of `--baseline`.
     change: Option<&'static str>,
+    logged_faults: Vec<LoggedFaultDocument<'a>>,
+}
+
+#[derive(Serialize)]
+struct LoggedFaultDocument<'a> {
+    signature: &'a str,
+    node: i32,
+    at_us: u64,
+    message: &'a str,
+    stack_trace: &'a str,
+}
+
+impl<'a> RealNodeResult<'a> {
+    fn of(report: &'a RunReport) -> Self {
+        let faults = report.outcome.judgement.logged_faults().iter();
+        let faults = faults.map(|fault| LoggedFaultDocument {
+            signature: &fault.signature,
+            node: fault.node.0,
+            at_us: fault.at.as_micros(),
+            message: &fault.message,
+            stack_trace: &fault.stack_trace,
+        });
+        RealNodeResult {
+            timing_lines: &report.timing_lines,
+            real_nodes: report.has_real_node(),
+            change: report.change.map(super::report::Change::name),
+            logged_faults: faults.collect(),
+        }
+    }
 }
 
 fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
@@ -187,11 +216,7 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
             .collect(),
         checks: checks::document(&judgement.checks()),
         mismatches: mismatches.collect(),
-        jars: has_jars.then(|| RealNodeResult {
-            timing_lines: &report.timing_lines,
-            real_nodes: report.has_real_node(),
-            change: report.change.map(super::report::Change::name),
-        }),
+        jars: has_jars.then(|| RealNodeResult::of(report)),
         transcript: include.transcript.then(|| report.transcript()),
         trace: include.trace.then_some(Trace(&outcome.journal)),
     }

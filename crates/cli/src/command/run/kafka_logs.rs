@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use engine::describe::escape_unprintable;
+use engine::judge::Status;
+use invariants::LoggedFault;
 use jvm::{LogEntry, Logs};
 use terminal::Diagnosis;
 
-use super::report::RunReport;
+use super::report::{RunReport, RunStatus};
 use super::seeds::rerun;
 
 /// The log output of the real Kafka nodes, with simulated timestamps. Empty for a scenario without jars.
@@ -18,11 +20,35 @@ pub(crate) struct KafkaLogs {
 }
 
 fn format_entry(prefix: &str, entry: &LogEntry) -> String {
-    let message = entry.text.replace('\t', "    ");
-    let text = format!("[{}] {prefix}{message}", entry.at);
-    text.lines()
+    printable(&format!("[{}] {prefix}{}", entry.at, entry.text))
+}
+
+/// Escapes a text of Kafka, such as a stack trace, but keeps its lines and their indentation.
+pub(crate) fn printable(text: &str) -> String {
+    text.replace('\t', "    ")
+        .lines()
         .flat_map(|line| [escape_unprintable(line), "\n".into()])
         .collect()
+}
+
+/// The stack traces that explain a scenario's failure or warnings. Only those of exits take another run.
+pub(super) fn stack_traces_of(report: &RunReport) -> Result<String, Diagnosis> {
+    let judgement = &report.outcome.judgement;
+    if report.status() == RunStatus::Failed && !report.only_output_differs()
+        || judgement.with_status(Status::Warning).next().is_some()
+    {
+        return Ok(KafkaLogs::capture(report)?.stack_traces());
+    }
+    let faults = judgement.logged_faults().iter();
+    let traces = faults.map(
+        |LoggedFault {
+             at,
+             node,
+             stack_trace,
+             ..
+         }| { printable(&format!("[{at}] node {node}: {stack_trace}")) },
+    );
+    Ok(traces.collect())
 }
 
 impl KafkaLogs {
@@ -38,7 +64,7 @@ impl KafkaLogs {
     }
 
     /// Formats the stack traces of uncaught exceptions, endless loops, and faults that Kafka reported. Empty if there are none.
-    pub(crate) fn stack_traces(&self) -> String {
+    fn stack_traces(&self) -> String {
         let faults = self.logs.entries.iter().filter(|(_, entry)| entry.is_fault);
         let traces: Vec<String> = faults
             .map(|(node, entry)| format_entry(&format!("node {node}: "), entry))

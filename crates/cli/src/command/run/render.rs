@@ -12,7 +12,7 @@ use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
 use super::failed_lines::{print_diff, print_failed_lines};
-use super::kafka_logs::KafkaLogs;
+use super::kafka_logs::stack_traces_of;
 use super::report::{RunReport, RunStatus};
 use crate::output::print_line;
 
@@ -272,13 +272,7 @@ pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result
     print_failed_lines(console, report, name, text)?;
     print_violations(console, report)?;
     print_causal_chain(console, report)?;
-    if report.status() == RunStatus::Failed && !report.only_output_differs() {
-        write!(
-            console.out,
-            "{}",
-            KafkaLogs::capture(report)?.stack_traces()
-        )?;
-    }
+    write!(console.out, "{}", stack_traces_of(report)?)?;
     if report.change == Some(super::report::Change::Introduced)
         && !report.outcome.bootstrap.exited.is_empty()
     {
