@@ -73,6 +73,15 @@ impl ComparedFailure {
             && (self.violation.likely_causes.is_empty() || is_cause_doubtful && !is_on_baseline)
     }
 
+    /// Whether only the patched build has shown this failure, and only after an introduced one among `all`. The order proves no cause:
+    /// a failure at every bootstrap precedes everything.
+    pub fn follows_introduced(&self, all: &[ComparedFailure]) -> bool {
+        let is_cause = |cause: &ComparedFailure| {
+            cause.result == Change::Introduced && self.follows.as_ref() == Some(&cause.signature)
+        };
+        self.result == Change::Consequence && self.baseline_seeds == 0 && all.iter().any(is_cause)
+    }
+
     /// The build on which `example_seed` fails: [`PATCHED`] or [`BASELINE`].
     pub(crate) fn failing_build(&self) -> usize {
         if self.seeds > 0 { PATCHED } else { BASELINE }

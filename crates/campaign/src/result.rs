@@ -106,13 +106,31 @@ impl SeedResult {
     }
 
     /// The seed's earliest violation with the same known or likely causes as `later`; `None` if `later` is itself the earliest.
+    /// On jars, two failures without a likely cause are related only if one event has both.
     pub fn predecessor_of(&self, later: &ViolationRecord) -> Option<&ViolationRecord> {
         let related = self.violations.iter().filter(|other| {
             (&other.known_bugs, &other.likely_causes) == (&later.known_bugs, &later.likely_causes)
+                && (later.signature.is_empty()
+                    || !later.likely_causes.is_empty()
+                    || other.at_us == later.at_us)
         });
         related
             .min_by_key(|other| other.at_us)
             .filter(|first| *first != later)
+    }
+
+    /// The new failures of the seed's upgrade path: the first, and on jars each later one that nothing explains.
+    pub(crate) fn new_path_failures(&self) -> Vec<PathFailure> {
+        let Some(first) = self.path.as_ref().and_then(|path| path.new_failure.clone()) else {
+            return Vec::new();
+        };
+        let later = self.violations.iter().skip(1);
+        let later = later.filter(|record| {
+            record.likely_causes.is_empty() && self.predecessor_of(record).is_none()
+        });
+        std::iter::once(first)
+            .chain(later.map(PathFailure::of_record))
+            .collect()
     }
 
     /// Whether the seed has a failure without a known cause.

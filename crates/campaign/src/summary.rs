@@ -203,7 +203,7 @@ impl Summary {
             causes: Counts::of(seed, path.iter().flat_map(|path| path.causes.clone())),
             classifications: Counts::of(seed, path.and_then(|path| path.classification.clone())),
             transitions: Counts::of(seed, path.iter().flat_map(|path| path.transitions.clone())),
-            new_paths: Counts::of(seed, path.and_then(|path| path.new_failure.clone())),
+            new_paths: Counts::of(seed, result.new_path_failures()),
             path_events: Counts::of(seed, path.iter().flat_map(|path| path.events.clone())),
             failed_for: Counts::of(seed, known_causes.into_iter().cloned()),
             excused: Counts::of(seed, result.excused.iter().cloned()),

@@ -222,7 +222,8 @@ impl Gate {
     }
 }
 
-/// Keeps only the violations that the patch introduced in `result`, and records the labels of the shared and the fixed ones.
+/// Keeps only the violations that the patch introduced in `result`, and those that follow them. Records the labels of the shared and
+/// the fixed ones.
 pub(super) fn apply_verdicts(verdicts: &[ComparedFailure], result: &mut SeedResult) {
     let has_change = |change, record: &ViolationRecord| {
         verdicts
@@ -240,6 +241,12 @@ pub(super) fn apply_verdicts(verdicts: &[ComparedFailure], result: &mut SeedResu
     };
     (result.shared, result.fixed) = (labels(Change::Shared), labels(Change::Fixed));
     let mut introduced = result.violations.clone();
-    introduced.retain(|record| has_change(Change::Introduced, record));
+    introduced.retain(|record| {
+        let mut later = verdicts
+            .iter()
+            .filter(|failure| failure.follows_introduced(verdicts));
+        has_change(Change::Introduced, record)
+            || later.any(|failure| failure.signature == record.signature)
+    });
     result.keep_violations(introduced);
 }

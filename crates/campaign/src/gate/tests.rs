@@ -204,3 +204,23 @@ fn a_logged_fault_is_a_warning_unless_it_is_introduced() {
         assert_eq!(summary.logged_faults["f"].violation.stack_trace, "at Kafka");
     }
 }
+
+#[test]
+fn a_failure_after_an_introduced_one_keeps_its_own_seed_and_group() {
+    let mut summary = Summary::default();
+    for (patched, seed) in ["a", "ab"].into_iter().zip(1..) {
+        let result = SeedResult {
+            seed,
+            violations: run(patched).violations,
+            baseline: Some(run("")),
+            ..SeedResult::default()
+        };
+        summary.merge(Summary::of(&result)).unwrap();
+    }
+    let mut failures = tally(summary.pending.iter());
+    (failures[0].result, failures[1].result) = (Change::Introduced, Change::Consequence);
+    summary.resolve_pending(|result| apply_verdicts(&failures, result));
+    let groups = summary.groups();
+    let seeds: Vec<_> = groups.iter().map(|group| group.worst.earliest).collect();
+    assert_eq!(seeds, [1, 2]);
+}

@@ -48,14 +48,18 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
             .any(|failure| failure.signature == *name && failure.result != Change::Consequence)
     };
     let is_listed_under_cause = |failure: &ComparedFailure| {
-        failure.result == Change::Consequence && failure.follows.as_ref().is_some_and(has_own_entry)
+        failure.result == Change::Consequence
+            && failure.follows.as_ref().is_some_and(has_own_entry)
+            && !failure.follows_introduced(&summary.compared)
     };
     for failure in failures().filter(|failure| !is_listed_under_cause(failure)) {
         lines.extend(failure_lines(args, failure));
         let consequences = failures().filter(|other| {
             is_listed_under_cause(other) && other.follows.as_ref() == Some(&failure.signature)
         });
-        let consequences: Vec<&str> = consequences.map(|other| other.signature.as_str()).collect();
+        let with_seed =
+            |other: &ComparedFailure| format!("{} (seed {})", other.signature, other.example_seed);
+        let consequences: Vec<String> = consequences.map(with_seed).collect();
         lines.extend(
             (!consequences.is_empty())
                 .then(|| format!("  followed by {}", consequences.join(", "))),
@@ -96,7 +100,7 @@ fn failure_lines(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
         Change::Undecided if failure.seeds == 0 => "undecided, seen only on the baseline",
         Change::Shared => "shared",
         Change::Fixed => "fixed",
-        Change::Consequence => "consequence",
+        Change::Consequence => "seen only later",
         _ => "undecided",
     };
     let cause = describe_likely_causes(&failure.violation.likely_causes)
@@ -107,6 +111,9 @@ fn failure_lines(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
         "{result}: {signature}, {seeds}, baseline {}, such as {}{cause}",
         failure.baseline_seeds, failure.example_seed
     )];
+    if let (Change::Consequence, Some(first)) = (failure.result, &failure.follows) {
+        lines.push(format!("  after {first}, which need not be its cause"));
+    }
     if reruns.runs > 0 && (args.verbose || failure.result != Change::Shared) {
         let mut failed_counts = [reruns.failed, reruns.failed_on_other_build];
         // Order the counts as `[patched, baseline]`. If only the baseline has the failure, `reruns.failed` is the baseline's count.

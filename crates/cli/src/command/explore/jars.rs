@@ -37,6 +37,23 @@ impl ExploreArgs {
         jars_args::check_drivers(self.jars().into_iter().chain(self.baseline))
     }
 
+    /// Like [`Self::describe_causes`], but a failure that the comparison has not decided is not called introduced.
+    pub(super) fn describe_failure(
+        &self,
+        summary: &Summary,
+        signature: &str,
+        causes: &[String],
+        likely: &[String],
+    ) -> String {
+        let mut compared = summary.compared.iter();
+        if compared
+            .any(|failure| failure.signature == signature && failure.result == Change::Consequence)
+        {
+            return "seen only after an introduced failure".to_owned();
+        }
+        self.describe_causes(causes, likely)
+    }
+
     /// Describes the cause of a failure, from its confirmed `causes` and its `likely` ones. "Introduced" means absent on the baseline.
     pub(super) fn describe_causes(&self, causes: &[String], likely: &[String]) -> String {
         match (self.baseline, comparison::describe_likely_causes(likely)) {

@@ -33,6 +33,8 @@ pub(super) struct FailedPath {
     /// Empty unless the failure occurred on real Kafka jars.
     #[serde(rename = "probably", skip_serializing_if = "Vec::is_empty")]
     likely_causes: Vec<String>,
+    #[serde(skip)]
+    description: String,
     steps: Vec<String>,
     /// Whether Ctrl-C or `--for` ended the shrinking.
     cut_short: bool,
@@ -85,7 +87,14 @@ pub(super) fn shrink_all(
                 || runner.jobs.interrupted() || deadline.is_some_and(|end| Instant::now() >= end);
             let signature = failure.and_then(|failure| failure.signature.as_deref());
             let replay = campaign.shrink_path((seed, signature), budget, &should_stop);
+            let likely_causes = failure.map_or(&[][..], |failure| &failure.likely_causes);
             FailedPath {
+                description: args.describe_failure(
+                    summary,
+                    signature.unwrap_or_default(),
+                    causes,
+                    likely_causes,
+                ),
                 id: failure
                     .and_then(|failure| failure.invariant.clone())
                     .unwrap_or_else(|| "upgrade path".to_owned()),
@@ -97,9 +106,7 @@ pub(super) fn shrink_all(
                 existed: false,
                 commands: None,
                 known_bugs: causes.to_vec(),
-                likely_causes: failure
-                    .map(|failure| failure.likely_causes.clone())
-                    .unwrap_or_default(),
+                likely_causes: likely_causes.to_vec(),
                 steps: replay.steps.clone(),
                 cut_short: budget > 0 && should_stop(),
                 replay,
@@ -171,7 +178,7 @@ impl FailedPath {
             "{}, {}: {}{explain}",
             self.id,
             counted(self.seed_count, "seed"),
-            args.describe_causes(&self.known_bugs, &self.likely_causes)
+            self.description
         )];
         for line in self.replay.description.lines() {
             lines.push(format!("  {line}"));

@@ -114,7 +114,12 @@ pub(super) fn print_failures(
             let time = Time::from_micros(violation.at_us);
             let context = format!("  at {time}: {}", violation.statement);
             print_line(console, Tone::Faint, &context)?;
-            let causes = args.describe_causes(&violation.known_bugs, &violation.likely_causes);
+            let causes = args.describe_failure(
+                summary,
+                &violation.signature,
+                &violation.known_bugs,
+                &violation.likely_causes,
+            );
             writeln!(console.out, "  {causes}")?;
         }
         let description = campaign::standard_description(&result.description);

@@ -20,7 +20,7 @@ const MAX_LINES: usize = 20;
 /// Describes a group of failures: its invariants and causes, a violation if no cause is known, the worst one, and how to rerun it.
 fn group_lines(
     console: &Console,
-    args: &ExploreArgs,
+    (args, summary): (&ExploreArgs, &Summary),
     group: &FailureGroup<'_>,
     folder: Option<&FailureFolder>,
 ) -> Vec<String> {
@@ -38,7 +38,12 @@ fn group_lines(
     let mut lines = vec![format!(
         "{}: {}{}",
         console.paint(Tone::Bad, &heading),
-        args.describe_causes(&first.known_bugs, &first.likely_causes),
+        args.describe_failure(
+            summary,
+            &first.signature,
+            &first.known_bugs,
+            &first.likely_causes
+        ),
         explain.unwrap_or_default()
     )];
     if first.known_bugs.is_empty() {
@@ -66,7 +71,7 @@ pub(super) fn print(
     while (args.verbose || printed_lines < MAX_LINES)
         && let Some((at, group)) = groups.next()
     {
-        for line in group_lines(console, args, &group, folders.get(at)) {
+        for line in group_lines(console, (args, summary), &group, folders.get(at)) {
             writeln!(console.out, "{line}")?;
             printed_lines += 1;
         }
