@@ -14,7 +14,7 @@ use crate::fault::{InjectedFault, fault_effect_count};
 use crate::operator::Operator;
 use crate::path::{PlannedStep, UpgradePath};
 use crate::preamble;
-use crate::step::Step;
+use crate::step::{Fault, Step};
 use search::Failure;
 use search::evidence;
 use search::{Evidence, Rerunnable};
@@ -90,6 +90,13 @@ impl<'a> Execution<'a> {
         self.cluster.run.world().events()
     }
 
+    /// Whether every process that ended was stopped cleanly.
+    pub(crate) fn has_only_clean_stops(&self) -> bool {
+        let mut faults = self.executed.iter().filter_map(|(_, fault)| *fault);
+        self.summary.process_exits.is_empty()
+            && !faults.any(|fault| fault.kind == Fault::Crash && fault.has_fired)
+    }
+
     pub(crate) fn evidence(&self) -> Evidence {
         let judgement = self.judge(Policy::default());
         let violations = judgement.violations().map(|entry| &entry.violation);
@@ -154,10 +161,7 @@ impl Rerunnable for Execution<'_> {
     }
 
     fn may_reach(&self, bug: &KnownBug) -> bool {
-        let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
-        let mut releases = self.path.releases().into_iter();
-        let is_in_release = releases.any(|release| bug.is_in(release));
-        (is_in_release || lists_bug(&self.bugs.with)) && !lists_bug(&self.bugs.without)
+        self.bugs.has_bug(bug, self.path.releases())
     }
 
     fn loses_unsynced_tail(&self) -> bool {

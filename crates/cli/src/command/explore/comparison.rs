@@ -12,6 +12,14 @@ pub(super) fn describe_likely_causes(causes: &[String]) -> Option<String> {
     (!causes.is_empty()).then(|| format!("probably {}", causes.join(" or ")))
 }
 
+/// Describes a failure that the comparison has not decided, and so must not call introduced. `None` for any other.
+pub(super) fn describe_consequence(summary: &Summary, signature: &str) -> Option<String> {
+    let mut compared = summary.compared.iter();
+    compared
+        .any(|failure| failure.signature == signature && failure.result == Change::Consequence)
+        .then(|| "seen only after an introduced failure".to_owned())
+}
+
 /// The one-line verdict of a comparison in which no seed has failed.
 pub(super) fn headline(summary: &Summary) -> String {
     let undecided = summary

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use campaign::{Change, ComparedFailure, ProfileKind, Summary};
+use campaign::{Change, ComparedFailure, ProfileKind, Summary, ViolationRecord};
 use engine::describe::counted;
-use engine::judge::describe_causes;
+use engine::judge::describe_stored_causes;
 use invariants::Skip;
 use releases::Release;
 use search::explore::Profile;
@@ -37,25 +37,25 @@ impl ExploreArgs {
         jars_args::check_drivers(self.jars().into_iter().chain(self.baseline))
     }
 
-    /// Like [`Self::describe_causes`], but a failure that the comparison has not decided is not called introduced.
-    pub(super) fn describe_failure(
+    /// Like [`Self::describe_causes`], for a failure of `summary`.
+    pub(super) fn describe_failure(&self, summary: &Summary, record: &ViolationRecord) -> String {
+        comparison::describe_consequence(summary, &record.signature).unwrap_or_else(|| {
+            self.describe_causes(
+                record.exit.as_deref(),
+                &record.known_bugs,
+                &record.likely_causes,
+            )
+        })
+    }
+
+    /// Describes the cause of a failure, from its `exit` reason, its confirmed `causes` and its `likely` ones. "Introduced" means absent
+    /// on the baseline.
+    pub(super) fn describe_causes(
         &self,
-        summary: &Summary,
-        signature: &str,
+        exit: Option<&str>,
         causes: &[String],
         likely: &[String],
     ) -> String {
-        let mut compared = summary.compared.iter();
-        if compared
-            .any(|failure| failure.signature == signature && failure.result == Change::Consequence)
-        {
-            return "seen only after an introduced failure".to_owned();
-        }
-        self.describe_causes(causes, likely)
-    }
-
-    /// Describes the cause of a failure, from its confirmed `causes` and its `likely` ones. "Introduced" means absent on the baseline.
-    pub(super) fn describe_causes(&self, causes: &[String], likely: &[String]) -> String {
         match (self.baseline, comparison::describe_likely_causes(likely)) {
             (Some(_), None) => "introduced".to_owned(),
             (Some(_), Some(description)) => format!("introduced, {description}"),
@@ -63,7 +63,7 @@ impl ExploreArgs {
             (None, None) if self.has_jars() => {
                 "may be a known bug, which --baseline would show".to_owned()
             }
-            (None, None) => describe_causes(causes),
+            (None, None) => describe_stored_causes(exit, causes),
         }
     }
 }

@@ -12,6 +12,7 @@ use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario::{NOT_REPRODUCED_NOTE, run_as_scenario, run_without_causes};
+use super::comparison::describe_consequence;
 use super::failures::{FailureFile, SHRUNK_NAME, write_folder};
 use crate::command::run::report::RunStatus;
 
@@ -24,6 +25,8 @@ pub(super) struct FailedPath {
     #[serde(rename = "seeds")]
     seed_count: u64,
     symptom: Option<String>,
+    #[serde(skip)]
+    exit: Option<String>,
     first_seeds: [u64; 1],
     folder: Option<String>,
     /// Whether an earlier invocation had already written `folder`.
@@ -34,7 +37,7 @@ pub(super) struct FailedPath {
     #[serde(rename = "probably", skip_serializing_if = "Vec::is_empty")]
     likely_causes: Vec<String>,
     #[serde(skip)]
-    description: String,
+    as_consequence: Option<String>,
     steps: Vec<String>,
     /// Whether Ctrl-C or `--for` ended the shrinking.
     cut_short: bool,
@@ -89,18 +92,14 @@ pub(super) fn shrink_all(
             let replay = campaign.shrink_path((seed, signature), budget, &should_stop);
             let likely_causes = failure.map_or(&[][..], |failure| &failure.likely_causes);
             FailedPath {
-                description: args.describe_failure(
-                    summary,
-                    signature.unwrap_or_default(),
-                    causes,
-                    likely_causes,
-                ),
+                as_consequence: signature.and_then(|name| describe_consequence(summary, name)),
                 id: failure
                     .and_then(|failure| failure.invariant.clone())
                     .unwrap_or_else(|| "upgrade path".to_owned()),
                 normalized_message: "",
                 seed_count,
                 symptom: failure.and_then(|failure| failure.symptom.clone()),
+                exit: failure.and_then(|failure| failure.exit.clone()),
                 first_seeds: [seed],
                 folder: None,
                 existed: false,
@@ -178,7 +177,13 @@ impl FailedPath {
             "{}, {}: {}{explain}",
             self.id,
             counted(self.seed_count, "seed"),
-            self.description
+            self.as_consequence
+                .clone()
+                .unwrap_or_else(|| args.describe_causes(
+                    self.exit.as_deref(),
+                    &self.known_bugs,
+                    &self.likely_causes
+                ))
         )];
         for line in self.replay.description.lines() {
             lines.push(format!("  {line}"));

@@ -38,12 +38,7 @@ fn group_lines(
     let mut lines = vec![format!(
         "{}: {}{}",
         console.paint(Tone::Bad, &heading),
-        args.describe_failure(
-            summary,
-            &first.signature,
-            &first.known_bugs,
-            &first.likely_causes
-        ),
+        args.describe_failure(summary, first),
         explain.unwrap_or_default()
     )];
     if first.known_bugs.is_empty() {

@@ -1,0 +1,339 @@
+//! BOOT-3: the committed bootstrap records are those that the leader's release derives from its formatted disk.
+
+use std::collections::BTreeMap;
+
+use records::metadata::{MetadataRecord, VersionedRecord};
+
+use crate::SourceKind;
+use crate::content::{custom_builds_for_version, sets_metadata_version};
+use crate::{Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation};
+
+/// Checks that the bootstrap records are committed once, atomically, and as expected from the disk and release of the leader.
+#[derive(Clone, Debug, Default)]
+pub struct BootstrapAsFormatted {
+    /// Epoch and start offset of the open bootstrap transaction.
+    open_transaction: Option<(i32, i64)>,
+    open_transaction_records: Vec<VersionedRecord>,
+    /// The start offset of the committed bootstrap records; `None` until they are committed.
+    bootstrapped_at: Option<i64>,
+    /// The epochs in which an activation wrote bootstrap records without a transaction, each with the number of records.
+    atomic_writes: Vec<(i32, usize)>,
+    /// The expected bootstrap records of each epoch's activation.
+    expected: BTreeMap<i32, ExpectedBootstrap>,
+}
+
+const BOOTSTRAP_TRANSACTION_NAME: &str = "Bootstrap records";
+
+impl Checker for BootstrapAsFormatted {
+    const ID: &str = "BOOT-3";
+    const STATEMENT: &str = "The committed bootstrap records are those of the source that the leader's release takes from its disk, plus \
+        those that the release adds; they are committed only once, and all of them or none.";
+    const SOURCE: &str = "KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java";
+    const EXERCISED_BY: &str = "an activation that writes bootstrap records";
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
+            Observed::Activated(activation) => self.on_activation(activation, cx.coverage),
+            Observed::Committed(batch) if !batch.is_control() => {
+                let epoch = batch.leader_epoch();
+                self.check_single_batch(epoch, batch.base_offset(), batch.metadata())?;
+                batch.with_offsets().try_for_each(|(offset, record)| {
+                    self.on_committed_record(epoch, offset, record)
+                })
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl BootstrapAsFormatted {
+    fn on_activation(
+        &mut self,
+        activation: &ObservedActivation,
+        coverage: &mut Coverage,
+    ) -> Result<(), Breach> {
+        if activation.source == SourceKind::None {
+            return Ok(());
+        }
+        coverage.mark();
+        let is_begin =
+            |record: &VersionedRecord| matches!(record.record, MetadataRecord::BeginTransaction(_));
+        if !activation.written.iter().any(is_begin) {
+            self.atomic_writes
+                .push((activation.epoch, activation.written.len()));
+        }
+        let (epoch, used) = (activation.epoch, activation.source);
+        let Some(expected) = activation
+            .expected
+            .iter()
+            .find(|expected| expected.source == used)
+        else {
+            // A second activation in one epoch cannot append anything, and the listener contract (CB-1) reports it.
+            if self.expected.contains_key(&epoch) {
+                return Ok(());
+            }
+            let expected = activation
+                .expected
+                .first()
+                .map_or(SourceKind::None, |expected| expected.source);
+            return Err(Breach::OtherBootstrapSource {
+                epoch,
+                used,
+                expected,
+            });
+        };
+        self.expected.insert(epoch, expected.clone());
+        let written = activation
+            .written
+            .iter()
+            .filter(|record| !is_transaction_marker(record));
+        self.check_records(epoch, &written.cloned().collect::<Vec<_>>())
+    }
+
+    fn check_records(&self, epoch: i32, written: &[VersionedRecord]) -> Result<(), Breach> {
+        match self.expected.get(&epoch) {
+            Some(expected) if !are_as_expected(written, &expected.records) => {
+                Err(Breach::OtherBootstrapRecords {
+                    epoch,
+                    source: expected.source,
+                    written: written.len(),
+                    expected: expected.records.len(),
+                })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that bootstrap records without a transaction are in one batch, because only a batch is committed atomically.
+    fn check_single_batch(
+        &self,
+        epoch: i32,
+        offset: i64,
+        records: &[VersionedRecord],
+    ) -> Result<(), Breach> {
+        let written_count = self.atomic_record_count(epoch);
+        match written_count.filter(|_| {
+            self.open_transaction.is_none() && records.iter().any(sets_metadata_version)
+        }) {
+            Some(count) if records.len() < count => Err(Breach::BootstrapSplit {
+                written: count,
+                offset,
+                in_batch: records.len(),
+            }),
+            Some(count) => self.check_records(epoch, &records[..count]),
+            None => Ok(()),
+        }
+    }
+
+    fn on_committed_record(
+        &mut self,
+        epoch: i32,
+        offset: i64,
+        record: &VersionedRecord,
+    ) -> Result<(), Breach> {
+        match &record.record {
+            MetadataRecord::BeginTransaction(begin) => {
+                let is_bootstrap = begin.name.as_deref() == Some(BOOTSTRAP_TRANSACTION_NAME);
+                self.open_transaction = is_bootstrap.then_some((epoch, offset));
+                self.open_transaction_records.clear();
+                Ok(())
+            }
+            MetadataRecord::AbortTransaction(_) => {
+                self.open_transaction = None;
+                Ok(())
+            }
+            MetadataRecord::EndTransaction(_) => match self.open_transaction.take() {
+                Some((start_epoch, start_offset)) => {
+                    self.mark_bootstrapped(start_offset)?;
+                    self.check_records(start_epoch, &self.open_transaction_records)
+                }
+                None => Ok(()),
+            },
+            _ => self.on_data_record(epoch, offset, record),
+        }
+    }
+
+    fn on_data_record(
+        &mut self,
+        epoch: i32,
+        offset: i64,
+        record: &VersionedRecord,
+    ) -> Result<(), Breach> {
+        if let Some((start_epoch, start_offset)) = self
+            .open_transaction
+            .filter(|(start_epoch, _)| *start_epoch != epoch)
+        {
+            return Err(Breach::BootstrapLeftOpen {
+                began: start_offset,
+                began_in: start_epoch,
+                offset,
+                epoch,
+            });
+        }
+        if self.open_transaction.is_some() {
+            self.open_transaction_records.push(record.clone());
+        }
+        // Outside a transaction, a metadata.version record is a bootstrap only if this epoch has an entry in `atomic_writes`.
+        let may_be_bootstrap = self.open_transaction.is_none() && sets_metadata_version(record);
+        if may_be_bootstrap && self.atomic_record_count(epoch).is_some() {
+            self.atomic_writes
+                .retain(|(write_epoch, _)| *write_epoch != epoch);
+            return self.mark_bootstrapped(offset);
+        }
+        Ok(())
+    }
+
+    /// The number of bootstrap records that the activation of `epoch` wrote without a transaction.
+    fn atomic_record_count(&self, epoch: i32) -> Option<usize> {
+        let entry = self.atomic_writes.iter().find(|(other, _)| *other == epoch);
+        entry.map(|(_, count)| *count)
+    }
+
+    fn mark_bootstrapped(&mut self, offset: i64) -> Result<(), Breach> {
+        match self.bootstrapped_at.replace(offset) {
+            Some(first) => Err(Breach::BootstrapTwice {
+                first,
+                second: offset,
+            }),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Whether `written` equals `expected`, except that a custom Kafka build may add record types and write newer record versions.
+fn are_as_expected(written: &[VersionedRecord], expected: &[VersionedRecord]) -> bool {
+    let mut rest = expected.iter().peekable();
+    let all_match = written.iter().all(|record| {
+        let has_custom_version = custom_builds_for_version(record).next().is_some();
+        let matched = rest.next_if(|next| {
+            next.record == record.record && (has_custom_version || next.version == record.version)
+        });
+        matched.is_some() || record.as_opaque().is_some()
+    });
+    all_match && rest.next().is_none()
+}
+
+fn is_transaction_marker(record: &VersionedRecord) -> bool {
+    matches!(
+        record.record,
+        MetadataRecord::BeginTransaction(_)
+            | MetadataRecord::EndTransaction(_)
+            | MetadataRecord::AbortTransaction(_)
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
+
+    fn activation(
+        formatted: &[VersionedRecord],
+        written: &[VersionedRecord],
+    ) -> ObservedActivation {
+        let source = SourceKind::LegacyFile;
+        ObservedActivation {
+            epoch: 1,
+            source,
+            expected: vec![ExpectedBootstrap::new(source, formatted.to_vec())],
+            formatted: formatted.to_vec(),
+            written: written.to_vec(),
+            end_offset: 9,
+        }
+    }
+
+    fn commit_batches(batches: &[(i32, &[VersionedRecord])]) -> Result<(), String> {
+        let mut harness = Harness::<BootstrapAsFormatted>::default();
+        let mut offset = 0;
+        for (epoch, records) in batches {
+            let batch = data(offset, *epoch, records);
+            offset = batch.next_offset();
+            harness.observe(1, Observed::Appended(&batch))?;
+        }
+        harness.observe(1, Observed::HighWatermark(offset))
+    }
+
+    #[test]
+    fn the_formatted_records_must_be_written() {
+        let formatted = [metadata_version(20), metadata_version(21)];
+        let [first, second] = formatted.clone();
+        let mut harness = Harness::<BootstrapAsFormatted>::default();
+        let mut observe = |written: &[VersionedRecord]| {
+            harness.observe(1, Observed::Activated(&activation(&formatted, written)))
+        };
+        assert_eq!(
+            observe(&[begin(), first.clone(), second.clone(), end()]),
+            Ok(())
+        );
+        assert_eq!(observe(&[first.clone(), second.clone()]), Ok(()));
+        assert!(
+            observe(&[begin(), first.clone(), end()]).is_err(),
+            "a record is missing"
+        );
+        assert!(
+            observe(&[begin(), second, first, end()]).is_err(),
+            "another order"
+        );
+        let mut default = activation(&formatted, &formatted);
+        (default.source, default.epoch) = (SourceKind::Default, 2);
+        harness.reject(1, Observed::Activated(&default)); // another source
+    }
+
+    #[test]
+    fn committed_records_are_checked_even_if_the_reported_records_match() {
+        let reported = [begin(), metadata_version(20), end()];
+        let mut harness = Harness::<BootstrapAsFormatted>::default();
+        let activation = activation(&[metadata_version(20)], &reported);
+        harness.accept(1, Observed::Activated(&activation));
+        let batch = data(0, 1, &[begin(), metadata_version(21), end()]);
+        harness.append(1, &batch);
+        harness.reject(1, Observed::HighWatermark(3));
+    }
+
+    #[test]
+    fn bootstrap_is_committed_only_once() {
+        let bootstrap = [begin(), metadata_version(20), end()];
+        assert_eq!(commit_batches(&[(1, &bootstrap)]), Ok(()));
+        assert!(commit_batches(&[(1, &bootstrap), (2, &bootstrap)]).is_err());
+        let unfinished = [begin(), metadata_version(20)];
+        assert_eq!(
+            commit_batches(&[(1, &unfinished), (2, &[abort()]), (2, &bootstrap)]),
+            Ok(())
+        );
+    }
+
+    #[test]
+    fn a_later_upgrade_is_not_a_bootstrap() {
+        let mut harness = Harness::<BootstrapAsFormatted>::default();
+        let written = [begin(), metadata_version(20), end()];
+        let activation = activation(&[metadata_version(20)], &written);
+        harness.accept(1, Observed::Activated(&activation));
+        let batches = [data(0, 1, &written), data(3, 1, &[metadata_version(21)])];
+        for batch in &batches {
+            harness.append(1, batch);
+        }
+        harness.accept(1, Observed::HighWatermark(4));
+    }
+
+    #[test]
+    fn an_unfinished_bootstrap_transaction_must_be_aborted() {
+        let unfinished = [begin(), metadata_version(20)];
+        assert!(commit_batches(&[(1, &unfinished), (2, &[no_op()])]).is_err());
+    }
+
+    #[test]
+    fn a_second_bootstrap_without_a_transaction_is_rejected() {
+        let mut harness = Harness::<BootstrapAsFormatted>::default();
+        let version = [metadata_version(7)];
+        for epoch in [1, 2] {
+            let mut activation = activation(&version, &version);
+            activation.epoch = epoch;
+            harness.accept(1, Observed::Activated(&activation));
+            let batch = data(i64::from(epoch) - 1, epoch, &version);
+            harness.append(1, &batch);
+        }
+        harness.accept(1, Observed::HighWatermark(1));
+        harness.reject(1, Observed::HighWatermark(2));
+    }
+}

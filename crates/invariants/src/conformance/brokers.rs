@@ -1,0 +1,141 @@
+//! BRK-1 and BRK-2: brokers act only on committed metadata, and support all finalized feature levels.
+
+use std::collections::BTreeMap;
+
+use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions, VersionRange};
+use records::{NodeId, Uuid};
+use releases::Release;
+
+use crate::image_replays::ReplayResult;
+use crate::{Breach, Checker, Context, Observed};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct BrokerImage {
+    /// The maximum high watermark of all leaders so far. BRK-1 does not trust a broker's own high watermark.
+    committed_end: i64,
+}
+
+impl Checker for BrokerImage {
+    const ID: &str = "BRK-1";
+    const STATEMENT: &str =
+        "The metadata on which a broker acts are a replay of a committed prefix of the log.";
+    const SOURCE: &str = "KIP-500; KIP-631";
+    const EXERCISED_BY: &str = "a broker that has loaded metadata";
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
+            // A leader's high watermark has moved to `offset`.
+            Observed::Commits { offset, .. } => self.committed_end = self.committed_end.max(offset),
+            Observed::BrokerImage(view) => {
+                let offset = view.offset;
+                let committed = self.committed_end.max(cx.logs.imported_end());
+                cx.coverage.mark();
+                if offset >= committed {
+                    return Err(Breach::BrokerAhead { offset, committed });
+                }
+                let replay_result = cx
+                    .logs
+                    .replays()
+                    .result_at(&view)
+                    .filter(|_| cx.logs.begins_at_zero());
+                if matches!(replay_result, Some(ReplayResult::Hash(hash)) if hash != view.hash) {
+                    return Err(Breach::BrokerImageDiffers { offset });
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+type SupportedFeatures = Vec<(&'static str, VersionRange)>;
+
+/// Checks BRK-2. The supported levels come from the release of a broker process, and not from its registration.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct BrokerFeatures {
+    support_by_incarnation: BTreeMap<Uuid, (Release, SupportedFeatures)>,
+    last_image_hash: u64,
+}
+
+impl Checker for BrokerFeatures {
+    const ID: &str = "BRK-2";
+    const STATEMENT: &str =
+        "The release of every unfenced broker supports all finalized feature levels.";
+    const SOURCE: &str = "KIP-584; KIP-778";
+    const EXERCISED_BY: &str = "an unfenced broker of a known release";
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
+            Observed::BrokerStarted { incarnation, rules } => {
+                let supported = rules
+                    .features
+                    .supported_features(UnstableFeatureVersions::Enabled);
+                self.support_by_incarnation
+                    .insert(incarnation, (rules.release, supported));
+            }
+            Observed::Image(view)
+                if !self.support_by_incarnation.is_empty() && self.last_image_hash != view.hash =>
+            {
+                self.last_image_hash = view.hash;
+                let features = view.image.features();
+                let version = features
+                    .metadata_version()
+                    .map(|version| (METADATA_VERSION, version.0));
+                let brokers = view.image.cluster().brokers();
+                for broker in brokers.filter(|broker| !broker.fenced) {
+                    let Some((release, supported)) =
+                        self.support_by_incarnation.get(&broker.incarnation_id)
+                    else {
+                        continue;
+                    };
+                    cx.coverage.mark();
+                    let is_unsupported = |(name, level): &(&str, i16)| {
+                        *name != KRAFT_VERSION
+                            && !supported
+                                .iter()
+                                .any(|(feature, range)| feature == name && range.contains(*level))
+                    };
+                    if let Some((name, level)) =
+                        features.levels().chain(version).find(is_unsupported)
+                    {
+                        return Err(Breach::BrokerLacksFeature {
+                            broker: NodeId(broker.broker_id),
+                            release: *release,
+                            name: name.to_owned(),
+                            level,
+                        });
+                    }
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{BrokerImage, Observed, Release};
+    use crate::observation::{ObservedImage, Voters};
+    use crate::testing::Harness;
+
+    #[test]
+    fn a_broker_must_not_act_on_uncommitted_records() {
+        let (image, rules) = (&image::MetadataImage::empty(), &Release::V4_4_0.rules());
+        let mut harness = Harness::<BrokerImage>::default();
+        let voters = Voters::new(1, &[]);
+        harness.accept(1, Observed::Commits { offset: 5, voters });
+        let view = |offset| {
+            Observed::BrokerImage(ObservedImage {
+                offset,
+                hash: 0,
+                image,
+                rules,
+            })
+        };
+        harness.accept(11, view(4));
+        harness.reject(11, view(5));
+    }
+}

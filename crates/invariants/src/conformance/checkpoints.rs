@@ -1,0 +1,95 @@
+//! SNAP-1: snapshots (checkpoint files) contain only committed records.
+
+use raft_log::batch::Batch;
+use releases::raft::SnapshotAlignment;
+
+use crate::{Breach, Checker, Context, Observed};
+
+/// A snapshot must cover only committed records, and must end at a batch boundary if the release requires this.
+#[derive(Clone, Debug, Default)]
+pub struct CheckpointOfCommitted;
+
+impl Checker for CheckpointOfCommitted {
+    const ID: &str = "SNAP-1";
+    const STATEMENT: &str = "A snapshot ends at or below the high watermark, its epoch matches the log, and it ends at a batch boundary \
+        if the release requires this.";
+    const SOURCE: &str = "KIP-630; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java (createNewSnapshot)";
+    const EXERCISED_BY: &str = "a new snapshot";
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        let Observed::Checkpoint { id, alignment } = *event else {
+            return Ok(());
+        };
+        cx.coverage.mark();
+        if id.offset > cx.logs.committed_end().max(cx.logs.imported_end()) {
+            return Err(Breach::SnapshotUncommitted {
+                end: id.offset,
+                committed: cx.logs.committed_end(),
+            });
+        }
+        let last_batch = cx.logs.committed_at(id.offset - 1);
+        let epoch = last_batch
+            .map(Batch::leader_epoch)
+            .or_else(|| cx.logs.pruned_epoch_at(id.offset - 1));
+        if let Some(epoch) = epoch.filter(|epoch| *epoch != id.epoch) {
+            return Err(Breach::SnapshotEpoch {
+                end: id.offset,
+                epoch: id.epoch,
+                expected: epoch,
+            });
+        }
+        if alignment == SnapshotAlignment::BatchBoundary
+            && let Some(last) = last_batch
+            && last.next_offset() != id.offset
+        {
+            return Err(Breach::SnapshotInsideBatch {
+                end: id.offset,
+                first: last.base_offset(),
+                last: last.last_offset(),
+            });
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use records::OffsetAndEpoch;
+
+    use super::*;
+    use crate::observation::LogStartState;
+    use crate::testing::{Harness, data, no_op};
+
+    fn snapshot(offset: i64, epoch: i32, alignment: SnapshotAlignment) -> Observed<'static> {
+        let id = OffsetAndEpoch { offset, epoch };
+        Observed::Checkpoint { id, alignment }
+    }
+
+    #[test]
+    fn a_snapshot_ends_at_a_committed_batch_boundary() {
+        use SnapshotAlignment::{AnyOffset, BatchBoundary};
+        let mut harness = Harness::<CheckpointOfCommitted>::default();
+        for batch in [data(0, 1, &[no_op(), no_op()]), data(2, 2, &[no_op()])] {
+            harness.append(1, &batch);
+        }
+        harness.reject(1, snapshot(2, 1, BatchBoundary)); // not committed
+        harness.accept(1, Observed::HighWatermark(3));
+        harness.accept(1, snapshot(2, 1, BatchBoundary));
+        harness.reject(1, snapshot(2, 2, BatchBoundary)); // wrong epoch
+        harness.reject(1, snapshot(1, 1, BatchBoundary)); // within a batch
+        harness.accept(1, snapshot(1, 1, AnyOffset));
+    }
+
+    #[test]
+    fn only_a_snapshot_found_at_startup_is_assumed_committed() {
+        let mut harness = Harness::<CheckpointOfCommitted>::default();
+        for offset in [30, 40] {
+            let latest = Some(OffsetAndEpoch { offset, epoch: 1 });
+            harness.accept(1, Observed::LogBegins(LogStartState { start: 30, latest }));
+        }
+        let mut fetch_snapshot =
+            |offset| harness.observe(2, snapshot(offset, 1, SnapshotAlignment::AnyOffset));
+        assert!(fetch_snapshot(30).is_ok() && fetch_snapshot(40).is_err());
+    }
+}

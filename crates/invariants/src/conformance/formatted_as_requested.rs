@@ -1,0 +1,84 @@
+//! TOOL-1: a formatted disk contains the requested voters and feature levels.
+
+use std::collections::BTreeSet;
+
+use records::metadata::MetadataRecord;
+
+use crate::observation::FormattedDisk;
+use crate::{Breach, Checker, Context, Observed};
+
+/// The storage tool must write all requested voters, and the default level of each feature for which no other level was requested.
+#[derive(Clone, Debug, Default)]
+pub struct FormattedAsRequested;
+
+impl Checker for FormattedAsRequested {
+    const ID: &str = "TOOL-1";
+    const STATEMENT: &str =
+        "A formatted disk contains the given voters and the levels of all features.";
+    const SOURCE: &str =
+        "KIP-853; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java";
+    const EXERCISED_BY: &str = "a formatted controller";
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
+            Observed::Formatted(disk) => {
+                cx.coverage.mark();
+                check_disk(&disk)
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+fn check_disk(disk: &FormattedDisk<'_>) -> Result<(), Breach> {
+    let written_ids = disk.voters.iter().flat_map(|record| &record.voters);
+    let written_ids: BTreeSet<i32> = written_ids.map(|voter| voter.voter_id).collect();
+    let requested_ids: BTreeSet<i32> = disk.given_voters.iter().map(|id| id.0).collect();
+    if written_ids != requested_ids {
+        return Err(Breach::FormattedVoters {
+            given: requested_ids,
+            found: written_ids,
+        });
+    }
+    let is_written = |name: &str, level: i16| {
+        disk.records.iter().any(|record| match &record.record {
+            MetadataRecord::FeatureLevel(record) => {
+                record.name == name && record.feature_level == level
+            }
+            _ => false,
+        })
+    };
+    let mut expected = disk.levels.iter();
+    match expected.find(|(name, level)| !is_written(name, *level)) {
+        None => Ok(()),
+        Some((name, level)) => Err(Breach::FormattedLevel {
+            name: (*name).to_owned(),
+            level: *level,
+        }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use records::NodeId;
+
+    use super::{FormattedAsRequested, FormattedDisk, Observed};
+    use crate::testing::{Harness, metadata_version, voters_record};
+
+    #[test]
+    fn a_missing_voter_or_wrong_feature_level_is_a_violation() {
+        let observe = |written: &[i32], level: i16| {
+            let disk = FormattedDisk {
+                given_voters: &[NodeId(1), NodeId(2)],
+                voters: Some(&voters_record(written)),
+                levels: &[("metadata.version", 33)],
+                records: &[metadata_version(level)],
+            };
+            Harness::<FormattedAsRequested>::default().observe(1, Observed::Formatted(disk))
+        };
+        assert_eq!(observe(&[2, 1], 33), Ok(()));
+        assert!(observe(&[1], 33).is_err());
+        assert!(observe(&[1, 2], 32).is_err());
+    }
+}

@@ -1,0 +1,268 @@
+//! SNAP-3, TXN-1 and BOOT-2: compare the metadata of nodes with the result of replaying the committed records.
+
+use records::metadata::VersionedRecord;
+
+use crate::image_replays::ReplayResult;
+use crate::inspection::Inspection;
+use crate::logs::Logs;
+use crate::observation::ObservedImage;
+use crate::plain_state::PlainState;
+use crate::{Breach, Checker, Context, Coverage, Observed};
+
+#[doc(hidden)]
+pub use crate::compat::ImageLadder;
+
+// The values of the const parameter of `ImageChecker`. They are part of the public API.
+const TXN_1: u8 = 1;
+const BOOT_2: u8 = 2;
+const SNAP_3: u8 = 3;
+
+pub(crate) type TransactionsAreHidden = ImageChecker<TXN_1>;
+pub(crate) type StableStateIsCommitted = ImageChecker<BOOT_2>;
+pub(crate) type ImagesMatchLog = ImageChecker<SNAP_3>;
+
+/// Checks the invariant that `K` selects: TXN-1 (1), BOOT-2 (2) or SNAP-3 (3). All three compare a node with two independent replays of
+/// the log: one into a `MetadataImage`, and one into a flat map (`PlainState`).
+#[derive(Clone, Debug, Default)]
+pub struct ImageChecker<const K: u8>;
+
+impl<const K: u8> Checker for ImageChecker<K> {
+    const ID: &str = match K {
+        TXN_1 => "TXN-1",
+        BOOT_2 => "BOOT-2",
+        _ => "SNAP-3",
+    };
+    const STATEMENT: &str = match K {
+        TXN_1 => {
+            "Only the active controller sees the metadata of an open transaction; all others see it after the \
+                end of the transaction."
+        }
+        BOOT_2 => {
+            "The stable state of a controller is a replay of the committed records; it contains no \
+                uncommitted records and no records from local files."
+        }
+        _ => {
+            "A snapshot and the records after it give the same image as the whole log, on every node and at \
+                every committed offset."
+        }
+    };
+    const SOURCE: &str = match K {
+        TXN_1 => {
+            "KIP-866; 4.4:metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java"
+        }
+        BOOT_2 => {
+            "4.4:metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java"
+        }
+        _ => "KIP-630; Kafka's raft simulation: ConsistentCommittedData",
+    };
+    const EXERCISED_BY: &str = match K {
+        BOOT_2 => "a controller's stable state, and the committed log from offset 0",
+        _ => "loaded metadata, and the committed log from offset 0",
+    };
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match (K, *event) {
+            (TXN_1 | SNAP_3, Observed::Image(view)) | (BOOT_2, Observed::Stable(view)) => {
+                Self::compare(cx.logs, &view, cx.coverage)
+            }
+            (SNAP_3, Observed::CheckpointContent { id, records, .. }) => {
+                check_snapshot(cx.logs, id.offset, records, cx.coverage)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    #[inline]
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+        match (K, event) {
+            (SNAP_3, Inspection::AuditedImage(_) | Inspection::AuditedSnapshot { .. }) => {
+                super::audit::check(cx, event)
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl<const K: u8> ImageChecker<K> {
+    fn compare(
+        logs: &Logs,
+        view: &ObservedImage<'_>,
+        coverage: &mut Coverage,
+    ) -> Result<(), Breach> {
+        if !is_replayable(logs, view.offset) || K != TXN_1 && view.offset < logs.first_checked_image
+        {
+            return Ok(());
+        }
+        let replays = logs.replays();
+        let offset = view.offset;
+        // Kafka's controller keeps delegation tokens in a cache that a publisher fills, and not in its own state.
+        if K == BOOT_2 && view.rules.release.runs_on_jars() && replays.has_token_records() {
+            return Ok(());
+        }
+        let result = replays.result_at(view);
+        coverage.mark_if(
+            result.is_some_and(|result| K == TXN_1 || result != ReplayResult::InsideTransaction),
+        );
+        match (K, result) {
+            // TXN-1 checks only the loader's images: the active controller's stable offset may lie inside its own transaction.
+            (TXN_1, Some(ReplayResult::InsideTransaction))
+                if logs.pruned_epoch_at(offset).is_none() =>
+            {
+                Err(Breach::TransactionVisible { offset })
+            }
+            (BOOT_2 | SNAP_3, Some(ReplayResult::Hash(hash))) if hash != view.hash => {
+                Err(match replays.difference() {
+                    Some(difference) => Breach::RecordDiffers {
+                        offset,
+                        difference: difference.to_owned(),
+                    },
+                    None => Breach::ImageDiffers { offset },
+                })
+            }
+            (BOOT_2 | SNAP_3, Some(ReplayResult::Hash(_))) => match replays.difference() {
+                Some(difference) => Err(Breach::ReplayDiffers {
+                    offset,
+                    difference: difference.to_owned(),
+                }),
+                None => Ok(()),
+            },
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Whether `offset` is committed, and the log is known from offset 0.
+fn is_replayable(logs: &Logs, offset: i64) -> bool {
+    logs.begins_at_zero() && (0..logs.committed_end()).contains(&offset)
+}
+
+fn check_snapshot(
+    logs: &Logs,
+    end_offset: i64,
+    records: &[VersionedRecord],
+    coverage: &mut Coverage,
+) -> Result<(), Breach> {
+    let Some(history) = logs.replays().plain_history() else {
+        return Ok(());
+    };
+    if !is_replayable(logs, end_offset - 1) {
+        return Ok(());
+    }
+    coverage.mark();
+    if records.is_empty() && logs.replays().verified_snapshot == Some(end_offset) {
+        return Ok(()); // the records are omitted, because they have already matched the log
+    }
+    let expected = history.state(logs.committed(), history.index_at(end_offset - 1));
+    let difference = expected.difference(&PlainState::from_records(records));
+    difference.map_or(Ok(()), |difference| {
+        Err(Breach::SnapshotDiffers {
+            end: end_offset,
+            difference,
+        })
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use image::{Dialect, MetadataImage};
+    use records::OffsetAndEpoch;
+    use records::metadata::VersionedRecord;
+    use releases::Release;
+
+    use super::{BOOT_2, ImageChecker, Observed, ObservedImage, SNAP_3, TXN_1};
+    use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
+
+    fn log() -> [VersionedRecord; 6] {
+        [
+            metadata_version(20),
+            begin(),
+            metadata_version(21),
+            abort(),
+            begin(),
+            end(),
+        ]
+    }
+
+    fn harness<const K: u8>() -> Harness<ImageChecker<K>> {
+        let mut harness = Harness::default();
+        for (offset, record) in (0..).zip(log()) {
+            let batch = data(offset, 1, &[record]);
+            harness.append(1, &batch);
+        }
+        harness.accept(1, Observed::HighWatermark(6));
+        harness
+    }
+
+    fn image_of(records: &[VersionedRecord]) -> MetadataImage {
+        crate::testing::replay(records, &Dialect::from_rules(&Release::V4_0_2.rules()))
+    }
+
+    #[test]
+    fn an_image_that_differs_from_the_replay_is_rejected() {
+        let rules = Release::V4_0_2.rules();
+        let correct_image = &image_of(&[metadata_version(20)]);
+        let wrong_image = &image_of(&[metadata_version(21)]);
+        assert_ne!(correct_image, wrong_image);
+        let view = |offset, image| ObservedImage {
+            offset,
+            hash: MetadataImage::hash(image),
+            image,
+            rules: &rules,
+        };
+        let mut snapshots = harness::<SNAP_3>();
+        snapshots.accept(2, Observed::Image(view(0, correct_image)));
+        snapshots.accept(2, Observed::Image(view(3, correct_image)));
+        snapshots.reject(2, Observed::Image(view(3, wrong_image)));
+        let mut stable = harness::<BOOT_2>();
+        stable.accept(2, Observed::Stable(view(5, correct_image)));
+        stable.reject(2, Observed::Stable(view(5, wrong_image)));
+    }
+
+    /// A bug in `MetadataImage` would affect the node and the replay alike, so only the flat-map replay (`PlainState`) can reveal it.
+    #[test]
+    fn wrong_content_is_found_even_if_the_hash_matches() {
+        let rules = Release::V4_0_2.rules();
+        let correct_image = image_of(&[metadata_version(20)]);
+        let wrong_image = image_of(&[metadata_version(21)]);
+        let view = ObservedImage {
+            offset: 0,
+            hash: correct_image.hash(),
+            image: &wrong_image,
+            rules: &rules,
+        };
+        harness::<SNAP_3>().reject(2, Observed::Image(view));
+    }
+
+    #[test]
+    fn a_snapshot_that_lacks_a_record_is_rejected() {
+        let id = OffsetAndEpoch::new(4, 1);
+        let observe = |records: &[VersionedRecord]| {
+            let voters = None;
+            let content = Observed::CheckpointContent {
+                id,
+                voters,
+                records,
+            };
+            harness::<SNAP_3>().observe(1, content)
+        };
+        assert_eq!(observe(&[metadata_version(20)]), Ok(()));
+        assert!(observe(&[metadata_version(21)]).is_err());
+        assert!(observe(&[]).is_err());
+    }
+
+    #[test]
+    fn an_image_from_inside_a_transaction_is_rejected() {
+        let rules = Release::V4_0_2.rules();
+        let image = image_of(&[no_op()]);
+        let view = |offset| ObservedImage {
+            offset,
+            hash: image.hash(),
+            image: &image,
+            rules: &rules,
+        };
+        let mut harness = harness::<TXN_1>();
+        harness.reject(2, Observed::Image(view(2)));
+        harness.accept(2, Observed::Image(view(3)));
+    }
+}

@@ -1,0 +1,253 @@
+//! BRK-3: the leader, the ISR and the epochs of every partition are consistent.
+
+use std::collections::BTreeSet;
+
+use image::MetadataImage;
+use records::NodeId;
+use records::metadata::PartitionRecord;
+use releases::replication::{LastKnownLeader, NewIncarnation};
+
+use crate::{Breach, Checker, Context, Coverage, Observed};
+
+const NO_LEADER: i32 = -1;
+/// The `leader_recovery_state` after an unclean election.
+const RECOVERING: i8 = 1;
+
+/// Compares each metadata image with the previous one. A partition is checked only if it changed, or an ISR member was fenced.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Partitions {
+    has_brokers: bool,
+    /// Whether the run has used a release that elects the last known leader at its registration, while it is still fenced.
+    elects_fenced: bool,
+    /// Whether the run has used a release in which a broker keeps its leaderships when it re-registers while unfenced.
+    reregistration_keeps_leadership: bool,
+    /// The brokers that re-registered while unfenced on such a release. They count as unfenced while their new registration is fenced.
+    replaced_brokers: BTreeSet<i32>,
+    /// The number of states that were accepted only because of `elects_fenced` or `reregistration_keeps_leadership`.
+    pub(crate) tolerated_states: usize,
+    last_image: Option<(i64, MetadataImage)>,
+}
+
+impl Checker for Partitions {
+    const ID: &str = "BRK-3";
+    const STATEMENT: &str = "A leader is an unfenced member of the ISR, and only an unclean election takes it from outside the ISR and \
+        the ELR; an ISR has no fenced member except its last one; a new leader has a higher leader epoch, and no \
+        epoch decreases.";
+    const SOURCE: &str = "KIP-631; KIP-841; KIP-966";
+    const EXERCISED_BY: &str = "a change of a partition while brokers run";
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        if let Observed::Image(view) = *event
+            && self.has_brokers
+        {
+            let rules = &view.rules.replication;
+            self.elects_fenced |= rules.last_known_leader == LastKnownLeader::EvenIfFenced;
+            self.reregistration_keeps_leadership |=
+                rules.new_incarnation == NewIncarnation::UncleanWithElrRecords;
+        }
+        match *event {
+            Observed::BrokerStarted { .. } => self.has_brokers = true,
+            Observed::Image(view)
+                if self.has_brokers
+                    && self
+                        .last_image
+                        .as_ref()
+                        .is_none_or(|(at, _)| *at < view.offset) =>
+            {
+                let before = self.last_image.replace((view.offset, view.image.clone()));
+                if let Some((_, before)) = before.filter(|(_, before)| before.hash() != view.hash) {
+                    return self.compare(&before, view.image, view.offset, cx.coverage);
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl Partitions {
+    fn compare(
+        &mut self,
+        before: &MetadataImage,
+        after: &MetadataImage,
+        offset: i64,
+        coverage: &mut Coverage,
+    ) -> Result<(), Breach> {
+        let unfenced = |image: &MetadataImage| -> BTreeSet<i32> {
+            image
+                .cluster()
+                .brokers()
+                .filter(|broker| !broker.fenced)
+                .map(|broker| broker.broker_id)
+                .collect()
+        };
+        let (unfenced_before, mut unfenced_after) = (unfenced(before), unfenced(after));
+        let epoch = |image: &MetadataImage, id: i32| {
+            image
+                .cluster()
+                .broker(NodeId(id))
+                .map(|broker| broker.broker_epoch)
+        };
+        let is_replaced = |id: &&i32| {
+            self.reregistration_keeps_leadership && epoch(before, **id) < epoch(after, **id)
+        };
+        self.replaced_brokers
+            .extend(unfenced_before.iter().filter(is_replaced));
+        self.replaced_brokers
+            .retain(|id| !unfenced_after.contains(id));
+        self.tolerated_states += self.replaced_brokers.len();
+        unfenced_after.extend(&self.replaced_brokers);
+        let newly_fenced: Vec<&i32> = unfenced_before.difference(&unfenced_after).collect();
+        for topic in after.topics().iter() {
+            let old_topic = before.topics().by_id(topic.id());
+            // An unchanged topic is the same allocation in both images.
+            if newly_fenced.is_empty() && old_topic.is_some_and(|old| std::ptr::eq(old, topic)) {
+                continue;
+            }
+            for new in topic.partitions() {
+                let old = old_topic.and_then(|topic| topic.partition(new.partition_id));
+                if old == Some(new) && !newly_fenced.iter().any(|id| new.isr.contains(id)) {
+                    continue;
+                }
+                coverage.mark();
+                let is_tolerated = self.elects_fenced
+                    && new.leader_recovery_state == RECOVERING
+                    && new.isr == [new.leader];
+                let error = state_violation(new, &unfenced_after);
+                self.tolerated_states += usize::from(is_tolerated && error.is_some());
+                if let Some(reason) = error
+                    .filter(|_| !is_tolerated)
+                    .or_else(|| change_violation(old?, new))
+                {
+                    let partition = format!("{}-{}", topic.name(), new.partition_id);
+                    return Err(Breach::PartitionState {
+                        partition,
+                        offset,
+                        what: reason,
+                    });
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn state_violation(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Option<&'static str> {
+    let (isr, leader) = (&partition.isr, partition.leader);
+    Some(if isr.iter().any(|id| !partition.replicas.contains(id)) {
+        "its ISR has a broker that is no replica"
+    } else if (1..isr.len()).any(|at| isr[..at].contains(&isr[at])) {
+        "its ISR has a broker twice"
+    } else if partition
+        .eligible_leader_replicas
+        .iter()
+        .flatten()
+        .any(|id| isr.contains(id))
+    {
+        "a broker is in its ISR and in its ELR"
+    } else if leader != NO_LEADER && !isr.contains(&leader) {
+        "its leader is not in its ISR"
+    } else if leader != NO_LEADER && !unfenced.contains(&leader) {
+        "its leader is fenced"
+    } else if isr.len() > 1 && isr.iter().any(|id| !unfenced.contains(id)) {
+        "its ISR has a fenced broker"
+    } else {
+        return None;
+    })
+}
+
+fn change_violation(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'static str> {
+    let is_elected = new.leader != old.leader && new.leader != NO_LEADER;
+    // The end of a reassignment changes the ISR and the leader in one record.
+    let mut candidates = old
+        .isr
+        .iter()
+        .chain(old.eligible_leader_replicas.iter().flatten())
+        .chain(&old.adding_replicas);
+    let is_single_update = new.partition_epoch == old.partition_epoch.wrapping_add(1);
+    Some(
+        if new.leader_epoch < old.leader_epoch || new.partition_epoch < old.partition_epoch {
+            "an epoch has decreased"
+        } else if new != old && new.partition_epoch == old.partition_epoch {
+            "it has changed within a partition epoch"
+        } else if new.leader != old.leader && new.leader_epoch == old.leader_epoch {
+            "its leader has changed within a leader epoch"
+        } else if is_elected
+            && is_single_update
+            && new.leader_recovery_state != RECOVERING
+            && !candidates.any(|id| *id == new.leader)
+        {
+            "its new leader was not in sync, and the election is not marked as unclean"
+        } else {
+            return None;
+        },
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{PartitionRecord, change_violation, state_violation};
+
+    fn partition(
+        leader: i32,
+        isr: &[i32],
+        (leader_epoch, partition_epoch): (i32, i32),
+    ) -> PartitionRecord {
+        PartitionRecord {
+            replicas: vec![1, 2, 3],
+            leader,
+            isr: isr.to_vec(),
+            leader_epoch,
+            partition_epoch,
+            ..Default::default()
+        }
+    }
+
+    #[test]
+    fn each_invalid_partition_state_is_reported() {
+        let error = |leader, isr: &[i32]| {
+            state_violation(&partition(leader, isr, (0, 0)), &[1, 2, 4].into())
+        };
+        assert_eq!((error(1, &[1, 2]), error(-1, &[3])), (None, None));
+        for (leader, isr, expected_text) in [
+            (1, &[1, 4][..], "no replica"),
+            (1, &[1, 1], "twice"),
+            (2, &[1], "not in its ISR"),
+            (3, &[3], "leader is fenced"),
+            (1, &[1, 3], "a fenced broker"),
+        ] {
+            assert!(
+                error(leader, isr).unwrap().contains(expected_text),
+                "{expected_text}"
+            );
+        }
+        let both = PartitionRecord {
+            eligible_leader_replicas: Some(vec![1]),
+            ..partition(1, &[1], (0, 0))
+        };
+        assert!(state_violation(&both, &[1].into()).is_some());
+    }
+
+    #[test]
+    fn each_invalid_partition_change_is_reported() {
+        let error = |leader, isr: &[i32], epochs| {
+            change_violation(
+                &partition(1, &[1, 2], (5, 7)),
+                &partition(leader, isr, epochs),
+            )
+        };
+        assert_eq!(error(2, &[2], (6, 8)), None);
+        for (leader, isr, epochs, expected_text) in [
+            (1, &[1][..], (4, 8), "decreased"),
+            (1, &[1], (5, 7), "partition epoch"),
+            (2, &[2], (5, 8), "leader epoch"),
+            (3, &[3], (6, 8), "unclean"),
+        ] {
+            assert!(
+                error(leader, isr, epochs).unwrap().contains(expected_text),
+                "{expected_text}"
+            );
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! SNAP-4: a snapshot contains the voter set that applies at its end offset.
+
+use raft_log::batch::Batch;
+use records::Uuid;
+use records::control::{ControlRecord, VotersRecord};
+
+use super::{Fact, Promise};
+use crate::{Breach, Context, Coverage};
+
+/// Compares the voter set in each new snapshot with the last voter set committed before its end offset.
+#[derive(Clone, Debug, Default)]
+pub struct CheckpointVoters {
+    committed_sets: Vec<(i64, Members)>, // (offset, voter set)
+}
+
+/// Voters, sorted by node id and directory id.
+pub(crate) type Members = Vec<(i32, Uuid)>;
+
+impl Promise for CheckpointVoters {
+    const ID: &str = "SNAP-4";
+    const STATEMENT: &str =
+        "The voter set in a snapshot is the one that applies at the end of the snapshot.";
+    const SOURCE: &str =
+        "KIP-853; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/PartitionListener.java";
+    const EXERCISED_BY: &str = "a new snapshot of a dynamic quorum";
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::Committed(batch) if batch.is_control() => {
+                self.committed_sets.extend(voter_sets(batch));
+                Ok(())
+            }
+            Fact::Snapshot { id, voters } => self.check_voters(id.offset, voters, cx.coverage),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl CheckpointVoters {
+    fn check_voters(
+        &self,
+        end_offset: i64,
+        voters: Option<&VotersRecord>,
+        coverage: &mut Coverage,
+    ) -> Result<(), Breach> {
+        let Some((voters_offset, expected)) = self
+            .committed_sets
+            .iter()
+            .rfind(|(voters_offset, _)| *voters_offset < end_offset)
+        else {
+            return Ok(());
+        };
+        coverage.mark();
+        match voters.map(members) {
+            Some(actual) if actual == *expected => Ok(()),
+            Some(actual) => {
+                let ids =
+                    |members: &Members| -> Vec<i32> { members.iter().map(|(id, _)| *id).collect() };
+                Err(Breach::SnapshotVoters {
+                    end: end_offset,
+                    found: ids(&actual),
+                    offset: *voters_offset,
+                    expected: ids(expected),
+                })
+            }
+            None => Err(Breach::SnapshotWithoutVoters {
+                end: end_offset,
+                offset: *voters_offset,
+            }),
+        }
+    }
+}
+
+fn members(record: &VotersRecord) -> Members {
+    let voters = record.voters.iter();
+    let mut members: Members = voters
+        .map(|voter| (voter.voter_id, voter.voter_directory_id))
+        .collect();
+    members.sort_unstable();
+    members
+}
+
+pub(crate) fn voter_sets(batch: &Batch) -> Vec<(i64, Members)> {
+    let records = batch.shared_control_records().unwrap_or_default();
+    let sets = (batch.base_offset()..).zip(records.iter());
+    sets.filter_map(|(offset, record)| match record {
+        ControlRecord::KRaftVoters(record) => Some((offset, members(record))),
+        _ => None,
+    })
+    .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use records::OffsetAndEpoch;
+    use records::control::VotersRecord;
+
+    use super::CheckpointVoters;
+    use crate::Observed;
+    use crate::testing::{Harness, voters, voters_record};
+
+    #[test]
+    fn only_the_voters_at_the_end_offset_are_accepted() {
+        let mut harness = Harness::<CheckpointVoters>::default();
+        for batch in [voters(0, 1, &[1, 2]), voters(1, 1, &[1, 2, 3])] {
+            harness.append(1, &batch);
+        }
+        harness.accept(1, Observed::HighWatermark(2));
+        let mut observe = |offset, voters: Option<&VotersRecord>| {
+            let id = OffsetAndEpoch { offset, epoch: 1 };
+            let content = Observed::CheckpointContent {
+                id,
+                voters,
+                records: &[],
+            };
+            harness.observe(1, content)
+        };
+        let (two, three) = (voters_record(&[2, 1]), voters_record(&[1, 2, 3]));
+        assert_eq!(observe(0, None), Ok(()));
+        assert_eq!(observe(1, Some(&two)), Ok(()));
+        assert_eq!(observe(2, Some(&three)), Ok(()));
+        assert!(observe(1, Some(&three)).is_err());
+        assert!(observe(2, Some(&two)).is_err());
+        assert!(observe(2, None).is_err());
+    }
+}

@@ -1,0 +1,229 @@
+//! LOG-2: Raft's log matching property.
+
+use raft_log::batch::partition_point_near_end;
+use records::NodeId;
+
+use super::{Fact, Promise};
+use crate::logs::{Logs, StoredBatch, batch_hash};
+use crate::replica_log::StoredRange;
+use crate::shared_batches::SharedBatches;
+use crate::{Breach, Context, Coverage};
+
+/// If two logs have a batch at the same offset with the same epoch, all earlier batches must be equal too.
+///
+/// For every position of a batch (last offset and epoch), the checker stores a digest of the batch and of all earlier ones,
+/// and the first node that had it. If a log does not begin at offset 0, its batches are compared without their prefixes.
+#[derive(Clone, Debug, Default)]
+pub struct LogMatching {
+    /// Sorted by position. A log grows at its end, so most insertions are at the end of this list.
+    batches: Vec<BatchDigest>,
+    /// Ranges of batches imported from real log files, in observation order. For the same position, `batches` takes precedence.
+    ranges: Vec<ObservedRange>,
+}
+
+#[derive(Clone, Debug)]
+struct ObservedRange {
+    node: NodeId,
+    stored: StoredRange,
+    starts_at_zero: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct BatchDigest {
+    /// Last offset and epoch.
+    position: (i64, i32),
+    node: NodeId,
+    hash: u64,
+    /// The digest of this batch and all earlier ones; 0 if the log does not begin at offset 0.
+    prefix: u64,
+}
+
+impl BatchDigest {
+    fn new(node: NodeId, stored: &StoredBatch, starts_at_zero: bool) -> Self {
+        BatchDigest {
+            position: (stored.batch.last_offset(), stored.batch.leader_epoch()),
+            node,
+            hash: batch_hash(&stored.batch),
+            prefix: if starts_at_zero { stored.prefix } else { 0 },
+        }
+    }
+}
+
+impl ObservedRange {
+    fn digest_at(&self, offset: i64) -> Option<BatchDigest> {
+        Some(BatchDigest::new(
+            self.node,
+            self.stored.batch_at(offset)?,
+            self.starts_at_zero,
+        ))
+    }
+}
+
+impl LogMatching {
+    /// Returns the first batch that was seen at the same position. If there is none, stores `new` and returns `None`.
+    fn find_or_insert(&mut self, new: BatchDigest) -> Option<BatchDigest> {
+        let at = partition_point_near_end(&self.batches, |batch| batch.position < new.position);
+        let imported = self
+            .ranges
+            .iter()
+            .filter_map(|range| range.digest_at(new.position.0));
+        let mut existing = self.batches.get(at).copied().into_iter().chain(imported);
+        let first = existing.find(|batch| batch.position == new.position);
+        if first.is_none() {
+            self.batches.insert(at, new);
+        }
+        first
+    }
+
+    fn compare(
+        &mut self,
+        logs: &Logs,
+        new: BatchDigest,
+        coverage: &mut Coverage,
+    ) -> Result<(), Breach> {
+        let is_pruned = |batch: &BatchDigest| batch.position.0 < logs.pruned_before();
+        if self.batches.first().is_some_and(is_pruned) {
+            self.batches.retain(|batch| !is_pruned(batch));
+        }
+        if is_pruned(&new) {
+            return Ok(());
+        }
+        let Some(first) = self.find_or_insert(new) else {
+            return Ok(());
+        };
+        coverage.mark();
+        let prefixes_differ = new.prefix != 0 && first.prefix != 0 && new.prefix != first.prefix;
+        if first.hash == new.hash && !prefixes_differ {
+            return Ok(());
+        }
+        Err(Breach::LogsDiffer {
+            first: first.node,
+            second: new.node,
+            offset: new.position.0,
+            epoch: new.position.1,
+            earlier: first.hash == new.hash, // the batches match, so earlier ones differ
+        })
+    }
+
+    /// Checks the imported range that was just appended to the log of `node`, at the offsets where logs can start to diverge.
+    pub(crate) fn observe_shared(
+        &mut self,
+        logs: &Logs,
+        node: NodeId,
+        coverage: &mut Coverage,
+    ) -> Result<(), Breach> {
+        let Some((log, stored)) = logs
+            .replica(node)
+            .and_then(|log| Some((log, log.ranges.last()?)))
+        else {
+            return Ok(());
+        };
+        let new = ObservedRange {
+            node,
+            stored: stored.clone(),
+            starts_at_zero: log.starts_at_zero(),
+        };
+        if self.ranges.iter().any(|existing| {
+            existing.stored.is_same(stored) && existing.starts_at_zero == new.starts_at_zero
+        }) {
+            coverage.mark();
+            return Ok(());
+        }
+        let mut offsets: Vec<i64> = self
+            .batches
+            .iter()
+            .flat_map(|batch| [batch.position.0, batch.position.0.saturating_add(1)])
+            .collect();
+        for existing in &self.ranges {
+            offsets.extend(offsets_to_compare(
+                &stored.batches,
+                &existing.stored.batches,
+                logs.pruned_before(),
+            ));
+        }
+        offsets.sort_unstable();
+        let outcome = offsets
+            .into_iter()
+            .filter_map(|offset| new.digest_at(offset))
+            .try_for_each(|batch| self.compare(logs, batch, coverage));
+        self.ranges.push(new);
+        outcome
+    }
+}
+
+/// Returns the offsets, from `offset` on, at which two ranges can start to diverge: the start of each run of equal batches, the offset
+/// after each run, and the first position with different batches.
+fn offsets_to_compare(left: &SharedBatches, right: &SharedBatches, mut offset: i64) -> Vec<i64> {
+    let mut offsets = Vec::new();
+    while let (Some(left), Some(right)) = (left.suffix(offset), right.suffix(offset)) {
+        let (a, b) = (left.first(), right.first());
+        if a.leader_epoch() != b.leader_epoch() {
+            let epoch_end =
+                |range: &SharedBatches| range.batch(range.epoch_end(0) - 1).next_offset();
+            offset = epoch_end(&left).min(epoch_end(&right));
+        } else if a.last_offset() == b.last_offset() {
+            offsets.push(a.last_offset());
+            let Some(end) = left.common_end(&right, a.last_offset()) else {
+                break;
+            };
+            offsets.push(end);
+            offset = end;
+        } else {
+            offset = a.last_offset().max(b.last_offset());
+        }
+    }
+    offsets
+}
+
+impl Promise for LogMatching {
+    const ID: &str = "LOG-2";
+    const STATEMENT: &str = "If two logs have a record with the same offset and epoch, all earlier records are the same too.";
+    const SOURCE: &str = "Raft §5.3 (log matching); KIP-595; TLA+: NoLogDivergence";
+    const EXERCISED_BY: &str = "a batch that is seen in a log twice";
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Appended(_) = *fact else {
+            return Ok(());
+        };
+        let Some(log) = cx.logs.replica(cx.node) else {
+            return Ok(());
+        };
+        let Some(stored) = log.last() else {
+            return Ok(());
+        };
+        self.compare(
+            cx.logs,
+            BatchDigest::new(cx.node, stored, log.starts_at_zero()),
+            cx.coverage,
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::LogMatching;
+    use crate::Observed;
+    use crate::testing::{Harness, data, metadata_version, no_op};
+
+    #[test]
+    fn equal_batches_with_different_prefixes_are_a_violation() {
+        let mut harness = Harness::<LogMatching>::default();
+        let (ours, theirs) = (data(0, 1, &[no_op()]), data(0, 1, &[metadata_version(7)]));
+        let later = data(1, 2, &[no_op()]);
+        harness.append(1, &ours);
+        harness.append(2, &ours);
+        harness.append(1, &later);
+        harness.append(2, &later);
+        harness.reject(3, Observed::Appended(&theirs));
+        harness.reject(3, Observed::Appended(&later)); // the batch matches, but its prefix differs
+    }
+
+    #[test]
+    fn another_epoch_may_have_other_records() {
+        let mut harness = Harness::<LogMatching>::default();
+        harness.append(1, &data(0, 1, &[no_op()]));
+        harness.accept(1, Observed::Truncated(0));
+        harness.append(1, &data(0, 2, &[metadata_version(7)]));
+    }
+}

@@ -1,0 +1,149 @@
+//! Optional checks that a scenario enables with `pedantic`. They report minor defects of released Kafka versions.
+
+use std::collections::BTreeMap;
+
+use determinism::Time;
+use image::MetadataImage;
+use node::HandledRequest;
+use raft::Role;
+use raft::message::{ApiKey, Errors};
+use records::{NodeId, OffsetAndEpoch};
+
+use super::{Fact, Process};
+use crate::liveness_property::PROMPTNESS;
+use crate::violation::Definition;
+use crate::{Breach, StrictProperty};
+
+/// In any interval, a raft thread may spend at most this much more time busy-polling than waiting.
+const MAX_SPIN: Time = Time::from_millis(500);
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PedanticChecks(BTreeMap<NodeId, ProcessState>);
+
+#[derive(Clone, Debug, Default)]
+struct ProcessState {
+    /// The time of the last event, and whether the raft thread was busy-polling after it.
+    last_event: (Time, bool),
+    /// The time spent busy-polling minus the time spent waiting. It never drops below zero.
+    excess_spin: Time,
+    /// The last epoch whose leader sent this process an `EndQuorumEpoch` request.
+    resigned_epoch: Option<i32>,
+    /// The metadata image at the previous check.
+    image: MetadataImage,
+}
+
+impl PedanticChecks {
+    pub(crate) fn on_process_start(&mut self, id: NodeId) {
+        self.0.remove(&id);
+    }
+
+    /// Runs the checks that apply to `fact`, and passes each result to `report`.
+    pub(crate) fn check(
+        &mut self,
+        id: NodeId,
+        fact: &Fact<'_>,
+        mut report: impl FnMut(Definition, Result<(), Breach>),
+    ) {
+        let state = self.0.entry(id).or_default();
+        match *fact {
+            Fact::Event { now, process, .. } => {
+                report(
+                    StrictProperty::NoBusyLoop.definition(),
+                    state.check_spin(now, process),
+                );
+                if process.role() != Role::Leader && process.has_waiting_fetch() {
+                    let epoch = process.epoch();
+                    report(PROMPTNESS.definition(), Err(Breach::FetchWaits { epoch }));
+                }
+                if let Some(breach) = state.find_replication_factor_mismatch(process.image()) {
+                    report(StrictProperty::EffectsMatch.definition(), Err(breach));
+                }
+            }
+            Fact::RaftRequest {
+                process, request, ..
+            } => {
+                if let Some(result) = state.check_pre_vote_after_resignation(process, request) {
+                    report(PROMPTNESS.definition(), result);
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl ProcessState {
+    fn check_spin(&mut self, now: Time, process: Process<'_>) -> Result<(), Breach> {
+        let (previous_time, was_spinning) =
+            std::mem::replace(&mut self.last_event, (now, process.is_spinning()));
+        let elapsed = now.since(previous_time);
+        self.excess_spin = if was_spinning {
+            self.excess_spin + elapsed
+        } else {
+            self.excess_spin.since(elapsed.min(self.excess_spin))
+        };
+        if self.excess_spin > MAX_SPIN {
+            Err(Breach::RaftSpins {
+                millis: MAX_SPIN.as_millis(),
+            })
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Checks that a follower of a resigned leader grants a pre-vote to an up-to-date candidate. Returns `None` for any other request.
+    fn check_pre_vote_after_resignation(
+        &mut self,
+        process: Process<'_>,
+        request: &HandledRequest,
+    ) -> Option<Result<(), Breach>> {
+        let epoch = process.epoch();
+        if (request.error, request.epoch, process.role())
+            != (Some(Errors::NONE), Some(epoch), Role::Follower)
+        {
+            return None;
+        }
+        if request.api == ApiKey::EndQuorumEpoch {
+            self.resigned_epoch = Some(epoch);
+        }
+        let position = |end: OffsetAndEpoch| (end.epoch, end.offset);
+        // `candidate` is `None` in a pre-vote.
+        let is_up_to_date_pre_vote = request.candidate.is_none()
+            && position(request.candidate_log?) >= position(process.log_end()?);
+        let result = if request.is_granted {
+            Ok(())
+        } else {
+            Err(Breach::SlowHandover { epoch })
+        };
+        (is_up_to_date_pre_vote && self.resigned_epoch == Some(epoch)).then_some(result)
+    }
+
+    /// Compares the replication factor of a topic's first new partition with that of partition 0, if the latter is unchanged since the
+    /// previous image and the former is still in partition epoch 0.
+    fn find_replication_factor_mismatch(&mut self, image: &MetadataImage) -> Option<Breach> {
+        if self.image.hash() == image.hash() {
+            return None;
+        }
+        let before = std::mem::replace(&mut self.image, image.clone());
+        before
+            .topics()
+            .changed_names(image.topics())
+            .find_map(|name| {
+                let (old, new) = (
+                    before.topics().by_name(name)?,
+                    image.topics().by_name(name)?,
+                );
+                let first = new
+                    .partition(0)
+                    .filter(|first| old.partition(0) == Some(first))?;
+                let added = new
+                    .partition(old.partitions().count() as i32)
+                    .filter(|added| added.partition_epoch == 0)?;
+                let (found, expected) = (added.replicas.len(), first.replicas.len());
+                (found != expected).then(|| Breach::ReplicationFactorMismatch {
+                    topic: name.to_owned(),
+                    found,
+                    expected,
+                })
+            })
+    }
+}

@@ -1,0 +1,139 @@
+//! FEAT-1: the finalized features that a node reports match the committed log.
+
+use std::collections::BTreeMap;
+
+use records::feature::KRAFT_VERSION;
+use records::metadata::MetadataRecord;
+
+use super::{Fact, Promise};
+use crate::{Breach, Context};
+
+type Levels = BTreeMap<String, i16>;
+
+/// The finalized features in a response must be those of the committed log up to some offset. A node that does not know them yet must
+/// report no levels.
+///
+/// kraft.version is not checked, because Kafka reports it before it is committed (`kraftVersion` in
+/// `4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java`).
+#[derive(Clone, Debug, Default)]
+pub struct ReportedFeatures {
+    current: Levels,
+    before_transaction: Option<Levels>,
+    /// Each change, with its offset and the levels after it.
+    history: Vec<(i64, Levels)>,
+    /// Whether some metadata is unknown: the log does not begin at offset 0, or a node loaded records that are in no log.
+    is_incomplete: bool,
+}
+
+impl Promise for ReportedFeatures {
+    const ID: &str = "FEAT-1";
+    const STATEMENT: &str = "The finalized features that a client sees are those of the committed log up to some offset; a node that does \
+        not know them says so.";
+    const SOURCE: &str = "KIP-584; KAFKA-19964";
+    const EXERCISED_BY: &str = "a node that reports its finalized features";
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::RecordsFromZeroCheckpoint => self.is_incomplete = true,
+            Fact::Committed(batch) => {
+                self.is_incomplete |= !cx.logs.begins_at_zero();
+                for (offset, record) in batch.with_offsets() {
+                    self.replay(offset, &record.record);
+                }
+            }
+            // A node reported its finalized features to a client. Their `epoch` is a log offset, or `None` before it has metadata.
+            Fact::FeaturesReported { epoch, levels } if !self.is_incomplete => {
+                cx.coverage.mark();
+                return self.check_levels(epoch, levels);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl ReportedFeatures {
+    fn replay(&mut self, offset: i64, record: &MetadataRecord) {
+        match record {
+            MetadataRecord::BeginTransaction(_) => {
+                self.before_transaction = Some(self.current.clone());
+            }
+            MetadataRecord::EndTransaction(_) if self.before_transaction.take().is_some() => {
+                self.history.push((offset, self.current.clone()));
+            }
+            MetadataRecord::AbortTransaction(_) => {
+                if let Some(before_transaction) = self.before_transaction.take() {
+                    self.current = before_transaction;
+                }
+            }
+            MetadataRecord::FeatureLevel(record) if record.name != KRAFT_VERSION => {
+                if record.feature_level == 0 {
+                    self.current.remove(&record.name);
+                } else {
+                    self.current
+                        .insert(record.name.clone(), record.feature_level);
+                }
+                if self.before_transaction.is_none() {
+                    self.history.push((offset, self.current.clone()));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn check_levels(&self, epoch: Option<i64>, levels: &Levels) -> Result<(), Breach> {
+        let Some(offset) = epoch else {
+            return match levels.iter().next() {
+                None => Ok(()),
+                Some((name, level)) => Err(Breach::FeaturesGuessed {
+                    name: name.clone(),
+                    level: *level,
+                }),
+            };
+        };
+        let count = self
+            .history
+            .partition_point(|(change_offset, _)| *change_offset <= offset);
+        let expected = count.checked_sub(1).map(|last| &self.history[last].1);
+        if expected.is_some_and(|expected| expected == levels) {
+            return Ok(());
+        }
+        Err(Breach::FeaturesDiffer { offset })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::ReportedFeatures;
+    use crate::Observed;
+    use crate::testing::{Harness, begin, data, end, metadata_version};
+
+    fn check_report(epoch: Option<i64>, level: Option<i16>) -> Result<(), String> {
+        let mut harness = Harness::<ReportedFeatures>::default();
+        let log = [metadata_version(20), begin(), metadata_version(21), end()];
+        harness.observe(1, Observed::Appended(&data(0, 1, &log)))?;
+        harness.observe(1, Observed::HighWatermark(4))?;
+        let levels = level.map(|level| ("metadata.version".to_owned(), level));
+        let levels = &BTreeMap::from_iter(levels);
+        harness.observe(1, Observed::features_reported(epoch, levels))
+    }
+
+    #[test]
+    fn reported_features_must_be_empty_or_match_a_committed_prefix() {
+        assert_eq!(check_report(None, None), Ok(()));
+        assert_eq!(check_report(Some(0), Some(20)), Ok(()));
+        assert_eq!(check_report(Some(2), Some(20)), Ok(()));
+        assert_eq!(check_report(Some(3), Some(21)), Ok(()));
+        for (epoch, level) in [
+            (None, Some(7)),
+            (Some(0), Some(21)),
+            (Some(2), Some(21)),
+            (Some(3), None),
+        ] {
+            assert!(check_report(epoch, level).is_err(), "{epoch:?} {level:?}");
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! LDR-1: Raft's election safety property.
+
+use std::collections::BTreeMap;
+
+use node::HandledRequest;
+use records::NodeId;
+
+use super::{Fact, Promise};
+use crate::{Breach, Context};
+
+/// There must be at most one leader in each epoch, and each node must have at most one durable vote in each epoch.
+#[derive(Clone, Debug, Default)]
+pub struct SingleLeader {
+    leaders: BTreeMap<i32, NodeId>,
+    /// The latest durable vote of each node: the epoch and the candidate.
+    votes: BTreeMap<NodeId, (i32, NodeId)>,
+}
+
+impl Promise for SingleLeader {
+    const ID: &str = "LDR-1";
+    const STATEMENT: &str = "Each epoch has at most one leader, and each replica has at most one durable vote per epoch.";
+    const SOURCE: &str =
+        "Raft §5.2 (election safety); KIP-595; Kafka's raft simulation: SingleLeader";
+    const EXERCISED_BY: &str = "a leader or a vote";
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let node = cx.node;
+        match *fact {
+            Fact::DiskReplaced => {
+                self.votes.remove(&node);
+            }
+            Fact::Leads(epoch) => {
+                cx.coverage.mark();
+                let first = *self.leaders.entry(epoch).or_insert(node);
+                if first != node {
+                    return Err(Breach::TwoLeaders {
+                        epoch,
+                        first,
+                        second: node,
+                    });
+                }
+            }
+            Fact::Election {
+                epoch,
+                voted: Some(voted),
+            } => {
+                cx.coverage.mark();
+                let previous_vote = self.votes.insert(node, (epoch, voted));
+                if let Some((previous_epoch, previous_candidate)) = previous_vote
+                    && previous_epoch == epoch
+                    && previous_candidate != voted
+                {
+                    return Err(Breach::TwoVotes {
+                        node,
+                        epoch,
+                        first: previous_candidate,
+                        second: voted,
+                    });
+                }
+            }
+            // A second vote can be granted without being stored.
+            Fact::RaftRequest {
+                process, request, ..
+            } => {
+                cx.coverage
+                    .mark_if(request.is_granted && request.candidate.is_some());
+                let vote = process.voted_key().map(|key| key.id);
+                return check_grant(node, request, process.epoch(), vote);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+/// Compares a granted vote with the vote that the replica has recorded for its epoch.
+fn check_grant(
+    node: NodeId,
+    request: &HandledRequest,
+    epoch: i32,
+    voted: Option<NodeId>,
+) -> Result<(), Breach> {
+    match voted.zip(request.candidate) {
+        Some((first, second))
+            if request.is_granted && request.epoch >= Some(epoch) && first != second =>
+        {
+            Err(Breach::TwoVotes {
+                node,
+                epoch,
+                first,
+                second,
+            })
+        }
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Breach, HandledRequest, NodeId, SingleLeader, check_grant};
+    use crate::Observed;
+    use crate::testing::Harness;
+
+    #[test]
+    fn granting_a_second_vote_without_storing_it_is_a_violation() {
+        let (node, first, second) = (NodeId(1), NodeId(2), NodeId(3));
+        let check = |candidate, is_granted| {
+            let mut request = HandledRequest::new(raft::message::ApiKey::Vote);
+            (request.epoch, request.candidate, request.is_granted) =
+                (Some(4), candidate, is_granted);
+            check_grant(node, &request, 4, Some(first))
+        };
+        assert_eq!(
+            check(Some(second), true),
+            Err(Breach::TwoVotes {
+                node,
+                epoch: 4,
+                first,
+                second
+            })
+        );
+        assert_eq!(check(Some(second), false), Ok(()));
+        assert_eq!(check(Some(first), true), Ok(()));
+        assert_eq!(check(None, true), Ok(()), "a pre-vote is not binding");
+    }
+
+    #[test]
+    fn two_leaders_in_one_epoch_are_a_violation() {
+        let mut harness = Harness::<SingleLeader>::default();
+        harness.accept(1, Observed::Leads(3));
+        harness.accept(2, Observed::Leads(4));
+        harness.accept(1, Observed::Leads(3));
+        harness.reject(2, Observed::Leads(3));
+    }
+
+    #[test]
+    fn two_votes_in_one_epoch_are_a_violation() {
+        let vote = |epoch, node| Observed::Election {
+            epoch,
+            voted: Some(NodeId(node)),
+        };
+        let mut harness = Harness::<SingleLeader>::default();
+        harness.accept(1, vote(3, 2));
+        harness.accept(1, vote(3, 2));
+        harness.accept(1, vote(4, 3));
+        harness.accept(1, Observed::DiskReplaced);
+        harness.accept(1, vote(4, 2));
+        harness.reject(1, vote(4, 1));
+    }
+}
