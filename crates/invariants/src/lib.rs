@@ -48,6 +48,7 @@ mod invariant;
 pub mod known_failures;
 mod likely_causes;
 mod liveness_property;
+mod logged_fault;
 pub mod logs;
 mod metadata_checks;
 mod metadata_facts;
@@ -96,6 +97,7 @@ pub use invariant::{CheckKind, CustomInvariant, Invariant};
 use invariant::{Checker, Context};
 pub use likely_causes::{bugs_of_real_nodes, is_known_consequence, likely_causes};
 pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
+pub use logged_fault::LoggedFault;
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
 pub use process_exit::ProcessExit;
 pub use promise::{
