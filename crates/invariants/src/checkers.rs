@@ -21,6 +21,7 @@ use super::known_failures::{
 };
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
+use super::metadata_checks::MetadataChecks;
 use super::observation::{Observation, Observed};
 use super::process_exit::ProcessExit;
 use super::promise::pedantic::PedanticChecks;
@@ -38,6 +39,8 @@ pub struct Invariants {
     custom: Vec<CustomChecker>,
     strict: Option<Box<StrictCheckers>>,
     pedantic: Option<PedanticChecks>,
+    /// Present in a strict run.
+    metadata: Option<Box<MetadataChecks>>,
     pub(crate) reports: Reports,
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
@@ -103,6 +106,7 @@ impl Invariants {
     pub fn strict() -> Self {
         let mut invariants = Invariants {
             strict: Some(Box::default()),
+            metadata: Some(Box::default()),
             ..Invariants::default()
         };
         *invariants.checkers.history_mut() = History::strict();
@@ -113,6 +117,7 @@ impl Invariants {
     pub fn pedantic() -> Self {
         Invariants {
             pedantic: Some(PedanticChecks::default()),
+            metadata: Some(Box::new(MetadataChecks::new(true))),
             ..Invariants::strict()
         }
     }
@@ -141,6 +146,9 @@ impl Invariants {
             strict.inspect(&self.logs, node, event, &mut report);
         }
         self.checkers.inspect(&self.logs, node, event, &mut report);
+        if let Some(metadata) = &mut self.metadata {
+            metadata.inspect(now, &self.logs, node, event, &mut report);
+        }
         if let Some((property, breach)) = self.checkers.history_mut().take_strict_violation() {
             report(property.definition(), breach);
         }
@@ -196,6 +204,14 @@ impl Invariants {
         self.logs.replays.first_checked_image = offset;
     }
 
+    /// Makes the promises about metadata judge the records that were written before the run too, as far as they can without the requests.
+    #[doc(hidden)]
+    pub fn check_recorded_log(&mut self) {
+        if let Some(metadata) = &mut self.metadata {
+            metadata.history.includes_recorded_log = true;
+        }
+    }
+
     /// The check results besides [`Self::violations`]: which checks ran or were skipped, and which processes exited.
     pub fn check_summary(&self) -> CheckSummary {
         let (checked, sent) = self.effect_check_counts();
@@ -205,9 +221,6 @@ impl Invariants {
         if checked < sent {
             summary.skipped.insert(Skip::ExactEffect);
         }
-        if self.checkers.partitions.checker.tolerated_states > 0 {
-            summary.skipped.insert(Skip::FencedLeader);
-        }
         summary
     }
 
@@ -215,6 +228,7 @@ impl Invariants {
         let strict = self.strict.iter().flat_map(|strict| strict.all());
         let built_in = strict
             .chain(self.checkers.all())
+            .chain(self.metadata.iter().flat_map(|metadata| metadata.all()))
             .map(|(checker, _, coverage)| (checker.id(), coverage));
         let custom = self
             .custom
@@ -256,6 +270,16 @@ impl Invariants {
         self.violations().iter().chain(&self.reports.summary.exits)
     }
 
+    /// Records a fault that a real node has logged, unless an earlier one has its signature.
+    #[doc(hidden)]
+    pub fn record_logged_fault(&mut self, now: Time, node: NodeId, fault: &node::external::Fault) {
+        let new = crate::LoggedFault::new(now, node, fault);
+        let faults = &mut self.reports.summary.logged_faults;
+        if faults.iter().all(|old| old.signature != new.signature) {
+            faults.push(new);
+        }
+    }
+
     /// The number of controller requests whose effect was compared with the model (LIN-3), and the number sent; 0 unless strict.
     pub fn effect_check_counts(&self) -> (u64, u64) {
         self.checkers.history().effect_check_counts()
@@ -274,6 +298,7 @@ impl Invariants {
     pub fn observe(&mut self, now: Time, observation: &Observation<'_>) -> usize {
         let initial_count = self.violations().len();
         self.track_disk_replacement(now, observation);
+        self.reports.has_brokers |= matches!(observation.what, Observed::BrokerStarted { .. });
         let first_new_batch = self.logs.observe(observation);
         let (old_batches, new_batches) = self.logs.committed().split_at(first_new_batch);
         let node = observation.node;
@@ -285,6 +310,9 @@ impl Invariants {
             self.checkers.observe(&self.logs, observation, &mut report);
             if let Some(strict) = &mut self.strict {
                 strict.observe(&self.logs, observation, &mut report);
+            }
+            if let Some(metadata) = &mut self.metadata {
+                metadata.observe(now, &self.logs, observation, &mut report);
             }
             if let Some((property, breach)) = self.checkers.history_mut().take_strict_violation() {
                 report(property.definition(), breach);
@@ -391,6 +419,7 @@ impl Invariants {
                 }
                 self.record_start_on_changed_files(now, observation.node);
                 self.started_nodes.insert(observation.node);
+                self.reports.diverged_nodes.remove(&observation.node);
                 self.replaced_disks.remove(&observation.node);
             }
             Observed::DiskReplaced => {
@@ -404,6 +433,8 @@ impl Invariants {
                     self.checkers = Checkers::default();
                     if self.strict.is_some() {
                         *self.checkers.history_mut() = History::strict();
+                        self.metadata =
+                            Some(Box::new(MetadataChecks::new(self.pedantic.is_some())));
                     }
                     for custom in &mut self.custom {
                         custom.current = custom.initial.clone();

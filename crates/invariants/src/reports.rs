@@ -32,6 +32,9 @@ pub(crate) struct Reports {
     pub(crate) unhashed_nodes: BTreeSet<NodeId>,
     /// Whether the current comparison is one that earlier releases of kraftsim left out, so that its violations are unhashed.
     pub(crate) is_unhashed: bool,
+    pub(crate) has_brokers: bool,
+    /// The nodes whose current process has been reported for metadata that do not match the committed log.
+    pub(crate) diverged_nodes: BTreeSet<NodeId>,
 }
 
 /// This output is hashed to detect equal simulation states, so it omits the fields that do not affect the rest of a run.
@@ -56,11 +59,40 @@ impl Reports {
     ) -> bool {
         let id = definition.0;
         self.summary.checked.insert(id);
-        if self
-            .symptoms
-            .insert((id, breach.symptom(), breach.exit_reason()))
+        // kraftsim 0.1.3 checked BRK-3 only in runs with brokers.
+        let is_hashed = breach.is_hashed()
+            && !self.is_unhashed
+            && (self.has_brokers || breach.symptom() != Symptom::PartitionState);
+        let has_diverged = match breach.symptom() {
+            Symptom::ImageDiffers | Symptom::ReplayDiffers => true,
+            // The unhashed case is a resigned leader, which can write nothing.
+            Symptom::Contract => is_hashed,
+            _ => false,
+        };
+        if has_diverged {
+            self.diverged_nodes.extend(node);
+        } else if !is_hashed
+            && !self.diverged_nodes.is_empty()
+            && Skip::DivergedNode.invariants().contains(&id)
         {
+            for node in &self.diverged_nodes {
+                self.summary
+                    .skip_once(at, Skip::DivergedNode, Subject::Node(*node));
+            }
+            return false;
+        }
+        let is_new_symptom = self
+            .symptoms
+            .insert((id, breach.symptom(), breach.exit_reason()));
+        if is_new_symptom {
             self.summary.last_symptom.insert(id, at);
+        }
+        if !is_hashed {
+            // Each symptom is reported once, so that an accepted one cannot hide another.
+            self.summary
+                .exits
+                .extend(is_new_symptom.then(|| Violation::new(at, node, definition, breach)));
+            return false;
         }
         let has_id = |list: &[Violation]| list.iter().any(|other| other.id == id);
         if has_id(&self.violations) {
@@ -76,9 +108,8 @@ impl Reports {
             }
             return false;
         }
-        let is_unhashed = self.is_unhashed
-            || node.is_some_and(|node| self.unhashed_nodes.contains(&node))
-                && DISK_INVARIANTS.contains(&id);
+        let is_unhashed = node.is_some_and(|node| self.unhashed_nodes.contains(&node))
+            && DISK_INVARIANTS.contains(&id);
         if !is_unhashed {
             self.violations
                 .push(Violation::new(at, node, definition, breach));

@@ -140,7 +140,7 @@ skips! {
     DiskFault, "EXIT-1/disk-fault", NotApplicable, ["EXIT-1"],
         "EXIT-1 permits an exit that a failed or changed disk of that node explains.";
     FencedLeader, "BRK-3/fenced-leader", Omitted, ["BRK-3"],
-        "BRK-3 accepts the fenced leaders of releases up to 4.0.";
+        "Up to kraftsim 0.1.3, BRK-3 accepted the fenced leaders of releases up to 4.0. Only stored results have this skip.";
     StrandedNode, "LIVE-3/stranded-node", NotApplicable, ["LIVE-3"],
         "LIVE-3 does not wait for a node that knows the address of no voter.";
     VoterChange, "LIVE-1/voter-change", NotApplicable, ["LIVE-1"],
@@ -195,6 +195,9 @@ skips! {
         "LIN-2 predicts a response only if the records from offset 0 determine all metadata of every node.";
     ChangedFiles, "LOG-1/changed-files", Stopped, ["LOG-1"],
         "Every node's files were changed, and not by formatting. Whether the earlier commits survive is not checked; use a condition.";
+    DivergedNode, "META-1/diverged-node", Omitted, ["META-1", "BOOT-4", "BRK-3", "BRK-4", "BRK-5", "BRK-6", "BRK-7", "DIR-1", "DIR-2",
+        "ELR-1", "ELR-2", "FEAT-3", "FEAT-4", "LIN-4", "LIN-5", "META-2", "META-3", "PART-1", "PART-2", "PART-3", "PART-4"],
+        "A node's metadata differ from the committed log, which is reported. Until it restarts, the wrong decisions that follow are not.";
     Handover, "LIVE-4/no-successor", NotApplicable, ["LIVE-4"],
         "LIVE-4 checks a handover only if the leader is one of at least three voters.";
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use invariants::{CheckSummary, Invariants, Period, Skip, StrictProperty, Subject};
+use invariants::{CheckSummary, Invariants, Period, Skip, Subject};
 
 use super::policy::Status;
 
@@ -136,9 +136,7 @@ impl Checks {
             CheckResult::Passed {
                 skipped: skipped.collect(),
             }
-        } else if !self.is_strict
-            && StrictProperty::all().any(|property| property.definition().0 == id)
-        {
+        } else if !self.is_strict && Invariants::needs_strict(id) {
             CheckResult::NotChecked(NotChecked::NotStrict)
         } else {
             let no_input =

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use campaign::{Counts, FailureGroup, Summary};
-use engine::describe::counted;
+use engine::describe::{counted, escape_unprintable};
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
@@ -20,7 +20,7 @@ const MAX_LINES: usize = 20;
 /// Describes a group of failures: its invariants and causes, a violation if no cause is known, the worst one, and how to rerun it.
 fn group_lines(
     console: &Console,
-    args: &ExploreArgs,
+    (args, summary): (&ExploreArgs, &Summary),
     group: &FailureGroup<'_>,
     folder: Option<&FailureFolder>,
 ) -> Vec<String> {
@@ -34,18 +34,16 @@ fn group_lines(
         causes => causes,
     };
     let explain = topics.iter().map(|name| format!("kraftsim explain {name}"));
+    let explain = (!first.is_logged_fault()).then(|| format!(" ({})", join(explain, "; ")));
     let mut lines = vec![format!(
-        "{}: {} ({})",
+        "{}: {}{}",
         console.paint(Tone::Bad, &heading),
-        args.describe_causes(
-            first.exit.as_deref(),
-            &first.known_bugs,
-            &first.likely_causes
-        ),
-        join(explain, "; ")
+        args.describe_failure(summary, first),
+        explain.unwrap_or_default()
     )];
     if first.known_bugs.is_empty() {
-        lines.push(format!("  {}", invariants::standard_wording(&first.what)));
+        let what = invariants::standard_wording(&first.what);
+        lines.push(format!("  {}", escape_unprintable(&what)));
     }
     if worst != first {
         lines.push(format!("  at worst: {worst}"));
@@ -68,7 +66,7 @@ pub(super) fn print(
     while (args.verbose || printed_lines < MAX_LINES)
         && let Some((at, group)) = groups.next()
     {
-        for line in group_lines(console, args, &group, folders.get(at)) {
+        for line in group_lines(console, (args, summary), &group, folders.get(at)) {
             writeln!(console.out, "{line}")?;
             printed_lines += 1;
         }
