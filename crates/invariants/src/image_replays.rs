@@ -373,6 +373,3 @@ impl ImageReplays {
         }
     }
 }
-
-#[cfg(test)]
-mod tests;

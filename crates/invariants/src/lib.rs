@@ -63,6 +63,8 @@ mod plain_state;
 mod process_exit;
 mod promise;
 mod record_difference;
+#[cfg(test)]
+mod replay_tests;
 mod replica_log;
 mod reports;
 #[cfg(test)]

@@ -1,16 +1,13 @@
 //! Checks that the leader does not change when isolated followers rejoin (invariant LDR-3).
 
 use determinism::Time;
-use invariants::Skip;
 use node::NodeView;
-use releases::raft::PreVote;
 use scenario::Spanned;
 use scenario::action::{NetworkAction, Nodes};
 use scenario::condition::Fact;
-use world::Machine;
 
 use super::liveness::ALL_CATCH_UP;
-use super::situation_runner::STABLE_LEADER;
+use super::situation_runner::{STABLE_LEADER, skips_stable_leader};
 use workload::{Cluster, leader_voters};
 
 /// The minimum duration of the partition, which exceeds the fetch timeout of 2 s.
@@ -20,12 +17,6 @@ const MAX_PARTITION_MS: u64 = 7_000;
 const SETTLE_TIME: Time = Time::from_secs(5);
 /// How long the leader must remain leader after the followers rejoin.
 const STABLE_FOR: Time = Time::from_secs(5);
-
-/// Whether LDR-3 does not apply, because some nodes lack pre-vote. If so, records them.
-pub(super) fn skips_stable_leader(cluster: &mut Cluster) -> bool {
-    let lacks_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote == PreVote::Absent;
-    cluster.skip_if_any(Skip::StableLeader, lacks_pre_vote)
-}
 
 /// Partitions the largest minority from a working quorum, and heals the partition. The partitioned followers still reach each
 /// other, so they get some pre-votes. Skipped if a release lacks pre-vote, because a rejoining node may then force an election.

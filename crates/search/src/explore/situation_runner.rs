@@ -1,13 +1,16 @@
 //! Applies a [`Situation`], a scripted failure pattern, to a working quorum, and checks that the quorum recovers.
 
 use determinism::{Rng, Time};
+use invariants::Skip;
 use records::NodeId;
+use releases::raft::PreVote;
 use scenario::action::{
     DiskAction, Format, FormatVoters, NetworkAction, NodeSelector, Nodes, ProcessAction,
     QuorumKind, ReformatPolicy,
 };
 use scenario::condition::Fact;
 use scenario::{Condition, Spanned};
+use world::Machine;
 
 use super::liveness::{CLUSTER_RECOVERS, greater_than};
 use super::situation::Situation;
@@ -138,11 +141,17 @@ fn await_progress_on_all(cluster: &mut Cluster) -> Option<Time> {
     cluster.eventually(all_committed, CLUSTER_RECOVERS)
 }
 
+/// Whether LDR-3 does not apply, because some nodes lack pre-vote. If so, records them.
+pub(super) fn skips_stable_leader(cluster: &mut Cluster) -> bool {
+    let lacks_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote == PreVote::Absent;
+    cluster.skip_if_any(Skip::StableLeader, lacks_pre_vote)
+}
+
 /// Checks that the leader remains leader and commits, if all nodes have pre-vote. Older releases give no such guarantee.
 fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     let epoch = cluster.machine(leader).process()?.epoch();
     let next_offset = greater_than(cluster.run.high_watermark());
-    if super::rejoin::skips_stable_leader(cluster) {
+    if skips_stable_leader(cluster) {
         cluster.run_for(STABLE_FOR);
     } else {
         let violations_before = cluster.violations().len();

@@ -1,3 +1,5 @@
+//! Tests which images are compared with a replay if the log does not determine all metadata.
+
 use std::sync::Arc;
 
 use determinism::Time;
