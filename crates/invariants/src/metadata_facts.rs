@@ -237,6 +237,6 @@ pub(crate) struct ExchangeState<'a> {
     pub(crate) leader: &'a Leader,
     pub(crate) before: &'a Metadata,
     pub(crate) after: &'a Metadata,
-    /// Whether the controller had no other request in the meantime, apart from heartbeats.
+    /// Whether the controller had no other request about the same kind of metadata in the meantime.
     pub(crate) is_alone: bool,
 }

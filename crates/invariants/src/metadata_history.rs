@@ -157,16 +157,17 @@ impl MetadataHistory {
         if let ControllerRequest::WriteRecords(records) = &**request {
             self.injected.extend_from_slice(records);
         }
-        let is_heartbeat =
-            |request: &ControllerRequest| matches!(request, ControllerRequest::BrokerHeartbeat(_));
         let mut is_alone = true;
         for (_, other) in self
             .pending
             .iter_mut()
             .filter(|((receiver, _), _)| *receiver == node)
         {
-            other.is_alone &= is_heartbeat(request);
-            is_alone &= is_heartbeat(&other.request);
+            let is_independent = !subjects(request)
+                .iter()
+                .any(|subject| subjects(&other.request).contains(subject));
+            other.is_alone &= is_independent;
+            is_alone &= is_independent;
         }
         let state = self
             .current_leader(node)
@@ -281,5 +282,46 @@ impl MetadataHistory {
                     .is_ok(),
             },
         }
+    }
+}
+
+/// A part of the metadata that requests change independently of the others.
+#[derive(Clone, Copy, PartialEq)]
+enum Subject {
+    /// Which topics and partitions exist, and all configs.
+    Topics,
+    /// Which brokers and controllers are registered.
+    Nodes,
+    Acls,
+    Credentials,
+    Quotas,
+    ProducerIds,
+}
+
+/// What a request changes, or needs to exist. Leaders, ISRs and fencing are left out, because they also change without a request.
+fn subjects(request: &ControllerRequest) -> &'static [Subject] {
+    use ControllerRequest as Request;
+    use Subject::{Acls, Credentials, Nodes, ProducerIds, Quotas, Topics};
+    match request {
+        Request::CreateTopics(_)
+        | Request::CreateConfiguredTopics(_)
+        | Request::DeleteTopics(_)
+        | Request::CreatePartitions(_)
+        | Request::UpdateFeatures(_)
+        | Request::SetConfigs(_)
+        | Request::AlterConfigs(_) => &[Topics],
+        Request::RegisterBroker(_) | Request::RegisterController(_) => &[Nodes],
+        // A node's configs can be changed only while it is registered.
+        Request::UnregisterBroker(_) | Request::UnregisterController(_) => &[Nodes, Topics],
+        Request::CreateAcls(_) | Request::DeleteAcls(_) => &[Acls],
+        Request::AlterScramCredentials(_) => &[Credentials],
+        Request::AlterClientQuotas(_) => &[Quotas],
+        Request::AllocateProducerIds { .. } => &[ProducerIds],
+        Request::BrokerHeartbeat(_)
+        | Request::ElectLeaders(_)
+        | Request::AlterPartition(_)
+        | Request::Reassign(_)
+        | Request::AssignReplicas(_) => &[],
+        _ => &[Topics, Nodes, Acls, Credentials, Quotas, ProducerIds],
     }
 }
