@@ -89,3 +89,6 @@ impl MetadataChecks {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

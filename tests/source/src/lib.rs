@@ -7,4 +7,5 @@ mod features;
 mod hygiene;
 mod layers;
 mod module_graph;
+mod promises;
 mod workspace;

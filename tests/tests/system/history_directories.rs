@@ -399,3 +399,51 @@ fn compare_final_files(archive: &Path) -> usize {
     }
     compared_count
 }
+
+/// The violations of the promises in a log that real controllers wrote, as far as they can be judged without the requests.
+fn broken_promises(batches: &[Batch]) -> (Vec<invariants::Symptom>, BTreeSet<&'static str>) {
+    use invariants::{Invariants, Observation, Observed};
+    let mut invariants = Invariants::pedantic();
+    invariants.check_recorded_log();
+    let commit = batches
+        .last()
+        .map(|last| Observed::HighWatermark(last.next_offset()));
+    for what in batches.iter().map(Observed::Appended).chain(commit) {
+        invariants.observe(
+            Time::ZERO,
+            &Observation {
+                node: NodeId(1),
+                what,
+            },
+        );
+    }
+    let summary = invariants.check_summary();
+    let symptoms = summary
+        .exits
+        .iter()
+        .map(|violation| violation.breach.symptom());
+    (symptoms.collect(), summary.checked)
+}
+
+#[test]
+fn real_logs_keep_the_promises() {
+    let (mut checked, mut broken) = (BTreeSet::new(), BTreeSet::new());
+    for archive in archives() {
+        for saved_dir in read_directories(&archive).values() {
+            let (symptoms, ids) = broken_promises(&saved_dir.batches());
+            checked.extend(ids);
+            broken.extend(
+                symptoms
+                    .into_iter()
+                    .map(|symptom| (case_name(&archive), symptom)),
+            );
+        }
+    }
+    assert_eq!(broken, BTreeSet::new());
+    for id in [
+        "BRK-4", "BRK-6", "DIR-1", "ELR-1", "ELR-2", "FEAT-3", "FEAT-4", "META-1", "META-2",
+        "PART-1", "PART-2", "PART-3", "PART-4",
+    ] {
+        assert!(checked.contains(id), "{id}");
+    }
+}

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
+use image::MetadataImage;
 use protocol::api_error::ErrorCode;
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::NodeId;
 use records::metadata::MetadataRecord;
 
-use super::{Fact, Process, Promise};
+use super::{Fact, Promise};
 use crate::inspection::PERIOD;
 use crate::metadata_facts::{Change, Exchange};
 use crate::{Breach, Context};
@@ -132,7 +133,12 @@ impl Promise for SessionsEnd {
                 self.on_contact(cx.node, exchange.now, exchange.request);
                 return result;
             }
-            Fact::Periodic { process, .. } => return self.check_silence(cx, process),
+            Fact::Periodic { process, .. } => {
+                if let (Some(epoch), Some(image)) = (process.claim_epoch(), process.active_image())
+                {
+                    return self.check_silence(cx, epoch, image, process.session_timeout());
+                }
+            }
             _ => {}
         }
         Ok(())
@@ -175,12 +181,15 @@ impl SessionsEnd {
         Ok(())
     }
 
-    /// Counts periods and not time, because a paused controller cannot fence anybody.
-    fn check_silence(&mut self, cx: &mut Context<'_>, process: Process<'_>) -> Result<(), Breach> {
-        let (Some(epoch), Some(image)) = (process.claim_epoch(), process.active_image()) else {
-            return Ok(());
-        };
-        let max_periods = 2 * process.session_timeout().as_millis() / PERIOD.as_millis() + 2;
+    /// Counts one period of the controller that is active in `epoch`. It counts no time, because a paused controller fences nobody.
+    fn check_silence(
+        &mut self,
+        cx: &mut Context<'_>,
+        epoch: i32,
+        image: &MetadataImage,
+        timeout: Time,
+    ) -> Result<(), Breach> {
+        let max_periods = 2 * timeout.as_millis() / PERIOD.as_millis() + 2;
         for broker in image.cluster().brokers().filter(|broker| !broker.fenced) {
             cx.coverage.mark();
             let silence = self
@@ -191,10 +200,40 @@ impl SessionsEnd {
             if silence.1 > max_periods {
                 return Err(Breach::SilentBrokerNotFenced {
                     subject: format!("broker {}", broker.broker_id),
-                    offset: process.log_end_offset() - 1,
+                    offset: cx.logs.committed_end() - 1,
                 });
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use records::metadata::{RegisterBrokerRecord, VersionedRecord};
+
+    use super::*;
+    use crate::logs::Logs;
+    use crate::testing::replay;
+    use crate::{Coverage, Symptom};
+
+    #[test]
+    fn a_silent_broker_must_be_fenced_within_one_epoch() {
+        let broker = RegisterBrokerRecord {
+            fenced: false,
+            ..Default::default()
+        };
+        let dialect = image::Dialect::from_rules(&releases::Release::V4_4_0.rules());
+        let image = replay(&[VersionedRecord::new(0, broker)], &dialect);
+        let (logs, mut coverage, mut promise) =
+            (Logs::default(), Coverage::default(), SessionsEnd::default());
+        let mut cx = Context::new(&logs, NodeId(1), &mut coverage);
+        let results = [1, 1, 1, 1, 2, 2, 2, 2, 2]
+            .map(|epoch| promise.check_silence(&mut cx, epoch, &image, PERIOD).err());
+        assert_eq!(results.iter().position(Option::is_some), Some(8));
+        assert_eq!(
+            results[8].as_ref().map(Breach::symptom),
+            Some(Symptom::SilentBrokerNotFenced)
+        );
     }
 }

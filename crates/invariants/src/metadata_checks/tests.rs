@@ -1,0 +1,6 @@
+//! Each symptom of the promises about metadata, with a control that differs in one step.
+
+mod brokers;
+mod cluster;
+mod partitions;
+mod records;

@@ -1,0 +1,284 @@
+//! A committed log and a controller's requests, written by hand.
+
+use std::sync::Arc;
+
+use determinism::Time;
+use image::parts::configs::BROKER;
+use protocol::controller::{
+    BrokerHeartbeat, BrokerRegistration, ControllerRequest, ControllerResponse, RequestError,
+    RequestedBrokerState,
+};
+use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, METADATA_VERSION};
+use records::metadata::{
+    BrokerFeature, BrokerRegistrationChangeRecord, ConfigRecord, PartitionChangeRecord,
+    PartitionRecord, RegisterBrokerRecord, TopicRecord, VersionedRecord, feature_record,
+};
+use records::{NodeId, Uuid};
+
+use crate::inspection::{Inspection, LeaderSettings};
+use crate::logs::Logs;
+use crate::metadata_checks::MetadataChecks;
+use crate::{CommittedBatch, Observation, Observed, Symptom, testing};
+
+pub(super) const SESSION: Time = Time::from_secs(9);
+pub(super) const MIN_ISR: &str = "min.insync.replicas";
+
+pub(super) fn id(number: i32) -> Uuid {
+    Uuid::from_bytes([number as u8; 16])
+}
+
+/// The registration of process `incarnation`, whose only directory has the broker's number.
+pub(super) fn broker(number: i32, incarnation: i32, epoch: i64) -> RegisterBrokerRecord {
+    let feature = |name: &str, max_supported_version| BrokerFeature {
+        name: name.to_owned(),
+        max_supported_version,
+        ..Default::default()
+    };
+    RegisterBrokerRecord {
+        broker_id: number,
+        incarnation_id: id(incarnation),
+        broker_epoch: epoch,
+        fenced: true,
+        features: vec![
+            feature(METADATA_VERSION, 25),
+            feature(ELIGIBLE_LEADER_REPLICAS_VERSION, 1),
+        ],
+        log_dirs: vec![id(number)],
+        ..Default::default()
+    }
+}
+
+pub(super) fn register(record: RegisterBrokerRecord) -> VersionedRecord {
+    VersionedRecord::new(3, record)
+}
+
+pub(super) fn change_broker(
+    number: i32,
+    edit: impl FnOnce(&mut BrokerRegistrationChangeRecord),
+) -> VersionedRecord {
+    let mut record = BrokerRegistrationChangeRecord {
+        broker_id: number,
+        broker_epoch: 1,
+        ..Default::default()
+    };
+    edit(&mut record);
+    VersionedRecord::new(3, record)
+}
+
+pub(super) fn fence(number: i32) -> VersionedRecord {
+    change_broker(number, |record| record.fenced = 1)
+}
+
+pub(super) fn partition(index: i32, replicas: &[i32]) -> VersionedRecord {
+    let record = PartitionRecord {
+        topic_id: id(100),
+        partition_id: index,
+        replicas: replicas.to_vec(),
+        isr: replicas.to_vec(),
+        leader: replicas[0],
+        directories: replicas.iter().copied().map(id).collect(),
+        ..Default::default()
+    };
+    VersionedRecord::new(2, record)
+}
+
+/// A change of partition t-0.
+pub(super) fn change(edit: impl FnOnce(&mut PartitionChangeRecord)) -> VersionedRecord {
+    let mut record = PartitionChangeRecord {
+        topic_id: id(100),
+        partition_id: 0,
+        leader: -2,
+        leader_recovery_state: -1,
+        ..Default::default()
+    };
+    edit(&mut record);
+    VersionedRecord::new(2, record)
+}
+
+/// Sets the leader, the ISR and the ELR of t-0.
+pub(super) fn state(leader: i32, isr: &[i32], elr: &[i32]) -> VersionedRecord {
+    change(|record| {
+        (record.leader, record.isr, record.eligible_leader_replicas) =
+            (leader, Some(isr.to_vec()), Some(elr.to_vec()));
+    })
+}
+
+/// Sets the replicas, the ISR, and the added and removed replicas of t-0, in a new leader epoch.
+pub(super) fn assignment(
+    replicas: &[i32],
+    isr: &[i32],
+    adding: &[i32],
+    removing: &[i32],
+) -> VersionedRecord {
+    change(|record| {
+        (record.leader, record.replicas, record.isr) =
+            (1, Some(replicas.to_vec()), Some(isr.to_vec()));
+        (record.adding_replicas, record.removing_replicas) =
+            (Some(adding.to_vec()), Some(removing.to_vec()));
+        record.directories = Some(replicas.iter().copied().map(id).collect());
+    })
+}
+
+pub(super) fn config(
+    resource_type: i8,
+    resource: &str,
+    name: &str,
+    value: Option<&str>,
+) -> VersionedRecord {
+    let (resource_name, name, value) = (
+        resource.to_owned(),
+        name.to_owned(),
+        value.map(str::to_owned),
+    );
+    VersionedRecord::new(
+        0,
+        ConfigRecord {
+            resource_type,
+            resource_name,
+            name,
+            value,
+            ..Default::default()
+        },
+    )
+}
+
+pub(super) fn heartbeat(
+    number: i32,
+    broker_epoch: i64,
+    wish: RequestedBrokerState,
+) -> ControllerRequest {
+    ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
+        broker_id: NodeId(number),
+        broker_epoch,
+        metadata_offset: broker_epoch,
+        wish,
+        offline_log_dirs: Vec::new(),
+        cordoned_log_dirs: None,
+    })
+}
+
+pub(super) fn registration(
+    number: i32,
+    incarnation: i32,
+    previous_epoch: Option<i64>,
+) -> ControllerRequest {
+    ControllerRequest::RegisterBroker(BrokerRegistration {
+        broker_id: NodeId(number),
+        incarnation_id: id(incarnation),
+        endpoints: Vec::new(),
+        features: Vec::new(),
+        log_dirs: Vec::new(),
+        previous_epoch,
+    })
+}
+
+pub(super) struct Cluster {
+    checks: MetadataChecks,
+    pub(super) now: Time,
+    offset: i64,
+    requests: u32,
+    pub(super) symptoms: Vec<Symptom>,
+}
+
+impl Cluster {
+    /// Brokers 1 to 4 are unfenced in epoch 1, and their sessions have expired. Partition t-0 is on 1, 2 and 3, with a minimum ISR of 2.
+    pub(super) fn new() -> Self {
+        let mut cluster = Cluster {
+            checks: MetadataChecks::new(true),
+            now: Time::ZERO,
+            offset: 0,
+            requests: 0,
+            symptoms: Vec::new(),
+        };
+        cluster.activate(None);
+        let levels = [
+            feature_record(METADATA_VERSION, 25),
+            feature_record(ELIGIBLE_LEADER_REPLICAS_VERSION, 1),
+        ];
+        cluster.commit(&[&levels[..], &[config(BROKER, "", MIN_ISR, Some("2"))]].concat());
+        for number in 1..=4 {
+            cluster.receive(heartbeat(number, 1, RequestedBrokerState::Serve));
+            cluster.commit(&[
+                register(broker(number, number, 1)),
+                change_broker(number, |record| record.fenced = -1),
+            ]);
+        }
+        let topic = TopicRecord {
+            name: "t".to_owned(),
+            topic_id: id(100),
+            ..Default::default()
+        };
+        cluster.commit(&[VersionedRecord::new(0, topic), partition(0, &[1, 2, 3])]);
+        cluster.now = SESSION + SESSION;
+        assert_eq!(cluster.symptoms, []);
+        cluster
+    }
+
+    fn inspect(&mut self, event: &Inspection<'_>) {
+        let report = &mut |_, breach: crate::Breach| self.symptoms.push(breach.symptom());
+        self.checks
+            .inspect(self.now, &Logs::default(), NodeId(1), event, report);
+    }
+
+    pub(super) fn activate(&mut self, bootstrap: Option<crate::inspection::Bootstrap<'_>>) {
+        let settings = LeaderSettings {
+            session_timeout: SESSION,
+            allows_unclean_elections: false,
+            small_appends: None,
+        };
+        self.inspect(&Inspection::Activated {
+            epoch: 1,
+            settings,
+            bootstrap,
+        });
+    }
+
+    pub(super) fn commit(&mut self, records: &[VersionedRecord]) -> &mut Self {
+        let batch = CommittedBatch::new(testing::data(self.offset, 1, records), None);
+        assert_eq!(batch.metadata().len(), records.len());
+        self.offset = batch.next_offset();
+        let observation = Observation {
+            node: NodeId(1),
+            what: Observed::Committed(&batch),
+        };
+        let report = &mut |_, breach: crate::Breach| self.symptoms.push(breach.symptom());
+        self.checks
+            .observe(self.now, &Logs::default(), &observation, report);
+        self
+    }
+
+    pub(super) fn receive(&mut self, request: ControllerRequest) -> &mut Self {
+        self.requests += 1;
+        self.inspect(&Inspection::RequestArrived {
+            key: (0, self.requests),
+            request: &Arc::new(request),
+        });
+        self
+    }
+
+    /// Responds to the last request.
+    pub(super) fn respond(
+        &mut self,
+        outcome: &Result<ControllerResponse, RequestError>,
+    ) -> &mut Self {
+        self.inspect(&Inspection::ResponseSent {
+            key: (0, self.requests),
+            outcome,
+        });
+        self
+    }
+}
+
+/// Asserts that `steps` cause exactly `symptom` if they are told to be wrong, and nothing otherwise.
+#[track_caller]
+pub(super) fn assert_only_if_wrong(
+    symptom: Symptom,
+    steps: impl Fn(&mut Cluster, bool) -> &mut Cluster,
+) {
+    assert_eq!(
+        steps(&mut Cluster::new(), false).symptoms,
+        [],
+        "the control of {symptom:?}"
+    );
+    assert_eq!(steps(&mut Cluster::new(), true).symptoms, [symptom]);
+}

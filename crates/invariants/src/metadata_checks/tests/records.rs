@@ -1,0 +1,168 @@
+use image::parts::configs::TOPIC;
+use protocol::api_error::{ApiError, ErrorCode};
+use protocol::controller::{
+    ConfigResource, ControllerRequest, ControllerResponse, RequestError, ResourceKind, SetConfigs,
+};
+use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, METADATA_VERSION};
+use records::metadata::{AccessControlEntryRecord, VersionedRecord, feature_record};
+
+use super::cluster::{Cluster, assert_only_if_wrong, broker, config, id, partition, register};
+use crate::Symptom;
+use crate::inspection::Bootstrap;
+
+/// Requests a change of a config of `topic`, commits `records`, and responds with `error`.
+fn set_retention<'a>(
+    cluster: &'a mut Cluster,
+    topic: &str,
+    records: &[VersionedRecord],
+    error: Option<ErrorCode>,
+) -> &'a mut Cluster {
+    let resource = ConfigResource {
+        kind: ResourceKind::Topic,
+        name: topic.to_owned(),
+    };
+    let values = vec![("retention.ms".to_owned(), "5".to_owned())];
+    cluster.receive(ControllerRequest::SetConfigs(SetConfigs {
+        resource: resource.clone(),
+        values,
+    }));
+    if !records.is_empty() {
+        cluster.commit(records);
+    }
+    let outcome = error.map_or(Ok(()), |error| Err(ApiError::new(error, "")));
+    cluster.respond(&Ok::<_, RequestError>(ControllerResponse::Configs {
+        resource,
+        outcome,
+    }))
+}
+
+#[test]
+fn a_bootstrap_writes_one_of_the_files() {
+    let [old, new, default] = [21, 25, 30].map(|level| [feature_record(METADATA_VERSION, level)]);
+    assert_only_if_wrong(Symptom::FormattedRecordLost, |cluster, wrong| {
+        cluster.activate(Some(Bootstrap {
+            written: if wrong { &default } else { &old },
+            files: [&new, &old],
+        }));
+        cluster
+    });
+}
+
+#[test]
+fn a_level_suits_the_nodes_and_the_other_levels() {
+    assert_only_if_wrong(Symptom::LevelNotSupported, |cluster, wrong| {
+        cluster.commit(&[feature_record(
+            METADATA_VERSION,
+            if wrong { 26 } else { 24 },
+        )])
+    });
+    assert_only_if_wrong(Symptom::LevelNotSupported, |cluster, wrong| {
+        let mut record = broker(5, 5, 9);
+        record.features.truncate(if wrong { 1 } else { 2 });
+        cluster.commit(&[register(record)])
+    });
+    assert_only_if_wrong(Symptom::LossyDowngrade, |cluster, wrong| {
+        cluster.commit(&[feature_record(
+            METADATA_VERSION,
+            if wrong { 22 } else { 23 },
+        )])
+    });
+}
+
+#[test]
+fn a_level_needs_those_that_it_depends_on() {
+    let mut cluster = Cluster::new();
+    let enable = |level| feature_record(ELIGIBLE_LEADER_REPLICAS_VERSION, level);
+    cluster
+        .commit(&[enable(0), feature_record(METADATA_VERSION, 22)])
+        .symptoms
+        .clear();
+    assert_eq!(
+        cluster.commit(&[enable(1)]).symptoms,
+        [Symptom::DependencyUnmet]
+    );
+}
+
+#[test]
+fn a_record_fits_the_metadata_before_it() {
+    assert_only_if_wrong(Symptom::RecordWithoutSubject, |cluster, wrong| {
+        cluster.commit(&[config(
+            TOPIC,
+            if wrong { "u" } else { "t" },
+            "retention.ms",
+            Some("5"),
+        )])
+    });
+    assert_only_if_wrong(Symptom::CreatedTwice, |cluster, wrong| {
+        cluster.commit(&[partition(i32::from(!wrong), &[1])])
+    });
+    assert_only_if_wrong(Symptom::InvalidRecord, |cluster, wrong| {
+        let principal = if wrong { "alice" } else { "User:alice" }.to_owned();
+        let acl = AccessControlEntryRecord {
+            id: id(1),
+            resource_type: 2,
+            pattern_type: 3,
+            principal,
+            operation: 3,
+            permission_type: 3,
+            ..Default::default()
+        };
+        cluster.commit(&[VersionedRecord::new(0, acl)])
+    });
+}
+
+#[test]
+fn an_injected_record_is_not_the_controllers_decision() {
+    let record = partition(0, &[1]);
+    assert_only_if_wrong(Symptom::CreatedTwice, |cluster, wrong| {
+        let injected = if wrong {
+            Vec::new()
+        } else {
+            vec![record.clone()]
+        };
+        cluster
+            .receive(ControllerRequest::WriteRecords(injected))
+            .commit(std::slice::from_ref(&record))
+    });
+}
+
+#[test]
+fn a_response_says_what_has_changed() {
+    let written = [config(TOPIC, "t", "retention.ms", Some("5"))];
+    assert_only_if_wrong(Symptom::ConfirmedWithoutEffect, |cluster, wrong| {
+        set_retention(cluster, "t", if wrong { &[] } else { &written }, None)
+    });
+    assert_only_if_wrong(Symptom::RefusedWithEffect, |cluster, wrong| {
+        set_retention(
+            cluster,
+            "t",
+            if wrong { &written } else { &[] },
+            Some(ErrorCode::InvalidConfig),
+        )
+    });
+}
+
+#[test]
+fn a_refusal_has_a_true_reason() {
+    assert_only_if_wrong(Symptom::KnownResourceRefused, |cluster, wrong| {
+        set_retention(
+            cluster,
+            if wrong { "t" } else { "u" },
+            &[],
+            Some(ErrorCode::UnknownTopicOrPartition),
+        )
+    });
+    assert_only_if_wrong(Symptom::RemovedConfigBlocks, |cluster, wrong| {
+        cluster.commit(&[config(
+            TOPIC,
+            "t",
+            if wrong {
+                "message.format.version"
+            } else {
+                "segment.bytes"
+            },
+            Some("100"),
+        )]);
+        set_retention(cluster, "t", &[], Some(ErrorCode::InvalidConfig))
+    });
+}
