@@ -114,10 +114,30 @@ macro_rules! skips {
 }
 
 skips! {
-    Replay, "SNAP-3/incomplete-log", ["SNAP-3", "BOOT-2", "LIN-2", "TXN-1"],
-        "BOOT-2, SNAP-3, TXN-1 and LIN-2 need the whole log, and configs that every release keeps.";
+    Replay, "SNAP-3/incomplete-log", ["SNAP-3", "BOOT-2", "TXN-1"],
+        "BOOT-2, SNAP-3 and TXN-1 need the whole log, and configs that every release keeps.";
     ExactEffect, "LIN-3/some-requests", ["LIN-3"],
-        "LIN-3 needs a request that the model knows, and an idle controller.";
+        "LIN-3 could not check some requests. Each has one of the other reasons.";
+    UnknownState, "LIN-2/unknown-state", ["LIN-2"],
+        "LIN-2 skips a response that depends on a part of the log that was not observed, until the leader's image or a new voter set shows it.";
+    UnknownConfig, "LIN-3/unknown-config", ["LIN-3"],
+        "The model does not know whether the value of a config is valid.";
+    RequestForm, "LIN-3/form-not-modelled", ["LIN-3"],
+        "The model does not cover this form of the request, such as one for several topics, or a placement with racks.";
+    UnknownSession, "LIN-3/unknown-session", ["LIN-3"],
+        "The result depends on the session of a broker whose last request was not checked.";
+    ControllerFailure, "LIN-3/controller-failure", ["LIN-3"],
+        "The controller met an unexpected error, or a real one lost its leadership, before it responded.";
+    RequestOverlap, "LIN-3/overlap", ["LIN-3"],
+        "A real controller had another request at the same time.";
+    ControllerBusy, "LIN-3/controller-busy", ["LIN-3"],
+        "A real controller had not published all its changes when the request or the response arrived.";
+    PeriodicChange, "LIN-3/periodic-change", ["LIN-3"],
+        "A periodic task of a real controller changed the metadata during the request.";
+    LostResponse, "LIN-3/lost-response", ["LIN-3"],
+        "The response did not arrive before the connection or the run ended.";
+    BrokerRequest, "LIN-3/broker-request", ["LIN-3"],
+        "The response of a real controller to a simulated broker is not observed.";
     DiskFault, "EXIT-1/disk-fault", ["EXIT-1", "DUR-3", "EXIT-2", "SNAP-6"],
         "EXIT-1, EXIT-2, DUR-3 and SNAP-6 do not hold for a process whose disk has failed or was changed.";
     FencedLeader, "BRK-3/fenced-leader", ["BRK-3"],

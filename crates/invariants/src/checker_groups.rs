@@ -4,7 +4,7 @@ use records::NodeId;
 
 use super::conformance::{
     bootstrap_as_formatted, brokers, checkpoints, format_matches, formatted_as_requested,
-    image_ladder, partitions, responses_match_log, versions_allowed,
+    image_ladder, partitions, versions_allowed,
 };
 use super::fact::Fact;
 use super::inspection::Inspection;
@@ -12,8 +12,8 @@ use super::logs::Logs;
 use super::promise::{
     acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, committed_is_kept,
     exits, log_matching, log_start, majority_holds, memory_is_stored, metadata_version_first,
-    monotonic_epoch, one_voter_change, process, raft_requests, reported_features, single_leader,
-    snapshots,
+    monotonic_epoch, one_voter_change, process, raft_requests, reported_features,
+    responses_match_log, single_leader, snapshots,
 };
 use super::violation::Definition;
 use super::{Breach, CheckKind, Checker, Context, Coverage, Invariant, Observation, Observed};

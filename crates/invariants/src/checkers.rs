@@ -1,6 +1,6 @@
 //! [`Invariants`] passes every observation of a run to all checkers, and collects the violations.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use records::NodeId;
@@ -34,20 +34,12 @@ pub struct Invariants {
     checkers: Checkers,
     custom: Vec<CustomChecker>,
     strict: Option<Box<StrictCheckers>>,
+    /// LIN-2 and LIN-3; `None` unless the run is strict.
+    history: Option<Box<History>>,
     pedantic: Option<PedanticChecks>,
     pub(crate) reports: Reports,
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
-}
-
-impl Checkers {
-    fn history(&self) -> &History {
-        &self.responses_match_log.checker.0
-    }
-
-    fn history_mut(&mut self) -> &mut History {
-        &mut self.responses_match_log.checker.0
-    }
 }
 
 #[derive(Clone, Debug)]
@@ -94,12 +86,11 @@ impl Invariants {
 
     /// The default invariants and each [`StrictProperty`], for a scenario with the `strict` directive.
     pub fn strict() -> Self {
-        let mut invariants = Invariants {
+        Invariants {
             strict: Some(Box::default()),
+            history: Some(Box::default()),
             ..Invariants::default()
-        };
-        *invariants.checkers.history_mut() = History::strict();
-        invariants
+        }
     }
 
     /// The strict invariants and the pedantic checks, for a scenario with the `pedantic` directive.
@@ -132,8 +123,10 @@ impl Invariants {
             strict.inspect(&self.logs, node, event, &mut report);
         }
         self.checkers.inspect(&self.logs, node, event, &mut report);
-        if let Some((property, breach)) = self.checkers.history_mut().take_strict_violation() {
-            report(property.definition(), breach);
+        if let Some(history) = &mut self.history
+            && let Err(breach) = history.inspect(node, event)
+        {
+            report(StrictProperty::EffectsMatch.definition(), breach);
         }
         if let Some(pedantic) = &mut self.pedantic {
             if let Some(fact) = Fact::from_inspection(event) {
@@ -198,16 +191,15 @@ impl Invariants {
 
     /// The check results besides [`Self::violations`]: which checks ran or were skipped, and which processes exited.
     pub fn check_summary(&self) -> CheckSummary {
-        let (checked, sent) = self.effect_check_counts();
         let mut summary = self.reports.summary.clone();
         summary.checked = self.checked_ids();
         summary.is_strict = self.strict.is_some();
         if !self.logs.is_complete() {
             summary.skipped.insert(Skip::Replay);
         }
-        if checked < sent {
-            summary.skipped.insert(Skip::ExactEffect);
-        }
+        summary
+            .skipped
+            .extend(self.history.iter().flat_map(|history| history.skips()));
         if self.checkers.partitions.checker.tolerated_states > 0 {
             summary.skipped.insert(Skip::FencedLeader);
         }
@@ -223,7 +215,10 @@ impl Invariants {
             .custom
             .iter()
             .map(|custom| (custom.current.id(), custom.coverage));
-        let history_properties = self.checkers.history().checked_strict_properties();
+        let history_properties = self
+            .history
+            .iter()
+            .flat_map(|history| history.checked_properties());
         built_in
             .chain(custom)
             .filter_map(|(id, coverage)| coverage.is_marked().then_some(id))
@@ -261,7 +256,17 @@ impl Invariants {
 
     /// The number of controller requests whose effect was compared with the model (LIN-3), and the number sent; 0 unless strict.
     pub fn effect_check_counts(&self) -> (u64, u64) {
-        self.checkers.history().effect_check_counts()
+        self.history
+            .as_ref()
+            .map_or((0, 0), |history| history.effects.counts())
+    }
+
+    /// For each reason, the number of requests that reached an active controller and that LIN-3 could not check.
+    pub fn unchecked_requests(&self) -> BTreeMap<Skip, u64> {
+        self.history
+            .as_ref()
+            .map(|history| history.effects.unchecked())
+            .unwrap_or_default()
     }
 
     /// Adds a custom invariant, which receives all later observations.
@@ -287,8 +292,10 @@ impl Invariants {
             if let Some(strict) = &mut self.strict {
                 strict.observe(&self.logs, observation, &mut report);
             }
-            if let Some((property, breach)) = self.checkers.history_mut().take_strict_violation() {
-                report(property.definition(), breach);
+            if let Some(history) = &mut self.history
+                && let Err(breach) = history.observe(&self.logs, observation)
+            {
+                report(StrictProperty::ResponsesMatch.definition(), breach);
             }
             for custom in &mut self.custom {
                 if let Err(message) = custom.observe(&self.logs, observation) {
@@ -395,8 +402,8 @@ impl Invariants {
                     }
                     self.logs = Logs::default();
                     self.checkers = Checkers::default();
-                    if self.strict.is_some() {
-                        *self.checkers.history_mut() = History::strict();
+                    if let Some(history) = &mut self.history {
+                        history.begin_new_cluster();
                     }
                     for custom in &mut self.custom {
                         custom.current = custom.initial.clone();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use config::ServerConfig;
 use determinism::Time;
-use node::{ExitReason, NodeView};
+use node::{ExitReason, NodeView, ProcessedRequest};
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::OffsetAndEpoch;
 use records::feature::FeatureTable;
@@ -64,8 +64,28 @@ pub enum Inspection<'a> {
         number: u32,
         /// The full controller request; `None` if the request is not for the quorum controller.
         request: Option<&'a ControllerRequest>,
-        /// The receiving controller; `None` unless it is idle, so that only this request can change its metadata.
+        /// Always `None`, and kept for compatibility: [`Self::Processed`] and [`Self::Arrived`] have the controller's state.
         idle_controller: Option<&'a ActiveController<'a>>,
+    },
+    /// The active controller of a modelled node has processed a request of an administrator or a broker.
+    Processed {
+        /// The number of [`Self::Sent`]; `None` for a request of a node.
+        number: Option<u32>,
+        node: NodeView<'a>,
+        processed: &'a ProcessedRequest,
+        /// The rules that the node must follow.
+        rules: &'a Rules,
+    },
+    /// A request waits at the active controller of a real node. This can be reported several times for one `token`.
+    Arrived {
+        number: Option<u32>,
+        node: NodeView<'a>,
+        request: &'a ControllerRequest,
+        /// Increases with each request to the process.
+        token: u64,
+        /// Whether the controller has yet to answer another request.
+        has_rival: bool,
+        now: Time,
     },
     /// The request `number` has completed or failed.
     Received {

@@ -8,7 +8,7 @@
 //! `conformance` do. `checker_groups` lists them all.
 //!
 //! LDR-3 and LIVE-1 to LIVE-4 are [liveness properties](LIVENESS_PROPERTIES), which are checked by waiting for a condition with a
-//! timeout. Each [`StrictProperty`] is checked only on request. LIN-1 to LIN-3 use the [`controller_model`], and TOOL-2 the
+//! timeout. Each [`StrictProperty`] is checked only on request. LIN-2 and LIN-3 use the [`controller_model`], and TOOL-2 the
 //! [`format_model`].
 //!
 //! Violations that known Kafka bugs cause are reported too. Callers can match them against [`known_failures`].
@@ -80,8 +80,7 @@ pub use compat::{
     told_features,
 };
 pub use conformance::{
-    bootstrap_as_formatted, formatted_as_requested, image_ladder, responses_match_log,
-    versions_allowed,
+    bootstrap_as_formatted, formatted_as_requested, image_ladder, versions_allowed,
 };
 pub use content::{CommittedBatch, is_no_op, records, sets_metadata_version};
 #[doc(hidden)]
@@ -97,7 +96,7 @@ pub use process_exit::ProcessExit;
 pub use promise::{
     acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, committed_is_kept,
     log_matching, majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch,
-    one_voter_change, reported_features, single_leader,
+    one_voter_change, reported_features, responses_match_log, single_leader,
 };
 pub use raft_log::SourceKind;
 pub use shared_batches::SharedBatches;

@@ -99,7 +99,7 @@ impl StrictProperty {
             ),
             Self::EffectsMatch => (
                 "LIN-3",
-                "A request about brokers, partitions, configs, ACLs, credentials or quotas that reaches an idle controller has exactly \
+                "A request about brokers, partitions, configs, ACLs, credentials or quotas that reaches the active controller has exactly \
                  the response and the effect that a sequential model gives.",
                 "KIP-339; KIP-455; KIP-546; KIP-554; KIP-631; KIP-858; KIP-966",
             ),

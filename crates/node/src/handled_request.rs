@@ -5,6 +5,8 @@ use std::fmt;
 use raft::message::{ApiKey, Errors, Request, Response};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 
+use crate::requester::ControllerRequester;
+
 /// A request that raft has taken from its queue, and its immediate response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -99,9 +101,13 @@ impl HandledRequest {
     }
 }
 
-/// The request that raft handled in its last event, with the token that matches the request to its response.
+/// The request that raft handled in its last event, with the token that matches the request to its response. The second field
+/// is the sender of the request that the controller processed in its last event.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct LastHandledRequest(pub(crate) Option<(u64, HandledRequest)>);
+pub(crate) struct LastHandledRequest(
+    pub(crate) Option<(u64, HandledRequest)>,
+    pub(crate) Option<ControllerRequester>,
+);
 
 /// Omits the request: this output is hashed to compare simulation states, and the request has no effect on the rest of a run.
 impl fmt::Debug for LastHandledRequest {

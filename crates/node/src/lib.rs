@@ -102,6 +102,7 @@ pub use process::Process;
 pub use protocol::payload::{
     Connection, Destination, FinalizedFeatures, Payload, RequestId, Sender, Versions, error_code,
 };
+pub use quorum_controller::ProcessedRequest;
 pub use raft_observer::{RaftCall, RaftObserver};
 pub use registrar::RegistrationState;
 pub use rng::NodeRng;

@@ -159,7 +159,7 @@ impl Node {
         observer: &mut impl RaftObserver,
     ) -> Result<(), Termination> {
         self.callbacks.clear();
-        self.handled.0 = None;
+        self.handled = LastHandledRequest::default();
         let outcome = match (thread, &mut self.listeners.metadata) {
             (Thread::Raft, _) => {
                 let (request, queue_length) = (self.peek_request(), self.inbound.len());
@@ -299,6 +299,9 @@ impl Node {
         };
         let was_active = controller.is_active();
         let event = controller.poll_event(now, &mut raft);
+        if let Some(processed) = controller.processed_request() {
+            self.handled.1 = self.controller_requesters.get(&processed.id).copied();
+        }
         if was_active
             && !controller.is_active()
             && let Some(metadata) = &mut self.listeners.metadata

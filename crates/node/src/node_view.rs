@@ -3,7 +3,7 @@
 use determinism::{Digest, Time};
 use image::MetadataImage;
 use listener::{LeaderAndEpoch, RaftClient as _};
-use quorum_controller::{Activation, Controller};
+use quorum_controller::{Activation, Controller, ProcessedRequest};
 use raft::message::ApiKey;
 use raft::{Role, VoterSet};
 use records::feature::Capability;
@@ -11,8 +11,9 @@ use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 use releases::Rules;
 
 use crate::external::ExternalNode;
+use crate::external::message_bridge::MessageBridge;
 use crate::{
-    Broker, Callback, ExitReason, HandledRequest, Lifecycle, Listener, Node, NodeConfig,
+    Broker, Callback, ExitReason, HandledRequest, Lifecycle, Listener, Node, NodeConfig, Payload,
     Process as _, RegistrationState, Thread,
 };
 
@@ -134,6 +135,27 @@ impl<'a> NodeView<'a> {
             NodeView::Model(_) => None,
             NodeView::External(node) => node.stable.offset.zip(node.stable.image.as_ref()),
         }
+    }
+
+    /// The request that a modelled, active controller processed in the last event, with its sender and the sender's number for it.
+    #[doc(hidden)]
+    #[inline]
+    pub fn processed_request(self) -> Option<(&'a ProcessedRequest, (NodeId, u32))> {
+        let node = self.model()?;
+        let origin = node.handled.1?.origin()?;
+        Some((node.controller()?.processed_request()?, origin))
+    }
+
+    /// The requests that an external controller has yet to answer, oldest first, each with its token and its sender.
+    #[doc(hidden)]
+    pub fn open_controller_requests(self) -> impl Iterator<Item = (u64, NodeId, &'a Payload)> {
+        let bridge = match self {
+            NodeView::Model(_) => None,
+            NodeView::External(node) => Some(&node.bridge),
+        };
+        bridge
+            .into_iter()
+            .flat_map(MessageBridge::open_controller_requests)
     }
 
     /// Whether the metadata loader has caught up. Just after the controller becomes active, it is still behind.

@@ -40,6 +40,16 @@ impl ControllerRequester {
         }
     }
 
+    /// The sender, and its number for the request.
+    pub(crate) fn origin(self) -> Option<(NodeId, u32)> {
+        match self.request {
+            RequestId::Features(number)
+            | RequestId::Controller(number)
+            | RequestId::Registration(number) => Some((self.node, number)),
+            RequestId::Raft(_) => None,
+        }
+    }
+
     /// Builds the response; `None` for a raft request, which the controller does not handle.
     pub(crate) fn respond(
         self,

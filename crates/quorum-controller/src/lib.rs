@@ -86,7 +86,7 @@ pub use bootstrap::{BootstrapError, BootstrapMetadata, BootstrapSource, LegacyBo
 pub use compat::chance::{self, Chance};
 pub use config::{BackgroundWork, ControllerConfig, ZkMigrationConfig};
 pub use control_state::ControlState;
-pub use controller::{Controller, EventKind};
+pub use controller::{Controller, EventKind, ProcessedRequest};
 pub use fault::{CheckpointError, FatalFault, NonFatalFault};
 pub use periodic_task::PeriodicTask;
 pub use protocol::{api_error, controller as request};

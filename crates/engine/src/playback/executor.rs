@@ -383,7 +383,7 @@ pub(super) fn coverage_warnings(
     scenario: &Scenario,
     run: &Run,
 ) -> impl Iterator<Item = Problem> + use<> {
-    // Most scenarios with brokers send requests that the invariant LIN-3 cannot check, so warn only if `strict` is declared.
+    // A new warning would fail existing scenarios under `--deny-warnings`, so version 3 alone names the skip only in its summary.
     let strict = Command::Declaration(Declaration::Strict);
     let mut statements = scenario.statements();
     run.lin3_coverage_warning()

@@ -4,7 +4,7 @@ use invariants::Observed;
 use invariants::controller_model::ControllerState;
 use invariants::inspection::{ActiveController, Inspection, ObservedResponse};
 use invariants::observation::AdminOutcome;
-use node::{NodeView, Thread};
+use node::{NodeView, Payload, Thread};
 use quorum_controller::ControllerRequest;
 use quorum_controller::request::Execution;
 use records::NodeId;
@@ -25,20 +25,15 @@ fn normalize(admin_request: &AdminRequest) -> AdminRequest {
     admin_request.clone()
 }
 
-fn active_controller(world: &World, id: NodeId) -> Option<(NodeView<'_>, ActiveController<'_>)> {
+fn active_controller(world: &World, id: NodeId) -> Option<ActiveController<'_>> {
     let node = world.machine(id)?.process()?;
     let (epoch, next_offset) = (node.claim_epoch()?, node.next_write_offset()?);
-    let state = ControllerState::new(world.now(), node.active_image()?.clone(), next_offset);
-    let config = node.config().server();
-    Some((
-        node,
-        ActiveController {
-            epoch,
-            state,
-            config,
-            last_periodic_change: node.last_periodic_change(),
-        },
-    ))
+    Some(ActiveController {
+        epoch,
+        state: ControllerState::new(world.now(), node.active_image()?.clone(), next_offset),
+        config: node.config().server(),
+        last_periodic_change: node.last_periodic_change(),
+    })
 }
 
 impl Run {
@@ -102,27 +97,78 @@ impl Run {
             )
         });
         let (now, number) = (self.now(), self.world.next_request_number());
-        let is_only_client = self.world.pending_admin_requests() == 0
-            && self.spec.brokers.is_empty()
-            && self.machineless_brokers.all.is_empty();
-        let active = request
-            .filter(|_| is_only_client)
-            .and_then(|_| active_controller(&self.world, id));
-        let idle_controller = active.as_ref().and_then(|(node, active)| {
-            let is_idle = node.next_at(Thread::Controller) > now
-                && active.state.image.hash() == node.image().hash();
-            is_idle.then_some(active)
-        });
         self.observer.inspect(
             now,
             id,
             &Inspection::Sent {
                 number,
                 request,
-                idle_controller,
+                idle_controller: None,
             },
         );
         self.world.send_admin_request(id, admin_request)
+    }
+
+    /// Reports to LIN-3 the request that the last event has processed on a modelled node, or brought to a real one.
+    #[inline]
+    pub(super) fn report_controller_request(&mut self) {
+        let Some(node) = self.world.touched_machine().and_then(Machine::process) else {
+            return;
+        };
+        let (id, now) = (node.id(), self.world.now());
+        let admin_number = |sender, number| (sender == world::ADMINISTRATOR).then_some(number);
+        if node.model().is_none() {
+            let requests = node.open_controller_requests().enumerate();
+            let Some((index, (token, sender, payload))) = requests.last() else {
+                return;
+            };
+            let update;
+            let (number, request) = match payload {
+                Payload::Controller { number, request } => (*number, &**request),
+                Payload::UpdateFeatures {
+                    number,
+                    update: levels,
+                } => {
+                    update = ControllerRequest::UpdateFeatures(levels.clone());
+                    (*number, &update)
+                }
+                _ => return,
+            };
+            let (number, has_rival) = (admin_number(sender, number), index > 0);
+            self.observer.inspect(
+                now,
+                id,
+                &Inspection::Arrived {
+                    number,
+                    node,
+                    request,
+                    token,
+                    has_rival,
+                    now,
+                },
+            );
+        } else if self.world.touched_thread() == Some(Thread::Controller)
+            && let Some((processed, (sender, number))) = node.processed_request()
+        {
+            // A known bug is behaviour that the run asks for. A proposed change is not, so that LIN-3 shows what it changes.
+            let has_changes =
+                !self.spec.changes.is_empty() || !self.spec.variation.varied.is_empty();
+            let unchanged = has_changes.then(|| self.spec.rules_with_bugs(node.rules().release));
+            let (number, rules) = (
+                admin_number(sender, number),
+                unchanged.as_ref().unwrap_or(node.rules()),
+            );
+            self.observer.inspect(
+                now,
+                id,
+                &Inspection::Processed {
+                    number,
+                    node,
+                    processed,
+                    rules,
+                },
+            );
+        }
     }
 
     /// Reports a completed request to LIN-3, which compares its effects with a sequential model of the controller. `receiver` is the
@@ -138,9 +184,7 @@ impl Run {
         }
         let (id, command) = receiver.unwrap_or((world::ADMINISTRATOR, ""));
         let outcome = match response {
-            AdminResponse::Controller(outcome) if self.machineless_brokers.all.is_empty() => {
-                Some(outcome)
-            }
+            AdminResponse::Controller(outcome) => Some(outcome),
             _ => None,
         };
         let active = outcome.and_then(|_| active_controller(&self.world, id));
@@ -148,7 +192,7 @@ impl Run {
         let nodes = self.world.machines().filter_map(Machine::last_process);
         let inspection = Inspection::Received {
             number,
-            response: reply.map(|(outcome, (_, controller))| ObservedResponse {
+            response: reply.map(|(outcome, controller)| ObservedResponse {
                 command,
                 outcome,
                 controller,
@@ -192,15 +236,17 @@ impl Run {
         self.observer.invariants().effect_check_counts().0
     }
 
-    /// A warning, if a strict run has sent controller requests that LIN-3 could not compare with its model.
+    /// A warning at the first command that changes metadata, if LIN-3 could not check some requests.
     pub(crate) fn lin3_coverage_warning(&self) -> Option<Problem> {
-        let (checked, sent) = self.observer.invariants().effect_check_counts();
-        let (span, (checked_before, sent_before)) = self.first_admin_request.clone()?;
-        let (checked, sent) = (checked - checked_before, sent - sent_before);
+        let span = self.first_admin_request.clone()?;
+        let unchecked = self.observer.invariants().unchecked_requests();
+        let reasons = unchecked
+            .iter()
+            .map(|(skip, count)| format!(" {count} for {}: {}", skip.name(), skip.reason()));
         let message = format!(
-            "LIN-3 has checked only {checked} of the {sent} requests from here on; it needs Kafka 4.1.1 or later and \
-             a pause before each request, and does not model every request: see docs/invariants.md"
+            "LIN-3 could not check some requests.{}",
+            reasons.collect::<Vec<_>>().concat()
         );
-        (checked < sent).then(|| Problem::new(span, message))
+        (!unchecked.is_empty()).then(|| Problem::new(span, message))
     }
 }

@@ -78,8 +78,8 @@ pub struct Run {
     /// The time at which the run is interrupted; see [`Self::stop_at`].
     pub(super) horizon: Time,
     pub(super) stops_at_endless_loop: bool,
-    /// The span of the first command that changes metadata, and the request counts before it: `(checked by invariant LIN-3, sent)`.
-    pub(super) first_admin_request: Option<(Span, (u64, u64))>,
+    /// The span of the first command that changes metadata.
+    pub(super) first_admin_request: Option<Span>,
     pub(super) event_stats: EventStats,
     /// The releases whose real Kafka jars have run a tool or a node.
     pub(super) used_jars: Vec<Release>,
@@ -296,6 +296,9 @@ impl Run {
                 .observe_after(self.world.now(), machine, self.world.touched_thread());
             self.effects.overlaps.on_event(machine, self.world.now());
             self.machineless_brokers.publish(self.world.now(), machine);
+            if self.spec.is_strict {
+                self.report_controller_request();
+            }
         } else {
             self.record_responses();
         }

@@ -66,7 +66,7 @@ pub struct ClusterSpec {
     declared_bugs: Vec<(BugChange, String)>,
     forced_bugs: BugOverrides,
     /// The proposed rule changes for every release, in order.
-    changes: Vec<fn(&mut Rules)>,
+    pub(super) changes: Vec<fn(&mut Rules)>,
     /// Position of the last line that configures the nodes.
     span: Span,
     properties: Vec<SetProperty>,
@@ -284,24 +284,21 @@ impl ClusterSpec {
             || !self.variation.varied.is_empty()
     }
 
-    /// The rules of a release, after applying the declared and overridden known bugs, the variation, and the rule changes.
-    pub fn rules(&self, release: Release) -> Rules {
+    /// The rules of a release, after applying the declared and overridden known bugs.
+    pub(super) fn rules_with_bugs(&self, release: Release) -> Rules {
         thread_local!(static CACHE: RecentResults<Rules> = const { RecentResults::new() });
         let build = || {
             let rules = self
                 .declared_bugs
                 .iter()
-                .fold(release.rules(), |rules, (change, bug)| {
-                    let changed = match change {
-                        BugChange::With => rules.with(bug),
-                        BugChange::Without => rules.without(bug),
-                    };
-                    changed.unwrap_or(rules)
+                .fold(release.rules(), |rules, (change, bug)| match change {
+                    BugChange::With => rules.with(bug).unwrap_or(rules),
+                    BugChange::Without => rules.without(bug).unwrap_or(rules),
                 });
             Ok::<_, Infallible>(self.forced_bugs.apply_to(rules.clone()).unwrap_or(rules))
         };
         // Real jars bypass the cache, because they can share a name with a modelled release. Their rules must still refer to the jars.
-        let Ok(mut rules) = if release.runs_on_jars() {
+        let Ok(rules) = if release.runs_on_jars() {
             build().map(|mut rules| {
                 rules.release = release;
                 rules
@@ -309,6 +306,12 @@ impl ClusterSpec {
         } else {
             CACHE.with(|recent| recent.get_or_try_compute(&self.rules_key(release), build))
         };
+        rules
+    }
+
+    /// The rules of a release, after applying the declared and overridden known bugs, the variation, and the rule changes.
+    pub fn rules(&self, release: Release) -> Rules {
+        let mut rules = self.rules_with_bugs(release);
         rules.vary(&self.variation);
         for change in &self.changes {
             let before = rules.clone();

@@ -45,13 +45,13 @@ fn state_at(logs: &Logs, offset: i64) -> Option<State> {
     if !logs.is_complete() || offset >= logs.committed_end() {
         return None;
     }
-    let (mut replay, tracks_all_records) = (Replay::default(), true);
+    let mut replay = Replay::default();
     let records = logs
         .committed()
         .iter()
         .flat_map(CommittedBatch::with_offsets);
     for (_, record) in records.take_while(|(record_offset, _)| *record_offset <= offset) {
-        replay.apply(&record.record, tracks_all_records);
+        replay.apply(&record.record);
     }
     Some(replay.stable().clone())
 }

@@ -8,5 +8,4 @@ pub(crate) mod format_matches;
 pub mod formatted_as_requested;
 pub mod image_ladder;
 pub(crate) mod partitions;
-pub mod responses_match_log;
 pub mod versions_allowed;

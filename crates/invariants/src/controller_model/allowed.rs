@@ -11,18 +11,18 @@ use raft::message::Errors;
 use records::feature::{
     Capability, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion, VersionRange,
 };
-use releases::Release;
 use releases::controller::FeatureUpdates;
-use releases::topic_configs::TopicConfig;
+use releases::{Release, SupportedConfigs};
 
 use super::metadata::{Broker, Metadata, names_collide};
-use super::response::ModelError::{NotModelled, Refused};
+use super::response::ModelError::{NotModelled, Refused, Unknown};
 use super::response::{Outcome, require, single_item};
 use super::state::{State, SupportedFeatures};
+use super::topic_configs::{self, Configs};
+use crate::Skip;
 use crate::admin_model::{Request, Server};
 
 type Codes = &'static [Errors];
-type Configs = BTreeMap<String, String>;
 
 const SUCCESS: Codes = &[Errors::NONE];
 const MAX_TOPIC_NAME_LENGTH: usize = 249;
@@ -41,65 +41,6 @@ fn is_valid_topic_name(name: &str) -> bool {
         && ![".", ".."].contains(&name)
 }
 
-/// Whether a topic config is valid; `None` if the model does not know its valid values.
-fn is_valid_topic_config(release: Release, key: &str, value: &str) -> Option<bool> {
-    let is_in_range = |min: i64, max: i64| {
-        value
-            .trim()
-            .parse()
-            .is_ok_and(|number| (min..=max).contains(&number))
-    };
-    let items = || value.split(',').map(str::trim);
-    match key {
-        "min.insync.replicas" => Some(is_in_range(1, i32::MAX.into())),
-        "max.message.bytes" => Some(is_in_range(0, i32::MAX.into())),
-        "retention.ms" => Some(is_in_range(-1, i64::MAX)),
-        "unclean.leader.election.enable" => {
-            Some(["true", "false"].contains(&&*value.trim().to_lowercase()))
-        }
-        "compression.gzip.level" => {
-            Some(is_in_range(1, 9) || is_in_range(-1, -1)).filter(|_| release >= Release::V3_8_1)
-        }
-        "compression.type" => Some(
-            ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"].contains(&value.trim()),
-        ),
-        "min.cleanable.dirty.ratio" if value.trim() == "NaN" => None,
-        "min.cleanable.dirty.ratio" => Some(
-            value
-                .trim()
-                .parse()
-                .is_ok_and(|ratio: f64| (0.0..=1.0).contains(&ratio)),
-        ),
-        "cleanup.policy" => Some(
-            value.trim().is_empty() || items().all(|item| ["compact", "delete"].contains(&item)),
-        ),
-        "leader.replication.throttled.replicas" => {
-            let is_number =
-                |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-            let is_pair = |item: &str| {
-                item.split_once(':')
-                    .is_some_and(|(partition, broker)| is_number(partition) && is_number(broker))
-            };
-            Some(
-                items().collect::<String>() == "*"
-                    || items().all(|item| item.is_empty() || is_pair(item)),
-            )
-        }
-        _ => TopicConfig::named_in(release, key)
-            .is_none()
-            .then_some(false),
-    }
-}
-
-fn check_topic_configs(configs: &Configs, release: Release) -> Outcome<()> {
-    let entries = configs.iter();
-    let verdicts: Vec<_> = entries
-        .map(|(key, value)| is_valid_topic_config(release, key, value))
-        .collect();
-    require(!verdicts.contains(&Some(false)), ErrorCode::InvalidConfig)?;
-    require(!verdicts.contains(&None), NotModelled)
-}
-
 /// The topic, the key and the value, if the request sets exactly one topic config.
 fn single_topic_config(request: &AlterConfigs) -> Option<(&String, &String, &String)> {
     let (resource, changes) = single_item(&request.resources).ok()?;
@@ -110,12 +51,8 @@ fn single_topic_config(request: &AlterConfigs) -> Option<(&String, &String, &Str
 }
 
 impl Metadata {
-    /// Validates the name and the configs of a new topic, and returns the configs.
-    pub(super) fn check_new_topic(
-        &self,
-        request: &ConfiguredTopic,
-        release: Release,
-    ) -> Outcome<Configs> {
+    /// Validates the name of a new topic, and returns its configs, which the caller must validate.
+    pub(super) fn check_new_topic(&self, request: &ConfiguredTopic) -> Outcome<Configs> {
         let name = &request.topic.name;
         // Real Kafka refuses this name before the request reaches the controller, and a simulated node does not.
         require(name != "__cluster_metadata", NotModelled)?;
@@ -133,19 +70,13 @@ impl Metadata {
         let configs: Option<Configs> = entries
             .map(|(key, value)| Some((key.clone(), value.clone()?)))
             .collect();
-        let configs = configs.ok_or(ErrorCode::InvalidConfig)?;
-        check_topic_configs(&configs, release)?;
-        Ok(configs)
+        Ok(configs.ok_or(ErrorCode::InvalidConfig)?)
     }
 
-    pub(super) fn check_config_update(
-        &self,
-        topic: &str,
-        configs: &Configs,
-        release: Release,
-    ) -> Outcome<()> {
+    /// Validates a change of a topic's configs. `validity` is the result for its new configs.
+    pub(super) fn check_config_update(&self, topic: &str, validity: Outcome<()>) -> Outcome<()> {
         require(is_valid_topic_name(topic), ErrorCode::InvalidTopic)?;
-        check_topic_configs(configs, release)?;
+        validity?;
         require(
             self.topics.contains_key(topic),
             ErrorCode::UnknownTopicOrPartition,
@@ -163,9 +94,8 @@ impl State {
             }
             Request::Controller(ControllerRequest::AlterConfigs(request)) => {
                 let (topic, key, value) = single_topic_config(request)?;
-                let configs = [(key.clone(), value.clone())].into();
-                let release = server.release;
-                let result = self.metadata.check_config_update(topic, &configs, release);
+                let validity = self.check_with_stored_configs(topic, (key, value), server.release);
+                let result = self.metadata.check_config_update(topic, validity);
                 Some(match result {
                     Ok(()) => SUCCESS.to_vec(),
                     Err(Refused(Errors::INVALID_TOPIC_EXCEPTION)) => {
@@ -181,6 +111,31 @@ impl State {
             Request::Controller(_) => None,
             _ => Some(self.other_request_codes(request, server).to_vec()),
         }
+    }
+
+    /// Validates a new value together with the topic's stored configs, which an earlier release may have accepted
+    /// (`validateAlterConfig` in `4.4:metadata/…/controller/ConfigurationControlManager.java`).
+    fn check_with_stored_configs(
+        &self,
+        topic: &str,
+        (key, value): (&String, &String),
+        release: Release,
+    ) -> Outcome<()> {
+        let kept = SupportedConfigs::of(release);
+        let stored = self.metadata.configs_of(TOPIC, topic);
+        let stored = stored.filter(|(other, _)| *other != key && kept.contains(TOPIC, other));
+        // A snapshot that another release wrote may lack a config that this release would keep.
+        let (certain, uncertain): (Vec<_>, Vec<_>) =
+            stored.partition(|(other, _)| SupportedConfigs::in_every_release(TOPIC, other));
+        let configs = certain.into_iter().chain([(key, value)]);
+        let configs: Configs = configs
+            .map(|(key, value)| (key.clone(), value.clone()))
+            .collect();
+        topic_configs::check(&configs, release)?;
+        let is_valid = |(key, value): &(&String, &String)| {
+            topic_configs::is_valid(release, key, value) == Some(true)
+        };
+        require(uncertain.iter().all(is_valid), Unknown(Skip::UnknownConfig))
     }
 
     /// Whether this state shows the effect that `request` has if it succeeds.
@@ -321,7 +276,10 @@ impl State {
             .release
             .features()
             .supports(version, Capability::InControlledShutdown);
-        let codes: Codes = match self.metadata.check_new_topic(request, server.release) {
+        let configs = self.metadata.check_new_topic(request);
+        let codes: Codes = match configs
+            .and_then(|configs| topic_configs::check(&configs, server.release))
+        {
             // Releases differ in whether they check the partition count before the configs.
             Err(Refused(Errors::INVALID_CONFIG)) if topic.partitions >= MAX_NEW_PARTITIONS => {
                 &[Errors::INVALID_CONFIG, Errors::POLICY_VIOLATION]

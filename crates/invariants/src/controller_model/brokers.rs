@@ -1,6 +1,6 @@
 //! Models broker registrations, heartbeats and controlled shutdowns (KIP-631, KIP-841).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use determinism::Time;
@@ -8,26 +8,57 @@ use protocol::api_error::ErrorCode;
 use protocol::controller::{
     BrokerHeartbeat, BrokerRegistration, HeartbeatReply, RequestError, RequestedBrokerState,
 };
-use records::feature::Capability;
+use records::Uuid;
+use records::feature::{Capability, METADATA_VERSION};
+use releases::Rules;
+use releases::replication::{
+    BrokerRegistration as RegistrationRule, NewIncarnation, SessionTracking, SessionsAtActivation,
+};
 
+use super::exchange::ControllerState;
 use super::handler::{RequestHandler, Session};
 use super::metadata::{Broker, Metadata, Partition};
 use super::partition::{ChangeOptions, NO_LEADER};
-use super::response::ModelError::{NotModelled, Refused};
+use super::response::ModelError::{NotModelled, Refused, Unknown};
 use super::response::{Outcome, Response, require};
+use crate::Skip;
 
 const PRODUCER_IDS_PER_BLOCK: i32 = 1000;
 
-pub(super) fn sessions_at_activation(metadata: &Metadata, now: Time) -> BTreeMap<i32, Session> {
-    let session = |broker: &Broker| Session {
-        last_contact: (!broker.is_fenced).then_some(Time::ZERO..now),
-        ..Session::default()
-    };
-    metadata
-        .brokers
-        .iter()
-        .map(|(id, broker)| (*id, session(broker)))
-        .collect()
+pub(super) fn sessions_at_activation(
+    state: &ControllerState,
+    rules: &Rules,
+) -> BTreeMap<i32, Session> {
+    let includes_fenced =
+        rules.replication.sessions_at_activation == SessionsAtActivation::AllBrokers;
+    let sessions = state.image.cluster().brokers().map(|broker| {
+        let session = Session {
+            last_contact: (includes_fenced || !broker.fenced).then_some(Time::ZERO..state.at),
+            registered_before: Some(state.next_offset),
+            ..Session::default()
+        };
+        (broker.broker_id, session)
+    });
+    sessions.collect()
+}
+
+/// Applies what the registrations show about the time since the last request.
+pub(super) fn update_sessions(
+    sessions: &mut BTreeMap<i32, Session>,
+    metadata: &Metadata,
+    next_offset: i64,
+) {
+    for (id, broker) in &metadata.brokers {
+        let session = sessions.entry(*id).or_insert(Session {
+            is_unknown: true,
+            ..Session::default()
+        });
+        session.registered_before.get_or_insert(next_offset);
+        // An expired session fences its broker between two requests, which ends a controlled shutdown.
+        if broker.is_fenced {
+            session.shutdown = None;
+        }
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -71,19 +102,105 @@ impl<'a> RequestHandler<'a> {
         Ok(())
     }
 
-    /// Whether the broker's session is still valid. The model knows times only as ranges, so near the timeout it accepts the controller's
-    /// decision.
-    fn has_valid_session(&self, id: i32) -> bool {
+    /// The offsets of the write that began a broker's controlled shutdown, if the controller knows of one.
+    pub(super) fn shutdown(&self, id: i32, broker: &Broker) -> Outcome<Option<Range<i64>>> {
+        let may_shut_down = !broker.is_fenced
+            && (broker.in_controlled_shutdown || !self.supports(Capability::InControlledShutdown));
+        match self.sessions.get(&id) {
+            Some(session) if !session.is_unknown => Ok(session.shutdown.clone()),
+            _ => require(!may_shut_down, Unknown(Skip::UnknownSession)).map(|()| None),
+        }
+    }
+
+    /// Refuses a new process while the session of the registered one is valid. The model knows times only as ranges, so near the timeout
+    /// it accepts the controller's decision.
+    fn check_session_has_ended(&mut self, id: i32, registered: &Broker) -> Outcome<()> {
+        let duplicate = ErrorCode::DuplicateBrokerRegistration;
+        let renews_on_arrival = match self.rules().replication.session_tracking {
+            SessionTracking::UnfencedBrokers if registered.is_fenced => return Ok(()),
+            SessionTracking::UnfencedBrokers => false,
+            SessionTracking::HeartbeatTimes => true,
+        };
+        let Some(session) = self.sessions.get(&id).filter(|session| !session.is_unknown) else {
+            return self.assume(duplicate, Skip::UnknownSession);
+        };
         let timeout_ms = self.exchange.config.quorum.broker_session_timeout_ms;
         let timeout = Time::from_millis(timeout_ms.max(0).unsigned_abs().into());
         let now = self.exchange.times();
-        let session = self.sessions.get(&id);
-        let last_contact = session.and_then(|session| session.last_contact.clone());
-        last_contact.is_some_and(|last_contact| {
-            let is_refused =
-                *self.actual_response == Err(ErrorCode::DuplicateBrokerRegistration.into());
+        let is_refused = *self.actual_response == Err(duplicate.into());
+        let is_valid = session.last_contact.as_ref().is_some_and(|last_contact| {
             now.end <= last_contact.start + timeout
                 || (now.start <= last_contact.end + timeout && is_refused)
+        });
+        if !is_valid && is_refused && renews_on_arrival && self.circumstances.has_backlog {
+            // A heartbeat that waits behind this request has already renewed the session.
+            return self.assume(duplicate, Skip::UnknownSession);
+        }
+        require(!is_valid, duplicate)
+    }
+
+    fn check_directories(&self, request: &BrokerRegistration) -> Outcome<()> {
+        let directories = &request.log_dirs;
+        let mut others = self
+            .before
+            .brokers
+            .iter()
+            .filter(|(id, _)| **id != request.broker_id.0);
+        let is_valid = !directories.is_empty()
+            && !directories.iter().any(Uuid::is_reserved)
+            && directories.iter().collect::<BTreeSet<_>>().len() == directories.len()
+            && !others
+                .any(|(_, other)| directories.iter().any(|id| other.directories.contains(id)));
+        let error = RequestError::InvalidRegistration {
+            reason: String::new(),
+        };
+        require(is_valid, Refused(node::error_code(&error)))
+    }
+
+    fn check_features(&mut self, request: &BrokerRegistration) -> Outcome<()> {
+        let checks_unlisted =
+            self.rules().replication.broker_registration == RegistrationRule::FinalizedFeatures;
+        let features = self.image().features();
+        let version = features
+            .metadata_version()
+            .map(|version| (METADATA_VERSION, version.0));
+        let is_supported = |(name, level): (&str, i16)| match request
+            .features
+            .iter()
+            .find(|(listed, _)| listed == name)
+        {
+            Some((_, range)) => (range.min..=range.max).contains(&level),
+            None => level == 0 || !(checks_unlisted || name == METADATA_VERSION),
+        };
+        require(
+            features.levels().chain(version).all(is_supported),
+            ErrorCode::UnsupportedVersion,
+        )?;
+        if *self.actual_response == Err(ErrorCode::UnsupportedVersion.into()) {
+            // The reason can be kraft.version, which is not in the image. LIN-2 knows it.
+            return self.assume(ErrorCode::UnsupportedVersion, Skip::RequestForm);
+        }
+        Ok(())
+    }
+
+    /// Removes a restarted broker from its partitions, as far as the release does.
+    fn handle_restart(&mut self, id: i32, was_clean: bool) -> Outcome<()> {
+        let rules = &self.rules().replication;
+        let may_have_lost_data = match (rules.broker_registration, rules.new_incarnation) {
+            (RegistrationRule::NamedFinalizedFeatures, _) => return Ok(()),
+            (RegistrationRule::NamedFeatures, _) if was_clean => return Ok(()),
+            (_, NewIncarnation::UncleanWithElrRecords) if self.supports(Capability::ElrRecords) => {
+                true
+            }
+            (_, NewIncarnation::UncleanWithElrRecords) => return Ok(()),
+            (_, NewIncarnation::ByShutdown) => self.has_elr() && !was_clean,
+        };
+        let options = ChangeOptions {
+            may_have_lost_data,
+            ..ChangeOptions::removing(id)
+        };
+        self.update_partitions(options, |partition| {
+            partition.isr.contains(&id) || (may_have_lost_data && partition.elr.contains(&id))
         })
     }
 
@@ -92,46 +209,39 @@ impl<'a> RequestHandler<'a> {
         let registration = self.before.brokers.get(&id);
         let same_incarnation =
             registration.filter(|broker| broker.incarnation == request.incarnation_id);
-        require(
-            same_incarnation.is_some() || registration.is_none() || !self.has_valid_session(id),
-            ErrorCode::DuplicateBrokerRegistration,
-        )?;
+        if let (Some(registered), None) = (registration, same_incarnation) {
+            self.check_session_has_ended(id, registered)?;
+        }
         let has_directories = self.supports(Capability::DirectoryAssignment);
-        let invalid_registration = node::error_code(&RequestError::InvalidRegistration {
-            reason: String::new(),
-        });
-        require(
-            !has_directories || !request.log_dirs.is_empty(),
-            Refused(invalid_registration),
-        )?;
-        // Refusals for unsupported features are checked by `State::allowed_codes`.
-        require(
-            *self.actual_response != Err(ErrorCode::UnsupportedVersion.into()),
-            NotModelled,
-        )?;
-        let epoch = if let Some(same_incarnation) = same_incarnation {
-            let session = self.sessions.entry(id).or_default();
-            session.metadata_offset = None;
-            session.shutdown = None;
-            same_incarnation.epoch
-        } else {
-            let may_have_lost_data = self.has_elr()
-                && (registration.is_none()
-                    || registration.map(|broker| broker.epoch) != request.previous_epoch);
-            let options = ChangeOptions {
-                broker_to_remove: Some(id),
-                may_have_lost_data,
-                ..ChangeOptions::default()
-            };
-            self.update_partitions(options, |partition| {
-                partition.isr.contains(&id) || (may_have_lost_data && partition.elr.contains(&id))
-            })?;
-            self.sessions.insert(id, Session::default());
-            let actual_epoch = self.actual.brokers.get(&id).map(|broker| broker.epoch);
-            actual_epoch
-                .filter(|epoch| self.exchange.offsets().contains(epoch))
-                .unwrap_or(self.exchange.offsets().start)
+        if has_directories {
+            self.check_directories(request)?;
+        }
+        self.check_features(request)?;
+        let (rules, offsets) = (&self.rules().replication, self.exchange.offsets());
+        let epoch = match same_incarnation {
+            Some(broker) if rules.broker_registration == RegistrationRule::FinalizedFeatures => {
+                broker.epoch
+            }
+            _ => {
+                let was_clean =
+                    registration.is_some_and(|broker| Some(broker.epoch) == request.previous_epoch);
+                self.handle_restart(id, was_clean)?;
+                let actual_epoch = self.actual.brokers.get(&id).map(|broker| broker.epoch);
+                actual_epoch
+                    .filter(|epoch| offsets.contains(epoch))
+                    .unwrap_or(offsets.start)
+            }
         };
+        let mut session = Session {
+            registered_before: Some(offsets.end),
+            ..Session::default()
+        };
+        if rules.session_tracking == SessionTracking::UnfencedBrokers {
+            session.last_contact = Some(self.exchange.times());
+        } else if let Some(old) = same_incarnation.and(self.sessions.remove(&id)) {
+            (session.last_contact, session.is_unknown) = (old.last_contact, old.is_unknown);
+        }
+        self.sessions.insert(id, session);
         let broker = Broker {
             epoch,
             incarnation: request.incarnation_id,
@@ -173,42 +283,50 @@ impl<'a> RequestHandler<'a> {
     }
 
     /// Whether all active brokers have read the records that began a controlled shutdown, the last of which is in `shutdown_offsets`.
-    fn can_complete_shutdown(&self, shutdown_offsets: &Range<i64>) -> bool {
-        let is_active = |(id, session): &(&i32, &Session)| {
-            session.shutdown.is_none()
-                && self
-                    .before
-                    .brokers
-                    .get(id)
-                    .is_some_and(|broker| !broker.is_fenced)
-        };
-        let min_offset = self
-            .sessions
+    fn can_complete_shutdown(&self, shutdown_offsets: &Range<i64>) -> Outcome<bool> {
+        let mut min_offset = i64::MAX;
+        for (id, _) in self
+            .before
+            .brokers
             .iter()
-            .filter(is_active)
-            .map(|(_, session)| session.metadata_offset.unwrap_or(-1))
-            .min()
-            .unwrap_or(i64::MAX);
+            .filter(|(_, broker)| !broker.is_fenced)
+        {
+            let session = self.sessions.get(id).filter(|session| !session.is_unknown);
+            let session = session.ok_or(Unknown(Skip::UnknownSession))?;
+            if session.shutdown.is_none() {
+                min_offset = min_offset.min(session.metadata_offset.unwrap_or(-1));
+            }
+        }
         let controller_allows_stop = matches!(self.actual_response, Ok(Response::Heartbeat(heartbeat)) if heartbeat.should_shut_down);
-        min_offset >= shutdown_offsets.end - 1
-            || (min_offset >= shutdown_offsets.start && controller_allows_stop)
+        Ok(min_offset >= shutdown_offsets.end - 1
+            || (min_offset >= shutdown_offsets.start && controller_allows_stop))
     }
 
-    fn current_and_next_state(&self, request: &BrokerHeartbeat, broker: &Broker) -> (State, State) {
+    /// Whether the broker has read the record of its registration. The model knows the offset only as a range that begins with the broker
+    /// epoch, so within that it accepts the controller's decision.
+    fn is_caught_up(&self, request: &BrokerHeartbeat) -> bool {
+        let session = self.sessions.get(&request.broker_id.0);
+        let end = session.and_then(|session| session.registered_before);
+        request.metadata_offset >= request.broker_epoch
+            && (end.is_some_and(|end| request.metadata_offset >= end - 1)
+                || matches!(self.actual_response, Ok(Response::Heartbeat(heartbeat)) if heartbeat.is_caught_up))
+    }
+
+    fn current_and_next_state(
+        &self,
+        request: &BrokerHeartbeat,
+        broker: &Broker,
+    ) -> Outcome<(State, State)> {
         let id = request.broker_id.0;
         let is_leader = self
             .before
             .partitions
             .values()
             .any(|partition| partition.leader == id && partition.isr.contains(&id));
-        if let Some(shutdown_offsets) = self
-            .sessions
-            .get(&id)
-            .and_then(|session| session.shutdown.as_ref())
-        {
-            let can_stop = !is_leader && self.can_complete_shutdown(shutdown_offsets);
+        if let Some(shutdown_offsets) = self.shutdown(id, broker)? {
+            let can_stop = !is_leader && self.can_complete_shutdown(&shutdown_offsets)?;
             let current = State::ControlledShutdown;
-            return (current, if can_stop { State::Stopped } else { current });
+            return Ok((current, if can_stop { State::Stopped } else { current }));
         }
         let requested_state = request.wish;
         let next = match requested_state {
@@ -218,25 +336,25 @@ impl<'a> RequestHandler<'a> {
             RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown => {
                 State::Stopped
             }
-            RequestedBrokerState::Serve
-                if !broker.is_fenced || request.metadata_offset >= broker.epoch =>
-            {
+            RequestedBrokerState::Serve if !broker.is_fenced || self.is_caught_up(request) => {
                 State::Unfenced
             }
             RequestedBrokerState::Serve | RequestedBrokerState::Fence => State::Fenced,
         };
-        if broker.is_fenced {
-            (State::Fenced, next)
+        let current = if broker.is_fenced {
+            State::Fenced
         } else {
-            (State::Unfenced, next)
-        }
+            State::Unfenced
+        };
+        Ok((current, next))
     }
 
     pub(super) fn heartbeat(&mut self, request: &BrokerHeartbeat) -> Outcome {
         let id = request.broker_id.0;
         let registration = self.registration(id, request.broker_epoch)?;
         let mut broker = registration.clone();
-        let (current, next) = self.current_and_next_state(request, &broker);
+        let (current, next) = self.current_and_next_state(request, &broker)?;
+        let is_caught_up = self.is_caught_up(request);
         let removal = ChangeOptions::removing(id);
         match next {
             _ if next == current => {}
@@ -276,6 +394,9 @@ impl<'a> RequestHandler<'a> {
             broker.cordoned = Some(cordoned.iter().copied().collect());
         }
         let session = self.sessions.entry(id).or_default();
+        if std::mem::take(&mut session.is_unknown) {
+            session.shutdown = None;
+        }
         session.last_contact = Some(self.exchange.times());
         // Kafka clears the session's metadata offset when it replays a change of the registration.
         let is_unchanged = *registration == broker
@@ -287,7 +408,7 @@ impl<'a> RequestHandler<'a> {
         session.shutdown = (next == State::ControlledShutdown)
             .then(|| session.shutdown.take().unwrap_or(self.exchange.offsets()));
         let heartbeat = HeartbeatReply {
-            is_caught_up: request.metadata_offset >= broker.epoch,
+            is_caught_up,
             is_fenced: broker.is_fenced,
             in_controlled_shutdown: next == State::ControlledShutdown,
             should_shut_down: next == State::Stopped,

@@ -8,28 +8,39 @@ use protocol::controller::{
     AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ResourceKind,
 };
 use records::NodeId;
-use releases::SupportedConfigs;
+use releases::Release;
 use releases::replication::ConfigurableNodes;
+use releases::topic_configs::{ConfigKind, TopicConfig};
 
 use super::handler::RequestHandler;
-use super::response::ModelError::NotModelled;
+use super::response::ModelError::{NotModelled, Unknown};
 use super::response::{Outcome, Response, require, single_item};
+use super::topic_configs::{self, Configs};
+use crate::Skip;
 
 const MIN_ISR: &str = "min.insync.replicas";
 
-type Configs = BTreeMap<String, String>;
-
 /// The value after a change; `None` if the change deletes the key.
-fn new_value(change: &ConfigChange, current: Option<&str>) -> Outcome<Option<String>> {
-    let default = match (change.operation, change.name.as_str()) {
+fn new_value(
+    release: Release,
+    change: &ConfigChange,
+    current: Option<&str>,
+) -> Outcome<Option<String>> {
+    let default = match (
+        change.operation,
+        TopicConfig::named_in(release, &change.name),
+    ) {
         (ConfigOperation::Set, _) => return Ok(change.value.clone()),
         (ConfigOperation::Delete, _) => return Ok(None),
-        (_, "cleanup.policy") => "delete",
-        (_, "leader.replication.throttled.replicas") => "",
-        (_, MIN_ISR | "retention.ms" | "compression.type" | "unclean.leader.election.enable") => {
-            return Err(ErrorCode::InvalidConfig.into());
+        (_, Some(config))
+            if matches!(
+                config.kind,
+                ConfigKind::ListOf(_) | ConfigKind::ThrottledReplicas
+            ) =>
+        {
+            config.default.unwrap_or_default()
         }
-        _ => return Err(NotModelled),
+        _ => return Err(ErrorCode::InvalidConfig.into()),
     };
     let mut items: Vec<&str> = current
         .unwrap_or(default)
@@ -63,9 +74,21 @@ impl RequestHandler<'_> {
             .into_iter()
             .find_map(|(kind, name)| self.before.configs.get(&(kind, name, key.to_owned())));
         let static_properties = &config.lines;
-        dynamic
-            .or_else(|| static_properties.get(key))
-            .map(String::as_str)
+        let value = dynamic.or_else(|| static_properties.get(key))?;
+        let is_trimmed = self
+            .rules()
+            .safeguards
+            .config_values_are_trimmed
+            .is_present();
+        Some(if is_trimmed { value.trim() } else { value })
+    }
+
+    /// Validates the configs that a topic would have. If the model does not know one of them, it adopts the controller's decision.
+    pub(super) fn check_topic_configs(&mut self, configs: &Configs) -> Outcome<()> {
+        match topic_configs::check(configs, self.exchange.config.release) {
+            Err(Unknown(reason)) => self.assume(ErrorCode::InvalidConfig, reason),
+            result => result,
+        }
     }
 
     fn check_broker_resource(&self, name: &str, changes: &[ConfigChange]) -> Outcome<()> {
@@ -75,15 +98,15 @@ impl RequestHandler<'_> {
                 ConfigOperation::Append | ConfigOperation::Subtract
             );
             require(
-                SupportedConfigs::in_every_release(BROKER, &change.name) && !is_list_operation,
-                NotModelled,
+                !is_list_operation && change.name != "cordoned.log.dirs",
+                Unknown(Skip::UnknownConfig),
             )?;
             // Kafka stores an invalid value; the invariant EXIT-2 reports the resulting controller error (KAFKA-13503).
             let is_positive_int =
                 |value: &String| value.trim().parse().is_ok_and(|count: i32| count > 0);
             require(
                 change.name != MIN_ISR || change.value.as_ref().is_none_or(is_positive_int),
-                NotModelled,
+                Unknown(Skip::UnknownConfig),
             )?;
             // With ELR, all brokers must agree on `min.insync.replicas`, so that eligible replicas have every committed record.
             let is_unsafe = change.name == MIN_ISR && (!name.is_empty() || change.value.is_none());
@@ -92,7 +115,7 @@ impl RequestHandler<'_> {
         if name.is_empty() {
             return Ok(());
         }
-        let id = NodeId(name.parse().map_err(|_| NotModelled)?);
+        let id = NodeId(name.parse().ok().filter(|id| *id >= 0).ok_or(NotModelled)?);
         let is_registered = self.rules().replication.configurable_nodes
             == ConfigurableNodes::RegisteredControllersToo
             && self.image().cluster().controller(id).is_some();
@@ -126,16 +149,17 @@ impl RequestHandler<'_> {
         let belongs_to_resource = |(resource_type, resource_name, _): &(i8, String, String)| {
             *resource_type == *kind as i8 && resource_name == name
         };
-        let old_configs: Configs = self
-            .before
-            .configs
-            .iter()
-            .filter(|(config_key, _)| belongs_to_resource(config_key))
-            .map(|(config_key, value)| (config_key.2.clone(), value.clone()))
+        let old_configs = self.before.configs_of(*kind as i8, name);
+        let old_configs: Configs = old_configs
+            .map(|(key, value)| (key.clone(), value.clone()))
             .collect();
         let mut new_configs = old_configs.clone();
         for change in changes {
-            match new_value(change, old_configs.get(&change.name).map(String::as_str))? {
+            match new_value(
+                self.exchange.config.release,
+                change,
+                old_configs.get(&change.name).map(String::as_str),
+            )? {
                 Some(value) => new_configs.insert(change.name.clone(), value),
                 None => new_configs.remove(&change.name),
             };
@@ -147,8 +171,8 @@ impl RequestHandler<'_> {
             NotModelled,
         )?;
         if is_topic {
-            self.before
-                .check_config_update(name, &new_configs, self.exchange.config.release)?;
+            let validity = self.check_topic_configs(&new_configs);
+            self.before.check_config_update(name, validity)?;
         }
         let writes_min_isr = if is_topic {
             old_configs.get(MIN_ISR) != new_configs.get(MIN_ISR)

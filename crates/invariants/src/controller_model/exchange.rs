@@ -7,7 +7,11 @@ use determinism::Time;
 use image::MetadataImage;
 use image::parts::configs::TOPIC;
 use image::parts::topics::TopicImage;
-use protocol::controller::{ControllerRequest, ControllerResponse, RequestError, ResourceKind};
+use protocol::controller::{
+    ControllerRequest, ControllerResponse, RequestError, RequestedBrokerState, ResourceKind,
+};
+use records::metadata::RegisterBrokerRecord;
+use releases::Rules;
 
 use super::metadata::{Metadata, names_collide};
 
@@ -44,6 +48,26 @@ pub struct Exchange<'a> {
     pub states: [&'a ControllerState; 2],
 }
 
+/// What decides the result of a request besides the [`Exchange`].
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Circumstances<'a> {
+    pub(crate) rules: &'a Rules,
+    /// The controller's committed metadata; `None` if it has no uncommitted changes.
+    pub(crate) committed: Option<&'a MetadataImage>,
+    /// Whether other events wait in the controller's queue.
+    pub(crate) has_backlog: bool,
+}
+
+impl<'a> Circumstances<'a> {
+    pub(crate) fn of_idle(rules: &'a Rules) -> Self {
+        Circumstances {
+            rules,
+            committed: None,
+            has_backlog: false,
+        }
+    }
+}
+
 impl<'a> Exchange<'a> {
     /// Creates an exchange with a controller that runs with `config`.
     pub fn new(
@@ -60,43 +84,88 @@ impl<'a> Exchange<'a> {
         }
     }
 
-    /// Returns the metadata before and after the request. For speed, unrelated topics are omitted if the request is about one topic.
-    pub(super) fn metadata(&self) -> [Metadata; 2] {
-        let images = self.states.map(|state| &state.image);
-        let Some(requested_topic) = self.single_topic() else {
-            return images.map(|image| Metadata::from_image(image, None));
-        };
-        let [before, after] = images;
-        let mut topics: BTreeSet<&str> = before
-            .topics()
-            .changed_names(after.topics())
-            .chain([requested_topic])
-            .collect();
-        let changed_configs = before.configs().changed_resources(after.configs());
-        topics.extend(
-            changed_configs
-                .filter(|(kind, _)| *kind == TOPIC)
-                .map(|(_, name)| &**name),
-        );
-        if requested_topic.contains(['.', '_']) {
-            let all = before.topics().iter().map(TopicImage::name);
-            topics.extend(all.filter(|topic| names_collide(topic, requested_topic)));
+    /// Returns the metadata before the request, and after it unless it wrote nothing. For speed, unrelated topics are omitted.
+    /// `is_shutting_down` is about the session of the sender.
+    pub(super) fn metadata(&self, is_shutting_down: bool) -> (Metadata, Option<Metadata>) {
+        let [before, after] = self.states.map(|state| &state.image);
+        let is_unchanged = before.hash() == after.hash();
+        if is_unchanged
+            && !is_shutting_down
+            && let Some(broker) = self.sender_of_plain_heartbeat()
+        {
+            return (Metadata::of_brokers([broker]), None);
         }
-        images.map(|image| Metadata::from_image(image, Some(&topics)))
+        let topics = self.requested_topics().map(|requested| {
+            let changed_configs = before.configs().changed_resources(after.configs());
+            let mut topics: BTreeSet<&str> = changed_configs
+                .filter(|(kind, _)| *kind == TOPIC)
+                .map(|(_, name)| &**name)
+                .chain(before.topics().changed_names(after.topics()))
+                .collect();
+            if let (ControllerRequest::CreateConfiguredTopics(_), [name]) =
+                (self.request, &requested[..])
+                && name.contains(['.', '_'])
+            {
+                let all = before.topics().iter().map(TopicImage::name);
+                topics.extend(all.filter(|topic| names_collide(topic, name)));
+            }
+            topics.extend(requested);
+            topics
+        });
+        let convert = |image| Metadata::from_image(image, topics.as_ref());
+        (convert(before), (!is_unchanged).then(|| convert(after)))
     }
 
-    fn single_topic(&self) -> Option<&str> {
-        match self.request {
-            ControllerRequest::CreateConfiguredTopics(request) => {
-                Some(&request.topics.first()?.topic.name)
+    /// The registration of a broker whose heartbeat cannot change a partition without changing this registration. Most requests are such.
+    fn sender_of_plain_heartbeat(&self) -> Option<&RegisterBrokerRecord> {
+        let ControllerRequest::BrokerHeartbeat(heartbeat) = self.request else {
+            return None;
+        };
+        let broker = self.states[0].image.cluster().broker(heartbeat.broker_id)?;
+        let mut offline = heartbeat.offline_log_dirs.iter();
+        let is_plain = matches!(
+            heartbeat.wish,
+            RequestedBrokerState::Serve | RequestedBrokerState::Fence
+        ) && !offline.any(|directory| broker.log_dirs.contains(directory));
+        is_plain.then_some(broker)
+    }
+
+    /// The topics that the request can change; `None` for all.
+    fn requested_topics(&self) -> Option<Vec<&str>> {
+        use ControllerRequest as Request;
+        let name_of = |id| Some(self.states[0].image.topics().by_id(id)?.name());
+        Some(match self.request {
+            Request::CreateConfiguredTopics(request) => {
+                request.topics.iter().map(|new| &*new.topic.name).collect()
             }
-            ControllerRequest::DeleteTopics(names) => Some(names.first()?),
-            ControllerRequest::AlterConfigs(request) => {
+            Request::CreatePartitions(request) => {
+                request.topics.iter().map(|new| &*new.topic).collect()
+            }
+            Request::DeleteTopics(names) => names.iter().map(String::as_str).collect(),
+            Request::AlterConfigs(request) => {
                 let (resource, _) = request.resources.first()?;
-                (resource.kind == ResourceKind::Topic).then_some(&resource.name)
+                vec![(resource.kind == ResourceKind::Topic).then_some(&*resource.name)?]
             }
-            _ => None,
-        }
+            Request::ElectLeaders(request) => {
+                request.partitions.iter().map(|(name, _)| &**name).collect()
+            }
+            Request::Reassign(request) => request.topics.iter().map(|(name, _)| &**name).collect(),
+            Request::AlterPartition(request) => request
+                .topics
+                .iter()
+                .filter_map(|topic| name_of(topic.id))
+                .collect(),
+            Request::AssignReplicas(request) => {
+                let topics = request.directories.iter().flat_map(|(_, topics)| topics);
+                topics.filter_map(|(id, _)| name_of(*id)).collect()
+            }
+            Request::AllocateProducerIds { .. }
+            | Request::CreateAcls(_)
+            | Request::DeleteAcls(_)
+            | Request::AlterScramCredentials(_)
+            | Request::AlterClientQuotas(_) => Vec::new(),
+            _ => return None,
+        })
     }
 
     /// The interval from the request to the response.

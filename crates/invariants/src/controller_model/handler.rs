@@ -5,12 +5,15 @@ use std::ops::Range;
 
 use determinism::Time;
 use protocol::controller::{ControllerRequest, Execution};
+use raft::message::Errors;
 use records::feature::Capability;
 use releases::Rules;
+use releases::replication::EligibleLeaders;
 
-use super::exchange::Exchange;
+use super::exchange::{Circumstances, Exchange};
 use super::metadata::Metadata;
 use super::response::{ModelError, Outcome, single_item};
+use crate::Skip;
 
 /// A broker's session. The model observes the controller only before and after a request, so times and write offsets are ranges.
 #[derive(Clone, Debug, Default)]
@@ -20,20 +23,27 @@ pub(super) struct Session {
     pub(super) metadata_offset: Option<i64>,
     /// An offset range that contains the last record of the write that began the controlled shutdown.
     pub(super) shutdown: Option<Range<i64>>,
+    /// An offset above that of the registration's record, which need not be the broker epoch; `None` until the next request shows one.
+    pub(super) registered_before: Option<i64>,
+    /// Whether an unchecked request may have changed the first three fields.
+    pub(super) is_unknown: bool,
 }
 
 /// The handling of one request. As in Kafka, every decision is based on the metadata before the request.
 pub(super) struct RequestHandler<'a> {
     pub(super) exchange: Exchange<'a>,
+    pub(super) circumstances: Circumstances<'a>,
     pub(super) before: &'a Metadata,
     pub(super) after: Metadata,
     pub(super) sessions: &'a mut BTreeMap<i32, Session>,
     /// The controller's actual metadata after the request, and its response. They are read only to learn its nondeterministic choices.
     pub(super) actual: &'a Metadata,
     pub(super) actual_response: &'a Outcome,
+    /// Why the model has adopted a decision of the controller that it should have predicted.
+    pub(super) assumption: Option<Skip>,
 }
 
-impl RequestHandler<'_> {
+impl<'a> RequestHandler<'a> {
     /// Returns the expected response, and leaves the expected metadata in `after`.
     pub(super) fn run(&mut self) -> Outcome {
         use ControllerRequest as Request;
@@ -85,9 +95,19 @@ impl RequestHandler<'_> {
         &self.exchange.states[0].image
     }
 
-    /// The behavior of the unmodified Kafka release, even if the run injects or fixes bugs.
-    pub(super) fn rules(&self) -> Rules {
-        self.exchange.config.release.rules()
+    pub(super) fn rules(&self) -> &'a Rules {
+        self.circumstances.rules
+    }
+
+    /// Adopts the controller's decision whether to refuse with `code`, so that the rest of the request can still be checked.
+    pub(super) fn assume(&mut self, code: impl Into<Errors>, reason: Skip) -> Outcome<()> {
+        self.assumption = Some(reason);
+        let refusal = ModelError::Refused(code.into());
+        if *self.actual_response == Err(refusal) {
+            Err(refusal)
+        } else {
+            Ok(())
+        }
     }
 
     pub(super) fn supports(&self, capability: Capability) -> bool {
@@ -99,9 +119,11 @@ impl RequestHandler<'_> {
     }
 
     pub(super) fn has_elr(&self) -> bool {
-        self.image()
-            .features()
-            .level("eligible.leader.replicas.version")
-            > 0
+        self.rules().replication.eligible_leaders == EligibleLeaders::ByFeature
+            && self
+                .image()
+                .features()
+                .level("eligible.leader.replicas.version")
+                > 0
     }
 }

@@ -211,16 +211,25 @@ fn first_differing_key<'a, K: Ord, V: PartialEq>(
 }
 
 impl Metadata {
+    /// Metadata with only these registrations.
+    pub(super) fn of_brokers<'a>(
+        records: impl IntoIterator<Item = &'a RegisterBrokerRecord>,
+    ) -> Self {
+        let records = records.into_iter();
+        Metadata {
+            brokers: records
+                .map(|record| (record.broker_id, Broker::from_record(record)))
+                .collect(),
+            ..Metadata::default()
+        }
+    }
+
     /// Converts an image. If `only_topics` is set, all other topics are omitted.
     pub(super) fn from_image(image: &MetadataImage, only_topics: Option<&BTreeSet<&str>>) -> Self {
         let mut metadata = Metadata {
             next_producer_id: image.producer_ids().next_producer_id().unwrap_or(0),
-            ..Metadata::default()
+            ..Metadata::of_brokers(image.cluster().brokers())
         };
-        for record in image.cluster().brokers() {
-            let broker = Broker::from_record(record);
-            metadata.brokers.insert(record.broker_id, broker);
-        }
         let (topics, configs): (Vec<_>, Vec<_>) = match only_topics {
             None => (
                 image.topics().iter().collect(),
@@ -324,6 +333,19 @@ impl Metadata {
         self.partitions
             .range((topic.to_owned(), i32::MIN)..=(topic.to_owned(), i32::MAX))
             .map(|(_, partition)| partition)
+    }
+
+    /// The keys and values of one resource's configs.
+    pub(super) fn configs_of<'a>(
+        &'a self,
+        kind: i8,
+        name: &str,
+    ) -> impl Iterator<Item = (&'a String, &'a String)> + use<'a> {
+        let [first, next] =
+            [name.to_owned(), format!("{name}\0")].map(|bound| (kind, bound, String::new()));
+        self.configs
+            .range(first..next)
+            .map(|((_, _, key), value)| (key, value))
     }
 
     /// Removes a topic with its partitions and configs. Returns whether the topic existed.

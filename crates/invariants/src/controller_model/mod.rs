@@ -19,25 +19,70 @@ mod security;
 mod state;
 #[cfg(test)]
 mod tests;
+mod topic_configs;
 mod topics;
 
 use std::collections::BTreeMap;
 
+pub(crate) use exchange::Circumstances;
 pub use exchange::{ControllerState, Exchange};
-use handler::RequestHandler;
-use protocol::controller::ControllerRequest;
-use releases::Release;
-use response::{ModelError, Response};
+use handler::{RequestHandler, Session};
+use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
+use response::Response;
 pub(crate) use state::{Replay, State};
 
-use super::Breach;
-
-/// Older releases handle broker sessions and eligible leader replicas differently.
-const OLDEST_MODELLED_RELEASE: Release = Release::V4_1_1;
+use super::{Breach, Skip};
 
 /// The broker state that a controller keeps only in memory. Each activation resets it.
 #[derive(Clone, Debug, Default)]
-pub struct Sessions(Option<BTreeMap<i32, handler::Session>>);
+pub struct Sessions(Option<BTreeMap<i32, Session>>);
+
+/// Why an exchange does not count as correct.
+#[derive(Clone, Debug)]
+pub(crate) enum Objection {
+    Unchecked(Skip),
+    OtherResponse { found: String, expected: String },
+    OtherEffect(String),
+}
+
+impl Objection {
+    /// The violation, in which `command` identifies the request, or else the reason why the request was not checked.
+    pub(crate) fn into_breach(self, command: &str) -> Result<Breach, Skip> {
+        let request = command.to_owned();
+        match self {
+            Objection::Unchecked(reason) => Err(reason),
+            Objection::OtherResponse { found, expected } => Ok(Breach::OtherResponse {
+                request,
+                found,
+                expected,
+            }),
+            Objection::OtherEffect(difference) => Ok(Breach::OtherEffect {
+                request,
+                difference,
+            }),
+        }
+    }
+}
+
+/// Compares the response that a client received with the one that the controller had prepared.
+pub(crate) fn compare_responses(
+    [received, prepared]: [&Result<ControllerResponse, RequestError>; 2],
+) -> Result<(), Objection> {
+    response::compare(
+        &Response::from_result(received),
+        &Response::from_result(prepared),
+    )
+}
+
+/// The broker whose session `request` can change.
+fn session_owner(request: &ControllerRequest) -> Option<i32> {
+    match request {
+        ControllerRequest::BrokerHeartbeat(heartbeat) => Some(heartbeat.broker_id.0),
+        ControllerRequest::RegisterBroker(broker) => Some(broker.broker_id.0),
+        ControllerRequest::UnregisterBroker(id) => Some(id.0),
+        _ => None,
+    }
+}
 
 /// The result of comparing an [`Exchange`] with the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,48 +99,71 @@ pub enum Verdict {
 impl Sessions {
     /// Whether `request` can change a broker session. If such a request skips [`Self::check`], the modelled sessions become stale.
     pub fn are_affected_by(request: &ControllerRequest) -> bool {
-        matches!(
-            request,
-            ControllerRequest::BrokerHeartbeat(_)
-                | ControllerRequest::RegisterBroker(_)
-                | ControllerRequest::UnregisterBroker(_)
-        )
+        session_owner(request).is_some()
     }
 
     /// Compares an exchange with the model. `command` identifies the request in the text of a violation.
     pub fn check(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict {
-        if exchange.config.release < OLDEST_MODELLED_RELEASE {
-            return Verdict::NotModelled;
+        let rules = exchange.config.release.rules();
+        match self.compare(exchange, Circumstances::of_idle(&rules)) {
+            Ok(()) => Verdict::Right,
+            Err(objection) => objection
+                .into_breach(command)
+                .map_or(Verdict::NotModelled, Verdict::Wrong),
         }
+    }
+
+    /// Begins with the sessions that an activation gives, unless they have begun. `state` is that before the epoch's first request.
+    pub(crate) fn begin(&mut self, state: &ControllerState, rules: &releases::Rules) {
+        self.0
+            .get_or_insert_with(|| brokers::sessions_at_activation(state, rules));
+    }
+
+    /// Forgets the sessions that a request may have changed unnoticed. They are known again after the broker's next checked request.
+    pub(crate) fn forget(&mut self, request: &ControllerRequest) {
+        let Some(sessions) = &mut self.0 else { return };
+        if let Some(id) = session_owner(request) {
+            let session = sessions.entry(id).or_default();
+            session.is_unknown = true;
+            if !matches!(request, ControllerRequest::BrokerHeartbeat(_)) {
+                session.registered_before = None;
+            }
+        } else if matches!(request, ControllerRequest::WriteRecords(_)) {
+            // Injected records can register any broker, so those without a session are unknown too.
+            sessions.clear();
+        }
+    }
+
+    /// Like [`Self::check`], with a typed reason for an unchecked request.
+    pub(crate) fn compare(
+        &mut self,
+        exchange: Exchange<'_>,
+        circumstances: Circumstances<'_>,
+    ) -> Result<(), Objection> {
         let normalized_request = exchange.request.to_general_variant();
         let exchange = Exchange {
             request: normalized_request.as_ref().unwrap_or(exchange.request),
             ..exchange
         };
-        let [before, actual] = exchange.metadata();
+        self.begin(exchange.states[0], circumstances.rules);
+        let sessions = self.0.get_or_insert_default();
+        let sender = session_owner(exchange.request).and_then(|id| sessions.get(&id));
+        let (before, actual) =
+            exchange.metadata(sender.is_some_and(|session| session.shutdown.is_some()));
+        let actual = actual.as_ref().unwrap_or(&before);
         let actual_response = Response::from_result(exchange.outcome);
-        let sessions = self.0.get_or_insert_with(|| {
-            brokers::sessions_at_activation(&before, exchange.times().start)
-        });
-        // An expired session fences its broker between two requests, which ends a controlled shutdown.
-        for (id, session) in &mut *sessions {
-            if before
-                .brokers
-                .get(id)
-                .is_some_and(|broker| broker.is_fenced)
-            {
-                session.shutdown = None;
-            }
-        }
+        brokers::update_sessions(sessions, &before, exchange.offsets().start);
         let mut handler = RequestHandler {
             exchange,
+            circumstances,
             before: &before,
-            actual: &actual,
+            actual,
             actual_response: &actual_response,
             after: before.clone(),
             sessions,
+            assumption: None,
         };
-        let (mut expected, request) = (handler.run(), command.to_owned());
+        let mut expected = handler.run();
         if let (Ok(Response::Heartbeat(heartbeat)), Ok(Response::Heartbeat(actual))) =
             (&mut expected, &actual_response)
             && exchange.config.release.runs_on_jars()
@@ -103,24 +171,15 @@ impl Sessions {
             // Real Kafka's heartbeat response has no `in_controlled_shutdown` field, so it is not compared.
             heartbeat.in_controlled_shutdown = actual.in_controlled_shutdown;
         }
-        let difference = match expected {
-            Err(ModelError::NotModelled) => return Verdict::NotModelled,
-            Err(ModelError::InvalidChoice(reason)) => Some(reason.to_owned()),
-            _ if expected != actual_response => {
-                let [found, expected] = [&actual_response, &expected].map(response::describe);
-                return Verdict::Wrong(Breach::OtherResponse {
-                    request,
-                    found,
-                    expected,
-                });
-            }
-            _ => handler.after.difference(&actual),
-        };
-        difference.map_or(Verdict::Right, |difference| {
-            Verdict::Wrong(Breach::OtherEffect {
-                request,
-                difference,
-            })
-        })
+        let result = response::compare(&actual_response, &expected).and_then(|()| {
+            let difference = handler.after.difference(actual);
+            difference.map_or(Ok(()), |difference| Err(Objection::OtherEffect(difference)))
+        });
+        let assumption = handler.assumption;
+        if result.is_err() {
+            self.forget(exchange.request);
+        }
+        result?;
+        assumption.map_or(Ok(()), |reason| Err(Objection::Unchecked(reason)))
     }
 }

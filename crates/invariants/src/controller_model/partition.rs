@@ -1,8 +1,10 @@
 //! The rules for every change of a partition: KIP-455 (reassignment), KIP-704 (recovery), KIP-858 (directories), KIP-966 (ELR).
 
 use records::Uuid;
-use records::feature::Capability;
-use releases::replication::ReassignmentEnd;
+use records::feature::{Capability, MetadataVersion};
+use releases::replication::{
+    IsrShrinkEpoch, LastKnownLeader, LastKnownLeaderNote, ReassignmentEnd, UncleanElections,
+};
 
 use super::handler::RequestHandler;
 use super::metadata::Partition;
@@ -12,6 +14,8 @@ pub(super) const NO_LEADER: i32 = -1;
 // Kafka's `DirectoryId.UNASSIGNED` and `DirectoryId.LOST`, as arguments of `reserved_directory`.
 const UNASSIGNED: u8 = 1;
 const LOST: u8 = 2;
+/// metadata.version 3.2-IV0, from which an unclean leader is marked as recovering.
+const LEADER_RECOVERY: MetadataVersion = MetadataVersion(3);
 
 fn reserved_directory(id: u8) -> Uuid {
     Uuid::from_bytes(u128::from(id).to_be_bytes())
@@ -68,7 +72,9 @@ impl RequestHandler<'_> {
     pub(super) fn options_for_topic(&self, topic: &str) -> ChangeOptions {
         let value = self.effective_config(topic, "unclean.leader.election.enable");
         ChangeOptions {
-            may_be_unclean: value.is_some_and(|value| value.eq_ignore_ascii_case("true")),
+            may_be_unclean: self.rules().replication.unclean_elections
+                == UncleanElections::Configurable
+                && value.is_some_and(|value| value.eq_ignore_ascii_case("true")),
             ..ChangeOptions::default()
         }
     }
@@ -98,25 +104,27 @@ impl RequestHandler<'_> {
             new.isr = vec![new.leader];
             if is_unclean {
                 new.elr.clear();
-                new.is_recovering |= !old.is_recovering;
-            }
-        }
-        if !has_elr {
-            new.elr.clear();
-            if new.isr.is_empty() {
-                new.isr.clone_from(&old.isr);
+                let version = self.image().features().metadata_version();
+                new.is_recovering |= !old.is_recovering && version >= Some(LEADER_RECOVERY);
             }
         }
         let has_shrunk =
             |after: &[i32], before: &[i32]| before.iter().any(|id| !after.contains(id));
+        // Without ELR, the last member stays in the ISR.
+        let keeps_isr = !has_elr && new.isr.is_empty();
+        let has_isr_shrunk = has_shrunk(&new.isr, &old.isr)
+            && (!keeps_isr
+                || self.rules().replication.isr_shrink_epoch == IsrShrinkEpoch::WhenWanted);
+        if keeps_isr {
+            new.isr.clone_from(&old.isr);
+        }
         let bumps_leader_epoch = new.leader != old.leader
             || has_shrunk(&new.replicas, &old.replicas)
-            || (has_shrunk(&new.isr, &old.isr)
-                && !self.supports(Capability::LeaderEpochKeptOnIsrShrink));
-        if bumps_leader_epoch && has_elr && new.leader != NO_LEADER {
-            new.last_known_leader.clear();
-        } else if bumps_leader_epoch && has_elr && old.last_known_leader.is_empty() {
-            new.last_known_leader = vec![old.leader];
+            || (has_isr_shrunk && !self.supports(Capability::LeaderEpochKeptOnIsrShrink));
+        if has_elr {
+            self.update_last_known_leader(old, &mut new, bumps_leader_epoch);
+        } else {
+            new.elr.clear();
         }
         let directory = |&id: &i32| {
             let assigned = new.directories.get(&id).copied();
@@ -126,6 +134,29 @@ impl RequestHandler<'_> {
         new.leader_epoch = old.leader_epoch.wrapping_add(bumps_leader_epoch.into());
         new.epoch = old.epoch.wrapping_add((new != *old).into());
         Ok(new)
+    }
+
+    fn update_last_known_leader(
+        &self,
+        old: &Partition,
+        new: &mut Partition,
+        bumps_leader_epoch: bool,
+    ) {
+        let has_leader = new.leader != NO_LEADER;
+        let (is_stored, is_removed) = match self.rules().replication.last_known_leader_note {
+            LastKnownLeaderNote::WithInSyncReplicas => {
+                (new.isr.is_empty() && !old.isr.is_empty(), has_leader)
+            }
+            LastKnownLeaderNote::WithLeader => (
+                bumps_leader_epoch && !has_leader && old.last_known_leader.is_empty(),
+                bumps_leader_epoch && has_leader,
+            ),
+        };
+        if is_stored {
+            new.last_known_leader = vec![old.leader];
+        } else if is_removed {
+            new.last_known_leader.clear();
+        }
     }
 
     /// The effective minimum ISR size, which is capped at the replica count of the topic's first partition.
@@ -158,7 +189,8 @@ impl RequestHandler<'_> {
         let all_in_sync = replicas.iter().all(|id| isr.contains(id));
         let is_complete = match self.rules().replication.reassignment_end {
             ReassignmentEnd::AllInSync => all_in_sync,
-            _ => {
+            ReassignmentEnd::OnlyAddedInSync => new.adding.iter().all(|id| isr.contains(id)),
+            ReassignmentEnd::AddedInSync => {
                 new.adding.iter().all(|id| isr.contains(id))
                     && (all_in_sync || new.adding.len() >= new.removing.len())
             }
@@ -205,15 +237,19 @@ impl RequestHandler<'_> {
         if let Some(leader) = clean_candidates.find(|id| is_clean_candidate(id) && can_lead(id)) {
             return (leader, false);
         }
-        let last_known = old
-            .last_known_leader
+        let even_if_fenced =
+            self.rules().replication.last_known_leader == LastKnownLeader::EvenIfFenced;
+        let last_known = old.last_known_leader.iter().copied().filter(|id| {
+            has_elr && new.isr.is_empty() && new.elr.is_empty() && (even_if_fenced || can_lead(id))
+        });
+        let any_replica = new
+            .replicas
             .iter()
-            .filter(|_| has_elr && new.isr.is_empty() && new.elr.is_empty());
-        let mut unclean_candidates = last_known
-            .chain(new.replicas.iter().filter(|_| options.may_be_unclean))
-            .copied();
-        unclean_candidates
-            .find(can_lead)
+            .copied()
+            .filter(|id| options.may_be_unclean && can_lead(id));
+        last_known
+            .chain(any_replica)
+            .next()
             .map_or((NO_LEADER, false), |leader| (leader, true))
     }
 }

@@ -1,4 +1,4 @@
-//! Models the requests about one existing partition: elections, reassignments, ISR changes and directory assignments.
+//! Models the requests about existing partitions: elections, reassignments, ISR changes and directory assignments.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,18 @@ use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment};
 use super::handler::RequestHandler;
 use super::metadata::Partition;
 use super::partition::{ChangeOptions, NO_LEADER};
-use super::response::{ModelError::NotModelled, Outcome, Response, require, single_item};
+use super::response::{
+    ModelError::NotModelled, Outcome, Response, for_each_partition, require, single_item,
+};
+
+/// For a partition that occurs twice, Kafka writes two changes that are both computed from its old state. That is not modelled.
+fn require_distinct(mut partitions: impl Iterator<Item = (Uuid, i32)>) -> Outcome<()> {
+    let mut seen = BTreeSet::new();
+    require(
+        partitions.all(|partition| seen.insert(partition)),
+        NotModelled,
+    )
+}
 
 impl<'a> RequestHandler<'a> {
     fn partition(&self, topic: &str, index: i32) -> Outcome<&'a Partition> {
@@ -174,10 +185,23 @@ impl<'a> RequestHandler<'a> {
     pub(super) fn alter_partition(&mut self, request: &AlterPartition) -> Outcome {
         require(request.form == TopicAddressing::ById, NotModelled)?; // versions with topic names are not modelled
         self.registration(request.broker, request.broker_epoch)?;
-        let topic = single_item(&request.topics)?;
-        let (name, proposal) = (self.topic_name(topic.id)?, single_item(&topic.partitions)?);
+        let topics = request.topics.iter();
+        let proposals =
+            topics.flat_map(|topic| topic.partitions.iter().map(|proposal| (topic.id, proposal)));
+        require_distinct(
+            proposals
+                .clone()
+                .map(|(topic, proposal)| (topic, proposal.partition)),
+        )?;
+        for_each_partition(
+            proposals.map(|(topic, proposal)| self.alter_isr(request.broker, topic, proposal)),
+        )
+    }
+
+    fn alter_isr(&mut self, sender: i32, topic: Uuid, proposal: &IsrChange) -> Outcome {
+        let name = self.topic_name(topic)?;
         let old = self.partition(name, proposal.partition)?;
-        self.check_isr(request.broker, old, proposal)?;
+        self.check_isr(sender, old, proposal)?;
         let isr = proposal.isr.iter().map(|(id, _)| *id).collect();
         let new = Partition {
             isr,
@@ -204,9 +228,26 @@ impl<'a> RequestHandler<'a> {
         )?;
         let id = request.broker;
         self.registration(id, request.broker_epoch)?;
-        let (directory, topics) = single_item(&request.directories)?;
-        let (topic, indexes) = single_item(topics)?;
-        let (name, index) = (self.topic_name(*topic)?, *single_item(indexes)?);
+        let assignments = request.directories.iter().flat_map(|(directory, topics)| {
+            topics.iter().flat_map(move |(topic, indexes)| {
+                indexes
+                    .iter()
+                    .map(move |index| ((*topic, *index), directory))
+            })
+        });
+        require_distinct(assignments.clone().map(|(partition, _)| partition))?;
+        for_each_partition(
+            assignments.map(|(partition, directory)| self.assign_replica(id, partition, directory)),
+        )
+    }
+
+    fn assign_replica(
+        &mut self,
+        id: i32,
+        (topic, index): (Uuid, i32),
+        directory: &Uuid,
+    ) -> Outcome {
+        let name = self.topic_name(topic)?;
         let old = self.partition(name, index)?;
         require(old.replicas.contains(&id), ErrorCode::NotLeaderOrFollower)?;
         let mut proposal = old.clone();

@@ -11,7 +11,9 @@ use raft::message::Errors;
 use records::Uuid;
 use records::digest_text::Text as _;
 
+use super::Objection;
 use super::metadata::Acl;
+use crate::Skip;
 use crate::one_line::joined;
 
 /// The fields of a successful response that the model compares.
@@ -34,6 +36,8 @@ pub(super) enum Response {
     },
     Partition(PartitionState),
     DeletedAcls(BTreeSet<Acl>),
+    /// The result for each partition, if the request has several.
+    Each(Vec<Outcome>),
 }
 
 /// Why a request has no successful [`Response`].
@@ -42,7 +46,10 @@ pub(super) enum ModelError {
     Refused(Errors),
     /// The controller made an invalid nondeterministic choice, such as an impossible replica placement.
     InvalidChoice(&'static str),
+    /// The model does not cover this form of the request.
     NotModelled,
+    /// The result depends on something that the model does not know.
+    Unknown(Skip),
 }
 
 impl From<ErrorCode> for ModelError {
@@ -76,6 +83,32 @@ pub(super) fn acl_fields<Text: Clone>(acl: &AclFields<Text>) -> ([i8; 4], [Text;
         codes,
         [&acl.resource_name, &acl.principal, &acl.host].map(Text::clone),
     )
+}
+
+/// Compares a response with the model's result.
+pub(super) fn compare(found: &Outcome, expected: &Outcome) -> Result<(), Objection> {
+    match expected {
+        Err(ModelError::NotModelled) => Err(Objection::Unchecked(Skip::RequestForm)),
+        Err(ModelError::Unknown(reason)) => Err(Objection::Unchecked(*reason)),
+        Err(ModelError::InvalidChoice(reason)) => Err(Objection::OtherEffect((*reason).to_owned())),
+        _ if found == expected => Ok(()),
+        _ => Err(Objection::OtherResponse {
+            found: describe(found),
+            expected: describe(expected),
+        }),
+    }
+}
+
+/// Combines the results for the partitions of a request. If the model cannot predict one, it cannot predict the request.
+pub(super) fn for_each_partition(outcomes: impl Iterator<Item = Outcome>) -> Outcome {
+    let mut outcomes: Vec<Outcome> = outcomes.collect();
+    let is_unpredictable =
+        |outcome: &Outcome| !matches!(outcome, Ok(_) | Err(ModelError::Refused(_)));
+    match outcomes.iter().position(is_unpredictable) {
+        Some(index) => outcomes.swap_remove(index),
+        None if outcomes.len() == 1 => outcomes.swap_remove(0),
+        None => Ok(Response::Each(outcomes)),
+    }
 }
 
 /// Formats an outcome for a violation. Run hashes cover the text, so it must not change when a type or a field is renamed.
@@ -119,6 +152,7 @@ pub(super) fn describe(outcome: &Outcome) -> String {
             });
             format!("DeletedAcls({{{}}})", joined(acls))
         }
+        Ok(Response::Each(outcomes)) => joined(outcomes.iter().map(describe)),
         Err(ModelError::Refused(code)) => code.to_string(),
         Err(_) => "without a result".to_owned(),
     }
@@ -129,6 +163,25 @@ impl Response {
         let response = outcome
             .as_ref()
             .map_err(|error| ModelError::Refused(node::error_code(error)))?;
+        match response {
+            ControllerResponse::PartitionsAltered(topics) => {
+                let results = topics.iter().flat_map(|(_, partitions)| partitions);
+                return for_each_partition(results.map(|result| {
+                    Ok(Response::Partition(
+                        result.outcome.clone().map_err(|error| error.error)?,
+                    ))
+                }));
+            }
+            ControllerResponse::ReplicasAssigned(directories) => {
+                let topics = directories.iter().flat_map(|(_, topics)| topics);
+                let results = topics.flat_map(|(_, partitions)| partitions);
+                return for_each_partition(results.map(|result| match &result.outcome {
+                    Ok(()) => Ok(Response::Done),
+                    Err(error) => Err(error.error.into()),
+                }));
+            }
+            _ => {}
+        }
         if let Some(error) = response.first_error() {
             return Err(error.error.into());
         }
@@ -159,12 +212,6 @@ impl Response {
                         .collect(),
                 }
             }
-            ControllerResponse::PartitionsAltered(topics) => Response::Partition(
-                single_item(&single_item(topics)?.1)?
-                    .outcome
-                    .clone()
-                    .map_err(|error| error.error)?,
-            ),
             ControllerResponse::AclsDeleted(filters) => Response::DeletedAcls(
                 single_item(filters)?
                     .iter()

@@ -56,11 +56,14 @@ impl RequestHandler<'_> {
             acl.resource_type != CLUSTER || acl.resource_name == "kafka-cluster",
             NotModelled,
         )?;
+        let rules = AdminRules::of(self.exchange.config.release);
         require(
-            !acl.resource_name.is_empty() && acl.principal.contains(':'),
+            !acl.resource_name.is_empty()
+                && (acl.principal.contains(':') || !rules.checks_principal)
+                && acl.operation <= rules.highest_operation,
             ErrorCode::InvalidRequest,
         )?;
-        if AdminRules::of(self.exchange.config.release).checks_host {
+        if rules.checks_host {
             require(!acl.host.is_empty(), ErrorCode::InvalidRequest)?;
             if let Some((address, bits)) = acl.host.split_once('/') {
                 require(
@@ -88,6 +91,8 @@ impl RequestHandler<'_> {
     }
 
     pub(super) fn delete_acls(&mut self, filter: &AclFilter) -> Outcome {
+        let highest_operation = AdminRules::of(self.exchange.config.release).highest_operation;
+        require(filter.operation <= highest_operation, NotModelled)?;
         let deleted: BTreeSet<Acl> = self
             .before
             .acls

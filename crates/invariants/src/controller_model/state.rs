@@ -24,7 +24,7 @@ pub(crate) struct State {
     pub(super) metadata: Metadata,
     /// The finalized feature levels. A feature that was never set has no entry, and a disabled one has level 0.
     pub(super) levels: BTreeMap<String, i16>,
-    pub(super) kraft_version: i16,
+    pub(crate) kraft_version: i16,
     /// `None` until the log contains a voter set.
     pub(crate) voters: Option<BTreeSet<ReplicaKey>>,
     pub(super) controllers: BTreeMap<NodeId, SupportedFeatures>,
@@ -59,31 +59,21 @@ impl State {
             .collect()
     }
 
-    /// Applies a control record, and returns the resulting voter changes.
-    pub(crate) fn apply_control(&mut self, record: &ControlRecord) -> Vec<AdminChange> {
+    pub(crate) fn apply_control(&mut self, record: &ControlRecord) {
         match record {
             ControlRecord::KRaftVersion(record) => self.kraft_version = record.kraft_version,
             ControlRecord::KRaftVoters(record) => {
                 let voters = record.voters.iter();
-                let new_voters: BTreeSet<ReplicaKey> = voters
-                    .map(|voter| ReplicaKey::new(NodeId(voter.voter_id), voter.voter_directory_id))
-                    .collect();
-                if let Some(before) = self.voters.replace(new_voters.clone()) {
-                    let added = new_voters
-                        .difference(&before)
-                        .copied()
-                        .map(AdminChange::AddVoter);
-                    let removed = before.difference(&new_voters).copied();
-                    return added.chain(removed.map(AdminChange::RemoveVoter)).collect();
-                }
+                let keys = voters
+                    .map(|voter| ReplicaKey::new(NodeId(voter.voter_id), voter.voter_directory_id));
+                self.voters = Some(keys.collect());
             }
             _ => {}
         }
-        Vec::new()
     }
 
     /// Applies a record about features, topics or configs, and returns the admin change that the record represents, if any.
-    pub(crate) fn apply_change(&mut self, record: &MetadataRecord) -> Option<AdminChange> {
+    fn apply_change(&mut self, record: &MetadataRecord) -> Option<AdminChange> {
         match record {
             MetadataRecord::FeatureLevel(record) => {
                 let (name, level) = (record.name.clone(), record.feature_level);
@@ -116,8 +106,8 @@ impl State {
         }
     }
 
-    /// Applies a record that [`Self::apply_change`] ignores. Callers that track only features, topics and configs skip it for speed.
-    pub(crate) fn apply_other_record(&mut self, record: &MetadataRecord) {
+    /// Applies a record that [`Self::apply_change`] ignores.
+    fn apply_other_record(&mut self, record: &MetadataRecord) {
         let metadata = &mut self.metadata;
         match record {
             MetadataRecord::RegisterController(record) => {
@@ -304,12 +294,49 @@ impl Replay {
         self.pre_transaction.as_deref().unwrap_or(&self.state)
     }
 
-    /// Applies a record and returns its admin change. Unless `tracks_all_records`, only features, topics and configs are tracked.
-    pub(crate) fn apply(
-        &mut self,
-        record: &MetadataRecord,
-        tracks_all_records: bool,
-    ) -> Option<AdminChange> {
+    /// Replaces the metadata with those of an image. Partitions, ACLs, quotas and credentials are left out: there can be many, and no
+    /// response that LIN-2 checks depends on the existing ones.
+    pub(crate) fn continue_with(&mut self, image: &MetadataImage) {
+        let mut state = State {
+            kraft_version: self.state.kraft_version,
+            voters: self.state.voters.take(),
+            ..State::default()
+        };
+        let features = image.features();
+        let version = features
+            .metadata_version()
+            .map(|version| (METADATA_VERSION, version.0));
+        let levels = features.levels().chain(version);
+        state.levels = levels
+            .map(|(name, level)| (name.to_owned(), level))
+            .collect();
+        for record in image.cluster().controllers() {
+            state
+                .controllers
+                .insert(NodeId(record.controller_id), supported_features(record));
+        }
+        state.metadata = Metadata::of_brokers(image.cluster().brokers());
+        for topic in image.topics().iter() {
+            state
+                .topic_names
+                .insert(topic.id(), topic.name().to_owned());
+            state
+                .metadata
+                .topics
+                .insert(topic.name().to_owned(), topic.id());
+        }
+        for (kind, name, key, value) in image.configs().iter() {
+            let entry_key = (kind, name.to_owned(), key.to_owned());
+            state.metadata.configs.insert(entry_key, value.to_owned());
+        }
+        *self = Replay {
+            state,
+            pre_transaction: None,
+        };
+    }
+
+    /// Applies a record, and returns the admin change that it represents.
+    pub(crate) fn apply(&mut self, record: &MetadataRecord) -> Option<AdminChange> {
         match record {
             MetadataRecord::BeginTransaction(_) => {
                 self.pre_transaction = Some(Box::new(self.state.clone()));
@@ -325,8 +352,7 @@ impl Replay {
                     };
                 }
             }
-            _ if tracks_all_records => self.state.apply_other_record(record),
-            _ => {}
+            _ => self.state.apply_other_record(record),
         }
         self.state.apply_change(record)
     }

@@ -8,6 +8,8 @@ use records::metadata::{
     VersionedRecord,
 };
 
+use releases::Release;
+
 use super::*;
 use crate::Symptom;
 use crate::test_images::{metadata_version, replay};

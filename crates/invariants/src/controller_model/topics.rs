@@ -6,6 +6,7 @@ use image::parts::configs::TOPIC;
 use protocol::api_error::ErrorCode;
 use protocol::controller::{ConfiguredTopic, NewPartitions};
 use records::Uuid;
+use releases::admin::AdminRules;
 
 use super::allowed::MAX_NEW_PARTITIONS;
 use super::handler::RequestHandler;
@@ -70,17 +71,12 @@ impl RequestHandler<'_> {
             .cluster()
             .brokers()
             .any(|broker| broker.rack.as_ref().is_some_and(|rack| !rack.is_empty()));
-        let is_shutting_down = |id: &i32| {
-            self.sessions
-                .get(id)
-                .is_some_and(|session| session.shutdown.is_some())
-        };
-        let usable: BTreeMap<_, _> = self
-            .before
-            .brokers
-            .iter()
-            .filter(|(id, broker)| !is_shutting_down(id) && !broker.is_cordoned())
-            .collect();
+        let mut usable = BTreeMap::new();
+        for (id, broker) in &self.before.brokers {
+            if !broker.is_cordoned() && self.shutdown(*id, broker)?.is_none() {
+                usable.insert(id, broker);
+            }
+        }
         let unfenced: Vec<i32> = usable
             .iter()
             .filter(|(_, broker)| !broker.is_fenced)
@@ -187,11 +183,14 @@ impl RequestHandler<'_> {
             -1 => self.configured_default("num.partitions")?,
             count => count,
         };
-        require(count <= MAX_NEW_PARTITIONS, ErrorCode::PolicyViolation)?;
+        let has_limit = AdminRules::of(self.exchange.config.release).limits_new_topics;
+        require(
+            count <= MAX_NEW_PARTITIONS || !has_limit,
+            ErrorCode::PolicyViolation,
+        )?;
         require(count <= MAX_MODELLED_PARTITIONS, NotModelled)?;
-        let config_overrides = self
-            .before
-            .check_new_topic(request, self.exchange.config.release)?;
+        let config_overrides = self.before.check_new_topic(request)?;
+        self.check_topic_configs(&config_overrides)?;
         let assignments = self.initial_assignments(request, count)?;
         let id = if let Ok(Response::Topic { id, .. }) = self.actual_response {
             *id
@@ -249,10 +248,17 @@ impl RequestHandler<'_> {
     }
 
     pub(super) fn delete_topic(&mut self, name: &str) -> Outcome {
+        // Kafka finds the topic's id in the committed metadata, and then deletes by id (`4.4:core/…/server/ControllerApis.scala`).
+        let committed = self.circumstances.committed.unwrap_or(self.image());
+        let topic = committed
+            .topics()
+            .by_name(name)
+            .ok_or(ErrorCode::UnknownTopicOrPartition)?;
         require(
-            self.after.remove_topic(name),
-            ErrorCode::UnknownTopicOrPartition,
+            self.before.topics.get(name) == Some(&topic.id()),
+            ErrorCode::UnknownTopicId,
         )?;
+        self.after.remove_topic(name);
         Ok(Response::Done)
     }
 }

@@ -1,19 +1,16 @@
-//! Checks the history of admin requests and responses against the [reference model](crate::controller_model), at three levels.
+//! Checks the history of requests and responses against the [reference model](crate::controller_model), in strict runs.
 //!
 //! | level | file | tracked state | checks |
 //! |---|---|---|---|
-//! | LIN-1 | `changes` | features, voters, topics and configs | a confirmed change is committed, and a refused one is not |
 //! | LIN-2 | `responses` | all committed metadata | the response is possible at some moment of the request |
-//! | LIN-3 | `effects` | also the sessions of brokers | a request to an idle controller has the exact response and effect |
+//! | LIN-3 | `effects` | the sessions of brokers | a request has the exact response and effect |
 
-mod changes;
 mod effects;
 mod responses;
 
-use changes::Changes;
 use effects::Effects;
-use image::MetadataImage;
-use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use records::NodeId;
+use records::control::ControlRecord;
 use records::metadata::MetadataRecord;
 use responses::Responses;
 
@@ -21,167 +18,146 @@ use crate::content::CommittedBatch;
 use crate::controller_model::Replay;
 use crate::inspection::Inspection;
 use crate::logs::Logs;
-use crate::observation::AdminChange;
-use crate::{Breach, Context, Observed, StrictProperty};
+use crate::observation::ObservedImage;
+use crate::{Breach, Observation, Observed, Skip, StrictProperty};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {
     model: Replay,
-    /// The newest image and its offset, for looking up topics that exist only in a snapshot. `None` if the log begins at offset 0.
-    latest_image: Option<(i64, MetadataImage)>,
-    changes: Changes,
-    strict: Option<Box<StrictChecks>>,
+    /// The offset after the last record that `model` contains.
+    end_offset: i64,
+    /// The leader of the highest epoch so far, and that epoch.
+    leader: Option<(NodeId, i32)>,
+    responses: Responses,
+    pub(crate) effects: Effects,
 }
 
-#[derive(Clone, Debug, Default)]
-struct StrictChecks {
-    responses: Responses,
-    effects: Effects,
-    violation: Option<(StrictProperty, Breach)>,
+/// Where the metadata in the model come from.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Origin {
+    /// A replay of the whole log.
+    #[default]
+    Log,
+    /// The image of the current leader, and the records after it.
+    Image,
+    /// The log does not determine the metadata, and the current leader has not shown its image yet.
+    Unknown,
 }
 
 impl History {
-    pub(crate) fn strict() -> Self {
-        History {
-            strict: Some(Box::default()),
-            ..History::default()
-        }
-    }
-
-    /// Takes the violation of LIN-2 or LIN-3 that the last observation caused, if any.
-    #[inline]
-    pub(crate) fn take_strict_violation(&mut self) -> Option<(StrictProperty, Breach)> {
-        self.strict.as_mut()?.violation.take()
-    }
-
     /// Yields LIN-2 and LIN-3, each only if it has compared a response with the model.
-    pub(crate) fn checked_strict_properties(&self) -> impl Iterator<Item = StrictProperty> {
-        let responses = self.strict.iter().map(|strict| &strict.responses);
-        responses
-            .filter(|responses| responses.coverage.is_marked())
-            .map(|_| StrictProperty::ResponsesMatch)
-            .chain((self.effect_check_counts().0 > 0).then_some(StrictProperty::EffectsMatch))
+    pub(crate) fn checked_properties(&self) -> impl Iterator<Item = StrictProperty> {
+        [
+            (self.responses.coverage, StrictProperty::ResponsesMatch),
+            (self.effects.coverage, StrictProperty::EffectsMatch),
+        ]
+        .into_iter()
+        .filter_map(|(coverage, property)| coverage.is_marked().then_some(property))
     }
 
-    /// The number of controller requests that LIN-3 has compared with the model, and the number that were sent.
-    pub(crate) fn effect_check_counts(&self) -> (u64, u64) {
-        let strict = self.strict.as_ref();
-        strict.map_or((0, 0), |checks| {
-            (checks.effects.compared_count, checks.effects.sent_count)
-        })
+    /// The reasons for which requests were not checked.
+    pub(crate) fn skips(&self) -> impl Iterator<Item = Skip> {
+        let effects = self.effects.skips();
+        effects.chain(self.responses.has_skipped.then_some(Skip::UnknownState))
     }
 
+    /// Forgets the metadata of the old cluster, but not what was checked or skipped in it.
+    pub(crate) fn begin_new_cluster(&mut self) {
+        let old = std::mem::take(self);
+        self.responses.has_skipped = old.responses.has_skipped;
+        self.effects = old.effects;
+    }
+
+    /// Handles an inspection, and returns the result of LIN-3.
     #[inline]
-    pub(crate) fn inspect(&mut self, event: &Inspection<'_>) {
-        if let Some(strict) = &mut self.strict {
-            strict.responses.inspect(event);
-            if let Err(breach) = strict.effects.inspect(event) {
-                strict.violation = Some((StrictProperty::EffectsMatch, breach));
-            }
-        }
+    pub(crate) fn inspect(&mut self, node: NodeId, event: &Inspection<'_>) -> Result<(), Breach> {
+        self.responses.inspect(event);
+        self.effects.inspect(node, event)
     }
 
-    /// Handles an event, and returns the result of LIN-1. A violation of LIN-2 is stored for [`Self::take_strict_violation`].
+    /// Handles an observation, and returns the result of LIN-2.
     #[inline]
     pub(crate) fn observe(
         &mut self,
-        cx: &mut Context<'_>,
-        event: &Observed<'_>,
+        logs: &Logs,
+        observation: &Observation<'_>,
     ) -> Result<(), Breach> {
-        if let Some(strict) = &mut self.strict {
-            let result = strict.responses.observe(cx, &self.model, event);
-            strict.record_violation(cx.logs, result);
-        }
-        let latest_image = self.latest_image.as_ref().map(|(_, image)| image);
-        let metadata = (&self.model.state, latest_image);
-        match *event {
-            Observed::Asked {
-                number,
-                wish: change,
-            } => {
-                self.changes.on_request(number, change, metadata);
-            }
-            Observed::Answered {
-                number,
-                answer: outcome,
-            } => {
-                return self
-                    .changes
-                    .on_response(number, outcome, metadata, cx.coverage);
-            }
-            Observed::Committed(batch) => return self.on_commit(cx.logs, batch),
-            Observed::Image(view)
-                if !cx.logs.begins_at_zero()
-                    && self
-                        .latest_image
-                        .as_ref()
-                        .is_none_or(|(offset, _)| *offset < view.offset) =>
-            {
-                self.latest_image = Some((view.offset, view.image.clone()));
-            }
-            _ => {}
-        }
-        Ok(())
-    }
-
-    fn on_commit(&mut self, logs: &Logs, batch: &CommittedBatch) -> Result<(), Breach> {
-        let mut result = Ok(());
-        if batch.is_control() {
-            for record in batch.shared_control_records().unwrap_or_default().iter() {
-                for change in self.model.state.apply_control(record) {
-                    result = result.and(self.changes.on_commit(change));
+        let node = observation.node;
+        let result = self.responses.observe(logs, &self.model, observation);
+        match observation.what {
+            Observed::Committed(batch) => return self.on_commit(logs, batch),
+            Observed::Started => self.effects.on_start(node),
+            Observed::RecordsFromZeroCheckpoint => self.responses.forget_state(),
+            Observed::Leads(epoch) if self.leader.is_none_or(|(_, highest)| highest < epoch) => {
+                self.leader = Some((node, epoch));
+                // Where the log does not determine the metadata, two controllers need not agree.
+                if self.responses.origin == Origin::Image {
+                    self.responses.forget_state();
                 }
             }
-            if let Some(strict) = &mut self.strict {
-                strict.responses.add_candidate_state(&self.model.state);
-            }
-        }
-        for record in batch.metadata().iter().map(|entry| &entry.record) {
-            if matches!(record, MetadataRecord::NoOp(_)) {
-                continue;
-            }
-            let change = self.model.apply(record, self.strict.is_some());
-            let change = change.or_else(|| self.snapshot_topic_deletion(record));
-            if let Some(strict) = &mut self.strict {
-                let responses = &mut strict.responses;
-                let strict_result = responses.check_record(&self.model, record, change.as_ref());
-                strict.record_violation(logs, strict_result);
-            }
-            // LIN-1 ignores kraft.version, metadata.version, and the levels in the bootstrap transaction, which no client requested.
-            let is_exempt = |change: &AdminChange| {
-                matches!(change, AdminChange::SetFeature(name, _)
-                    if self.model.is_in_transaction() || [KRAFT_VERSION, METADATA_VERSION].contains(&&**name))
-            };
-            if let Some(change) = change.filter(|change| !is_exempt(change)) {
-                result = result.and(self.changes.on_commit(change));
-            }
-        }
-        if let Some(strict) = &mut self.strict {
-            let strict_result = strict.responses.end_batch(&self.model.state);
-            strict.record_violation(logs, strict_result);
+            Observed::Stable(view) => self.on_image(node, view),
+            // A real controller cannot report its own state after a record of an unknown type.
+            Observed::Image(view) if view.rules.release.runs_on_jars() => self.on_image(node, view),
+            _ => {}
         }
         result
     }
 
-    /// The deletion that `record` represents, for a topic that is known only from a snapshot.
-    fn snapshot_topic_deletion(&self, record: &MetadataRecord) -> Option<AdminChange> {
-        let (MetadataRecord::RemoveTopic(record), Some((_, image))) = (record, &self.latest_image)
-        else {
-            return None;
-        };
-        let topic = image.topics().by_id(record.topic_id)?;
-        Some(AdminChange::DeleteTopic(topic.name().to_owned()))
-    }
-}
-
-impl StrictChecks {
-    /// Stores a violation of LIN-2, but only if every committed record is known.
+    /// If the metadata are unknown, continues with the leader's image as soon as that has every committed record.
     #[inline]
-    fn record_violation(&mut self, logs: &Logs, result: Result<(), Breach>) {
-        if let Err(breach) = result
-            && logs.is_complete()
+    fn on_image(&mut self, node: NodeId, view: ObservedImage<'_>) {
+        if self.responses.origin == Origin::Unknown
+            && self.leader.is_some_and(|(leader, _)| leader == node)
+            && view.offset + 1 >= self.end_offset
         {
-            self.violation = Some((StrictProperty::ResponsesMatch, breach));
+            self.model.continue_with(view.image);
+            self.end_offset = view.offset + 1;
+            self.responses.origin = Origin::Image;
+        }
+    }
+
+    fn on_commit(&mut self, logs: &Logs, batch: &CommittedBatch) -> Result<(), Breach> {
+        // Of a long imported log, only batches are left out that no response depends on.
+        let is_left_out = |offset| logs.committed_range_at(offset).is_some();
+        if batch.base_offset() > self.end_offset
+            && !(is_left_out(self.end_offset) && is_left_out(batch.base_offset() - 1))
+        {
+            self.responses.forget_state();
+            self.responses.are_voters_unknown = true;
+        }
+        if batch.is_control() {
+            for record in batch.shared_control_records().unwrap_or_default().iter() {
+                self.model.state.apply_control(record);
+                if matches!(record, ControlRecord::KRaftVoters(_))
+                    && std::mem::take(&mut self.responses.are_voters_unknown)
+                {
+                    // Only a dynamic quorum writes voter sets.
+                    self.model.state.kraft_version = 1;
+                }
+            }
+            self.responses.add_candidate_state(&self.model.state);
+        }
+        if batch.next_offset() <= self.end_offset {
+            return Ok(());
+        }
+        self.end_offset = batch.next_offset();
+        let mut result = Ok(());
+        for entry in batch.metadata() {
+            if entry.as_opaque().is_some() {
+                self.responses.forget_state();
+            } else if !matches!(entry.record, MetadataRecord::NoOp(_)) {
+                let change = self.model.apply(&entry.record);
+                let checked =
+                    self.responses
+                        .check_record(&self.model, &entry.record, change.as_ref());
+                result = checked.and(result);
+            }
+        }
+        result = self.responses.end_batch(&self.model.state).and(result);
+        if self.responses.origin == Origin::Unknown {
+            Ok(())
+        } else {
+            result
         }
     }
 }

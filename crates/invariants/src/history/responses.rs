@@ -7,9 +7,10 @@ use protocol::controller::{ControllerRequest, ResourceKind};
 use raft::message::Errors;
 use raft_log::batch::Batch;
 use records::NodeId;
-use records::feature::METADATA_VERSION;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::MetadataRecord;
 
+use super::Origin;
 use crate::admin_model::{Request, Response, Server};
 use crate::checkpoint_voters::voter_sets;
 use crate::content::CommittedBatch;
@@ -17,7 +18,7 @@ use crate::controller_model::{Replay, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::{AdminChange, AdminOutcome};
-use crate::{Breach, Context, Coverage, Observed};
+use crate::{Breach, Coverage, Observation, Observed};
 
 const ELR: &str = "eligible.leader.replicas.version";
 const MIN_ISR: &str = "min.insync.replicas";
@@ -29,6 +30,11 @@ type BrokerConfigs = BTreeMap<(String, String), String>;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Responses {
     pub(super) coverage: Coverage,
+    pub(super) origin: Origin,
+    /// Whether the committed voter set is in a part of the log that was not observed. An image does not contain it.
+    pub(super) are_voters_unknown: bool,
+    /// Whether a response was not checked, because it depended on an unknown state.
+    pub(super) has_skipped: bool,
     pending: BTreeMap<u32, PendingRequest>,
     requested_changes: BTreeSet<AdminChange>,
     /// For each node, the number of `RegisterBroker` and `UnregisterController` requests.
@@ -66,6 +72,7 @@ struct PendingRequest {
     /// The error codes that the model allows; `None` if the model did not cover the request in one of the states.
     allowed_codes: Option<Vec<Errors>>,
     was_fulfilled: bool,
+    depends_on_unknown_state: bool,
     /// The committed end offset and [`Responses::voters_offset`] at the time of the request.
     offsets_at_request: (i64, Option<i64>),
     /// The last epoch that the receiver had led at the time of the request.
@@ -89,6 +96,14 @@ impl PendingRequest {
     }
 }
 
+fn depends_on_voters(request: &Request) -> bool {
+    match request {
+        Request::AddVoter(_) | Request::RemoveVoter(_) | Request::DescribeQuorum => true,
+        Request::UpdateFeatures { levels, .. } => levels.contains_key(KRAFT_VERSION),
+        _ => false,
+    }
+}
+
 fn voter_set(batch: &Batch) -> Option<BTreeSet<NodeId>> {
     let (_, members) = voter_sets(batch).into_iter().next()?;
     Some(members.into_iter().map(|(id, _)| NodeId(id)).collect())
@@ -99,17 +114,17 @@ impl Responses {
     #[inline]
     pub(super) fn observe(
         &mut self,
-        cx: &Context<'_>,
+        logs: &Logs,
         model: &Replay,
-        event: &Observed<'_>,
+        observation: &Observation<'_>,
     ) -> Result<(), Breach> {
-        match *event {
+        match observation.what {
             Observed::Requested {
                 number,
                 request,
                 server,
             } => {
-                self.on_request(cx.logs, model, number, request, server);
+                self.on_request(logs, model, number, request, server);
             }
             // Feature changes are recorded in `on_request`, which can distinguish dry runs.
             Observed::Asked { wish: change, .. }
@@ -118,7 +133,7 @@ impl Responses {
                 self.requested_changes.insert(change.clone());
             }
             Observed::Responded { number, response } => {
-                return self.on_response(cx.logs, number, response);
+                return self.on_response(logs, number, response);
             }
             Observed::Committed(batch) => self.begin_batch(model, batch),
             Observed::Appended(batch) if batch.is_control() => {
@@ -126,12 +141,20 @@ impl Responses {
                     .extend(voter_set(batch).map(|voters| (batch.last_offset(), voters)));
             }
             Observed::Leads(epoch) => {
-                self.last_led_epochs.insert(cx.node, epoch);
+                self.last_led_epochs.insert(observation.node, epoch);
                 self.first_epoch.get_or_insert(epoch);
             }
             _ => {}
         }
         Ok(())
+    }
+
+    /// Stops checking until `origin` is set again, and leaves the pending requests unchecked.
+    pub(super) fn forget_state(&mut self) {
+        self.origin = Origin::Unknown;
+        for pending in self.pending.values_mut() {
+            pending.depends_on_unknown_state = true;
+        }
     }
 
     /// Tracks the requests whose responses are not modelled, but whose records affect other requests.
@@ -225,8 +248,15 @@ impl Responses {
             server,
             allowed_codes: Some(Vec::new()),
             was_fulfilled: false,
+            depends_on_unknown_state: false,
             offsets_at_request,
         };
+        pending.depends_on_unknown_state = match self.origin {
+            Origin::Log => false,
+            Origin::Image => self.is_deposed(&pending),
+            Origin::Unknown => true,
+        } || (self.are_voters_unknown
+            && depends_on_voters(&pending.request));
         pending.add_candidate_state(model.stable());
         if let Some(deposed_state) = pending
             .leader_epoch
@@ -260,6 +290,10 @@ impl Responses {
             Response::Code(code) if *code != Errors::NONE && self.is_deposed(&pending) => {
                 return Ok(());
             }
+            _ if pending.depends_on_unknown_state => {
+                self.has_skipped = true;
+                return Ok(());
+            }
             Response::Code(code)
                 if pending
                     .allowed_codes
@@ -291,8 +325,7 @@ impl Responses {
                     && (is_configured || self.voter_sets.iter().any(is_in_log))
             }
         };
-        self.coverage
-            .mark_if(logs.is_complete() && pending.allowed_codes.is_some());
+        self.coverage.mark_if(pending.allowed_codes.is_some());
         if is_consistent {
             Ok(())
         } else {

@@ -19,6 +19,7 @@ pub(crate) mod pedantic;
 pub(crate) mod process;
 pub(crate) mod raft_requests;
 pub mod reported_features;
+pub mod responses_match_log;
 pub mod single_leader;
 pub(crate) mod snapshots;
 

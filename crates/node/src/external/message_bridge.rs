@@ -184,6 +184,21 @@ impl MessageBridge {
         Ok(Some((thread, Input::Request { token, frame })))
     }
 
+    /// See [`crate::NodeView::open_controller_requests`].
+    pub(crate) fn open_controller_requests(&self) -> impl Iterator<Item = (u64, NodeId, &Payload)> {
+        self.received_requests
+            .iter()
+            .filter_map(
+                |(token, pending)| match (&pending.reply_to, &pending.request) {
+                    (
+                        Destination::Answer { node, .. },
+                        Payload::Controller { .. } | Payload::UpdateFeatures { .. },
+                    ) => Some((*token, *node, &pending.request)),
+                    _ => None,
+                },
+            )
+    }
+
     /// Converts a request to the version that its sender would negotiate; `None` if no common version can express the request.
     fn negotiate(
         &self,

@@ -4,7 +4,7 @@
 //! simulated node), `message_bridge` (encodes and decodes messages), `reported_state` (stores the state that the process reports).
 
 mod driver;
-mod message_bridge;
+pub(crate) mod message_bridge;
 mod process;
 mod reported_state;
 mod stable_state;

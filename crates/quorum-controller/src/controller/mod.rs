@@ -4,6 +4,7 @@ mod cached_replay;
 mod event;
 mod listener_events;
 mod periodic;
+mod processed_request;
 mod replay;
 mod write_path;
 
@@ -21,6 +22,8 @@ use releases::replication::SessionTracking;
 use releases::{Rules, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use self::event::ControllerEvent;
+use self::processed_request::LastRequest;
+pub use self::processed_request::ProcessedRequest;
 use crate::activation::{Activation, LogContent};
 use crate::bootstrap::BootstrapMetadata;
 use crate::config::ControllerConfig;
@@ -69,6 +72,7 @@ pub struct Controller {
     survived_faults: Vec<FatalFault>,
     warnings: Vec<String>,
     next_request_id: u64,
+    last_request: LastRequest,
     halted: bool,
     cache: ReplayCache,
 }
@@ -109,6 +113,7 @@ impl Controller {
             survived_faults: Vec::new(),
             warnings: Vec::new(),
             next_request_id: 0,
+            last_request: LastRequest::default(),
             halted: false,
             cache: ReplayCache::default(),
             config,
@@ -203,7 +208,7 @@ impl Controller {
         if self.halted {
             return Ok(None);
         }
-        let Some(event) = self.queue.pop(now) else {
+        let Some(event) = self.begin_event(now) else {
             return Ok(None);
         };
         let kind = event.kind();

@@ -77,6 +77,7 @@ impl Controller {
             (Some(last), last)
         };
         self.after_write(now, event, &response, last_offset);
+        self.last_request.set_outcome(|| response.clone());
         let response = request_id(event).map(|id| (id, response));
         if let Some(offset) = awaited_offset.filter(|_| !mutant!(self.rules, AnswerBeforeCommit)) {
             self.deferred
@@ -403,6 +404,7 @@ impl Controller {
                 RequestError::Unknown(text.clone())
             }
         };
+        self.last_request.set_outcome(|| Err(error.clone()));
         let renounce_result = if failure.causes_failover() && self.is_active() {
             self.renounce(raft)
         } else {

@@ -119,9 +119,7 @@ impl Run {
             }
             ClientAction::DescribeQuorum => self.describe_quorum(leader),
             ClientAction::Metadata(request) => {
-                let counts_so_far = self.observer.invariants().effect_check_counts();
-                self.first_admin_request
-                    .get_or_insert((span.clone(), counts_so_far));
+                self.first_admin_request.get_or_insert(span.clone());
                 self.metadata_request(leader, request)
                     .map(AdminRequest::Controller)
             }

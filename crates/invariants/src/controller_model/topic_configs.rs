@@ -1,0 +1,98 @@
+//! The valid configs of a topic (`4.4:storage/…/log/LogConfig.java`).
+
+use std::collections::BTreeMap;
+
+use protocol::api_error::ErrorCode;
+use releases::Release;
+use releases::topic_configs::{ConfigKind, TopicConfig};
+
+use super::response::ModelError::Unknown;
+use super::response::{Outcome, require};
+use crate::Skip;
+
+pub(super) type Configs = BTreeMap<String, String>;
+
+/// The values of a config. Those of the most common configs are stated here, so that the check does not depend on the controller's table.
+fn kind(release: Release, key: &str) -> Option<ConfigKind> {
+    let defined = TopicConfig::named_in(release, key)?.kind;
+    Some(match key {
+        "min.insync.replicas" => ConfigKind::Number(1, i32::MAX.into()),
+        "max.message.bytes" => ConfigKind::Number(0, i32::MAX.into()),
+        "retention.ms" => ConfigKind::Number(-1, i64::MAX),
+        "unclean.leader.election.enable" => ConfigKind::Boolean,
+        "compression.gzip.level" => ConfigKind::NumberOr(1, 9, -1),
+        "compression.type" => {
+            ConfigKind::OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"])
+        }
+        "min.cleanable.dirty.ratio" => ConfigKind::Ratio,
+        "cleanup.policy" => ConfigKind::ListOf(&["compact", "delete"]),
+        "leader.replication.throttled.replicas" => ConfigKind::ThrottledReplicas,
+        _ => defined,
+    })
+}
+
+/// Whether a topic config is valid by itself; `None` if the model does not know.
+pub(super) fn is_valid(release: Release, key: &str, value: &str) -> Option<bool> {
+    let Some(kind) = kind(release, key) else {
+        return Some(false);
+    };
+    let value = value.trim();
+    let is_in_range = |min: i64, max: i64| {
+        value
+            .parse()
+            .is_ok_and(|number| (min..=max).contains(&number))
+    };
+    let items = || value.split(',').map(str::trim);
+    Some(match kind {
+        // It depends on whether the servers have tiered storage.
+        ConfigKind::Boolean
+            if key == "remote.storage.enable" && value.eq_ignore_ascii_case("true") =>
+        {
+            return None;
+        }
+        ConfigKind::Boolean => ["true", "false"].contains(&&*value.to_lowercase()),
+        ConfigKind::Number(min, max) => is_in_range(min, max),
+        ConfigKind::NumberOr(min, max, special) => {
+            is_in_range(min, max) || is_in_range(special, special)
+        }
+        ConfigKind::Ratio if value == "NaN" => return None,
+        ConfigKind::Ratio => value
+            .parse()
+            .is_ok_and(|ratio: f64| (0.0..=1.0).contains(&ratio)),
+        ConfigKind::OneOf(allowed) => allowed.contains(&value),
+        ConfigKind::ListOf(allowed) => {
+            value.is_empty() || items().all(|item| allowed.contains(&item))
+        }
+        ConfigKind::ThrottledReplicas => {
+            let is_number =
+                |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+            let is_pair = |item: &str| {
+                item.split_once(':')
+                    .is_some_and(|(partition, broker)| is_number(partition) && is_number(broker))
+            };
+            items().collect::<String>() == "*"
+                || items().all(|item| item.is_empty() || is_pair(item))
+        }
+        ConfigKind::Text => return None,
+    })
+}
+
+/// Whether the minimum compaction lag is at most the maximum; `None` if that depends on a default in the server's static config.
+fn are_lags_in_order(configs: &Configs) -> Option<bool> {
+    let lags = ["min.compaction.lag.ms", "max.compaction.lag.ms"];
+    match lags.map(|key| configs.get(key)?.trim().parse::<i64>().ok()) {
+        [Some(min), Some(max)] => Some(min <= max),
+        [None | Some(0), None] | [None, Some(i64::MAX)] => Some(true),
+        _ => None,
+    }
+}
+
+/// Validates all configs that a topic would have, as Kafka does even if a request changes only one.
+pub(super) fn check(configs: &Configs, release: Release) -> Outcome<()> {
+    let verdicts = configs
+        .iter()
+        .map(|(key, value)| is_valid(release, key, value));
+    let verdicts: Vec<_> = verdicts.chain([are_lags_in_order(configs)]).collect();
+    require(!verdicts.contains(&Some(false)), ErrorCode::InvalidConfig)?;
+    require(!verdicts.contains(&None), Unknown(Skip::UnknownConfig))
+}

@@ -1,0 +1,329 @@
+//! LIN-1: the responses to admin requests agree with the committed log.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use image::MetadataImage;
+use image::parts::configs::TOPIC;
+use records::control::ControlRecord;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use records::metadata::MetadataRecord;
+use records::{NodeId, ReplicaKey, Uuid};
+
+use super::{Fact, Promise};
+use crate::content::CommittedBatch;
+use crate::observation::{AdminChange, AdminOutcome};
+use crate::{Breach, Context, Coverage};
+
+/// A change that was confirmed must be committed, and a change that was refused must never be committed.
+///
+/// After an inconclusive response, such as a timeout, the change may or may not be committed. A refused change may still
+/// be committed if another request contained the same change.
+#[derive(Clone, Debug, Default)]
+pub struct ResponsesMatchLog {
+    pending: BTreeMap<u32, PendingRequest>,
+    /// Changes that may appear in the log, because they were confirmed or their response was inconclusive.
+    permitted: BTreeSet<AdminChange>,
+    /// Changes that were refused or only validated, with the number of committed changes at the time of the request.
+    refused: Vec<(AdminChange, usize)>,
+    committed: Vec<AdminChange>, // in log order
+    /// `None` until the log contains a voter set.
+    voters: Option<BTreeSet<ReplicaKey>>,
+    metadata: CommittedMetadata,
+    pre_transaction: Option<CommittedMetadata>,
+    /// The newest image and its offset, for looking up topics that exist only in a snapshot. `None` if the log begins at offset 0.
+    latest_image: Option<(i64, MetadataImage)>,
+}
+
+/// The part of the committed metadata that an [`AdminChange`] can change.
+#[derive(Clone, Debug, Default)]
+struct CommittedMetadata {
+    levels: BTreeMap<String, i16>,
+    topic_names: BTreeMap<Uuid, String>,
+    /// By topic and key.
+    topic_configs: BTreeMap<String, BTreeMap<String, String>>,
+}
+
+#[derive(Clone, Debug)]
+struct PendingRequest {
+    change: AdminChange,
+    commits_at_request: usize,
+    was_in_effect: bool,
+}
+
+impl Promise for ResponsesMatchLog {
+    const ID: &str = "LIN-1";
+    const STATEMENT: &str = "A change that was confirmed to an administrator is committed, and a change that was refused is never \
+        committed.";
+    const SOURCE: &str = "KIP-853; KIP-584; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java";
+    const EXERCISED_BY: &str = "a confirmed or refused change of voters, features or topics";
+
+    #[inline]
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        match *fact {
+            Fact::ChangeRequested { number, change } => {
+                let pending = PendingRequest {
+                    change: change.clone(),
+                    commits_at_request: self.committed.len(),
+                    was_in_effect: self.is_in_effect(change),
+                };
+                self.pending.insert(number, pending);
+            }
+            Fact::ChangeAnswered { number, outcome } => {
+                return self.on_response(number, outcome, cx.coverage);
+            }
+            Fact::Committed(batch) => return self.on_commit(batch),
+            Fact::Image { offset, image, .. }
+                if !cx.logs.begins_at_zero()
+                    && self
+                        .latest_image
+                        .as_ref()
+                        .is_none_or(|(latest, _)| *latest < offset) =>
+            {
+                self.latest_image = Some((offset, image.clone()));
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl ResponsesMatchLog {
+    /// Whether the committed state already reflects the change. Without a committed voter set, this is true for every voter change.
+    fn is_in_effect(&self, change: &AdminChange) -> bool {
+        let (voters, metadata) = (self.voters.as_ref(), &self.metadata);
+        match change {
+            AdminChange::AddVoter(key) => voters.is_none_or(|voters| voters.contains(key)),
+            AdminChange::RemoveVoter(key) => voters.is_none_or(|voters| !voters.contains(key)),
+            AdminChange::SetFeature(name, level) => {
+                let in_image = || Some(self.latest_image.as_ref()?.1.features().level(name));
+                metadata
+                    .levels
+                    .get(name)
+                    .copied()
+                    .or_else(in_image)
+                    .unwrap_or(0)
+                    == *level
+            }
+            // These changes are not idempotent, so they never count as already applied.
+            AdminChange::CreateTopic(_)
+            | AdminChange::DeleteTopic(_)
+            | AdminChange::EditTopicConfig(..) => false,
+            AdminChange::SetTopicConfig(topic, key, value) => {
+                let in_log = metadata
+                    .topic_configs
+                    .get(topic)
+                    .and_then(|configs| configs.get(key));
+                let in_image = || {
+                    self.latest_image
+                        .as_ref()?
+                        .1
+                        .configs()
+                        .get(TOPIC, topic, key)
+                };
+                in_log.map(String::as_str).or_else(in_image) == Some(value)
+            }
+        }
+    }
+
+    fn on_commit(&mut self, batch: &CommittedBatch) -> Result<(), Breach> {
+        let mut changes = Vec::new();
+        if batch.is_control() {
+            for record in batch.shared_control_records().unwrap_or_default().iter() {
+                self.apply_control(record, &mut changes);
+            }
+        }
+        for entry in batch.metadata() {
+            changes.extend(self.apply(&entry.record));
+        }
+        let results = changes.into_iter().map(|change| self.on_change(change));
+        results.fold(Ok(()), Result::and)
+    }
+
+    fn apply_control(&mut self, record: &ControlRecord, changes: &mut Vec<AdminChange>) {
+        let ControlRecord::KRaftVoters(record) = record else {
+            return;
+        };
+        let voters = record.voters.iter();
+        let voters: BTreeSet<ReplicaKey> = voters
+            .map(|voter| ReplicaKey::new(NodeId(voter.voter_id), voter.voter_directory_id))
+            .collect();
+        if let Some(before) = &self.voters {
+            changes.extend(
+                voters
+                    .difference(before)
+                    .copied()
+                    .map(AdminChange::AddVoter),
+            );
+            changes.extend(
+                before
+                    .difference(&voters)
+                    .copied()
+                    .map(AdminChange::RemoveVoter),
+            );
+        }
+        self.voters = Some(voters);
+    }
+
+    /// Applies a record, and returns the change that it represents.
+    fn apply(&mut self, record: &MetadataRecord) -> Option<AdminChange> {
+        let metadata = &mut self.metadata;
+        match record {
+            MetadataRecord::BeginTransaction(_) => self.pre_transaction = Some(metadata.clone()),
+            MetadataRecord::EndTransaction(_) => self.pre_transaction = None,
+            MetadataRecord::AbortTransaction(_) => *metadata = self.pre_transaction.take()?,
+            MetadataRecord::FeatureLevel(record) => {
+                let (name, level) = (record.name.clone(), record.feature_level);
+                metadata.levels.insert(name.clone(), level);
+                // No client requested the levels in the bootstrap transaction.
+                let is_exempt = self.pre_transaction.is_some()
+                    || [KRAFT_VERSION, METADATA_VERSION].contains(&&*name);
+                return (!is_exempt).then_some(AdminChange::SetFeature(name, level));
+            }
+            MetadataRecord::Topic(record) => {
+                metadata
+                    .topic_names
+                    .insert(record.topic_id, record.name.clone());
+                return Some(AdminChange::CreateTopic(record.name.clone()));
+            }
+            MetadataRecord::RemoveTopic(record) => {
+                let in_image = || {
+                    let (_, image) = self.latest_image.as_ref()?;
+                    Some(image.topics().by_id(record.topic_id)?.name().to_owned())
+                };
+                let name = metadata
+                    .topic_names
+                    .remove(&record.topic_id)
+                    .or_else(in_image)?;
+                metadata.topic_configs.remove(&name);
+                return Some(AdminChange::DeleteTopic(name));
+            }
+            MetadataRecord::Config(record) if record.resource_type == TOPIC => {
+                let (topic, key) = (record.resource_name.clone(), record.name.clone());
+                let configs = metadata.topic_configs.entry(topic.clone()).or_default();
+                configs.remove(&key);
+                let value = record.value.clone()?;
+                configs.insert(key.clone(), value.clone());
+                return Some(AdminChange::SetTopicConfig(topic, key, value));
+            }
+            _ => {}
+        }
+        None
+    }
+
+    fn on_response(
+        &mut self,
+        number: u32,
+        outcome: AdminOutcome,
+        coverage: &mut Coverage,
+    ) -> Result<(), Breach> {
+        let Some(pending) = self.pending.remove(&number) else {
+            return Ok(());
+        };
+        let is_inconclusive = outcome == AdminOutcome::INCONCLUSIVE;
+        coverage.mark_if(!is_inconclusive);
+        let change = pending.change;
+        let was_committed = self.committed[pending.commits_at_request..].contains(&change);
+        if outcome == AdminOutcome::Refused {
+            self.refused
+                .push((change.clone(), pending.commits_at_request));
+            return if was_committed {
+                self.check_not_refused(&change)
+            } else {
+                Ok(())
+            };
+        }
+        let is_valid =
+            is_inconclusive || pending.was_in_effect || was_committed || self.is_in_effect(&change);
+        self.permitted.insert(change.clone());
+        if is_valid {
+            Ok(())
+        } else {
+            Err(Breach::ConfirmedNotCommitted { change })
+        }
+    }
+
+    fn on_change(&mut self, change: AdminChange) -> Result<(), Breach> {
+        self.committed.push(change);
+        self.check_not_refused(&self.committed[self.committed.len() - 1])
+    }
+
+    /// Fails if only a refused request can have caused the last commit of this change.
+    fn check_not_refused(&self, change: &AdminChange) -> Result<(), Breach> {
+        let last_index = self
+            .committed
+            .iter()
+            .rposition(|committed| committed == change);
+        let mut refused = self.refused.iter();
+        let was_refused = refused.any(|(refused, commits_at_request)| {
+            refused == change && Some(*commits_at_request) <= last_index
+        });
+        let mut pending = self.pending.values();
+        if !was_refused
+            || self.permitted.contains(change)
+            || pending.any(|request| request.change == *change)
+        {
+            return Ok(());
+        }
+        if let AdminChange::SetTopicConfig(topic, key, _) = change
+            && self
+                .permitted
+                .contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone()))
+        {
+            return Ok(());
+        }
+        Err(Breach::RefusedButCommitted {
+            change: change.clone(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use records::{NodeId, ReplicaKey, Uuid};
+
+    use super::ResponsesMatchLog;
+    use crate::observation::{AdminChange, AdminOutcome, Observed};
+    use crate::testing::{Harness, voters};
+
+    fn key(id: i32) -> ReplicaKey {
+        ReplicaKey::new(NodeId(id), Uuid::ZERO)
+    }
+
+    /// An administrator adds voter 3, and the response (`Answered`) has the outcome `answer`. Returns the first violation.
+    fn add_voter(answer: AdminOutcome, commits_before_response: bool) -> Result<(), String> {
+        let mut harness = Harness::<ResponsesMatchLog>::default();
+        harness.observe(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
+        harness.observe(1, Observed::HighWatermark(1))?;
+        harness.request(7, &AdminChange::AddVoter(key(3)));
+        harness.observe(1, Observed::Appended(&voters(1, 1, &[1, 2, 3])))?;
+        if commits_before_response {
+            harness.observe(1, Observed::HighWatermark(2))?;
+        }
+        let number = 7;
+        harness.observe(1, Observed::Answered { number, answer })?;
+        harness.observe(1, Observed::HighWatermark(2))
+    }
+
+    #[test]
+    fn a_confirmation_requires_a_commit_and_a_refusal_forbids_it() {
+        assert_eq!(add_voter(AdminOutcome::Confirmed, true), Ok(()));
+        assert!(add_voter(AdminOutcome::Confirmed, false).is_err());
+        for is_committed in [false, true] {
+            assert!(add_voter(AdminOutcome::Refused, is_committed).is_err());
+            assert_eq!(add_voter(AdminOutcome::INCONCLUSIVE, is_committed), Ok(()));
+        }
+    }
+
+    #[test]
+    fn an_earlier_change_is_not_attributed_to_a_refused_request() {
+        let mut harness = Harness::<ResponsesMatchLog>::default();
+        for batch in [voters(0, 1, &[1, 2]), voters(1, 1, &[1])] {
+            harness.append(1, &batch);
+        }
+        harness.accept(1, Observed::HighWatermark(2));
+        let number = 1;
+        harness.request(number, &AdminChange::RemoveVoter(key(2)));
+        let answer = AdminOutcome::Refused;
+        harness.accept(1, Observed::Answered { number, answer });
+    }
+}
