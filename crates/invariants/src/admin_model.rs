@@ -10,7 +10,7 @@ use protocol::controller::{
 use raft::message::Errors;
 use records::feature::{UnstableFeatureVersions, VersionRange};
 use records::{NodeId, ReplicaKey};
-use releases::Release;
+use releases::{Release, SupportedConfigs};
 
 use crate::config_value::redact_if_secret;
 
@@ -121,6 +121,8 @@ pub struct Server {
     pub new_voter_lacks_endpoint: bool,
     /// Whether the request adds a voter whose release has no dynamic quorums.
     pub new_voter_is_too_old: bool,
+    /// The stored configs that the server keeps.
+    pub supported_configs: SupportedConfigs,
 }
 
 impl Server {
@@ -136,6 +138,7 @@ impl Server {
             unstable_feature_versions: UnstableFeatureVersions::Disabled,
             new_voter_lacks_endpoint: false,
             new_voter_is_too_old: false,
+            supported_configs: SupportedConfigs::of(release),
         }
     }
 }

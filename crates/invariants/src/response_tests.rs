@@ -9,8 +9,9 @@ use records::metadata::{ConfigRecord, VersionedRecord};
 use releases::Release;
 
 use crate::admin_model::{Request, Response, Server};
-use crate::testing::{data, metadata_version, voters};
-use crate::{Invariants, Observation, Observed, Symptom};
+use crate::observation::ObservedImage;
+use crate::testing::{data, metadata_version, no_op, replay, voters};
+use crate::{Invariants, Observation, Observed, Skip, Symptom};
 
 /// Feeds observations to all invariants, including the strict ones. Its methods return the symptom of the first LIN-2 violation.
 struct Harness(Invariants);
@@ -149,5 +150,44 @@ fn describe_quorum_must_report_the_leader_the_high_watermark_and_the_voters() {
             && !is_accepted(1, 1, &[1, 2])
             && !is_accepted(1, 3, &[1, 2])
             && !is_accepted(1, 2, &[1])
+    );
+}
+
+#[test]
+fn a_log_with_an_unknown_beginning_is_checked_from_the_leaders_image() {
+    let rules = &Release::V4_4_0.rules();
+    let image = &replay(&[metadata_version(30)], &image::Dialect::from_rules(rules));
+    let mut harness = Harness(Invariants::strict());
+    let batch = data(100, 1, &[no_op()]);
+    for event in [
+        Observed::Leads(1),
+        Observed::Appended(&batch),
+        Observed::HighWatermark(101),
+    ] {
+        harness.observe(1, event).unwrap();
+    }
+    let refuse_deletion = |harness: &mut Harness, number| {
+        harness.send(number, &Request::DeleteTopic("a".to_owned()))?;
+        let response = &Response::Code(Errors::INVALID_REQUEST);
+        harness.observe(1, Observed::Responded { number, response })
+    };
+    assert_eq!(refuse_deletion(&mut harness, 1), Ok(()));
+    assert!(
+        harness
+            .0
+            .check_summary()
+            .skipped
+            .contains(&Skip::UnknownState)
+    );
+    let view = ObservedImage {
+        offset: 100,
+        hash: image.hash(),
+        image,
+        rules,
+    };
+    harness.observe(1, Observed::Stable(view)).unwrap();
+    assert_eq!(
+        refuse_deletion(&mut harness, 2),
+        Err(Symptom::WrongResponse)
     );
 }

@@ -54,6 +54,7 @@ mod recoveries;
 mod rehearsal_invariants;
 mod rehearsal_reports;
 mod releases_page;
+mod request_checks;
 mod rewind;
 mod rpcs_page;
 mod rules_and_facts;

@@ -31,6 +31,7 @@ impl Run {
         let property = |key: &str| config.lines.get(key).map_or("", |value| value.trim());
         server.replication_factor = property("default.replication.factor").parse().unwrap_or(1);
         server.min_insync_replicas = property("min.insync.replicas").parse().unwrap_or(1);
+        server.supported_configs = releases::SupportedConfigs::from_rules(process.rules());
         server.unstable_feature_versions = config.unstable_feature_versions;
         if let AdminRequest::Raft(Request::AddRaftVoter(add)) = admin_request {
             let listener = process.config().controller_listener();

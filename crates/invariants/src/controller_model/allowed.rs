@@ -11,8 +11,8 @@ use raft::message::Errors;
 use records::feature::{
     Capability, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion, VersionRange,
 };
+use releases::SupportedConfigs;
 use releases::controller::FeatureUpdates;
-use releases::{Release, SupportedConfigs};
 
 use super::metadata::{Broker, Metadata, names_collide};
 use super::response::ModelError::{NotModelled, Refused, Unknown};
@@ -94,7 +94,7 @@ impl State {
             }
             Request::Controller(ControllerRequest::AlterConfigs(request)) => {
                 let (topic, key, value) = single_topic_config(request)?;
-                let validity = self.check_with_stored_configs(topic, (key, value), server.release);
+                let validity = self.check_with_stored_configs(topic, (key, value), server);
                 let result = self.metadata.check_config_update(topic, validity);
                 Some(match result {
                     Ok(()) => SUCCESS.to_vec(),
@@ -119,9 +119,9 @@ impl State {
         &self,
         topic: &str,
         (key, value): (&String, &String),
-        release: Release,
+        server: &Server,
     ) -> Outcome<()> {
-        let kept = SupportedConfigs::of(release);
+        let (release, kept) = (server.release, server.supported_configs);
         let stored = self.metadata.configs_of(TOPIC, topic);
         let stored = stored.filter(|(other, _)| *other != key && kept.contains(TOPIC, other));
         // A snapshot that another release wrote may lack a config that this release would keep.

@@ -158,8 +158,13 @@ impl<'a> RequestHandler<'a> {
     }
 
     fn check_features(&mut self, request: &BrokerRegistration) -> Outcome<()> {
-        let checks_unlisted =
-            self.rules().replication.broker_registration == RegistrationRule::FinalizedFeatures;
+        let checks_unlisted = self.rules().replication.broker_registration
+            == RegistrationRule::FinalizedFeatures
+            && self
+                .rules()
+                .safeguards
+                .unlisted_features_are_checked
+                .is_present();
         let features = self.image().features();
         let version = features
             .metadata_version()
@@ -184,9 +189,10 @@ impl<'a> RequestHandler<'a> {
     }
 
     /// Removes a restarted broker from its partitions, as far as the release does.
-    fn handle_restart(&mut self, id: i32, was_clean: bool) -> Outcome<()> {
+    fn handle_restart(&mut self, id: i32, is_new: bool, was_clean: bool) -> Outcome<()> {
         let rules = &self.rules().replication;
         let may_have_lost_data = match (rules.broker_registration, rules.new_incarnation) {
+            (_, NewIncarnation::ByShutdown) if is_new => self.has_elr() && !was_clean,
             (RegistrationRule::NamedFinalizedFeatures, _) => return Ok(()),
             (RegistrationRule::NamedFeatures, _) if was_clean => return Ok(()),
             (_, NewIncarnation::UncleanWithElrRecords) if self.supports(Capability::ElrRecords) => {
@@ -225,7 +231,7 @@ impl<'a> RequestHandler<'a> {
             _ => {
                 let was_clean =
                     registration.is_some_and(|broker| Some(broker.epoch) == request.previous_epoch);
-                self.handle_restart(id, was_clean)?;
+                self.handle_restart(id, same_incarnation.is_none(), was_clean)?;
                 let actual_epoch = self.actual.brokers.get(&id).map(|broker| broker.epoch);
                 actual_epoch
                     .filter(|epoch| offsets.contains(epoch))

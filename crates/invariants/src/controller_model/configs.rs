@@ -9,6 +9,7 @@ use protocol::controller::{
 };
 use records::NodeId;
 use releases::Release;
+use releases::definitions::{Definitions, ValueKind};
 use releases::replication::ConfigurableNodes;
 use releases::topic_configs::{ConfigKind, TopicConfig};
 
@@ -92,11 +93,18 @@ impl RequestHandler<'_> {
     }
 
     fn check_broker_resource(&self, name: &str, changes: &[ConfigChange]) -> Outcome<()> {
+        let definitions = Definitions::of(self.exchange.config.release);
         for change in changes {
+            let is_list = || {
+                definitions
+                    .get(&change.name)
+                    .is_some_and(|(_, definition)| definition.kind == ValueKind::List)
+            };
             let is_list_operation = matches!(
                 change.operation,
                 ConfigOperation::Append | ConfigOperation::Subtract
             );
+            require(!is_list_operation || is_list(), ErrorCode::InvalidConfig)?;
             require(
                 !is_list_operation && change.name != "cordoned.log.dirs",
                 Unknown(Skip::UnknownConfig),

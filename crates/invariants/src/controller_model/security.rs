@@ -57,9 +57,10 @@ impl RequestHandler<'_> {
             NotModelled,
         )?;
         let rules = AdminRules::of(self.exchange.config.release);
+        let checks_principal = self.rules().safeguards.principal_is_checked.is_present();
         require(
             !acl.resource_name.is_empty()
-                && (acl.principal.contains(':') || !rules.checks_principal)
+                && (acl.principal.contains(':') || !checks_principal)
                 && acl.operation <= rules.highest_operation,
             ErrorCode::InvalidRequest,
         )?;

@@ -6,7 +6,6 @@ use image::parts::configs::TOPIC;
 use protocol::api_error::ErrorCode;
 use protocol::controller::{ConfiguredTopic, NewPartitions};
 use records::Uuid;
-use releases::admin::AdminRules;
 
 use super::allowed::MAX_NEW_PARTITIONS;
 use super::handler::RequestHandler;
@@ -86,14 +85,23 @@ impl RequestHandler<'_> {
             !unfenced.is_empty() && factor <= usable.len(),
             ErrorCode::InvalidReplicationFactor,
         )?;
-        // A new controller does not know which brokers are shutting down, so it may choose a broker that cannot lead.
-        require(
-            !has_racks && unfenced.iter().all(|id| self.before.is_active(*id)),
-            NotModelled,
-        )?;
+        require(!has_racks, NotModelled)?;
+        // A controller that does not know of a broker's shutdown may choose only brokers that cannot lead, and then refuses.
+        let (active, inactive): (Vec<i32>, Vec<i32>) =
+            unfenced.iter().partition(|id| self.before.is_active(**id));
+        let may_refuse = inactive.len() >= factor.min(unfenced.len());
+        let is_refused = *self.actual_response == Err(ErrorCode::InvalidReplicationFactor.into());
+        if active.is_empty() || (may_refuse && is_refused) {
+            // For an existing topic, Kafka still writes the partitions before the refused one.
+            require(
+                active.is_empty() || indexes.start == 0 || indexes.len() == 1,
+                NotModelled,
+            )?;
+            return Err(ErrorCode::InvalidReplicationFactor.into());
+        }
         if self.is_dry_run() || self.actual_response.is_err() {
             return Ok(indexes
-                .map(|_| unfenced.iter().cycle().take(factor).copied().collect())
+                .map(|_| active.iter().cycle().take(factor).copied().collect())
                 .collect());
         }
         let assignments = indexes.map(|index| {
@@ -110,6 +118,11 @@ impl RequestHandler<'_> {
             factor,
             &usable.into_keys().copied().collect::<Vec<_>>(),
             &unfenced,
+        )?;
+        let can_lead = |replicas: &Vec<i32>| replicas.iter().any(|id| active.contains(id));
+        require(
+            assignments.iter().all(can_lead),
+            InvalidChoice("no replica of a new partition can lead"),
         )?;
         Ok(assignments)
     }
@@ -183,7 +196,7 @@ impl RequestHandler<'_> {
             -1 => self.configured_default("num.partitions")?,
             count => count,
         };
-        let has_limit = AdminRules::of(self.exchange.config.release).limits_new_topics;
+        let has_limit = self.rules().safeguards.new_topics_are_limited.is_present();
         require(
             count <= MAX_NEW_PARTITIONS || !has_limit,
             ErrorCode::PolicyViolation,
@@ -235,8 +248,16 @@ impl RequestHandler<'_> {
                 .is_none_or(|requested| requested.len() == indexes.len()),
             ErrorCode::InvalidReplicaAssignment,
         )?;
-        // Kafka takes the replication factor from an arbitrary partition.
-        require(factors.iter().all(|other| *other == factor), NotModelled)?;
+        // With KAFKA-21252, Kafka takes the replication factor from an arbitrary partition.
+        let is_of_first = self
+            .rules()
+            .safeguards
+            .factor_is_of_partition_zero
+            .is_present();
+        require(
+            is_of_first || factors.iter().all(|other| *other == factor),
+            NotModelled,
+        )?;
         let assignments = match &request.assignments {
             Some(requested) => self
                 .check_assignments(requested, factor)
