@@ -36,6 +36,7 @@ mod conformance;
 mod content;
 pub mod controller_model;
 mod coverage;
+mod documented_configs;
 mod exit_justification;
 mod fact;
 pub mod format_model;
@@ -47,7 +48,11 @@ mod invariant;
 pub mod known_failures;
 mod likely_causes;
 mod liveness_property;
+mod logged_fault;
 pub mod logs;
+mod metadata_checks;
+mod metadata_facts;
+mod metadata_history;
 pub mod observation;
 mod offset_map;
 #[doc(hidden)]
@@ -91,6 +96,7 @@ pub use invariant::{CheckKind, CustomInvariant, Invariant};
 use invariant::{Checker, Context};
 pub use likely_causes::{bugs_of_real_nodes, is_known_consequence, likely_causes};
 pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
+pub use logged_fault::LoggedFault;
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
 pub use process_exit::ProcessExit;
 pub use promise::{

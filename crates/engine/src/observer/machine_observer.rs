@@ -374,11 +374,20 @@ impl MachineObserver<'_> {
             let observed =
                 expected_bootstrap::observed_activation(activation, self.machine, end_offset);
             self.check(Observed::Activated(&observed));
+            if self.results.is_strict {
+                self.check_activation(&observed, node);
+            }
         }
         state.activations = activations.len();
         let warnings = node.warnings();
         for warning in warnings.get(state.warnings..).unwrap_or_default() {
             self.record(JournalEvent::Warned(warning.clone()));
+        }
+        if warnings.len() > state.warnings {
+            for fault in node.logged_faults() {
+                let invariants = &mut self.results.invariants;
+                invariants.record_logged_fault(self.now, self.id, fault);
+            }
         }
         state.warnings = warnings.len();
     }

@@ -95,12 +95,13 @@ impl Results {
         let previous_count = self.invariants.all_violations().count();
         let new_count = self.invariants.inspect(now, node, inspection);
         self.record_last_violations(now, new_count);
-        // `new_count` omits the violations that are excluded from the run hash.
+        // `new_count` omits the violations that are excluded from the run hash. Stored transcripts have those of the older kinds.
         if self.reports_all_exits && new_count == 0 {
             let unhashed = self
                 .invariants
                 .all_violations()
                 .nth(previous_count)
+                .filter(|violation| violation.breach.is_hashed())
                 .cloned();
             unhashed.inspect(|violation| self.record_violation(now, violation));
         }

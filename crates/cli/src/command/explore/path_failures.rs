@@ -6,11 +6,13 @@ use std::time::Instant;
 use campaign::{Campaign, PathFailure, Replay, Runner, Summary};
 use engine::describe::{counted, shell};
 use files::format_version;
+use invariants::LoggedFault;
 use serde::Serialize;
 use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario::{NOT_REPRODUCED_NOTE, run_as_scenario, run_without_causes};
+use super::comparison::describe_consequence;
 use super::failures::{FailureFile, SHRUNK_NAME, write_folder};
 use crate::command::run::report::RunStatus;
 
@@ -34,6 +36,8 @@ pub(super) struct FailedPath {
     /// Empty unless the failure occurred on real Kafka jars.
     #[serde(rename = "probably", skip_serializing_if = "Vec::is_empty")]
     likely_causes: Vec<String>,
+    #[serde(skip)]
+    as_consequence: Option<String>,
     steps: Vec<String>,
     /// Whether Ctrl-C or `--for` ended the shrinking.
     cut_short: bool,
@@ -86,7 +90,9 @@ pub(super) fn shrink_all(
                 || runner.jobs.interrupted() || deadline.is_some_and(|end| Instant::now() >= end);
             let signature = failure.and_then(|failure| failure.signature.as_deref());
             let replay = campaign.shrink_path((seed, signature), budget, &should_stop);
+            let likely_causes = failure.map_or(&[][..], |failure| &failure.likely_causes);
             FailedPath {
+                as_consequence: signature.and_then(|name| describe_consequence(summary, name)),
                 id: failure
                     .and_then(|failure| failure.invariant.clone())
                     .unwrap_or_else(|| "upgrade path".to_owned()),
@@ -99,9 +105,7 @@ pub(super) fn shrink_all(
                 existed: false,
                 commands: None,
                 known_bugs: causes.to_vec(),
-                likely_causes: failure
-                    .map(|failure| failure.likely_causes.clone())
-                    .unwrap_or_default(),
+                likely_causes: likely_causes.to_vec(),
                 steps: replay.steps.clone(),
                 cut_short: budget > 0 && should_stop(),
                 replay,
@@ -127,7 +131,7 @@ impl FailedPath {
             let original = campaign.replay(seed);
             let mut shrunk = run_as_scenario(&args.for_html(), &self.replay)?;
             SHRUNK_NAME.clone_into(&mut shrunk.source.name);
-            if shrunk.status() != RunStatus::Failed {
+            if shrunk.status() != RunStatus::Failed && self.id != LoggedFault::ID {
                 shrunk.source.text.push_str(NOT_REPRODUCED_NOTE);
             }
             let commands = self.replay.scenario.statements().count();
@@ -136,7 +140,7 @@ impl FailedPath {
             let violation = violations
                 .iter()
                 .find(|violation| violation.id == self.id)
-                .or(violations.first());
+                .or(violations.first().filter(|_| self.id != LoggedFault::ID));
             let summary = FailureFile {
                 version: format_version::CURRENT,
                 violation: violation.map(files::json::violation),
@@ -166,13 +170,20 @@ impl FailedPath {
             .first()
             .or(self.symptom.as_ref().and(Some(&self.id)));
         let explain = topic
+            .filter(|name| *name != LoggedFault::ID)
             .map(|name| format!(" (kraftsim explain {name})"))
             .unwrap_or_default();
         let mut lines = vec![format!(
             "{}, {}: {}{explain}",
             self.id,
             counted(self.seed_count, "seed"),
-            args.describe_causes(self.exit.as_deref(), &self.known_bugs, &self.likely_causes)
+            self.as_consequence
+                .clone()
+                .unwrap_or_else(|| args.describe_causes(
+                    self.exit.as_deref(),
+                    &self.known_bugs,
+                    &self.likely_causes
+                ))
         )];
         for line in self.replay.description.lines() {
             lines.push(format!("  {line}"));
