@@ -7,5 +7,4 @@ pub(crate) mod checkpoints;
 pub(crate) mod format_matches;
 pub mod formatted_as_requested;
 pub mod image_ladder;
-pub mod responses_match_log;
 pub mod versions_allowed;

@@ -70,17 +70,12 @@ impl RequestHandler<'_> {
             .cluster()
             .brokers()
             .any(|broker| broker.rack.as_ref().is_some_and(|rack| !rack.is_empty()));
-        let is_shutting_down = |id: &i32| {
-            self.sessions
-                .get(id)
-                .is_some_and(|session| session.shutdown.is_some())
-        };
-        let usable: BTreeMap<_, _> = self
-            .before
-            .brokers
-            .iter()
-            .filter(|(id, broker)| !is_shutting_down(id) && !broker.is_cordoned())
-            .collect();
+        let mut usable = BTreeMap::new();
+        for (id, broker) in &self.before.brokers {
+            if !broker.is_cordoned() && self.shutdown(*id, broker)?.is_none() {
+                usable.insert(id, broker);
+            }
+        }
         let unfenced: Vec<i32> = usable
             .iter()
             .filter(|(_, broker)| !broker.is_fenced)
@@ -90,14 +85,23 @@ impl RequestHandler<'_> {
             !unfenced.is_empty() && factor <= usable.len(),
             ErrorCode::InvalidReplicationFactor,
         )?;
-        // A new controller does not know which brokers are shutting down, so it may choose a broker that cannot lead.
-        require(
-            !has_racks && unfenced.iter().all(|id| self.before.is_active(*id)),
-            NotModelled,
-        )?;
+        require(!has_racks, NotModelled)?;
+        // A controller that does not know of a broker's shutdown may choose only brokers that cannot lead, and then refuses.
+        let (active, inactive): (Vec<i32>, Vec<i32>) =
+            unfenced.iter().partition(|id| self.before.is_active(**id));
+        let may_refuse = inactive.len() >= factor.min(unfenced.len());
+        let is_refused = *self.actual_response == Err(ErrorCode::InvalidReplicationFactor.into());
+        if active.is_empty() || (may_refuse && is_refused) {
+            // For an existing topic, Kafka still writes the partitions before the refused one.
+            require(
+                active.is_empty() || indexes.start == 0 || indexes.len() == 1,
+                NotModelled,
+            )?;
+            return Err(ErrorCode::InvalidReplicationFactor.into());
+        }
         if self.is_dry_run() || self.actual_response.is_err() {
             return Ok(indexes
-                .map(|_| unfenced.iter().cycle().take(factor).copied().collect())
+                .map(|_| active.iter().cycle().take(factor).copied().collect())
                 .collect());
         }
         let assignments = indexes.map(|index| {
@@ -114,6 +118,11 @@ impl RequestHandler<'_> {
             factor,
             &usable.into_keys().copied().collect::<Vec<_>>(),
             &unfenced,
+        )?;
+        let can_lead = |replicas: &Vec<i32>| replicas.iter().any(|id| active.contains(id));
+        require(
+            assignments.iter().all(can_lead),
+            InvalidChoice("no replica of a new partition can lead"),
         )?;
         Ok(assignments)
     }
@@ -187,11 +196,14 @@ impl RequestHandler<'_> {
             -1 => self.configured_default("num.partitions")?,
             count => count,
         };
-        require(count <= MAX_NEW_PARTITIONS, ErrorCode::PolicyViolation)?;
+        let has_limit = self.rules().safeguards.new_topics_are_limited.is_present();
+        require(
+            count <= MAX_NEW_PARTITIONS || !has_limit,
+            ErrorCode::PolicyViolation,
+        )?;
         require(count <= MAX_MODELLED_PARTITIONS, NotModelled)?;
-        let config_overrides = self
-            .before
-            .check_new_topic(request, self.exchange.config.release)?;
+        let config_overrides = self.before.check_new_topic(request)?;
+        self.check_topic_configs(&config_overrides)?;
         let assignments = self.initial_assignments(request, count)?;
         let id = if let Ok(Response::Topic { id, .. }) = self.actual_response {
             *id
@@ -236,8 +248,16 @@ impl RequestHandler<'_> {
                 .is_none_or(|requested| requested.len() == indexes.len()),
             ErrorCode::InvalidReplicaAssignment,
         )?;
-        // Kafka takes the replication factor from an arbitrary partition.
-        require(factors.iter().all(|other| *other == factor), NotModelled)?;
+        // With KAFKA-21252, Kafka takes the replication factor from an arbitrary partition.
+        let is_of_first = self
+            .rules()
+            .safeguards
+            .factor_is_of_partition_zero
+            .is_present();
+        require(
+            is_of_first || factors.iter().all(|other| *other == factor),
+            NotModelled,
+        )?;
         let assignments = match &request.assignments {
             Some(requested) => self
                 .check_assignments(requested, factor)
@@ -249,10 +269,17 @@ impl RequestHandler<'_> {
     }
 
     pub(super) fn delete_topic(&mut self, name: &str) -> Outcome {
+        // Kafka finds the topic's id in the committed metadata, and then deletes by id (`4.4:core/…/server/ControllerApis.scala`).
+        let committed = self.circumstances.committed.unwrap_or(self.image());
+        let topic = committed
+            .topics()
+            .by_name(name)
+            .ok_or(ErrorCode::UnknownTopicOrPartition)?;
         require(
-            self.after.remove_topic(name),
-            ErrorCode::UnknownTopicOrPartition,
+            self.before.topics.get(name) == Some(&topic.id()),
+            ErrorCode::UnknownTopicId,
         )?;
+        self.after.remove_topic(name);
         Ok(Response::Done)
     }
 }

@@ -4,6 +4,7 @@ mod cached_replay;
 mod event;
 mod listener_events;
 mod periodic;
+mod processed_request;
 mod replay;
 mod write_path;
 
@@ -19,6 +20,8 @@ use releases::Rules;
 use releases::replication::SessionTracking;
 
 use self::event::ControllerEvent;
+use self::processed_request::LastRequest;
+pub use self::processed_request::ProcessedRequest;
 use crate::activation::Activation;
 use crate::bootstrap::{self, BootstrapMetadata, Callback, Handling};
 use crate::config::ControllerConfig;
@@ -67,6 +70,7 @@ pub struct Controller {
     survived_faults: Vec<FatalFault>,
     warnings: Vec<String>,
     next_request_id: u64,
+    last_request: LastRequest,
     halted: bool,
     cache: ReplayCache,
 }
@@ -107,6 +111,7 @@ impl Controller {
             survived_faults: Vec::new(),
             warnings: Vec::new(),
             next_request_id: 0,
+            last_request: LastRequest::default(),
             halted: false,
             cache: ReplayCache::default(),
             config,
@@ -202,7 +207,7 @@ impl Controller {
         if self.halted {
             return Ok(None);
         }
-        let Some(event) = self.queue.pop(now) else {
+        let Some(event) = self.begin_event(now) else {
             return Ok(None);
         };
         let kind = event.kind();
