@@ -83,7 +83,7 @@ pub(super) struct ImageReplays {
     pub(super) skipped: Vec<(Skip, Subject)>,
     /// Whether a node has loaded records that are in no log.
     pub(super) has_local_records: bool,
-    /// Whether some node may have other metadata than the log's records describe. A model that needs the exact state cannot follow then.
+    /// Whether some node may have other metadata than the log's records describe. Violations are unhashed from then on.
     pub(super) is_inexact: bool,
     has_real_nodes: bool,
     /// The end offset of the snapshot that is being observed, if its records are known to be correct.

@@ -77,11 +77,6 @@ impl Logs {
             .append_shared(batches);
     }
 
-    /// Whether replaying `committed` yields the whole metadata: it starts at offset 0, omits no imported batch, and can be replayed.
-    pub(super) fn is_complete(&self) -> bool {
-        self.begins_at_zero() && self.committed_ranges.is_empty() && !self.replays.is_inexact
-    }
-
     /// Whether a violation of the invariant `id` belongs in the run hash now. Stored hashes come from releases of kraftsim that compared
     /// metadata only while the log determined all of it.
     pub(super) fn is_hashed(&self, id: &str, symptom: Symptom) -> bool {

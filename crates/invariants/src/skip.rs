@@ -136,7 +136,7 @@ skips! {
     Replay, "SNAP-3/incomplete-log", NotApplicable, ["SNAP-3", "BOOT-2", "BRK-1", "FEAT-1", "TXN-1"],
         "The log's beginning is unknown, so a node is compared only once it has reached the snapshot at which the replay starts.";
     ExactEffect, "LIN-3/some-requests", Omitted, ["LIN-3"],
-        "LIN-3 needs a request that the model knows, and an idle controller.";
+        "LIN-3 could not check some requests. Each has one of the other reasons.";
     DiskFault, "EXIT-1/disk-fault", NotApplicable, ["EXIT-1"],
         "EXIT-1 permits an exit that a failed or changed disk of that node explains.";
     FencedLeader, "BRK-3/fenced-leader", Omitted, ["BRK-3"],
@@ -191,8 +191,26 @@ skips! {
         "LIVE-3 does not wait for a node whose release lacks a committed feature level.";
     AddressUpdate, "LIVE-1/address-update", NotApplicable, ["LIVE-1"],
         "Up to Kafka 4.0, a voter of an idle quorum may never report its new address.";
-    Responses, "LIN-2/unknown-state", Omitted, ["LIN-2"],
-        "LIN-2 predicts a response only if the records from offset 0 determine all metadata of every node.";
+    UnknownState, "LIN-2/unknown-state", Omitted, ["LIN-2"],
+        "LIN-2 skips a response that depends on a part of the log that was not observed, until the leader's image or a new voter set shows it.";
+    UnknownConfig, "LIN-3/unknown-config", Omitted, ["LIN-3"],
+        "The model does not know whether the value of a config is valid.";
+    RequestForm, "LIN-3/form-not-modelled", Omitted, ["LIN-3"],
+        "The model does not cover this form of the request, such as one for several topics, or a placement with racks.";
+    UnknownSession, "LIN-3/unknown-session", Omitted, ["LIN-3"],
+        "The result depends on the session of a broker whose last request was not checked.";
+    ControllerFailure, "LIN-3/controller-failure", Omitted, ["LIN-3"],
+        "The controller met an unexpected error, or a real one lost its leadership, before it responded.";
+    RequestOverlap, "LIN-3/overlap", Omitted, ["LIN-3"],
+        "A real controller had another request at the same time.";
+    ControllerBusy, "LIN-3/controller-busy", Omitted, ["LIN-3"],
+        "A real controller had not published all its changes when the request or the response arrived.";
+    PeriodicChange, "LIN-3/periodic-change", Omitted, ["LIN-3"],
+        "A periodic task of a real controller changed the metadata during the request.";
+    LostResponse, "LIN-3/lost-response", NotApplicable, ["LIN-3"],
+        "The response did not arrive before the connection or the run ended.";
+    BrokerRequest, "LIN-3/broker-request", Omitted, ["LIN-3"],
+        "The response of a real controller to a simulated broker is not observed.";
     ChangedFiles, "LOG-1/changed-files", Stopped, ["LOG-1"],
         "Every node's files were changed, and not by formatting. Whether the earlier commits survive is not checked; use a condition.";
     DivergedNode, "META-1/diverged-node", Omitted, ["META-1", "BOOT-4", "BRK-3", "BRK-4", "BRK-5", "BRK-6", "BRK-7", "DIR-1", "DIR-2",

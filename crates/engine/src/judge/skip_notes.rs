@@ -39,7 +39,8 @@ pub fn stop_warnings(checks: &Checks) -> impl Iterator<Item = String> {
 pub fn omission_notes(checks: &Checks, details_flag: &str) -> Vec<String> {
     let omitted = checks
         .skipped()
-        .filter(|skip| skip.kind() == SkipKind::Omitted);
+        // `ExactEffect` only sums up the other reasons of LIN-3.
+        .filter(|skip| skip.kind() == SkipKind::Omitted && *skip != Skip::ExactEffect);
     let omitted: Vec<String> = omitted.map(|skip| describe(checks, skip)).collect();
     let mut lines = Vec::from_iter(
         (!omitted.is_empty())

@@ -76,11 +76,6 @@ impl Invariants {
                 summary.skip_once(now, skip, subject);
             }
         }
-        if let Observed::Requested { number, .. } = observation.what
-            && !self.logs.is_complete()
-        {
-            summary.skip_once(now, Skip::Responses, Subject::Request(number));
-        }
         // If the new cluster commits the last batch of the old one again, log matching implies that nothing is lost.
         if let Some((end, hash)) = self
             .previous_commit

@@ -61,7 +61,7 @@ fn state_at(logs: &Logs, offset: i64) -> Option<State> {
         return None;
     }
     let (first_offset, initial_records) = logs.replays().initial_records()?;
-    let (mut replay, tracks_all_records) = (Replay::default(), true);
+    let mut replay = Replay::default();
     let committed = logs
         .committed()
         .iter()
@@ -73,7 +73,7 @@ fn state_at(logs: &Logs, offset: i64) -> Option<State> {
         .chain(committed)
         .filter(|record| !is_droppable(record))
     {
-        replay.apply(&record.record, tracks_all_records);
+        replay.apply(&record.record);
     }
     Some(replay.stable().clone())
 }

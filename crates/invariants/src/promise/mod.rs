@@ -30,6 +30,7 @@ pub(crate) mod refusals;
 pub(crate) mod registration;
 pub mod reported_features;
 pub(crate) mod responses;
+pub mod responses_match_log;
 pub(crate) mod sessions;
 pub mod single_leader;
 pub(crate) mod snapshots;
