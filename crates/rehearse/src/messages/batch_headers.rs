@@ -1,16 +1,11 @@
-//! Finds damage in the header fields of a batch that its checksum does not cover: the offset, length, leader epoch and magic
+//! The signs of damage in the header fields of a batch that its checksum does not cover: the offset, length, leader epoch and magic
 //! (`4.4:clients/…/record/internal/DefaultRecordBatch.java`).
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use disk::path;
 use raft_log::SegmentOffsets;
 use raft_log::leader_epochs::EpochEntry;
-use records::NodeId;
-
-use super::partition::Partition;
-use super::partitions::Partitions;
 
 /// A batch header that is, or may be, damaged.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,56 +70,5 @@ impl fmt::Display for SuspectHeader {
             Sign::OtherEpoch => " has another leader epoch than leader-epoch-checkpoint says",
             Sign::AfterGap { .. } => " skips offsets that no compaction has removed",
         })
-    }
-}
-
-impl Partition {
-    /// Marks the logs whose suspect headers are damaged. It needs all replicas, because they are the evidence about a gap.
-    pub(super) fn mark_damaged_headers(&mut self) {
-        let replicas = || self.on_disk.iter();
-        let cleaned = replicas().map(|replica| replica.cleaned).max().unwrap_or(0);
-        // Replication copies the gaps of a topic that was compacted once, so only a replica without any speaks against them.
-        let has_gapless = replicas()
-            .any(|replica| replica.suspect_header.is_none() && !replica.samples.is_empty());
-        for index in 0..self.on_disk.len() {
-            let replica = &self.on_disk[index];
-            let Some(SuspectHeader { sign, .. }) = replica.suspect_header else {
-                continue;
-            };
-            let log = &replica.log;
-            let is_damaged = match sign {
-                Sign::Misordered | Sign::Unframed => true,
-                // Otherwise the checkpoint is what contradicts the other files.
-                Sign::OtherEpoch => !log.has_epoch_after(self.record.leader_epoch),
-                // A cleaner keeps the last batch that it reads, and reads only committed ones (`4.4:storage/…/log/Cleaner.java`).
-                Sign::AfterGap { is_last } => {
-                    log.skips_offsets && cleaned == 0 && has_gapless
-                        || is_last
-                            && self.is_electable(replica.node)
-                            && log.max_known_offset() > log.high_watermark.max(cleaned)
-                }
-            };
-            if is_damaged {
-                self.on_disk[index].log.mark_damaged(sign);
-            }
-        }
-    }
-}
-
-impl Partitions {
-    /// For each node with damaged batch headers: the names of the partitions, and the first of the headers.
-    pub(crate) fn damaged_headers(&self) -> BTreeMap<NodeId, (Vec<String>, &SuspectHeader)> {
-        let mut by_node = BTreeMap::new();
-        for partition in &self.all {
-            for replica in &partition.on_disk {
-                if let Some(header) = &replica.suspect_header
-                    && replica.log.has_damaged_header()
-                {
-                    let (names, _) = by_node.entry(replica.node).or_insert((Vec::new(), header));
-                    names.push(partition.name());
-                }
-            }
-        }
-        by_node
     }
 }

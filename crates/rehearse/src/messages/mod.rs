@@ -1,6 +1,6 @@
 //! Tracks whether topic messages survive a run. No message is read, produced or consumed: each replica is modelled by a log summary.
 //!
-//! Reading order: `log` (the summary, and log truncation), `partition`, `directory`, `batch_headers`, `shutdown` and `partitions` (the input replicas),
+//! Reading order: `log` (the summary, and log truncation), `batch_headers`, `partition`, `directory`, `shutdown` and `partitions` (the input replicas),
 //! `placement` (each broker's directories), `replication` (followers take their leader's log), `comparison` (kept or lost),
 //! `unknown` (why neither is proven), [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
 

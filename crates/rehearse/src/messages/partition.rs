@@ -6,7 +6,7 @@ use std::ops::Range;
 use records::NodeId;
 use records::metadata::PartitionRecord;
 
-use super::batch_headers::SuspectHeader;
+use super::batch_headers::{Sign, SuspectHeader};
 use super::log::{EMPTY, Log, UNKNOWN};
 
 #[derive(Clone, Debug)]
@@ -113,6 +113,37 @@ impl Partition {
         is_above_high_watermark
             && (leader.is_in_sync
                 || (!self.is_electable(replica.node) && log.has_tail_replaced_in(leader)))
+    }
+
+    /// Marks the logs whose suspect headers are damaged. It needs all replicas, because they are the evidence about a gap.
+    pub(super) fn mark_damaged_headers(&mut self) {
+        let replicas = || self.on_disk.iter();
+        let cleaned = replicas().map(|replica| replica.cleaned).max().unwrap_or(0);
+        // Replication copies the gaps of a topic that was compacted once, so only a replica without any speaks against them.
+        let has_gapless = replicas()
+            .any(|replica| replica.suspect_header.is_none() && !replica.samples.is_empty());
+        for index in 0..self.on_disk.len() {
+            let replica = &self.on_disk[index];
+            let Some(SuspectHeader { sign, .. }) = replica.suspect_header else {
+                continue;
+            };
+            let log = &replica.log;
+            let is_damaged = match sign {
+                Sign::Misordered | Sign::Unframed => true,
+                // Otherwise the checkpoint is what contradicts the other files.
+                Sign::OtherEpoch => !log.has_epoch_after(self.record.leader_epoch),
+                // A cleaner keeps the last batch that it reads, and reads only committed ones (`4.4:storage/…/log/Cleaner.java`).
+                Sign::AfterGap { is_last } => {
+                    log.skips_offsets && cleaned == 0 && has_gapless
+                        || is_last
+                            && self.is_electable(replica.node)
+                            && log.max_known_offset() > log.high_watermark.max(cleaned)
+                }
+            };
+            if is_damaged {
+                self.on_disk[index].log.mark_damaged(sign);
+            }
+        }
     }
 
     /// Sets `is_in_sync` on the replicas that have every committed record, except on the `distrusted` nodes.

@@ -8,6 +8,7 @@ use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 use world::SimDisk;
 
+use super::batch_headers::SuspectHeader;
 use super::copies::CopySummaries;
 use super::directory::{FileAnomalies, read_directory};
 use super::partition::{Folder, Origin, Partition, ReplicaFiles};
@@ -98,9 +99,9 @@ impl Partitions {
                 read_directory(node, dir, copies, &mut by_name, &mut anomalies);
             }
         }
-        by_name
-            .values_mut()
-            .for_each(Partition::mark_damaged_headers);
+        for partition in by_name.values_mut() {
+            partition.mark_damaged_headers();
+        }
         // A copy of the metadata alone is indistinguishable from a cluster that has lost every trace of its partitions.
         let on_disk = by_name.values().flat_map(|partition| &partition.on_disk);
         let with_partitions: BTreeSet<NodeId> = on_disk.map(|replica| replica.node).collect();
@@ -392,6 +393,22 @@ impl Partitions {
             }
         }
         names
+    }
+
+    /// For each node with damaged batch headers: the names of the partitions, and the first of the headers.
+    pub(crate) fn damaged_headers(&self) -> BTreeMap<NodeId, (Vec<String>, &SuspectHeader)> {
+        let mut by_node = BTreeMap::new();
+        for partition in &self.all {
+            for replica in &partition.on_disk {
+                if let Some(header) = &replica.suspect_header
+                    && replica.log.has_damaged_header()
+                {
+                    let (names, _) = by_node.entry(replica.node).or_insert((Vec::new(), header));
+                    names.push(partition.name());
+                }
+            }
+        }
+        by_node
     }
 
     /// The folders of replicas with an offset gap that another replica can fill: node and path.

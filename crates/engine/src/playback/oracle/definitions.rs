@@ -122,16 +122,13 @@ impl<'a> Reference<'a> {
             &Fact::QUIESCENT => Some(self.is_quiescent()),
             Fact::Voter(id) => self.is_voter(id.value),
             Fact::VoterAt(id, port) => self.is_voter(id.value).map(|_| {
-                let voter = self
-                    .leader()
-                    .and_then(|node| node.replica().voters().voter(id.value));
+                let voters = self.leader().map(|node| node.replica().voters());
+                let voter = voters.and_then(|voters| voters.voter(id.value));
                 voter.is_some_and(|voter| voter.listeners.iter().any(|(_, at)| at.port == *port))
             }),
             Fact::NonVoter(id) => not(self.is_voter(id.value)),
-            Fact::Voters(role) => self.all(&[role.value], |machine| self.is_voter(machine.id())),
-            Fact::NonVoters(role) => {
-                self.all(&[role.value], |machine| not(self.is_voter(machine.id())))
-            }
+            Fact::Voters(role) => self.all(&[role.value], |it| self.is_voter(it.id())),
+            Fact::NonVoters(role) => self.all(&[role.value], |it| not(self.is_voter(it.id()))),
             Fact::Running(nodes) => self.each(nodes, is_running_and(|_| true)),
             Fact::Down(nodes) => self.each(nodes, |machine| Some(machine.node().is_none())),
             Fact::Exited(nodes, text) => {
@@ -308,11 +305,8 @@ impl<'a> Reference<'a> {
 
     /// Tests the selected nodes, or the leader if there is no selector.
     fn on_or_leader(&self, on: &OnNode, test: impl Fn(&'a Machine) -> Value) -> Value {
-        self.all(
-            &[on.as_ref()
-                .map_or(NodeSelector::Leader, |selector| selector.value)],
-            test,
-        )
+        let selector = on.as_ref().map(|selector| selector.value);
+        self.all(&[selector.unwrap_or(NodeSelector::Leader)], test)
     }
 
     /// Tests the selected nodes, or every running node if there is no selector.
