@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use determinism::Time;
 use engine::judge::{AcceptedBugs, Judgement};
 use invariants::inspection::PERIOD;
-use invariants::{Symptom, Violation, is_known_consequence, signature};
+use invariants::{LoggedFault, Symptom, Violation, is_known_consequence, signature};
 use releases::Release;
 
 use crate::result::{BuildRun, SeedResult, ViolationRecord, to_strings};
@@ -38,7 +38,10 @@ impl SeedResult {
         });
         self.violations = records.collect();
         let faults = judgement.logged_faults().iter();
-        let faults = faults.map(ViolationRecord::of_fault);
+        let faults = faults.map(|fault| ViolationRecord {
+            likely_causes: likely_causes_of(fault, &self.violations),
+            ..ViolationRecord::of_fault(fault)
+        });
         let mut build_run = BuildRun {
             hash: self.hash,
             violations: self.violations.iter().cloned().chain(faults).collect(),
@@ -80,6 +83,18 @@ impl BuildRun {
         });
         removed.into_iter().map(|record| record.signature).collect()
     }
+}
+
+/// Published releases log rare faults too, which any change of timing moves to other seeds. With a likely cause, it takes more
+/// evidence to blame one on a patch. A fault has the causes of a violation in the same event.
+fn likely_causes_of(fault: &LoggedFault, violations: &[ViolationRecord]) -> Vec<String> {
+    if fault.is_disk_error {
+        return vec!["an injected disk error".to_owned()];
+    }
+    let event = (fault.at.as_micros(), Some(fault.node.0));
+    let mut records = violations.iter();
+    let record = records.find(|record| (record.at_us, record.node) == event);
+    record.map_or(Vec::new(), |record| record.likely_causes.clone())
 }
 
 /// The earliest time at which a violation can have begun. The invariant DUR-3 (memory matches the log) is checked only once per

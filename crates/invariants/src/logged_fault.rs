@@ -20,6 +20,8 @@ pub struct LoggedFault {
     pub message: String,
     /// The message that the handler got, and the stack trace on further lines.
     pub stack_trace: String,
+    /// Whether the root cause is the exception with which the simulated disk fails.
+    pub is_disk_error: bool,
 }
 
 impl LoggedFault {
@@ -40,6 +42,7 @@ impl LoggedFault {
             signature: parts.join("/").trim_end_matches('/').to_owned(),
             message: fault.message.clone(),
             stack_trace: fault.stack_trace.clone(),
+            is_disk_error: fault.exception == Some("IOException"),
         }
     }
 }

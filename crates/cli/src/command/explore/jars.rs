@@ -179,7 +179,10 @@ fn print_logged_faults(
         };
         if args.verbose || !summary.compared.iter().any(is_shared) {
             let (seeds, seed) = (counted(fault.count, "seed"), fault.earliest);
-            let line = format!("warning: Kafka logs {signature} in {seeds}, such as {seed}:");
+            let cause = comparison::describe_likely_causes(&fault.violation.likely_causes);
+            let cause = cause.map(|cause| format!("; {cause}")).unwrap_or_default();
+            let line =
+                format!("warning: Kafka logs {signature} in {seeds}, such as {seed}{cause}:");
             print_line(console, Tone::Warning, &line)?;
             for line in printable(&fault.violation.stack_trace).lines() {
                 writeln!(console.out, "  {line}")?;
