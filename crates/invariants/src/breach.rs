@@ -297,6 +297,7 @@ breaches! {
     DirectoryShared "directory-shared" "both are registered with the same log directory";
     DirectoryNotRequested "directory-not-requested" "it is assigned to a directory that its broker has not named for it";
     LeadsWhileOffline "leads-while-offline" "it leads, although its directory is offline";
+    ElectedWhileAssigned "elected-while-assigned" "it is elected as it is assigned to an offline directory";
     PlacedOnCordonedBroker "placed-on-cordoned-broker" "it is new, although all directories of its broker are cordoned";
     ElrMemberDropped "elr-member-dropped" "it leaves the ELR, although it still has all committed records";
     ElrMemberNotAdded "elr-member-not-added" "it leaves an ISR that is below its minimum, and does not join the ELR";
@@ -308,12 +309,14 @@ breaches! {
     InSyncReplicaPassedOver "in-sync-replica-passed-over" "it is elected, although a safer replica could lead";
     UncleanElectionNotAllowed "unclean-election-not-allowed" "it is elected without being in sync, although unclean elections are neither enabled nor requested";
     CandidateNotElected "candidate-not-elected" "it could lead, and the partition has no leader";
+    CancelledOutOfSync "cancelled-out-of-sync" "a cancelled reassignment makes it the only member of the ISR, although it is not in sync, and no unclean election is marked";
     ReplicaMisplaced "replica-misplaced" "its broker is not registered, or has two replicas";
     RemovedWithinLeaderEpoch "removed-within-leader-epoch" "it is removed without a new leader epoch";
     ReassignmentEndsEarly "reassignment-ends-early" "the reassignment ends before this replica is in sync";
     ReassignmentWaits "reassignment-waits" "the added replicas are in sync, and the reassignment goes on";
     ConfirmedWithoutEffect "confirmed-without-effect" "its change is confirmed, but the committed state is not as requested";
     RefusedWithEffect "refused-with-effect" "its change is refused or only validated, but the committed state has changed";
+    PartitionsPartlyCreated "partitions-partly-created" "a request for more partitions is refused, and has created some of them";
     KnownResourceRefused "known-resource-refused" "a change of its configs is refused as if it did not exist";
     RemovedConfigBlocks "removed-config-blocks" "a valid change is refused, because the topic has a config that Kafka has removed";
 }

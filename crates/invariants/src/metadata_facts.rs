@@ -135,6 +135,20 @@ pub(crate) fn is_handover(old: &PartitionRecord, new: &PartitionRecord) -> bool 
     old.removing_replicas.contains(&old.leader) && !new.replicas.contains(&old.leader)
 }
 
+/// Whether a change drops the replicas that were being added although only they were in sync, without an unclean election. PART-3
+/// reports that, so the other promises leave it out.
+pub(crate) fn is_unmarked_cancellation(old: &PartitionRecord, new: &PartitionRecord) -> bool {
+    let is_dropped = |id: &i32| old.adding_replicas.contains(id) && !new.replicas.contains(id);
+    let is_behind = |id: &i32| !old.isr.contains(id);
+    let is_marked =
+        new.leader_recovery_state == RECOVERING && old.leader_recovery_state != RECOVERING;
+    !old.adding_replicas.is_empty()
+        && new.adding_replicas.is_empty()
+        && old.isr.iter().all(is_dropped)
+        && matches!(&new.isr[..], [id] if is_behind(id) && !old.adding_replicas.contains(id))
+        && !is_marked
+}
+
 /// The first member of `replicas` that `others` lacks.
 pub(crate) fn first_missing(replicas: &[i32], others: &[i32]) -> Option<i32> {
     replicas.iter().copied().find(|id| !others.contains(id))

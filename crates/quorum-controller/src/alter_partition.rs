@@ -239,8 +239,16 @@ fn assign_replica(
             ErrorCode::NotLeaderOrFollower,
             "the broker has no replica of it",
         )),
-        Some(_) => {
-            let can_be_leader = |id| view.is_broker_active(id);
+        Some(partition) => {
+            // The election looks at the directory that the replica had before.
+            let is_excluded = view
+                .rules
+                .safeguards
+                .offline_replica_is_not_elected
+                .is_present()
+                && partition.leader != broker
+                && !view.has_online_directory(broker, directory);
+            let can_be_leader = |id| view.is_broker_active(id) && !(is_excluded && id == broker);
             let record = change_partition(view, tp, &can_be_leader, |change| {
                 match view.rules.replication.eligible_leaders_at_assignment {
                     EligibleLeadersAtAssignment::Cleared => change.disable_eligible_leaders(),

@@ -92,7 +92,7 @@ fn add_partitions(
             format!("topic {name} has no partitions"),
         );
     };
-    let partitions = if let Some(assignments) = &spec.assignments {
+    let partitions: Vec<Result<_, ApiError>> = if let Some(assignments) = &spec.assignments {
         let partitions = assignments
             .iter()
             .map(|replicas| assign_partition(view, replicas, factor));
@@ -101,6 +101,17 @@ fn add_partitions(
     } else {
         place_partitions(view, heartbeats, rng, added_count, factor as i32)?
     };
+    if view
+        .rules
+        .safeguards
+        .new_partitions_are_all_or_none
+        .is_present()
+        && let Some(error) = partitions
+            .iter()
+            .find_map(|partition| partition.as_ref().err())
+    {
+        return Err(error.clone());
+    }
     for (index, partition) in (current_count as i32..).zip(partitions) {
         let record = partition_record(view, topic.id(), index, partition?);
         if records.len() >= ControllerConfig::MAX_RECORDS_PER_BATCH {

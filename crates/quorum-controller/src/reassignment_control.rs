@@ -86,8 +86,13 @@ fn cancel_reassignment(
         return refuse(ErrorCode::NoReassignmentInProgress, text);
     }
     let allows_unclean = allows_unclean_elections(view, topic);
+    let keeps_in_sync_replica = view
+        .rules
+        .safeguards
+        .cancellation_keeps_an_in_sync_replica
+        .is_present();
     match RevertedReassignment::new(partition) {
-        Some(revert) if !revert.is_unclean || allows_unclean => {
+        Some(revert) if !revert.is_unclean || allows_unclean && !keeps_in_sync_replica => {
             let may_lead = |broker| view.is_broker_active(broker);
             let record = change_partition(view, tp, &may_lead, |change| {
                 if allows_unclean {

@@ -214,4 +214,31 @@ known_bugs! {
         properties: [DependsOnDelta],
         workaround: "After deleting a SCRAM user, let every node write a snapshot before it restarts.",
     }
+    /// With unclean elections enabled, the cancellation of a reassignment can put a replica that is behind into the ISR. It becomes the
+    /// leader as if it were in sync, so the election is not marked as unclean.
+    UNMARKED_UNCLEAN_CANCEL = "UNMARKED-UNCLEAN-CANCEL" {
+        sets: safeguards.cancellation_keeps_an_in_sync_replica = Safeguard::Missing,
+        affects: between(Release::V3_9_0, Release::Kip1170),
+        source: "metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentRevert.java; docs/findings/unmarked-unclean-cancel.md",
+        scenario: Some("simulations/findings/unmarked-unclean-cancel.scenario"),
+        workaround: "Cancel a reassignment only while one of the original replicas is in sync.",
+    }
+    /// If one of the new partitions of a topic is placed only on brokers that cannot lead, the request is refused, and the partitions
+    /// before it are created all the same.
+    PARTIAL_NEW_PARTITIONS = "PARTIAL-NEW-PARTITIONS" {
+        sets: safeguards.new_partitions_are_all_or_none = Safeguard::Missing,
+        affects: &Release::ALL,
+        source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (createPartitions); \
+            docs/findings/partial-new-partitions.md",
+        scenario: Some("simulations/findings/partial-new-partitions.scenario"),
+        workaround: "After a refused request for more partitions, describe the topic before relying on its partition count.",
+    }
+    /// The record that assigns a replica to an offline directory can also elect it, because the election looks at its former directory.
+    OFFLINE_REPLICA_ELECTED = "OFFLINE-REPLICA-ELECTED" {
+        sets: safeguards.offline_replica_is_not_elected = Safeguard::Missing,
+        affects: &Release::ALL,
+        source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (handleAssignReplicasToDirs); \
+            docs/findings/offline-replica-elected.md",
+        scenario: Some("simulations/findings/offline-replica-elected.scenario"),
+    }
 }

@@ -58,6 +58,15 @@ rules! {
         /// Is a deleted partition removed from the controller's per-directory index even if its ISR is empty?
         deleted_partition_leaves_index: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
+        /// Does a request for more partitions write none of them if one cannot be placed?
+        new_partitions_are_all_or_none: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
+        /// Is a replica kept from being elected by the record that assigns it to an offline directory?
+        offline_replica_is_not_elected: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
+        /// Is the cancellation of a reassignment always refused if it would leave no replica in sync?
+        cancellation_keeps_an_in_sync_replica: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentRevert.java";
         /// Does a snapshot contain the ELRs that partitions still have after the feature was disabled?
         snapshot_keeps_elr: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/metadata/PartitionRegistration.java";

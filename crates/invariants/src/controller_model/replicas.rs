@@ -138,8 +138,12 @@ impl<'a> RequestHandler<'a> {
             new.replicas.retain(|id| !old.adding.contains(id));
             new.isr.retain(|id| !old.adding.contains(id));
             if new.isr.is_empty() {
+                let safeguard = self
+                    .rules()
+                    .safeguards
+                    .cancellation_keeps_an_in_sync_replica;
                 require(
-                    options.may_be_unclean && !new.replicas.is_empty(),
+                    options.may_be_unclean && !safeguard.is_present() && !new.replicas.is_empty(),
                     ErrorCode::InvalidReplicaAssignment,
                 )?;
                 new.isr.push(new.replicas[0]);

@@ -131,12 +131,15 @@ fn check_leaders(operations: &Operations<'_>, registered: &[i32]) -> Result<(), 
             && !registered.contains(&leader)
             && (old.leader != leader || before.is_online(old, leader))
     });
-    offline.map_or(Ok(()), |(_, new)| {
-        Err(Breach::LeadsWhileOffline {
-            subject: after.describe_replica(new, new.leader),
-            offset: operations.offset,
-        })
-    })
+    let Some((old, new)) = offline else {
+        return Ok(());
+    };
+    let (subject, offset) = (after.describe_replica(new, new.leader), operations.offset);
+    if old.leader != new.leader && directory_of(old, new.leader) != directory_of(new, new.leader) {
+        Err(Breach::ElectedWhileAssigned { subject, offset })
+    } else {
+        Err(Breach::LeadsWhileOffline { subject, offset })
+    }
 }
 
 #[derive(Clone, Debug, Default)]

@@ -3,7 +3,7 @@
 use records::metadata::{MetadataRecord, PartitionRecord};
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{Change, Operations};
+use crate::metadata_facts::{Change, Operations, is_unmarked_cancellation};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
@@ -21,7 +21,9 @@ impl Promise for InactiveBrokersStayOut {
             Fact::Change(change) => {
                 let (old, new) = match (change.record, change.partition()) {
                     (MetadataRecord::Partition(new), _) => (None, new),
-                    (_, Some((old, new))) => (Some(old), new),
+                    (_, Some((old, new))) if !is_unmarked_cancellation(old, new) => {
+                        (Some(old), new)
+                    }
                     _ => return Ok(()),
                 };
                 cx.coverage.mark();

@@ -7,7 +7,7 @@ use records::NodeId;
 use records::metadata::PartitionRecord;
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{NO_LEADER, RECOVERING, is_handover};
+use crate::metadata_facts::{NO_LEADER, RECOVERING, is_handover, is_unmarked_cancellation};
 use crate::{Breach, Context, Coverage};
 
 /// Compares each metadata image with the previous one. A partition is checked only if it changed, or an ISR member was fenced.
@@ -161,6 +161,7 @@ fn change_violation(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'st
         } else if is_elected
             && is_single_update
             && !is_handover(old, new)
+            && !is_unmarked_cancellation(old, new)
             && new.leader_recovery_state != RECOVERING
             && !candidates.any(|id| *id == new.leader)
         {

@@ -3,7 +3,7 @@
 use records::metadata::{MetadataRecord, PartitionRecord};
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{Change, first_missing};
+use crate::metadata_facts::{Change, elr, first_missing, is_unmarked_cancellation};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
@@ -12,9 +12,9 @@ pub(crate) struct ReassignmentsAreSafe;
 impl Promise for ReassignmentsAreSafe {
     const ID: &str = "PART-3";
     const STATEMENT: &str = "A partition's replicas are on distinct brokers, and a new one is on a registered broker. A reassignment removes \
-        replicas only when the added ones are in sync, or all remaining ones if it lowers the replication factor, and in \
-        a new leader epoch.";
-    const SOURCE: &str = "KIP-455";
+        replicas in a new leader epoch, and only when the added ones are in sync, or all remaining ones if it lowers the replication \
+        factor. A cancellation that leaves no replica in sync is an unclean election.";
+    const SOURCE: &str = "KIP-455; KIP-704";
     const EXERCISED_BY: &str = "a new partition, or a reassignment";
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -53,6 +53,13 @@ fn check_removal(
     if new.leader_epoch == old.leader_epoch {
         return Err(Breach::RemovedWithinLeaderEpoch {
             subject: describe(removed),
+            offset,
+        });
+    }
+    // A member of the ELR has all committed records.
+    if is_unmarked_cancellation(old, new) && !elr(old).contains(&new.isr[0]) {
+        return Err(Breach::CancelledOutOfSync {
+            subject: describe(new.isr[0]),
             offset,
         });
     }

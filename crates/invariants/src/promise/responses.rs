@@ -48,6 +48,10 @@ impl Promise for ResponsesAreTrue {
                 subject,
                 offset: exchange.offset,
             },
+            Mismatch::SomePartitions(subject) => Breach::PartitionsPartlyCreated {
+                subject,
+                offset: exchange.offset,
+            },
             Mismatch::Effect(subject) => Breach::RefusedWithEffect {
                 subject,
                 offset: exchange.offset,
@@ -60,6 +64,7 @@ impl Promise for ResponsesAreTrue {
 enum Mismatch {
     NoEffect(String),
     Effect(String),
+    SomePartitions(String),
 }
 
 /// Judges one item, which the response reports as made or as not made.
@@ -183,6 +188,9 @@ impl Images<'_> {
                     .map(|topic| topic.partitions().count())
             });
             let is_confirmed = is_confirmed(outcomes, &item.topic, request.execution);
+            if !is_confirmed && old < new && new < usize::try_from(item.count).ok() {
+                return Err(Mismatch::SomePartitions(format!("topic {}", item.topic)));
+            }
             judge(
                 is_confirmed,
                 new == usize::try_from(item.count).ok(),
