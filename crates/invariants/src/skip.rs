@@ -198,7 +198,7 @@ skips! {
     RequestForm, "LIN-3/form-not-modelled", Omitted, ["LIN-3"],
         "The model does not cover this form of the request, such as one for several topics, or a placement with racks.";
     UnknownSession, "LIN-3/unknown-session", Omitted, ["LIN-3"],
-        "The result depends on the session of a broker whose last request was not checked.";
+        "The result depends on the session of a broker whose last request was not checked, or still waits.";
     ControllerFailure, "LIN-3/controller-failure", Omitted, ["LIN-3"],
         "The controller met an unexpected error, or a real one lost its leadership, before it responded.";
     RequestOverlap, "LIN-3/overlap", Omitted, ["LIN-3"],

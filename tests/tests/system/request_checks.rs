@@ -1,6 +1,6 @@
 //! Tests that LIN-2 and LIN-3 stay switched on, and skip only what is unknown.
 
-use simulator::invariants::Skip;
+use invariants::Skip;
 use simulator::run::Run;
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, attempt};
