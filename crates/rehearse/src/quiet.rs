@@ -56,14 +56,17 @@ fn is_broken(run: &Run) -> bool {
 #[derive(Clone, Debug)]
 pub(super) struct QuiescenceDetector {
     goal: Goal,
+    period: Time,
     last: ClusterState,
     pub(super) since: Time,
 }
 
 impl QuiescenceDetector {
-    pub(super) fn new(goal: Goal) -> Self {
+    /// Nothing changes while a leader's records linger, so `extra_linger` extends the period.
+    pub(super) fn new(goal: Goal, extra_linger: Time) -> Self {
         QuiescenceDetector {
             goal,
+            period: QUIET_PERIOD + extra_linger,
             last: ClusterState::default(),
             since: Time::ZERO,
         }
@@ -78,7 +81,7 @@ impl QuiescenceDetector {
         }
         self.last.all_exited
             || (self.last.settled
-                && run.now().since(self.since) >= QUIET_PERIOD
+                && run.now().since(self.since) >= self.period
                 && (self.goal == Goal::Quiet || is_broken(run) || run.holds(&Fact::Stable.into())))
     }
 }

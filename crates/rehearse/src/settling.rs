@@ -20,7 +20,7 @@ const MAX_TIME_TO_REPORT: Time = Time::from_secs(300);
 impl PlanRunner<'_> {
     /// Runs the simulation until the cluster has settled or the phase times out. Returns whether it has settled.
     pub(super) fn settle(&mut self) -> bool {
-        let mut quiet = QuiescenceDetector::new(self.goal);
+        let mut quiet = QuiescenceDetector::new(self.goal, self.plan.extra_linger());
         let (limit, activations_before) = (self.plan.wait_limit(), self.activation_count());
         let planned_ids = self.plan.node_ids();
         let excluded: Vec<NodeId> = planned_ids.chain(self.abandoned_brokers.clone()).collect();
@@ -37,7 +37,7 @@ impl PlanRunner<'_> {
                 self.cluster.act(ClientAction::StartBroker(id, None));
             }
             self.cluster.run_for(Time::ZERO);
-            quiet = QuiescenceDetector::new(self.goal);
+            quiet = QuiescenceDetector::new(self.goal, self.plan.extra_linger());
             is_quiet = self.run_until(limit, |run| quiet.observe_and_check_quiet(run));
         }
         if let Some(extra_time) = time_to_register(self.run()).filter(|_| !is_quiet) {

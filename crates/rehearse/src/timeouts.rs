@@ -19,6 +19,14 @@ pub(crate) struct QuorumTimeout {
     pub(crate) limits_vote: bool,
 }
 
+const LINGER: QuorumTimeout = QuorumTimeout {
+    key: "controller.quorum.append.linger.ms",
+    default_ms: 25,
+    value_ms: |settings| settings.append_linger_ms,
+    count: 6,
+    limits_vote: false,
+};
+
 /// The defaults are those of `4.4:raft/…/QuorumConfig.java`.
 pub(crate) const QUORUM_TIMEOUTS: [QuorumTimeout; 6] = [
     // An election lasts up to twice the timeout, and a split vote needs another.
@@ -57,24 +65,29 @@ pub(crate) const QUORUM_TIMEOUTS: [QuorumTimeout; 6] = [
         count: 4,
         limits_vote: false,
     },
-    QuorumTimeout {
-        key: "controller.quorum.append.linger.ms",
-        default_ms: 25,
-        value_ms: |settings| settings.append_linger_ms,
-        count: 6,
-        limits_vote: false,
-    },
+    LINGER,
 ];
 
 impl QuorumTimeout {
     /// How much longer a step can take than with the default.
     pub(crate) fn extra_wait(&self, settings: &QuorumSettings) -> Time {
+        Time::from_millis(self.count * self.excess_ms(settings))
+    }
+
+    fn excess_ms(&self, settings: &QuorumSettings) -> u64 {
         let excess_ms = (self.value_ms)(settings).saturating_sub(self.default_ms);
-        Time::from_millis(self.count * u64::try_from(excess_ms).unwrap_or(0))
+        excess_ms.try_into().unwrap_or(0)
     }
 }
 
 impl Plan {
+    /// How much longer than by default a leader can hold back its records.
+    pub(crate) fn extra_linger(&self) -> Time {
+        let settings = self.all_configs().map(|config| &config.server().quorum);
+        let excess_ms = settings.map(|settings| LINGER.excess_ms(settings)).max();
+        Time::from_millis(excess_ms.unwrap_or(0))
+    }
+
     /// The limit of each wait: `phase_limit`, which suits the default timeouts, and the time that longer ones can add.
     pub(crate) fn wait_limit(&self) -> Time {
         let extra_waits = QUORUM_TIMEOUTS.iter().filter_map(|timeout| {

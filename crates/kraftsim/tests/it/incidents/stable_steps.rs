@@ -68,7 +68,11 @@ fn a_fetch_timeout_that_outlasts_the_fetches_is_healthy() {
 
 #[test]
 fn the_waits_follow_long_timeouts() {
-    for setting in ["election.timeout.ms=20000", "fetch.timeout.ms=60000"] {
+    for setting in [
+        "election.timeout.ms=20000",
+        "fetch.timeout.ms=60000",
+        "append.linger.ms=5000",
+    ] {
         for release in ["3.9.2", "4.4.0"] {
             let command = format!("rehearse --kill 1 --roll {release} --require active");
             let verdict = &with_setting(&command, release, setting)["verdict"];
