@@ -20,7 +20,18 @@ impl SeedResult {
         accepted: &AcceptedBugs,
     ) {
         let mut earlier_causes = BTreeSet::new();
-        let records = distinct_violations(judgement).into_iter().map(|violation| {
+        // The known causes of what kraftsim 0.1.3 overlooked are accepted, as on the model. They do not explain later violations.
+        let mut overlooked = BTreeSet::new();
+        let mut violations = distinct_violations(judgement);
+        violations.retain(|violation| {
+            if violation.breach.is_hashed() || *accepted == AcceptedBugs::Only([].into()) {
+                return true;
+            }
+            let causes = judgement.likely_causes(violation, releases);
+            overlooked.extend(causes.iter().copied());
+            causes.is_empty()
+        });
+        let records = violations.into_iter().map(|violation| {
             let mut causes = judgement.likely_causes(violation, releases);
             earlier_causes.extend(causes.iter().copied());
             if causes.is_empty() {
@@ -42,6 +53,7 @@ impl SeedResult {
             violations: self.violations.clone(),
         };
         self.excused = build_run.remove_accepted(accepted);
+        self.excused.extend(to_strings(overlooked));
         self.keep_violations(build_run.violations);
     }
 }

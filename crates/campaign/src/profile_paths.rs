@@ -109,7 +109,8 @@ impl ProfilePaths {
             false if causes.is_empty() => PathOutcome::Unknown,
             false => PathOutcome::KnownCause,
         };
-        let is_accepted = judgement.with_status(Status::Accepted).next().is_some();
+        let is_accepted = judgement.with_status(Status::Accepted).next().is_some()
+            && judgement.first_failure().is_none();
         let transitions = outcome
             .transitions()
             .into_iter()

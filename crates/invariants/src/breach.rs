@@ -261,6 +261,10 @@ breaches! {
         "a new partition of {topic} has the replication factor {found}, and partition 0 has {expected}");
 
     // Run hashes do not cover the variants from here on: see `Breach::is_hashed`.
+    DynamicFormatRefused "dynamic-format-refused" { error: String } => ("the storage tool refuses kraft.version 1 for a dynamic quorum: {error}");
+    AddressNotReported "address-not-reported" { seconds: u64 } => (
+        "the voter set has another address for it, and it has sent no UPDATE_RAFT_VOTER for {seconds} s");
+    SlowRetry "slow-retry" { millis: u64 } => ("it sent no request for {millis} ms after the connection of its FETCH_SNAPSHOT had failed");
 
     // The promises about metadata name what is wrong, such as a broker or a replica, and the offset of the record that shows it.
     @metadata
@@ -311,7 +315,7 @@ breaches! {
 
 impl Breach {
     /// Whether run hashes cover this kind of violation. They omit those that kraftsim 0.1.3 could not find, so that seeds keep their hashes.
-    pub(crate) fn is_hashed(&self) -> bool {
+    pub fn is_hashed(&self) -> bool {
         self.symptom() <= Symptom::ReplicationFactorMismatch
     }
 

@@ -28,6 +28,8 @@ pub struct CheckSummary {
     pub process_exits: Vec<ProcessExit>,
     /// The error of the JVM driver of a real Kafka node, if it failed. All other results of the run are then invalid.
     pub driver_failure: Option<String>,
+    /// The ids of the [former rules](releases::Rules::former_rules) of all processes.
+    pub(crate) former_rules: BTreeSet<&'static str>,
     /// The periods in which each cluster-wide precondition of a known failure held. An open period ends at `Time::MAX`.
     periods: BTreeMap<Precondition, Vec<(Time, Time)>>,
 }

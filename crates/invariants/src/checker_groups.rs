@@ -3,17 +3,17 @@
 use records::NodeId;
 
 use super::conformance::{
-    bootstrap_as_formatted, brokers, checkpoints, format_matches, formatted_as_requested,
-    image_ladder, responses_match_log, versions_allowed,
+    bootstrap_as_formatted, brokers, format_matches, formatted_as_requested, image_ladder,
+    responses_match_log, versions_allowed,
 };
 use super::fact::Fact;
 use super::inspection::Inspection;
 use super::logs::Logs;
 use super::promise::{
-    acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, committed_is_kept,
-    exits, log_matching, log_start, majority_holds, memory_is_stored, metadata_version_first,
-    monotonic_epoch, one_voter_change, process, raft_requests, reported_features, single_leader,
-    snapshots,
+    acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, checkpoints,
+    committed_is_kept, exits, log_matching, log_start, majority_holds, memory_is_stored,
+    metadata_version_first, monotonic_epoch, one_voter_change, process, raft_requests,
+    reported_features, single_leader, snapshots,
 };
 use super::promise::{
     bootstrap_records, directories, elections, eligible_leaders, feature_levels, inactive_brokers,

@@ -23,7 +23,7 @@ pub mod answers_are_true {
 
 /// The checks of SNAP-1 and SNAP-2.
 pub mod checkpoints {
-    pub use crate::conformance::checkpoints::CheckpointOfCommitted;
+    pub use crate::promise::checkpoints::CheckpointOfCommitted;
     pub use crate::promise::log_start::CheckpointAtLogStart;
 }
 

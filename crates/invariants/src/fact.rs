@@ -59,6 +59,7 @@ pub enum Fact<'a> {
     },
     SnapshotLoaded(SnapshotContent),
     RecordsFromZeroCheckpoint,
+    SnapshotCreated(OffsetAndEpoch),
     Snapshot {
         id: OffsetAndEpoch,
         voters: Option<&'a VotersRecord>,
@@ -101,6 +102,11 @@ pub enum Fact<'a> {
         was_leader: bool,
         voted: Option<NodeId>,
     },
+    RequestsSent {
+        process: Process<'a>,
+        voter_updates: u32,
+        longest_snapshot_retry: Time,
+    },
     EventRate(EventRate),
     /// A controller has written the bootstrap records. The committed log ends at `offset`.
     Bootstrap {
@@ -140,6 +146,7 @@ impl<'a> Fact<'a> {
                 end_offset: activation.end_offset,
             },
             Observed::SnapshotLoaded(content) => Fact::SnapshotLoaded(content),
+            Observed::Checkpoint { id, .. } => Fact::SnapshotCreated(id),
             Observed::RecordsFromZeroCheckpoint => Fact::RecordsFromZeroCheckpoint,
             Observed::CheckpointContent { id, voters, .. } => Fact::Snapshot { id, voters },
             Observed::Image(view) => Fact::Image {
@@ -161,7 +168,6 @@ impl<'a> Fact<'a> {
             | Observed::Requested { .. }
             | Observed::Responded { .. }
             | Observed::Formatted(_)
-            | Observed::Checkpoint { .. }
             | Observed::Stable(_)
             | Observed::BrokerStarted { .. }
             | Observed::BrokerImage(_) => return None,
@@ -207,6 +213,15 @@ impl<'a> Fact<'a> {
                 was_leader,
                 voted,
             },
+            Inspection::RequestsSent {
+                node,
+                voter_updates,
+                longest_snapshot_retry,
+            } => Fact::RequestsSent {
+                process: Process(node),
+                voter_updates,
+                longest_snapshot_retry,
+            },
             Inspection::EventRate(rate) => Fact::EventRate(rate),
             _ => return None,
         })
@@ -221,6 +236,19 @@ impl<'a> Process<'a> {
     /// Only this part of the configuration is exposed, because the whole names the release.
     pub(crate) fn log_config(self) -> &'a config::MetadataLogSettings {
         &self.0.config().server().metadata_log
+    }
+
+    pub(crate) fn quorum_config(self) -> &'a config::QuorumSettings {
+        &self.0.config().server().quorum
+    }
+
+    /// Whether the process is in its own voter set, with other endpoints than it has now.
+    pub(crate) fn has_outdated_entry(self) -> bool {
+        let key = ReplicaKey::new(self.0.id(), self.0.directory_id());
+        let is_outdated = |entry: &raft::VoterNode| {
+            entry.is_voter(key) && entry.listeners != *self.0.config().endpoints()
+        };
+        self.0.log_kraft_version() > 0 && self.0.voters().voter(key.id).is_some_and(is_outdated)
     }
 
     pub(crate) fn session_timeout(self) -> Time {

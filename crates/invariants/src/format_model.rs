@@ -43,7 +43,12 @@ impl FormatOptions<'_> {
         match (self.rejection_reason(table), outcome) {
             (Some(reason), Ok(_)) => Err(Breach::FormatAccepted { reason }),
             (None, Ok(records)) => self.check_records(records),
-            // Releases differ in the explicit levels of kraft.version that they accept.
+            (None, Err(error))
+                if !self.is_static && self.requested_level(KRAFT_VERSION) == Some(1) =>
+            {
+                Err(Breach::DynamicFormatRefused { error })
+            }
+            // Releases differ in the other explicit levels of kraft.version that they accept.
             (None, Err(error)) if self.requested_level(KRAFT_VERSION).is_none() => {
                 Err(Breach::FormatRefused { error })
             }

@@ -42,6 +42,14 @@ pub enum Inspection<'a> {
         stored_voters: &'a [i32],
         files: LogFiles,
     },
+    /// What the process has sent since its start. Reported together with [`Self::Periodic`].
+    RequestsSent {
+        node: NodeView<'a>,
+        /// The number of `UPDATE_RAFT_VOTER` requests.
+        voter_updates: u32,
+        /// The longest time from a failure of `FETCH_SNAPSHOT` to raft's next request.
+        longest_snapshot_retry: Time,
+    },
     /// Raft has taken a request from its queue.
     RaftRequest {
         node: NodeView<'a>,

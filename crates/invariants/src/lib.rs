@@ -56,6 +56,7 @@ pub mod observation;
 mod offset_map;
 #[doc(hidden)]
 pub mod one_line;
+mod overlooked;
 mod plain_entries;
 mod plain_state;
 mod process_exit;

@@ -73,6 +73,9 @@ pub fn likely_causes(
     summary: &CheckSummary,
     releases: &[Release],
 ) -> Vec<&'static str> {
+    if let Some(bug) = summary.overlooked_bug(violation) {
+        return vec![bug.id];
+    }
     let is_in_tested_release =
         |bug: &&KnownBug| releases.iter().any(|release| bug.is_in(release.base()));
     let actual_signature = signature(violation);

@@ -38,6 +38,15 @@ pub struct Rehearsal {
     pub check_summary: invariants::CheckSummary,
 }
 
+impl Rehearsal {
+    /// [`Self::violations`], followed by those that the hash omits.
+    pub(crate) fn all_violations(&self) -> impl Iterator<Item = &Violation> {
+        self.violations
+            .iter()
+            .chain(self.check_summary.unhashed_violations())
+    }
+}
+
 /// The result of the first start or of one step.
 #[derive(Clone, Debug)]
 pub struct PhaseOutcome {

@@ -164,8 +164,7 @@ impl Signature {
         Signature {
             phases: phases.collect(),
             violations: rehearsal
-                .violations
-                .iter()
+                .all_violations()
                 .map(|violation| violation.id)
                 .collect(),
         }

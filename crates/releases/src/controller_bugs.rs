@@ -7,7 +7,7 @@ use crate::loader::BatchAlignment;
 use crate::release::between;
 use crate::replication::{
     BrokerRegistration, ConfigurableNodes, CordonedAssignment, EligibleLeadersAtAssignment,
-    IsrShrinkEpoch, LastKnownLeader, NewIncarnation, ReassignmentEnd,
+    IsrShrinkEpoch, LastKnownLeader, NewIncarnation, ReassignmentEnd, SessionsAtActivation,
 };
 use crate::storage::{FormatKRaftVersion, UnreadableDirectory};
 use crate::{Release, Safeguard};
@@ -123,6 +123,14 @@ known_bugs! {
         source: "fixed in 4.3.0: metadata/src/main/java/org/apache/kafka/controller/QuorumController.java",
         properties: [FormerRule],
         workaround: "Set the config in server.properties, or for the whole cluster.",
+    }
+    /// A new active controller gives a session to brokers that are already fenced. A combined node that was stopped cleanly cannot
+    /// register again until that session has expired.
+    KAFKA_19130 = "KAFKA-19130" {
+        sets: replication.sessions_at_activation = SessionsAtActivation::AllBrokers,
+        affects: between(Release::V4_0_0, Release::V4_0_2),
+        source: "fixed in 4.1.0: metadata/src/main/java/org/apache/kafka/controller/ClusterControlManager.java",
+        properties: [FormerRule, Pedantic],
     }
     /// The controller adds a new ACL to its memory before the record is written.
     KAFKA_19347 = "KAFKA-19347" {

@@ -250,6 +250,7 @@ impl Rules {
         let bug = KnownBug::named(name)?;
         if is_enabled {
             rules.active_bugs.insert(bug.id, bug);
+            rules.injected_bugs.push(bug);
         } else {
             rules.active_bugs.remove(bug.id);
             let changes = self.release.changes().iter();

@@ -145,9 +145,7 @@ rules! {
         session_tracking: SessionTracking = UnfencedBrokers, since V4_0 HeartbeatTimes;
             "metadata/src/main/java/org/apache/kafka/controller/BrokerHeartbeatManager.java";
         /// Which brokers get a session when a controller becomes active?
-        sessions_at_activation: SessionsAtActivation = UnfencedBrokers,
-            since V4_0 AllBrokers,
-            since V4_1 UnfencedBrokers;
+        sessions_at_activation: SessionsAtActivation = UnfencedBrokers;
             "metadata/src/main/java/org/apache/kafka/controller/ClusterControlManager.java";
         /// How is a key with a broker and its epoch hashed?
         session_hash: KeyHash = ObjectsHash, since V4_2 RecordHash;

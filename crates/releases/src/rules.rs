@@ -34,6 +34,8 @@ pub struct Rules {
     /// Steps and checks whose absence is a known Kafka bug.
     pub safeguards: SafeguardRules,
     pub(crate) active_bugs: BTreeMap<&'static str, &'static KnownBug>,
+    /// The known bugs that [`Self::with`] has named, even if the release has them already.
+    pub(crate) injected_bugs: Vec<&'static KnownBug>,
     /// The rule overrides of a custom release that [`Self::without`] has switched off.
     pub(crate) disabled_changes: Vec<RuleChange>,
     /// Artificial bugs that no release has, injected to test the invariant checkers.
@@ -60,6 +62,7 @@ impl Rules {
             loader: LoaderRules::of(rule_set),
             safeguards: SafeguardRules::of(rule_set),
             active_bugs: BTreeMap::new(),
+            injected_bugs: Vec::new(),
             disabled_changes: Vec::new(),
             mutants: Mutants::default(),
             max_fetch_wait_ms: 500,
@@ -78,6 +81,7 @@ impl Rules {
             (bug.apply)(&mut rules);
         }
         rules.active_bugs = active_bugs;
+        rules.injected_bugs.clone_from(&self.injected_bugs);
         rules.mutants = self.mutants;
         rules.disabled_changes.clone_from(&self.disabled_changes);
         rules.max_fetch_wait_ms = self.max_fetch_wait_ms;
@@ -119,6 +123,15 @@ impl Rules {
     /// The active known bugs, ordered by id.
     pub fn active_bugs(&self) -> impl Iterator<Item = &'static KnownBug> + '_ {
         self.active_bugs.values().copied()
+    }
+
+    /// The active [former rules](BugProperty::FormerRule) that were not injected. None count if a mutant could imitate them.
+    pub fn former_rules(&self) -> impl Iterator<Item = &'static KnownBug> + '_ {
+        self.active_bugs().filter(|bug| {
+            bug.has(BugProperty::FormerRule)
+                && !self.injected_bugs.contains(bug)
+                && self.mutants == Mutants::default()
+        })
     }
 
     /// All rules with the behaviour that applies, grouped by component.

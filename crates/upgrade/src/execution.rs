@@ -90,6 +90,13 @@ impl<'a> Execution<'a> {
         self.cluster.run.world().events()
     }
 
+    pub(crate) fn overlooked_bug(
+        &self,
+        violation: &invariants::Violation,
+    ) -> Option<&'static KnownBug> {
+        self.summary.overlooked_bug(violation)
+    }
+
     /// Whether every process that ended was stopped cleanly.
     pub(crate) fn has_only_clean_stops(&self) -> bool {
         let mut faults = self.executed.iter().filter_map(|(_, fault)| *fault);

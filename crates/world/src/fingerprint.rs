@@ -81,6 +81,7 @@ impl Machine {
             // Used only in diagnostics.
             epoch_responses: _,
             voter_update_epoch: _,
+            sent_requests: _,
         } = self;
         disk.fingerprint(hasher);
         hasher.add(&(

@@ -31,6 +31,7 @@ mod replication;
 mod schedule;
 mod scheduler;
 mod sending;
+mod sent_requests;
 mod slab;
 mod trace;
 #[doc(hidden)]
@@ -49,6 +50,7 @@ pub use pending_message::PendingMessage;
 pub use process::STOP_TIMEOUT;
 pub use protocol::delivery::{MessageFault, Wire};
 pub use schedule::SCOPE_TARGET;
+pub use sent_requests::SentRequests;
 pub use trace::{TraceEvent, TraceOptions};
 pub use unloaded_copies::is_metadata_log;
 pub use world::World;

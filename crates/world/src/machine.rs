@@ -13,6 +13,7 @@ use records::NodeId;
 use releases::Rules;
 
 use crate::SimDisk;
+use crate::sent_requests::SentRequests;
 
 /// The default wall-clock time at the start of a run, as a Unix timestamp in ms: 2025-01-01T00:00:00Z. Unrelated to leader epochs.
 pub const EPOCH_MS: i64 = 1_735_689_600_000;
@@ -127,6 +128,7 @@ pub struct Machine {
     pub(super) epoch_responses: Vec<(NodeId, Time)>,
     /// The last epoch whose leader has accepted an `UpdateRaftVoter` request of the current process.
     pub(super) voter_update_epoch: Option<i32>,
+    pub(super) sent_requests: SentRequests,
 }
 
 impl Machine {
@@ -209,6 +211,7 @@ impl Machine {
             fetches: Vec::new(),
             epoch_responses: Vec::new(),
             voter_update_epoch: None,
+            sent_requests: SentRequests::default(),
         }
     }
 
@@ -356,6 +359,11 @@ impl Machine {
     /// The number of process starts on this machine, including failed ones.
     pub fn starts(&self) -> u32 {
         self.starts
+    }
+
+    #[doc(hidden)]
+    pub fn sent_requests(&self) -> SentRequests {
+        self.sent_requests
     }
 
     pub(super) fn clear_faults(&mut self) {

@@ -46,6 +46,7 @@ impl World {
         }
         machine.starts += 1;
         machine.voter_update_epoch = None;
+        machine.sent_requests = crate::sent_requests::SentRequests::default();
         let has_unsynced_log = machine
             .disk
             .files_in(machine.partition_dir())
@@ -148,6 +149,7 @@ impl World {
     pub fn pause(&mut self, id: NodeId) {
         if let Some(machine) = self.machine_mut(id) {
             machine.pause_generation += 1;
+            machine.sent_requests.excuse_retry();
             let placeholder = ProcessState::Down(DownReason::NeverStarted);
             machine.process = match std::mem::replace(&mut machine.process, placeholder) {
                 ProcessState::Up(node) => ProcessState::Paused(node),
@@ -189,6 +191,7 @@ impl World {
             other => other,
         };
         machine.pause_generation += 1;
+        machine.sent_requests.excuse_retry();
         for message in std::mem::take(&mut machine.buffered_messages) {
             let event = Event::Arrive {
                 machine: index,

@@ -230,6 +230,7 @@ impl World {
     fn halt(&mut self, index: u16, thread: Thread, reason: Termination) {
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         machine.stopped_threads[thread as usize] = true;
+        machine.sent_requests.excuse_retry();
         if machine.halt_reason.is_none() {
             machine.halt_reason = Some(reason);
             let generation = machine.starts;
@@ -317,6 +318,7 @@ impl World {
                 };
                 self.controller_traffic
                     .on_arrival(direction.to, connection, &payload);
+                machine.sent_requests.on_arrival(&payload);
                 if counts_for_check_quorum(&payload) {
                     machine.record_fetch(direction.from, now);
                 } else if is_begin_epoch_response(&payload) {
@@ -340,6 +342,7 @@ impl World {
                     && let Some(process) = machine.process.running()
                 {
                     process.request_failed(now, request, error);
+                    machine.sent_requests.on_failure(now, request);
                 }
             }
         }

@@ -25,6 +25,7 @@ impl World {
             else {
                 return;
             };
+            machine.sent_requests.on_send(self.now, &payload);
             let sender_rules = machine.startup_settings.1.clone();
             self.send(from, sender_rules, destination, payload);
         }

@@ -10,7 +10,7 @@ use super::checks::Checks;
 use super::evidence::{
     ExpectedFailures, FailedLine, Origin, UnacknowledgedRequest, candidates, exit_of,
 };
-use super::policy::{AddedFaults, Policy, Status, Transcript};
+use super::policy::{AddedFaults, Novelty, Policy, Status, Transcript};
 
 /// A violation, or the exit of a process, with its known causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,6 +26,14 @@ impl JudgedViolation {
     /// Whether the violation is part of the run hash. Only such violations are reported in every version of the scenario language.
     pub fn is_hashed(&self) -> bool {
         self.origin == Origin::Invariant
+    }
+
+    fn novelty(&self) -> Novelty {
+        match self.origin {
+            Origin::Invariant => Novelty::Hashed,
+            _ if self.violation.breach.is_hashed() => Novelty::Unhashed,
+            _ => Novelty::NewCheck,
+        }
     }
 }
 
@@ -127,14 +135,21 @@ impl Judgement {
             .status(&entry.violation, entry.origin, &self.expected)
         {
             Status::Failed
-                if self
-                    .policy
-                    .accepts(causes, &self.injected, !entry.is_hashed()) =>
+                if self.policy.accepts(causes, &self.injected, entry.novelty())
+                    || self.searches_past(entry).is_some() =>
             {
                 Status::Accepted
             }
             status => status,
         }
+    }
+
+    /// The overlooked bug behind a violation, if a search has added faults to the scenario. Such a search accepts the bug without a rerun.
+    fn searches_past(&self, entry: &JudgedViolation) -> Option<&'static releases::KnownBug> {
+        let has_added_faults = self.policy.added_faults != AddedFaults::None;
+        self.summary
+            .overlooked_bug(&entry.violation)
+            .filter(|_| has_added_faults)
     }
 
     /// The violations and exits with this status.
@@ -250,7 +265,12 @@ impl Judgement {
                 checks.add_violated(
                     entry.violation.id,
                     status,
-                    entry.causes.iter().cloned().collect(),
+                    entry
+                        .causes
+                        .clone()
+                        .or_else(|| Some(vec![self.searches_past(entry)?.id]))
+                        .into_iter()
+                        .collect(),
                 );
             }
         }

@@ -6,7 +6,7 @@ use invariants::known_failures::KnownFailure;
 use invariants::{Invariants, Violation};
 use node::ExitReason;
 use records::NodeId;
-use releases::Rules;
+use releases::{BugProperty, KnownBug, Rules};
 use scenario::{Scenario, VersionDefault};
 
 use super::evidence::{ExpectedFailures, FailedLine, Origin, candidates, exit_of};
@@ -42,12 +42,23 @@ pub enum Exits {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum AcceptedBugs {
-    /// Tolerates known bugs only in upgrade rehearsals, and in the exits that version 1 scenarios do not report.
+    /// Tolerates known bugs only in upgrade rehearsals, and in the violations that run hashes omit.
     #[default]
     Standard,
     All,
-    /// Only these known bugs (by id) and documented findings (by name).
+    /// Only these known bugs (by id) and documented findings (by name). Unless the set is empty, also the known causes of the violations
+    /// that kraftsim 0.1.3 could not find.
     Only(BTreeSet<String>),
+}
+
+/// How long a kind of violation has been reported, which decides whether it is accepted by default.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Novelty {
+    Hashed,
+    /// An exit, or another violation that the run's hash omits.
+    Unhashed,
+    /// A violation that kraftsim 0.1.3 could not find.
+    NewCheck,
 }
 
 /// Which commands must still take effect when a search adds faults to a scenario.
@@ -140,21 +151,22 @@ impl Policy {
         }
     }
 
-    /// Whether a failure has known causes that are all accepted and not injected. `is_accepted_by_default` says whether
-    /// [`AcceptedBugs::Standard`] covers the failure.
-    pub(super) fn accepts(
-        &self,
-        causes: &[&str],
-        injected: &[String],
-        is_accepted_by_default: bool,
-    ) -> bool {
+    /// Whether a failure has known causes that are all accepted and not injected.
+    pub(super) fn accepts(&self, causes: &[&str], injected: &[String], novelty: Novelty) -> bool {
         let is_injected = |cause| injected.iter().any(|id| Rules::known_bug(id) == Ok(cause));
         let is_accepted = |cause: &str| match &self.accepted {
-            AcceptedBugs::Standard => is_accepted_by_default,
+            AcceptedBugs::Standard => novelty != Novelty::Hashed,
             AcceptedBugs::All => true,
             AcceptedBugs::Only(names) => {
                 let harmful_case = KnownFailure::named(cause).and_then(|row| row.harmless_case_of);
-                names.contains(cause) || harmful_case.is_some_and(|bug| names.contains(bug.id))
+                let is_former_rule =
+                    KnownBug::named(cause).is_ok_and(|bug| bug.has(BugProperty::FormerRule));
+                // A list that was written for kraftsim 0.1.3 could not name what that release overlooked.
+                let was_overlooked =
+                    novelty == Novelty::NewCheck || novelty == Novelty::Unhashed && is_former_rule;
+                names.contains(cause)
+                    || harmful_case.is_some_and(|bug| names.contains(bug.id))
+                    || was_overlooked && !names.is_empty()
             }
         };
         !causes.is_empty()
@@ -228,6 +240,7 @@ impl Policy {
 
 #[cfg(test)]
 mod tests {
+    use super::Novelty::{Hashed, NewCheck, Unhashed};
     use super::*;
 
     #[test]
@@ -239,9 +252,24 @@ mod tests {
             AcceptedBugs::Standard,
         ]
         .map(Policy::for_random_runs);
-        assert!(only.accepts(&[a], &[], false) && all.accepts(&[a, b], &[], false));
-        assert!(!only.accepts(&[a, b], &[], true) && !all.accepts(&[], &[], true));
-        assert!(!all.accepts(&[a, b], &["20839".to_owned()], true));
-        assert!(standard.accepts(&[a], &[], true) && !standard.accepts(&[a], &[], false));
+        assert!(only.accepts(&[a], &[], Hashed) && all.accepts(&[a, b], &[], Hashed));
+        assert!(!only.accepts(&[a, b], &[], Unhashed) && !all.accepts(&[], &[], Unhashed));
+        assert!(!all.accepts(&[a, b], &["20839".to_owned()], Unhashed));
+        assert!(standard.accepts(&[a], &[], Unhashed) && !standard.accepts(&[a], &[], Hashed));
+    }
+
+    #[test]
+    fn a_list_accepts_what_was_overlooked_unless_it_is_empty_or_the_bug_is_injected() {
+        let only = |names: &[&str]| {
+            Policy::for_random_runs(AcceptedBugs::Only(
+                names.iter().map(|name| (*name).to_owned()).collect(),
+            ))
+        };
+        let (list, bug) = (only(&["MISSING-EPOCHS"]), "KAFKA-18106");
+        assert!(list.accepts(&[bug], &[], NewCheck) && !list.accepts(&[bug], &[], Hashed));
+        assert!(
+            !list.accepts(&[bug], &[bug.to_owned()], NewCheck) && !list.accepts(&[], &[], NewCheck)
+        );
+        assert!(!only(&[]).accepts(&[bug], &[], NewCheck));
     }
 }

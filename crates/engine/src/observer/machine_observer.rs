@@ -74,6 +74,9 @@ impl MachineObserver<'_> {
             };
             self.check(Observed::Started);
             self.track_start();
+            self.results
+                .invariants
+                .record_former_rules(self.machine.started_rules());
             if node::external::ExternalNode::is_needed(
                 self.machine.started_config(),
                 self.machine.started_rules(),
@@ -190,7 +193,7 @@ impl MachineObserver<'_> {
                 }
             }
             // The server expects `bootstrap.checkpoint`, but a newer storage tool wrote the bootstrap records to the snapshot at offset 0.
-            if let Callback::LoadSnapshot(id) = callback
+            if let Callback::LoadSnapshot(id) | Callback::LoadBootstrap(id) = callback
                 && id.offset == 0
                 && node.rules().storage.bootstrap_file == BootstrapFile::LegacyFile
                 && activation::classify_snapshot(self.machine, *id).1

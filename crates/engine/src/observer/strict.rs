@@ -101,6 +101,12 @@ impl MachineObserver<'_> {
                     stored_voters: &stored,
                     files: self.log_files(node),
                 });
+                let sent = self.machine.sent_requests();
+                self.inspect(&Inspection::RequestsSent {
+                    node,
+                    voter_updates: sent.voter_updates,
+                    longest_snapshot_retry: sent.longest_snapshot_retry,
+                });
             }
         }
     }

@@ -144,7 +144,15 @@ impl PendingChecks {
 
     /// Whether an invariant violation or a process exit has failed the run.
     pub fn is_violated(&self, run: &Run) -> bool {
-        self.0.violations(run).any(|(_, fails)| fails)
+        let is_accepted = |violation| {
+            run.observer()
+                .invariants()
+                .overlooked_bug(violation)
+                .is_some()
+        };
+        self.0
+            .violations(run)
+            .any(|(violation, fails)| fails && !is_accepted(violation))
     }
 
     /// Adds the state of the pending checks to a fingerprint.

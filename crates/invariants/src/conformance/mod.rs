@@ -3,7 +3,6 @@
 mod audit;
 pub mod bootstrap_as_formatted;
 pub(crate) mod brokers;
-pub(crate) mod checkpoints;
 pub(crate) mod format_matches;
 pub mod formatted_as_requested;
 pub mod image_ladder;

@@ -52,7 +52,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .workaround("Start the process again after the others have elected a leader."),
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.3 treats the bootstrap records in the zero checkpoint as committed, and never writes them to \
                    the log.")
-        .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, SnapshotDiffers]])
+        .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, SnapshotDiffers, FormattedRecordLost]])
         .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool]).with_page(),
     finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
                    differently.")

@@ -7,6 +7,7 @@ pub(crate) mod bootstrap_records;
 pub mod callback_contract;
 pub mod check_quorum;
 pub mod checkpoint_voters;
+pub(crate) mod checkpoints;
 pub mod committed_is_kept;
 pub(crate) mod directories;
 pub(crate) mod elections;

@@ -10,12 +10,19 @@ use raft::message::{ApiKey, Errors};
 use records::{NodeId, OffsetAndEpoch};
 
 use super::{Fact, Process};
+use crate::inspection::PERIOD;
 use crate::liveness_property::PROMPTNESS;
 use crate::violation::Definition;
 use crate::{Breach, StrictProperty};
 
 /// In any interval, a raft thread may spend at most this much more time busy-polling than waiting.
 const MAX_SPIN: Time = Time::from_millis(500);
+
+/// A voter must report a new address within this many fetch timeouts (KIP-853). Kafka tries at least once in three.
+const MAX_TIMEOUTS_WITHOUT_UPDATE: u64 = 10;
+
+/// A failed request must be repeated at most this long after `controller.quorum.retry.backoff.ms` (KIP-595).
+const RETRY_SLACK: Time = Time::from_millis(500);
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PedanticChecks(BTreeMap<NodeId, ProcessState>);
@@ -28,6 +35,8 @@ struct ProcessState {
     excess_spin: Time,
     /// The last epoch whose leader sent this process an `EndQuorumEpoch` request.
     resigned_epoch: Option<i32>,
+    /// The epoch and the number of `UPDATE_RAFT_VOTER` requests so far, and for how long a follower with an outdated entry has had them.
+    unreported_address: ((i32, u32), Time),
     /// The metadata image at the previous check.
     image: MetadataImage,
 }
@@ -66,12 +75,62 @@ impl PedanticChecks {
                     report(PROMPTNESS.definition(), result);
                 }
             }
+            Fact::RequestsSent {
+                process,
+                voter_updates,
+                longest_snapshot_retry,
+            } => {
+                let breaches = [
+                    state.find_unreported_address(process, voter_updates),
+                    find_slow_retry(process, longest_snapshot_retry),
+                ];
+                for breach in breaches.into_iter().flatten() {
+                    report(PROMPTNESS.definition(), Err(breach));
+                }
+            }
             _ => {}
         }
     }
 }
 
+fn find_slow_retry(process: Process<'_>, delay: Time) -> Option<Breach> {
+    let backoff = Time::from_millis(
+        process
+            .quorum_config()
+            .retry_backoff_ms
+            .unsigned_abs()
+            .into(),
+    );
+    (delay > backoff + RETRY_SLACK).then(|| Breach::SlowRetry {
+        millis: delay.as_millis(),
+    })
+}
+
 impl ProcessState {
+    /// Counts requests that were sent, not those that took effect, so that lost messages cause no alarm.
+    fn find_unreported_address(
+        &mut self,
+        process: Process<'_>,
+        voter_updates: u32,
+    ) -> Option<Breach> {
+        let (current, (previous, waited)) =
+            ((process.epoch(), voter_updates), self.unreported_address);
+        let is_waiting =
+            current == previous && process.role() == Role::Follower && process.has_outdated_entry();
+        let waited = if is_waiting {
+            waited + PERIOD
+        } else {
+            Time::ZERO
+        };
+        self.unreported_address = (current, waited);
+        let fetch_timeout_ms = u64::from(process.quorum_config().fetch_timeout_ms.unsigned_abs());
+        (waited.as_millis() > MAX_TIMEOUTS_WITHOUT_UPDATE * fetch_timeout_ms).then(|| {
+            Breach::AddressNotReported {
+                seconds: waited.as_millis() / 1000,
+            }
+        })
+    }
+
     fn check_spin(&mut self, now: Time, process: Process<'_>) -> Result<(), Breach> {
         let (previous_time, was_spinning) =
             std::mem::replace(&mut self.last_event, (now, process.is_spinning()));

@@ -141,18 +141,41 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults, messages: &Message
         let finding = Finding::new(Cause::ReplicaBehind, description);
         problems.push(ProblemKind::Irregularity(finding).into());
     }
-    let groups = results.groups().iter().rev();
-    let violations = groups.flat_map(|group| &group.example.violations);
-    let violations: BTreeMap<&str, &Violation> = violations
-        .map(|violation| (violation.id, violation))
-        .collect();
-    problems.extend(violations.into_iter().map(|(id, violation)| Problem {
-        runs: Some(
-            results.count_where(|run| run.violations.iter().any(|violation| violation.id == id)),
-        ),
-        ..ProblemKind::Violation(violation.clone()).into()
-    }));
+    problems.extend(violation_problems(results));
     problems
+}
+
+/// One problem for each violated invariant. A bug of the release that earlier rehearsals overlooked is only a warning.
+fn violation_problems(results: &RunResults) -> Vec<Problem> {
+    let key = |run: &crate::Rehearsal, violation: &Violation| {
+        (
+            violation.id,
+            run.check_summary
+                .overlooked_bug(violation)
+                .map(|bug| bug.id),
+        )
+    };
+    let mut kinds = BTreeMap::new();
+    for run in results.groups().iter().rev().map(|group| &group.example) {
+        for violation in run.all_violations() {
+            let kind = match run.check_summary.overlooked_bug(violation) {
+                Some(bug) => ProblemKind::Irregularity(Finding::new(
+                    Cause::UNCLASSIFIED,
+                    format!("{bug}: {violation}"),
+                )),
+                None => ProblemKind::Violation(violation.clone()),
+            };
+            kinds.insert(key(run, violation), kind);
+        }
+    }
+    let problems = kinds.into_iter().map(|(wanted, kind)| Problem {
+        runs: Some(results.count_where(|run| {
+            run.all_violations()
+                .any(|violation| key(run, violation) == wanted)
+        })),
+        ..kind.into()
+    });
+    problems.collect()
 }
 
 fn metadata_loss(results: &RunResults, index: usize) -> Option<Problem> {

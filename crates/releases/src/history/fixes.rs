@@ -38,6 +38,7 @@ pub(super) const FIXES: &[HistoryEntry] = &[
     change("replication.new_incarnation", V4_0_0, "ByShutdown", Some("0ff55c316a"), "KAFKA-18106").fixes(Bug::KAFKA_18106),
     change("replication.reassignment_end", V3_8_1, "AllInSync", Some("756f44a3e5"), "KAFKA-15665").fixes(Bug::KAFKA_15665),
     change("replication.reassignment_end", V4_3_0, "AddedInSync", Some("3d267d4536"), "KAFKA-19975").fixes(Bug::KAFKA_19975),
+    change("replication.sessions_at_activation", V4_1_0, "UnfencedBrokers", Some("c465abc458"), "KAFKA-19130").fixes(Bug::KAFKA_19130),
     change("safeguards.acls_wait_for_their_records", V4_1_0, "Present", Some("9dd4cff2d7"), "KAFKA-19347").fixes(Bug::KAFKA_19347),
     change("safeguards.any_voters_record", V3_9_1, "Present", Some("15e938ef43"), "KAFKA-17973").fixes(Bug::KAFKA_17973),
     change("safeguards.control_batches_are_skipped", V3_9_0, "Present", Some("68b9770506"), "KAFKA-17608").fixes(Bug::KAFKA_17608),

@@ -179,8 +179,6 @@ pub(super) const INTENDED: &[HistoryEntry] = &[
         .because("A redesign for robustness that notes heartbeats before they are queued."),
     change("replication.sessions_at_activation", V4_0_0, "AllBrokers", Some("a8cdbaf4b3"), "KAFKA-18138")
         .because("Side effect of repairing a regression of KAFKA-17793 that was never released; the behaviour of 3.9 was not at fault."),
-    change("replication.sessions_at_activation", V4_1_0, "UnfencedBrokers", Some("c465abc458"), "KAFKA-19130")
-        .because("Presented as a trade-off: a faster return of a fenced broker against weaker detection of duplicate ids."),
     change("replication.unclean_elections", V3_9_0, "Configurable", Some("ca0cc355f6"), "KAFKA-12670")
         .because("A capability of ZooKeeper clusters was added to KRaft."),
     change("storage.bootstrap_file", V4_4_0, "ZeroCheckpoint", Some("78a66fa9db"), "KIP-1170")

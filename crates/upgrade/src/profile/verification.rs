@@ -8,6 +8,7 @@ use invariants::{Breach, LIVENESS_PROPERTIES, Violation};
 use super::broker_path::BrokerPath;
 use super::outcome::{Outcome, run_with_invariants};
 use super::path::Path;
+use search::Rerunnable;
 
 /// The normal run of a path, its audited rerun (which changes metadata and checks it against a model), and the verdict on both.
 #[derive(Clone, Debug)]
@@ -38,12 +39,32 @@ impl JudgedOutcome {
         let last_run = result.audited.as_ref().unwrap_or(&result.outcome);
         let mut summary = last_run.rehearsal.check_summary.clone();
         // An unsupported step can excuse process exits. `is_expected` has judged them already, so they must not count again.
-        summary.exits.clear();
+        summary
+            .exits
+            .retain(|violation| !violation.breach.is_hashed());
         summary.process_exits.clear();
+        let former_rule = |violation: &Violation| {
+            violation
+                .former_rule()
+                .filter(|bug| result.outcome.may_reach(bug))
+                .map(|bug| bug.id)
+        };
+        let earlier_causes = result.causes.clone();
+        let former_rules: Option<Vec<_>> = summary.exits.iter().map(former_rule).collect();
+        match former_rules {
+            Some(ids) if violations.is_empty() || !earlier_causes.is_empty() => {
+                result.causes.extend(ids);
+            }
+            _ => result.causes.clear(),
+        }
         result.judgement = Judgement::of(&violations, summary, checker.policy());
         let bugs = &result.outcome.bug_overrides().with;
         result.judgement.attribute(Status::Failed, bugs, |failed| {
-            vec![result.causes.clone(); failed.len()]
+            let causes = failed.iter().map(|violation| match former_rule(violation) {
+                None if violation.breach.is_hashed() => earlier_causes.clone(),
+                bug => Vec::from_iter(bug),
+            });
+            causes.collect()
         });
         result
     }

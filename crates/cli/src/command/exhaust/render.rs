@@ -303,6 +303,7 @@ pub(super) fn print(
         let failed = console.paint(Tone::Bad, &failed);
         writeln!(console.out, "{failed}; {}", counted(states, "state"))?;
     }
+    checks::print_accepted(console, &summary.results.checks)?;
     checks::print_skip_notes(console, &summary.results.checks)?;
     Ok(outcomes::print(console, "outcomes", &summary.rows)?)
 }

@@ -55,6 +55,7 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
             format!("{runs} needed a wait for the recovery after `stable` or `admin`{retries}");
         print_line(console, Tone::Faint, &note)?;
     }
+    checks::print_accepted(console, &results.outcomes.checks)?;
     checks::print_skip_notes(console, &results.outcomes.checks)?;
     outcomes::print(console, "outcomes", &results.outcome_rows())
 }

@@ -1,24 +1,23 @@
 //! SNAP-1: snapshots (checkpoint files) contain only committed records.
 
 use raft_log::batch::Batch;
-use releases::raft::SnapshotAlignment;
 
-use crate::{Breach, Checker, Context, Observed};
+use super::{Fact, Promise};
+use crate::{Breach, Context};
 
-/// A snapshot must cover only committed records, and must end at a batch boundary if the release requires this.
+/// A snapshot must cover only committed records, and must end at a batch boundary.
 #[derive(Clone, Debug, Default)]
 pub struct CheckpointOfCommitted;
 
-impl Checker for CheckpointOfCommitted {
+impl Promise for CheckpointOfCommitted {
     const ID: &str = "SNAP-1";
-    const STATEMENT: &str = "A snapshot ends at or below the high watermark, its epoch matches the log, and it ends at a batch boundary \
-        if the release requires this.";
+    const STATEMENT: &str = "A snapshot ends at or below the high watermark, its epoch matches the log, and it ends at a batch boundary.";
     const SOURCE: &str = "KIP-630; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java (createNewSnapshot)";
     const EXERCISED_BY: &str = "a new snapshot";
 
     #[inline]
-    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        let Observed::Checkpoint { id, alignment } = *event else {
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::SnapshotCreated(id) = *fact else {
             return Ok(());
         };
         cx.coverage.mark();
@@ -39,8 +38,7 @@ impl Checker for CheckpointOfCommitted {
                 expected: epoch,
             });
         }
-        if alignment == SnapshotAlignment::BatchBoundary
-            && let Some(last) = last_batch
+        if let Some(last) = last_batch
             && last.next_offset() != id.offset
         {
             return Err(Breach::SnapshotInsideBatch {
@@ -56,8 +54,10 @@ impl Checker for CheckpointOfCommitted {
 #[cfg(test)]
 mod tests {
     use records::OffsetAndEpoch;
+    use releases::raft::SnapshotAlignment;
 
     use super::*;
+    use crate::Observed;
     use crate::observation::LogStartState;
     use crate::testing::{Harness, data, no_op};
 
@@ -78,7 +78,7 @@ mod tests {
         harness.accept(1, snapshot(2, 1, BatchBoundary));
         harness.reject(1, snapshot(2, 2, BatchBoundary)); // wrong epoch
         harness.reject(1, snapshot(1, 1, BatchBoundary)); // within a batch
-        harness.accept(1, snapshot(1, 1, AnyOffset));
+        harness.reject(1, snapshot(1, 1, AnyOffset)); // whatever the release requires
     }
 
     #[test]
