@@ -45,6 +45,7 @@ mod natural_scenarios;
 mod new_releases;
 mod opened_by_kafka;
 mod output_files;
+mod overlooked_bugs;
 mod preflight;
 mod read_only;
 mod readme;
