@@ -10,14 +10,15 @@ fn explore_accepts_a_former_rule_unless_it_is_injected_or_nothing_is_accepted() 
     for (options, code) in [
         ("", 0),
         ("--new-only", 0),
-        ("--accept MISSING-EPOCHS", 0),
+        ("--accept sole-voter-killed-while-voting", 0),
         ("--accept none", 1),
         ("--with KAFKA-18106", 1),
     ] {
         run_line(format!("{explore} {options}").trim()).assert_out(code, "KAFKA-18106");
     }
-    let fixed = run_line(&format!("{explore} --without KAFKA-18106 --accept none"));
+    let fixed = run_line(&format!("{explore} --without KAFKA-18106"));
     fixed.assert_code(0);
+    assert!(!fixed.out.contains("KAFKA-18106 in"), "{}", fixed.out);
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use image::MetadataImage;
 use records::NodeId;
-use records::metadata::PartitionRecord;
+use records::metadata::{MetadataRecord, PartitionRecord};
 
 use super::{Fact, Promise};
 use crate::metadata_facts::{NO_LEADER, RECOVERING, is_handover};
@@ -16,6 +16,58 @@ pub(crate) struct Partitions {
     /// The fenced brokers whose predecessor was unfenced in the image before their registration.
     replaced_brokers: BTreeSet<i32>,
     last_image: Option<(i64, MetadataImage)>,
+    replacements: Replacements,
+}
+
+/// Follows the brokers record by record. One batch can replace a broker and fence the rest of its ISR, and the image after it then looks
+/// as if the broker had been the last member when it restarted.
+#[derive(Clone, Debug, Default)]
+struct Replacements {
+    unfenced: BTreeSet<i32>,
+    /// The fenced brokers whose predecessor was unfenced until their registration.
+    replaced: BTreeSet<i32>,
+}
+
+impl Replacements {
+    fn check(&mut self, offset: i64, record: &MetadataRecord) -> Result<(), Breach> {
+        match record {
+            MetadataRecord::RegisterBroker(broker) if broker.fenced => {
+                self.replaced.extend(self.unfenced.take(&broker.broker_id));
+            }
+            MetadataRecord::BrokerRegistrationChange(change) if change.fenced != 0 => {
+                self.set_fenced(change.broker_id, change.fenced > 0);
+            }
+            MetadataRecord::FenceBroker(broker) => self.set_fenced(broker.id, true),
+            MetadataRecord::UnfenceBroker(broker) => self.set_fenced(broker.id, false),
+            MetadataRecord::UnregisterBroker(broker) => self.set_fenced(broker.broker_id, true),
+            MetadataRecord::PartitionChange(change) => {
+                // An election of the broker is judged by the image.
+                let mut members = change
+                    .isr
+                    .iter()
+                    .flatten()
+                    .filter(|id| **id != change.leader);
+                if let Some(id) = members.find(|id| self.replaced.contains(id)) {
+                    let subject = format!(
+                        "replica {id} of partition {} of topic {}",
+                        change.partition_id, change.topic_id
+                    );
+                    return Err(Breach::ReplacedBrokerStays { subject, offset });
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn set_fenced(&mut self, id: i32, is_fenced: bool) {
+        self.replaced.remove(&id);
+        if is_fenced {
+            self.unfenced.remove(&id);
+        } else {
+            self.unfenced.insert(id);
+        }
+    }
 }
 
 impl Promise for Partitions {
@@ -28,6 +80,14 @@ impl Promise for Partitions {
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        if let Fact::Committed(batch) = *fact {
+            // Every record must be followed, also after a violation.
+            let mut result = Ok(());
+            for (offset, record) in batch.with_offsets() {
+                result = result.and(self.replacements.check(offset, &record.record));
+            }
+            return result;
+        }
         let Fact::Image { offset, image } = *fact else {
             return Ok(());
         };
