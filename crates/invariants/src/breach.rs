@@ -27,6 +27,9 @@ macro_rules! breaches {
             $(#[doc = $statement] $promise { subject: String, offset: i64 },)*
             /// Like [`Self::ImageDiffers`], with the differing record. Used in runs with real Kafka nodes.
             RecordDiffers { offset: i64, difference: String },
+            /// `breach`, with the first record, key or topic that differs. `subject` is the part of `difference` that does not depend on
+            /// the seed; it can be empty.
+            Detailed { breach: Box<Breach>, subject: String, difference: String },
             /// An exit that EXIT-1 permits. It fails only a scenario that does not expect it.
             PermittedExit { reason: ExitReason, justification: ExitJustification, description: String },
         }
@@ -55,6 +58,7 @@ macro_rules! breaches {
                     $(Breach::$variant { .. } => Symptom::$variant,)*
                     $(Breach::$promise { .. } => Symptom::$promise,)*
                     Breach::RecordDiffers { .. } => Symptom::ImageDiffers,
+                    Breach::Detailed { breach, .. } => breach.symptom(),
                     Breach::PermittedExit { .. } => Symptom::ProcessExits,
                 }
             }
@@ -71,7 +75,12 @@ macro_rules! breaches {
                         write!(f, $($text)+)
                     })*
                     $(Breach::$promise { subject, offset } => write!(f, "{subject} at offset {offset}: {}", $statement),)*
-                    Breach::RecordDiffers { offset, .. } => fmt::Display::fmt(&Breach::ImageDiffers { offset: *offset }, f),
+                    Breach::RecordDiffers { offset, difference } if f.alternate() => {
+                        write!(f, "{:#}: {difference}", Breach::ImageDiffers { offset: *offset })
+                    }
+                    Breach::RecordDiffers { offset, .. } => write!(f, "{}", Breach::ImageDiffers { offset: *offset }),
+                    Breach::Detailed { breach, difference, .. } if f.alternate() => write!(f, "{breach:#}: {difference}"),
+                    Breach::Detailed { breach, .. } => write!(f, "{breach}"),
                     Breach::PermittedExit { description, .. } => write!(f, "it exits: {}", standard_wording(description)),
                 }
             }
@@ -318,6 +327,24 @@ impl Breach {
     #[doc(hidden)]
     pub fn is_hashed(&self) -> bool {
         self.symptom() <= Symptom::ReplicationFactorMismatch
+    }
+
+    pub(crate) fn with_difference(self, subject: String, difference: String) -> Self {
+        Breach::Detailed {
+            breach: Box::new(self),
+            subject,
+            difference,
+        }
+    }
+
+    /// The first record, key or topic that differs, if the frozen wording does not name it.
+    pub fn difference(&self) -> Option<&str> {
+        match self {
+            Breach::Detailed { difference, .. } | Breach::RecordDiffers { difference, .. } => {
+                Some(difference)
+            }
+            _ => None,
+        }
     }
 
     /// The reason of a process exit; `None` for any other breach.

@@ -1,17 +1,19 @@
 //! [`Invariants`] passes every observation of a run to all checkers, and collects the violations.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use determinism::Time;
 use records::NodeId;
-use records::build::Build;
+use records::metadata::VersionedRecord;
 
 use super::breach::Breach;
-use super::check_summary::{CheckSummary, Skip};
+use super::check_summary::CheckSummary;
 use super::checker_groups::{Checkers, StrictCheckers, TrackedChecker, definition};
 use super::coverage::{Comparison, Coverage};
 use super::fact::Fact;
 use super::history::History;
+use super::image_replays::InitialSnapshot;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::known_failures::{
@@ -25,6 +27,7 @@ use super::process_exit::ProcessExit;
 use super::promise::pedantic::PedanticChecks;
 use super::reports::Reports;
 use super::shared_batches::SharedBatches;
+use super::skip::{Skip, Subject};
 use super::strict_property::StrictProperty;
 use super::violation::Violation;
 
@@ -35,22 +38,18 @@ pub struct Invariants {
     checkers: Checkers,
     custom: Vec<CustomChecker>,
     strict: Option<Box<StrictCheckers>>,
+    /// LIN-2 and LIN-3; `None` unless the run is strict.
+    history: Option<Box<History>>,
     pedantic: Option<PedanticChecks>,
     /// Present in a strict run.
     metadata: Option<Box<MetadataChecks>>,
     pub(crate) reports: Reports,
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
-}
-
-impl Checkers {
-    fn history(&self) -> &History {
-        &self.responses_match_log.checker.0
-    }
-
-    fn history_mut(&mut self) -> &mut History {
-        &mut self.responses_match_log.checker.0
-    }
+    /// The nodes that were formatted and have not started since.
+    formatted_disks: BTreeSet<NodeId>,
+    /// The end offset and the hash of the last batch that the previous cluster committed, until the new one has committed that offset.
+    previous_commit: Option<(i64, u64)>,
 }
 
 #[derive(Clone, Debug)]
@@ -97,13 +96,12 @@ impl Invariants {
 
     /// The default invariants and each [`StrictProperty`], for a scenario with the `strict` directive.
     pub fn strict() -> Self {
-        let mut invariants = Invariants {
+        Invariants {
             strict: Some(Box::default()),
+            history: Some(Box::default()),
             metadata: Some(Box::default()),
             ..Invariants::default()
-        };
-        *invariants.checkers.history_mut() = History::strict();
-        invariants
+        }
     }
 
     /// The strict invariants and the pedantic checks, for a scenario with the `pedantic` directive.
@@ -131,8 +129,10 @@ impl Invariants {
     #[doc(hidden)]
     pub fn inspect(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) -> usize {
         let initial_count = self.violations().len();
-        let mut report =
-            |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
+        let mut report = |invariant, breach| {
+            self.reports
+                .add_compared(now, node, invariant, breach, &self.logs);
+        };
         if let Some(strict) = &mut self.strict {
             strict.inspect(&self.logs, node, event, &mut report);
         }
@@ -140,8 +140,10 @@ impl Invariants {
         if let Some(metadata) = &mut self.metadata {
             metadata.inspect(now, &self.logs, node, event, &mut report);
         }
-        if let Some((property, breach)) = self.checkers.history_mut().take_strict_violation() {
-            report(property.definition(), breach);
+        if let Some(history) = &mut self.history
+            && let Err(breach) = history.inspect(node, event)
+        {
+            report(StrictProperty::EffectsMatch.definition(), breach);
         }
         if let Some(pedantic) = &mut self.pedantic {
             if let Some(fact) = Fact::from_inspection(event) {
@@ -152,8 +154,9 @@ impl Invariants {
             }
         } else if matches!(event, Inspection::Event { node, .. } if node.is_spinning() && node.role() != raft::Role::Leader)
         {
-            self.skip(Skip::Spin);
+            self.skip_once(now, Skip::Spin, Subject::Node(node));
         }
+        self.record_audit_skip(now, node, event);
         self.violations().len() - initial_count
     }
 
@@ -191,7 +194,7 @@ impl Invariants {
     /// Exempts the metadata images before `offset` from the comparison with a replay of the log (SNAP-3 and BOOT-2).
     #[doc(hidden)]
     pub fn check_images_from(&mut self, offset: i64) {
-        self.logs.first_checked_image = offset;
+        self.logs.replays.first_checked_image = offset;
     }
 
     /// Makes the promises about metadata judge the records that were written before the run too, as far as they can without the requests.
@@ -202,28 +205,14 @@ impl Invariants {
         }
     }
 
-    /// Records that a check does not apply to part of the run.
-    pub fn skip(&mut self, skip: Skip) {
-        self.reports.summary.skipped.insert(skip);
-    }
-
-    /// Whether [`Self::skip`] has recorded `skip`.
-    pub fn has_skipped(&self, skip: Skip) -> bool {
-        self.reports.summary.skipped.contains(&skip)
-    }
-
     /// The check results besides [`Self::violations`]: which checks ran or were skipped, and which processes exited.
     pub fn check_summary(&self) -> CheckSummary {
-        let (checked, sent) = self.effect_check_counts();
         let mut summary = self.reports.summary.clone();
         summary.checked = self.checked_ids();
         summary.is_strict = self.strict.is_some();
-        if !self.logs.is_complete() {
-            summary.skipped.insert(Skip::Replay);
-        }
-        if checked < sent {
-            summary.skipped.insert(Skip::ExactEffect);
-        }
+        summary
+            .skipped
+            .extend(self.history.iter().flat_map(|history| history.skips()));
         summary
     }
 
@@ -237,7 +226,10 @@ impl Invariants {
             .custom
             .iter()
             .map(|custom| (custom.current.id(), custom.coverage));
-        let history_properties = self.checkers.history().checked_strict_properties();
+        let history_properties = self
+            .history
+            .iter()
+            .flat_map(|history| history.checked_properties());
         built_in
             .chain(custom)
             .filter_map(|(id, coverage)| coverage.is_marked().then_some(id))
@@ -285,7 +277,17 @@ impl Invariants {
 
     /// The number of controller requests whose effect was compared with the model (LIN-3), and the number sent; 0 unless strict.
     pub fn effect_check_counts(&self) -> (u64, u64) {
-        self.checkers.history().effect_check_counts()
+        self.history
+            .as_ref()
+            .map_or((0, 0), |history| history.effects.counts())
+    }
+
+    /// For each reason, the number of requests that reached an active controller and that LIN-3 could not check.
+    pub fn unchecked_requests(&self) -> BTreeMap<Skip, u64> {
+        self.history
+            .as_ref()
+            .map(|history| history.effects.unchecked())
+            .unwrap_or_default()
     }
 
     /// Adds a custom invariant, which receives all later observations.
@@ -300,13 +302,15 @@ impl Invariants {
     /// Handles an observation at `now`, and returns the number of new violations. Each invariant is reported once.
     pub fn observe(&mut self, now: Time, observation: &Observation<'_>) -> usize {
         let initial_count = self.violations().len();
-        self.track_disk_replacement(observation);
+        self.track_disk_replacement(now, observation);
         self.reports.has_brokers |= matches!(observation.what, Observed::BrokerStarted { .. });
         let first_new_batch = self.logs.observe(observation);
         let (old_batches, new_batches) = self.logs.committed().split_at(first_new_batch);
         let node = observation.node;
-        let mut report =
-            |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
+        let mut report = |invariant, breach| {
+            self.reports
+                .add_compared(now, node, invariant, breach, &self.logs);
+        };
         let mut notify = |observation: &Observation<'_>| {
             self.checkers.observe(&self.logs, observation, &mut report);
             if let Some(strict) = &mut self.strict {
@@ -315,8 +319,10 @@ impl Invariants {
             if let Some(metadata) = &mut self.metadata {
                 metadata.observe(now, &self.logs, observation, &mut report);
             }
-            if let Some((property, breach)) = self.checkers.history_mut().take_strict_violation() {
-                report(property.definition(), breach);
+            if let Some(history) = &mut self.history
+                && let Err(breach) = history.observe(&self.logs, observation)
+            {
+                report(StrictProperty::ResponsesMatch.definition(), breach);
             }
             for custom in &mut self.custom {
                 if let Err(message) = custom.observe(&self.logs, observation) {
@@ -331,13 +337,6 @@ impl Invariants {
             let what = Observed::Committed(batch);
             notify(&Observation { node, what });
         }
-        if Build::all().next().is_some() {
-            let committed = new_batches.iter().map(Observed::Committed);
-            let skips = committed
-                .chain([observation.what])
-                .flat_map(crate::unknown_records::checks_to_skip);
-            self.reports.summary.skipped.extend(skips);
-        }
         if new_batches.iter().any(disables_elr) {
             self.begin_precondition(now, Precondition::DisabledElr);
         }
@@ -347,6 +346,7 @@ impl Invariants {
         if has_ineffective_upgrade {
             self.begin_precondition(now, Precondition::KRaftVersionTooEarly);
         }
+        self.record_skips(now, observation, first_new_batch);
         self.reports.violations.len() - initial_count
     }
 
@@ -386,9 +386,24 @@ impl Invariants {
         self.reports.violations.len() - initial_count
     }
 
+    /// Passes the snapshot of a node that is ahead of all commits of the run. It stands for the beginning of the log, if that is unknown.
+    /// `records` is `None` if they are too many to be replayed again; each release then begins with the image of its first node.
+    #[doc(hidden)]
+    pub fn set_initial_snapshot(
+        &mut self,
+        node: NodeId,
+        end: i64,
+        records: Option<Arc<Vec<VersionedRecord>>>,
+    ) {
+        self.logs.set_initial_snapshot(
+            node,
+            records.map(|records| InitialSnapshot { end, records }),
+        );
+    }
+
     /// Whether any invariant checks [`Observed::CheckpointContent`] at all. [`Self::needs_records_of_checkpoint`] decides per snapshot.
     pub fn needs_checkpoint_records(&self) -> bool {
-        !self.custom.is_empty() || self.logs.begins_at_zero()
+        !self.custom.is_empty() || self.logs.replays().initial_records().is_some()
     }
 
     /// Whether the snapshot that ends at offset `end` must be decoded. First tries to verify it from its encoded records, `values`.
@@ -398,17 +413,18 @@ impl Invariants {
         values: impl Iterator<Item = impl AsRef<[u8]>>,
     ) -> bool {
         !self.custom.is_empty()
-            || (self.logs.begins_at_zero() && !self.logs.verify_snapshot(end, values))
+            || (self.needs_checkpoint_records() && !self.logs.verify_snapshot(end, values))
     }
 
     /// Resets the invariants when every disk has been replaced externally. That starts a new cluster, to which the guarantees of the
     /// old one do not apply.
-    fn track_disk_replacement(&mut self, observation: &Observation<'_>) {
+    fn track_disk_replacement(&mut self, now: Time, observation: &Observation<'_>) {
         match observation.what {
             Observed::Started => {
                 if let Some(pedantic) = &mut self.pedantic {
                     pedantic.on_process_start(observation.node);
                 }
+                self.record_start_on_changed_files(now, observation.node);
                 self.started_nodes.insert(observation.node);
                 self.reports.diverged_nodes.remove(&observation.node);
                 self.replaced_disks.remove(&observation.node);
@@ -419,13 +435,11 @@ impl Invariants {
                     && self.started_nodes.is_subset(&self.replaced_disks)
                 {
                     self.reports.summary.checked = self.checked_ids();
-                    if !self.logs.committed().is_empty() {
-                        self.skip(Skip::NewCluster);
-                    }
+                    self.skip_previous_cluster(now);
                     self.logs = Logs::default();
                     self.checkers = Checkers::default();
-                    if self.strict.is_some() {
-                        *self.checkers.history_mut() = History::strict();
+                    if let Some(history) = &mut self.history {
+                        history.begin_new_cluster();
                         self.metadata =
                             Some(Box::new(MetadataChecks::new(self.pedantic.is_some())));
                     }
@@ -463,5 +477,6 @@ impl Invariants {
     }
 }
 
+mod skips;
 #[cfg(test)]
 mod tests;

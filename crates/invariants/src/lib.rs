@@ -8,7 +8,7 @@
 //! `conformance` do. `checker_groups` lists them all.
 //!
 //! LDR-3 and LIVE-1 to LIVE-4 are [liveness properties](LIVENESS_PROPERTIES), which are checked by waiting for a condition with a
-//! timeout. Each [`StrictProperty`] is checked only on request. LIN-1 to LIN-3 use the [`controller_model`], and TOOL-2 the
+//! timeout. Each [`StrictProperty`] is checked only on request. LIN-2 and LIN-3 use the [`controller_model`], and TOOL-2 the
 //! [`format_model`].
 //!
 //! Violations that known Kafka bugs cause are reported too. Callers can match them against [`known_failures`].
@@ -41,6 +41,7 @@ mod exit_justification;
 mod fact;
 pub mod format_model;
 mod history;
+mod image_replay;
 mod image_replays;
 #[doc(hidden)]
 pub mod inspection;
@@ -63,21 +64,24 @@ mod plain_state;
 mod process_exit;
 mod promise;
 mod record_difference;
+#[cfg(test)]
+mod replay_tests;
 mod replica_log;
 mod reports;
 #[cfg(test)]
 mod response_tests;
 mod shared_batches;
 mod signature;
+mod skip;
 #[cfg(test)]
 mod test_images;
 #[cfg(test)]
 mod testing;
-mod unknown_records;
+mod unknown_keys;
 mod violation;
 
 pub use breach::{Breach, Symptom};
-pub use check_summary::{CheckSummary, Skip};
+pub use check_summary::CheckSummary;
 pub use checkers::Invariants;
 pub use compat::checkpoints;
 #[doc(hidden)]
@@ -86,8 +90,7 @@ pub use compat::{
     told_features,
 };
 pub use conformance::{
-    bootstrap_as_formatted, formatted_as_requested, image_ladder, responses_match_log,
-    versions_allowed,
+    bootstrap_as_formatted, formatted_as_requested, image_ladder, versions_allowed,
 };
 pub use content::{CommittedBatch, is_no_op, records, sets_metadata_version};
 #[doc(hidden)]
@@ -104,10 +107,11 @@ pub use process_exit::ProcessExit;
 pub use promise::{
     acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, committed_is_kept,
     log_matching, majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch,
-    one_voter_change, reported_features, single_leader,
+    one_voter_change, reported_features, responses_match_log, single_leader,
 };
 pub use raft_log::SourceKind;
 pub use shared_batches::SharedBatches;
-pub use signature::signature;
+pub use signature::{signature, signature_covers};
+pub use skip::{Period, Skip, SkipKind, Subject};
 pub use strict_property::StrictProperty;
 pub use violation::Violation;

@@ -9,13 +9,18 @@ use node::ExitReason;
 use records::NodeId;
 
 use crate::breach::{Breach, Symptom};
-use crate::check_summary::{CheckSummary, Skip};
+use crate::check_summary::CheckSummary;
 use crate::inspection::{Damage, Exit};
 use crate::known_failures::{Precondition, is_unhashed_exit};
+use crate::logs::Logs;
 use crate::promise::exits::justification;
 use crate::signature::signature;
+use crate::skip::{Skip, Subject};
 use crate::violation::{Definition, Violation};
 use crate::{ExitJustification, ProcessExit, StrictProperty};
+
+/// The invariants whose violations are unhashed on the [`Reports::unhashed_nodes`].
+const DISK_INVARIANTS: [&str; 4] = ["EXIT-1", "DUR-3", "EXIT-2", "SNAP-6"];
 
 #[derive(Clone, Default)]
 pub(crate) struct Reports {
@@ -23,8 +28,10 @@ pub(crate) struct Reports {
     pub(crate) violations: Vec<Violation>,
     pub(crate) summary: CheckSummary,
     symptoms: BTreeSet<(&'static str, Symptom, Option<ExitReason>)>,
-    /// The nodes whose violations are unhashed if a disk fault can cause them (see [`Skip::DiskFault`]).
+    /// The nodes whose violations are unhashed if a disk fault can cause them.
     pub(crate) unhashed_nodes: BTreeSet<NodeId>,
+    /// Whether the current comparison is one that earlier releases of kraftsim left out, so that its violations are unhashed.
+    pub(crate) is_unhashed: bool,
     pub(crate) has_brokers: bool,
     /// The nodes whose current process has been reported for metadata that do not match the committed log.
     pub(crate) diverged_nodes: BTreeSet<NodeId>,
@@ -53,18 +60,25 @@ impl Reports {
         let id = definition.0;
         self.summary.checked.insert(id);
         // kraftsim 0.1.3 checked BRK-3 only in runs with brokers.
-        let is_hashed =
-            breach.is_hashed() && (self.has_brokers || breach.symptom() != Symptom::PartitionState);
-        if matches!(
-            breach.symptom(),
-            Symptom::ImageDiffers | Symptom::ReplayDiffers | Symptom::Contract
-        ) {
+        let is_hashed = breach.is_hashed()
+            && !self.is_unhashed
+            && (self.has_brokers || breach.symptom() != Symptom::PartitionState);
+        let has_diverged = match breach.symptom() {
+            Symptom::ImageDiffers | Symptom::ReplayDiffers => true,
+            // The unhashed case is a resigned leader, which can write nothing.
+            Symptom::Contract => is_hashed,
+            _ => false,
+        };
+        if has_diverged {
             self.diverged_nodes.extend(node);
         } else if !is_hashed
             && !self.diverged_nodes.is_empty()
             && Skip::DivergedNode.invariants().contains(&id)
         {
-            self.summary.skipped.insert(Skip::DivergedNode);
+            for node in &self.diverged_nodes {
+                self.summary
+                    .skip_once(at, Skip::DivergedNode, Subject::Node(*node));
+            }
             return false;
         }
         let is_new_symptom = self
@@ -95,7 +109,7 @@ impl Reports {
             return false;
         }
         let is_unhashed = node.is_some_and(|node| self.unhashed_nodes.contains(&node))
-            && Skip::DiskFault.invariants().contains(&id);
+            && DISK_INVARIANTS.contains(&id);
         if !is_unhashed {
             self.violations
                 .push(Violation::new(at, node, definition, breach));
@@ -104,6 +118,21 @@ impl Reports {
             self.summary.exits.push(violation);
         }
         !is_unhashed
+    }
+
+    /// Like [`Self::add`], for a violation that is unhashed unless `logs` says otherwise.
+    pub(crate) fn add_compared(
+        &mut self,
+        at: Time,
+        node: NodeId,
+        definition: Definition,
+        breach: Breach,
+        logs: &Logs,
+    ) {
+        let was_unhashed = self.is_unhashed;
+        self.is_unhashed |= !logs.is_hashed(definition.0, breach.symptom());
+        self.add(at, Some(node), definition, breach);
+        self.is_unhashed = was_unhashed;
     }
 
     /// Adds an exit to `summary.process_exits`. Only [`Self::report_exit`] turns it into a reported violation.
@@ -127,13 +156,14 @@ impl Reports {
     pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) -> Option<Violation> {
         let (last, earlier) = self.summary.process_exits.split_last()?;
         if let Some(cause) = last.justification {
-            self.summary.skipped.extend(match cause {
-                ExitJustification::DiskFault | ExitJustification::OtherCluster => {
-                    Some(Skip::DiskFault)
-                }
-                ExitJustification::Outage => Some(Skip::Outage),
-                ExitJustification::UnsupportedLevel => None,
-            });
+            let skip = match cause {
+                ExitJustification::DiskFault => Skip::DiskFault,
+                ExitJustification::OtherCluster => Skip::OtherCluster,
+                ExitJustification::Outage => Skip::Outage,
+                ExitJustification::UnsupportedLevel => return None,
+            };
+            self.summary
+                .skip_once(last.violation.at, skip, Subject::Node(node));
             return None;
         }
         let violation = &last.violation;

@@ -199,9 +199,9 @@ impl Checker {
                     *causes = vec![FORGOTTEN_OLD_EPOCHS];
                 }
                 if execution.cluster.run.has_real_node()
-                    && self
-                        .accepted_signatures
-                        .contains(&invariants::signature(violation))
+                    && self.accepted_signatures.iter().any(|accepted| {
+                        invariants::signature_covers(accepted, &invariants::signature(violation))
+                    })
                 {
                     *causes = vec![ACCEPTED_SIGNATURE];
                 }

@@ -17,4 +17,4 @@ pub use judgement::{
     explain_exit,
 };
 pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript};
-pub use skip_notes::skip_notes;
+pub use skip_notes::{omission_notes, skip_notes, stop_warnings};

@@ -1,16 +1,13 @@
 //! Checks that the leader does not change when isolated followers rejoin (invariant LDR-3).
 
 use determinism::Time;
-use invariants::Skip;
 use node::NodeView;
-use releases::raft::PreVote;
 use scenario::Spanned;
 use scenario::action::{NetworkAction, Nodes};
 use scenario::condition::Fact;
-use world::Machine;
 
 use super::liveness::ALL_CATCH_UP;
-use super::situation_runner::STABLE_LEADER;
+use super::situation_runner::{STABLE_LEADER, skips_stable_leader};
 use workload::{Cluster, leader_voters};
 
 /// The minimum duration of the partition, which exceeds the fetch timeout of 2 s.
@@ -24,9 +21,8 @@ const STABLE_FOR: Time = Time::from_secs(5);
 /// Partitions the largest minority from a working quorum, and heals the partition. The partitioned followers still reach each
 /// other, so they get some pre-votes. Skipped if a release lacks pre-vote, because a rejoining node may then force an election.
 pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
-    let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
-    if !cluster.machines().all(has_pre_vote) {
-        return cluster.skip(Skip::StableLeader);
+    if skips_stable_leader(cluster) {
+        return;
     }
     cluster.run_for(SETTLE_TIME);
     if cluster.eventually(Fact::CONVERGED, ALL_CATCH_UP).is_none() {

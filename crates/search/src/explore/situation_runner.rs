@@ -141,13 +141,19 @@ fn await_progress_on_all(cluster: &mut Cluster) -> Option<Time> {
     cluster.eventually(all_committed, CLUSTER_RECOVERS)
 }
 
+/// Whether LDR-3 does not apply, because some nodes lack pre-vote. If so, records them.
+pub(super) fn skips_stable_leader(cluster: &mut Cluster) -> bool {
+    let lacks_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote == PreVote::Absent;
+    cluster.skip_if_any(Skip::StableLeader, lacks_pre_vote)
+}
+
 /// Checks that the leader remains leader and commits, if all nodes have pre-vote. Older releases give no such guarantee.
 fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
-    let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
-    let all_have_pre_vote = cluster.machines().all(has_pre_vote);
     let epoch = cluster.machine(leader).process()?.epoch();
     let next_offset = greater_than(cluster.run.high_watermark());
-    if all_have_pre_vote {
+    if skips_stable_leader(cluster) {
+        cluster.run_for(STABLE_FOR);
+    } else {
         let violations_before = cluster.violations().len();
         let is_leader = Fact::Leads(Spanned::unspanned(leader), epoch);
         cluster.run_while(is_leader, STABLE_FOR, STABLE_LEADER);
@@ -157,9 +163,6 @@ fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
                 CLUSTER_RECOVERS,
             );
         }
-    } else {
-        cluster.skip(Skip::StableLeader);
-        cluster.run_for(STABLE_FOR);
     }
     cluster.act(NetworkAction::Heal);
     await_progress_on_all(cluster)

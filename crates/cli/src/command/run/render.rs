@@ -180,7 +180,7 @@ fn print_summary(
     if reports.len() > 1 {
         print_line(console, Tone::Faint, LEGEND)?;
     }
-    crate::command::checks::print_skip_notes(console, &checks)?;
+    crate::command::checks::print_omission_notes(console, &checks)?;
     print_line(console, tone, &line)?;
     if has_jars {
         print_real_node_notes(console, reports)?;
@@ -340,9 +340,13 @@ fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Resul
             (failure.violation.node, failure.causes.as_deref())
         {
             let (at, causes) = (failure.violation.at, describe_causes(causes));
+            let event = match failure.violation.breach.exit_reason() {
+                Some(_) => "exits".to_owned(),
+                None => format!("violates {}", failure.violation.id),
+            };
             writeln!(
                 console.out,
-                "{name}: node {node} exits after {at}: {causes}"
+                "{name}: node {node} {event} after {at}: {causes}"
             )?;
         }
     }
