@@ -127,6 +127,14 @@ impl MachineObserver<'_> {
             self.inspect(&inspection);
         }
         self.results.invariants.set_unhashed(false);
+        if !has_io_error && !is_edited {
+            let sent = self.machine.sent_requests();
+            self.inspect(&Inspection::RequestsSent {
+                node,
+                voter_updates: sent.voter_updates,
+                longest_snapshot_retry: sent.longest_snapshot_retry,
+            });
+        }
     }
 
     /// Ends the excuse that changed files give a node, once it is part of the quorum again and has overwritten them.
