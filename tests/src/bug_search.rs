@@ -12,7 +12,7 @@ use releases::mutant::MutantCategory;
 use releases::{BugProperty, KNOWN_BUGS, KnownBug, Mutant, Release};
 use serde::{Deserialize, Serialize};
 use simulator::explore::{Exploration, Profile, SeedOutcome};
-use simulator::invariants::StrictProperty;
+use simulator::invariants::Invariants;
 use simulator::run::BugOverrides;
 use simulator::scenario::run::{Options, run};
 use simulator::scenario::{Scenario, parse};
@@ -237,7 +237,7 @@ impl Bug {
 /// properties do not: they fire for most mutants, and would mask a broken basic check.
 pub fn is_tested_by_mutants(id: &str) -> bool {
     !["LIVE-3", "LIVE-4"].contains(&id)
-        && StrictProperty::all().all(|property| property.definition().0 != id)
+        && !Invariants::needs_strict(id)
 }
 
 /// The verb of a scenario line `at TIME VERB ...`; `None` for other lines and for recovery commands.

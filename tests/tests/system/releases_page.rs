@@ -1,6 +1,7 @@
 //! Tests that `docs/generated/releases.md` and `docs/invariants.md` match the output of `kraftsim explain`. To regenerate the
 //! former, run `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- releases_page`.
 
+use invariants::{CheckKind, Invariants};
 use kraftsim::Exit;
 use kraftsim_tests::repository;
 use snapbox::{Data, assert_data_eq};
@@ -21,9 +22,14 @@ fn releases_md_matches_the_output_of_explain() {
 fn the_manual_defines_every_invariant_as_explain_does() {
     let (exit, out, err) = run_captured(&["explain", "invariants"]);
     assert_eq!(exit, Exit::SUCCESS, "{err}");
-    let row = |line: &str| format!("| {} |\n", line.replacen(": ", " | ", 1));
-    let rows: String = out.lines().map(row).collect();
     let page = std::fs::read_to_string(repository::root().join("docs/invariants.md")).unwrap();
-    let table = format!("|---|---|\n{rows}\n");
-    assert!(page.contains(&table), "docs/invariants.md lacks\n{rows}");
+    for kind in [CheckKind::Promise, CheckKind::Conformance] {
+        let entries = out.lines().map(|line| line.split_once(": ").unwrap());
+        let rows: String = entries
+            .filter(|(id, _)| Invariants::kind(id) == Some(kind))
+            .map(|(id, definition)| ["| ", id, " | ", definition, " |\n"].concat())
+            .collect();
+        let table = format!("|---|---|\n{rows}\n");
+        assert!(page.contains(&table), "docs/invariants.md lacks\n{rows}");
+    }
 }

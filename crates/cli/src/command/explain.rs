@@ -213,9 +213,10 @@ fn print_summary(Summary { name, summary }: &Summary, console: &mut Console) -> 
 
 fn print_invariants(invariants: &[InvariantEntry], console: &mut Console) -> io::Result<()> {
     for (id, description, source) in invariants {
-        let id = console.paint(Tone::Strong, id);
-        writeln!(console.out, "{id}: {description}")?;
-        if let [_] = invariants {
+        let name = console.paint(Tone::Strong, id);
+        writeln!(console.out, "{name}: {description}")?;
+        if let ([_], Some(kind)) = (invariants, Invariants::kind(id)) {
+            writeln!(console.out, "  kind: {}", kind.name())?;
             writeln!(console.out, "  source: {source}")?;
         }
     }

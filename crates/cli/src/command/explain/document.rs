@@ -109,6 +109,7 @@ struct InvariantDocument<'a> {
     invariant: &'a str,
     sentence: &'a str,
     source: &'a str,
+    kind: Option<&'static str>,
 }
 
 pub(super) fn invariants(catalogue: &[(&str, &str, &str)]) -> impl Serialize {
@@ -116,6 +117,7 @@ pub(super) fn invariants(catalogue: &[(&str, &str, &str)]) -> impl Serialize {
         invariant,
         sentence,
         source,
+        kind: Invariants::kind(invariant).map(invariants::CheckKind::name),
     };
     List::Invariants(catalogue.iter().map(row).collect())
 }
