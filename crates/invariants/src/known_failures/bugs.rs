@@ -165,7 +165,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_18928).symptoms(&[&[KnownResourceRefused]]),
     bug(Bug::KAFKA_19130).symptoms(&[&[DeadSessionBlocks]]),
     bug(Bug::KAFKA_19522).symptoms(&[&[FencedLeaderElected]]),
-    bug(Bug::KAFKA_19673).symptoms(&[&[RefusedWithEffect]]),
+    bug(Bug::KAFKA_19673).symptoms(&[&[PartitionsPartlyCreated]]),
     bug(Bug::KAFKA_19851).symptoms(&[&[RemovedConfigBlocks]]),
     bug(Bug::KAFKA_19975).symptoms(&[&[ReassignmentWaits]]),
     bug(Bug::KAFKA_20832).symptoms(&[&[PlacedOnCordonedBroker]]),
