@@ -123,6 +123,9 @@ pub fn causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static s
     }
     let mut search = Attribution::new(simulation, run);
     let causes = run.failures.iter().map(|(failure, at)| {
+        if let Some(finding) = search.named_case_of_a_bug(failure, *at) {
+            return vec![finding];
+        }
         let mut bugs = search.causes_of_listed_symptom(failure, *at);
         if bugs.is_empty() {
             if let Some(finding) = search.finding_for(failure, *at) {
@@ -151,6 +154,7 @@ pub fn bugs_that_exit_first(
         .iter()
         .filter(|row| failure.exit.is_some() && failure.matches_known(row));
     rows.filter_map(|row| row.bug)
+        .filter(|bug| KNOWN_FAILURES.iter().all(|row| row.case_of != Some(bug)))
         .filter(|bug| simulation.may_reach(bug) && simulation.is_changed_by(bug, run))
         .map(|bug| bug.id)
         .collect()
@@ -299,6 +303,16 @@ impl<'a> Attribution<'a> {
             .finding?;
         let released = self.simulation.as_released();
         released.is_none_or(|run| run.has(failure)).then_some(name)
+    }
+
+    /// The finding that is reported in place of its bug, unless that was injected. Its preconditions make a rerun unnecessary.
+    fn named_case_of_a_bug(&self, failure: &Failure, at: Time) -> Option<&'static str> {
+        let mut rows = KNOWN_FAILURES
+            .iter()
+            .filter(|row| row.case_of.is_some() && self.matches_row(row, failure, at));
+        let bug = rows.find_map(|row| row.case_of)?;
+        self.finding_for(failure, at)
+            .filter(|_| !self.simulation.additions().contains(&bug.id))
     }
 
     fn causes_of_listed_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {

@@ -13,6 +13,9 @@ use super::evidence::{
 use super::policy::{AddedFaults, Novelty, Policy, Status, Transcript};
 use super::skip_notes::{omission_notes, stop_warnings};
 
+/// The invariants whose unhashed violations kraftsim 0.1.3 reported too.
+const ALWAYS_REPORTED: [&str; 4] = ["EXIT-1", "EXIT-2", "DUR-3", "SNAP-6"];
+
 /// A violation, or the exit of a process, with its known causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -32,7 +35,11 @@ impl JudgedViolation {
     fn novelty(&self) -> Novelty {
         match self.origin {
             Origin::Invariant => Novelty::Hashed,
-            _ if self.violation.breach.is_hashed() => Novelty::Unhashed,
+            _ if self.violation.breach.is_hashed()
+                && ALWAYS_REPORTED.contains(&self.violation.id) =>
+            {
+                Novelty::Unhashed
+            }
             _ => Novelty::NewCheck,
         }
     }

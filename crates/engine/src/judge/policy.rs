@@ -158,14 +158,14 @@ impl Policy {
             AcceptedBugs::Standard => novelty != Novelty::Hashed,
             AcceptedBugs::All => true,
             AcceptedBugs::Only(names) => {
-                let harmful_case = KnownFailure::named(cause).and_then(|row| row.harmless_case_of);
+                let general_bug = KnownFailure::named(cause).and_then(|row| row.case_of);
                 let is_former_rule =
                     KnownBug::named(cause).is_ok_and(|bug| bug.has(BugProperty::FormerRule));
                 // A list that was written for kraftsim 0.1.3 could not name what that release overlooked.
                 let was_overlooked =
                     novelty == Novelty::NewCheck || novelty == Novelty::Unhashed && is_former_rule;
                 names.contains(cause)
-                    || harmful_case.is_some_and(|bug| names.contains(bug.id))
+                    || general_bug.is_some_and(|bug| names.contains(bug.id))
                     || was_overlooked && !names.is_empty()
             }
         };

@@ -168,6 +168,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_20832).symptoms(&[&[PlacedOnCordonedBroker]]),
     bug(Bug::LOST_FETCH_SNAPSHOT).symptoms(&[&[SlowRetry]]),
     bug(Bug::STALE_VOTER_ADDRESS).symptoms(&[&[AddressNotReported]]),
+    bug(Bug::SOLE_CANDIDATE_RESTART).exits(&[Exit::Assertion(Assertion::IsNotLeader)]),
     bug(Bug::KAFKA_19411).symptoms(&[&[UnexpectedError]]),
     bug(Bug::IGNORED_LEADER_ADDRESS).exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]),
 ];

@@ -32,6 +32,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("sole-voter-killed-while-voting", "On 3.9, the next start of the only voter fails if it was killed between voting \
                    for itself and becoming leader.")
         .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote]).unhashed_if(&[&[Restart, NoPreVote]]).with_page()
+        .case_of(Bug::SOLE_CANDIDATE_RESTART)
         .workaround(RESTART),
     finding("removed-voter-voted-for-itself", "A removed voter whose quorum-state holds a vote for itself does not start again.")
         .exits(&[Exit::Assertion(Assertion::IsVoter)]).fixed_by(Bug::OWN_VOTE_OF_NO_VOTER).with_page(),
@@ -79,6 +80,6 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")
-        .harmless_case_of(Bug::MISSING_EPOCHS)
+        .case_of(Bug::MISSING_EPOCHS)
         .workaround("None is needed."),
 ];

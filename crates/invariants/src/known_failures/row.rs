@@ -87,8 +87,8 @@ pub struct KnownFailure {
     pub upgrade_trigger: Option<&'static str>,
     /// What an operator can do about the finding. The workaround of a known bug is part of its declaration.
     pub workaround: Option<&'static str>,
-    /// The bug of which this finding is a harmless case. To accept the bug is to accept the finding too.
-    pub harmless_case_of: Option<&'static KnownBug>,
+    /// The bug of which this finding is a case with a name of its own. To accept the bug is to accept the finding too.
+    pub case_of: Option<&'static KnownBug>,
     symptoms: &'static [&'static [Symptom]],
     pub(super) exits: &'static [ExitReason],
     pub(crate) signatures: &'static [SignaturePattern],
@@ -104,7 +104,7 @@ const EMPTY: KnownFailure = KnownFailure {
     has_page: false,
     upgrade_trigger: None,
     workaround: None,
-    harmless_case_of: None,
+    case_of: None,
     symptoms: &[],
     exits: &[],
     signatures: &[],
@@ -154,9 +154,9 @@ impl KnownFailure {
         }
     }
 
-    pub(super) const fn harmless_case_of(self, bug: &'static KnownBug) -> Self {
+    pub(super) const fn case_of(self, bug: &'static KnownBug) -> Self {
         KnownFailure {
-            harmless_case_of: Some(bug),
+            case_of: Some(bug),
             ..self
         }
     }
