@@ -114,6 +114,8 @@ class Partition:
     replicas: list[int]
     isr: list[int]
     leader: int
+    is_recovering: bool = False
+    """The leader recovery state, which marks an unclean election."""
 
 
 @dataclass
@@ -149,21 +151,26 @@ class Image:
                     acl, _, _, _ = record.uuid(), record.take(1), record.string(), record.take(1)
                     self.acls[acl] = record.string()
                 elif kind in (PARTITION, PARTITION_CHANGE):
-                    self.replay_partition(kind, record)
+                    self.replay_partition(kind, version, record)
                 elif kind in (REGISTER_BROKER, UNREGISTER_BROKER, FENCE, UNFENCE, BROKER_CHANGE):
                     self.replay_broker(kind, version, record)
 
-    def replay_partition(self, kind: int, record: Reader) -> None:
+    def replay_partition(self, kind: int, version: int, record: Reader) -> None:
         index = record.integer()
         name = f"{self.topics.get(record.uuid())}-{index}"
         if kind == PARTITION:
             replicas, isr, _, _ = (record.array(record.integer) for _ in range(4))
-            self.partitions[name] = Partition(replicas, isr, record.integer())
+            leader, _ = record.integer(), record.take(8)
+            if version >= 1:
+                record.array(record.uuid)
+            state = record.tags().get(0)
+            self.partitions[name] = Partition(replicas, isr, leader, bool(state and state.integer(1)))
         elif partition := self.partitions.get(name):
             tags = record.tags()
             partition.isr = tags[0].array(tags[0].integer) if 0 in tags else partition.isr
             partition.leader = tags[1].integer() if 1 in tags else partition.leader
             partition.replicas = tags[2].array(tags[2].integer) if 2 in tags else partition.replicas
+            partition.is_recovering = tags[5].integer(1) == 1 if 5 in tags else partition.is_recovering
 
     def replay_broker(self, kind: int, version: int, record: Reader) -> None:
         broker = record.integer()

@@ -54,7 +54,8 @@ def error_codes(response: Json) -> Iterator[int]:
     yield response.get("ErrorCode", 0)
     for elements in response.values():
         for element in elements if isinstance(elements, list) else []:
-            yield from error_codes(element)
+            if isinstance(element, dict):
+                yield from error_codes(element)
 
 
 def exchange(controller: client.Address, api: str, version: int, value: Json) -> Json:
