@@ -8,7 +8,7 @@ use records::metadata::{ConfigRecord, MetadataRecord, VersionedRecord, record_ve
 use releases::{Rules, SupportedConfigs};
 
 use crate::content::{CommittedBatch, custom_builds_for_version};
-use crate::controller_model::{Replay, State};
+use crate::controller_model::{Difference, Replay, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::ObservedImage;
@@ -21,8 +21,14 @@ pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), 
             cx.coverage.mark_if(state.is_some());
             let difference =
                 state.and_then(|state| state.difference(&without_droppable_configs(&view)));
-            difference.map_or(Ok(()), |difference| {
-                Err(Breach::ReplayDiffers { offset, difference })
+            difference.map_or(Ok(()), |Difference { text, key }| {
+                Err(with_key(
+                    Breach::ReplayDiffers {
+                        offset,
+                        difference: text,
+                    },
+                    key,
+                ))
             })
         }
         Inspection::AuditedSnapshot {
@@ -34,11 +40,24 @@ pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), 
             cx.coverage.mark_if(state.is_some());
             let difference =
                 state.and_then(|state| find_snapshot_difference(&state, values, readers));
-            difference.map_or(Ok(()), |difference| {
-                Err(Breach::SnapshotDiffers { end, difference })
+            difference.map_or(Ok(()), |Difference { text, key }| {
+                Err(with_key(
+                    Breach::SnapshotDiffers {
+                        end,
+                        difference: text,
+                    },
+                    key,
+                ))
             })
         }
         _ => Ok(()),
+    }
+}
+
+fn with_key(breach: Breach, key: Option<String>) -> Breach {
+    match key {
+        Some(key) => breach.with_difference(String::new(), key),
+        None => breach,
     }
 }
 
@@ -115,14 +134,14 @@ fn find_snapshot_difference(
     state: &State,
     encoded_records: &[Vec<u8>],
     readers: &[Rules],
-) -> Option<String> {
+) -> Option<Difference> {
     let records: Result<Vec<_>, _> = encoded_records
         .iter()
         .map(|value| Schemas::Declared.decode(value))
         .collect();
     let mut records = match records {
         Ok(records) => records,
-        Err(error) => return Some(format!("a record cannot be decoded: {error}")),
+        Err(error) => return Some(format!("a record cannot be decoded: {error}").into()),
     };
     records.retain(|record| !is_droppable(record));
     let mut capable_readers = readers.iter().filter(|rules| supports_levels(rules, state));
@@ -136,8 +155,10 @@ fn find_snapshot_difference(
         return difference_in_custom_build(state, &records, &rules);
     }
     capable_readers.find_map(|rules| {
-        let difference = check_release_loads(state, &records, rules).err()?;
-        Some(format!("as {} reads it, {difference}", rules.release))
+        let mut difference = load(state, &records, rules)
+            .map_or_else(|error| Some(error.into()), |image| state.difference(&image))?;
+        difference.text = format!("as {} reads it, {}", rules.release, difference.text);
+        Some(difference)
     })
 }
 
@@ -157,13 +178,13 @@ fn difference_in_custom_build(
     state: &State,
     records: &[VersionedRecord],
     rules: &Rules,
-) -> Option<String> {
+) -> Option<Difference> {
     let (mut image, dialect) = (MetadataImage::default(), Dialect::from_rules(rules));
     let result = records
         .iter()
         .try_for_each(|record| image.apply(record, &dialect, &mut Delta::default()));
     result.map_or_else(
-        |error| Some(error.to_string()),
+        |error| Some(error.to_string().into()),
         |()| state.difference(&image),
     )
 }
@@ -179,11 +200,12 @@ fn supports_levels(rules: &Rules, state: &State) -> bool {
     })
 }
 
-fn check_release_loads(
+/// Loads the records of a snapshot as the release does.
+fn load(
     state: &State,
     records: &[VersionedRecord],
     rules: &Rules,
-) -> Result<(), String> {
+) -> Result<MetadataImage, String> {
     let (mut image, dialect) = (MetadataImage::default(), Dialect::from_rules(rules));
     let version = MetadataVersion(state.level(METADATA_VERSION));
     let mut delta = Delta::default();
@@ -206,5 +228,5 @@ fn check_release_loads(
         let result = image.apply(record, &dialect, &mut delta);
         result.map_err(|error| error.to_string())?;
     }
-    state.difference(&image).map_or(Ok(()), Err)
+    Ok(image)
 }

@@ -197,7 +197,7 @@ pub(super) fn names_collide(first: &str, second: &str) -> bool {
             .eq(second.bytes().map(normalize))
 }
 
-fn first_differing_key<'a, K: Ord, V: PartialEq>(
+pub(super) fn first_differing_key<'a, K: Ord, V: PartialEq>(
     first: &'a BTreeMap<K, V>,
     second: &'a BTreeMap<K, V>,
 ) -> Option<&'a K> {

@@ -29,7 +29,7 @@ pub use exchange::{ControllerState, Exchange};
 use handler::{RequestHandler, Session};
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use response::Response;
-pub(crate) use state::{Replay, State};
+pub(crate) use state::{Difference, Replay, State};
 
 use super::{Breach, Skip};
 

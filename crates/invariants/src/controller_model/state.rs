@@ -11,7 +11,7 @@ use records::metadata::{
 };
 use records::{NodeId, ReplicaKey, Uuid};
 
-use super::metadata::{self, Acl, Broker, Credential, Metadata, Partition};
+use super::metadata::{self, Acl, Broker, Credential, Metadata, Partition, first_differing_key};
 use crate::observation::AdminChange;
 
 const NO_LEADER_CHANGE: i32 = -2;
@@ -248,7 +248,7 @@ impl State {
         all.filter(|(name, level)| *level > 0 && *name != KRAFT_VERSION)
     }
 
-    pub(crate) fn difference(&self, image: &MetadataImage) -> Option<String> {
+    pub(crate) fn difference(&self, image: &MetadataImage) -> Option<Difference> {
         let features = image.features();
         let mut levels: BTreeMap<&str, i16> = features.levels().collect();
         levels.remove(KRAFT_VERSION);
@@ -266,13 +266,39 @@ impl State {
                 )
             })
             .collect();
-        if !self.finalized().eq(levels) {
-            Some("the finalized features differ from the model's".to_owned())
-        } else if controllers != self.controllers {
-            Some("the registered controllers differ from the model's".to_owned())
+        let expected: BTreeMap<&str, i16> = self.finalized().collect();
+        let (text, key) = if let Some(name) = first_differing_key(&expected, &levels) {
+            (
+                "the finalized features differ from the model's".to_owned(),
+                Some(format!("feature {name}")),
+            )
+        } else if let Some(id) = first_differing_key(&self.controllers, &controllers) {
+            (
+                "the registered controllers differ from the model's".to_owned(),
+                Some(format!("controller {id}")),
+            )
         } else {
-            self.metadata.difference(&Metadata::from_image(image, None))
-        }
+            (
+                self.metadata
+                    .difference(&Metadata::from_image(image, None))?,
+                None,
+            )
+        };
+        Some(Difference { text, key })
+    }
+}
+
+/// How an image differs from the model.
+pub(crate) struct Difference {
+    /// The description in the frozen wording.
+    pub(crate) text: String,
+    /// The first key that differs, unless `text` names it.
+    pub(crate) key: Option<String>,
+}
+
+impl From<String> for Difference {
+    fn from(text: String) -> Self {
+        Difference { text, key: None }
     }
 }
 

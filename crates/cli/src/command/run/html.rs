@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 use std::path::Path;
 
-use engine::judge::{Checks, skip_notes};
+use engine::judge::{Checks, describe_causes, skip_notes};
 use files::json::Secrets;
 use files::new_folder::Access;
 use scenario::Problem;
@@ -49,6 +49,9 @@ fn remarks(report: &RunReport) -> Vec<String> {
             lines.push(format!(
                 "{name}: fails in {count} of {total} seeds, first with --seed {seed}: {message}"
             ));
+            if !failure.causes.is_empty() {
+                lines.push(format!("  {}", describe_causes(&failure.causes)));
+            }
         }
     }
     if report.only_output_differs() {
