@@ -130,9 +130,12 @@ pub(crate) fn elr(partition: &PartitionRecord) -> &[i32] {
         .unwrap_or_default()
 }
 
-/// Whether a reassignment removes the leader. The leader's request that completes it can add the successor to the ISR in the same record.
+/// Whether a change may be the leader's own, which adds its successor to the ISR. The leader then hands over in the same record if it
+/// completes its reassignment, or if its directory is offline.
 pub(crate) fn is_handover(old: &PartitionRecord, new: &PartitionRecord) -> bool {
-    old.removing_replicas.contains(&old.leader) && !new.replicas.contains(&old.leader)
+    let is_removed =
+        old.removing_replicas.contains(&old.leader) && !new.replicas.contains(&old.leader);
+    is_removed || new.isr.contains(&old.leader)
 }
 
 /// Whether a change drops the replicas that were being added although only they were in sync, without an unclean election. PART-3

@@ -62,7 +62,9 @@ impl ElectionsAreSafe {
             change.offset,
         );
         if old.isr.contains(&new.leader)
-            || is_handover(old, new) && new.leader_recovery_state != RECOVERING
+            || is_handover(old, new)
+                && (new.leader_recovery_state != RECOVERING
+                    || old.leader_recovery_state == RECOVERING)
         {
             return Ok(());
         }

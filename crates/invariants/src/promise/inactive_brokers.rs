@@ -57,6 +57,7 @@ fn check_partition(
             .broker(new.leader)
             .is_some_and(|broker| broker.in_controlled_shutdown && !broker.fenced)
         && !change.may_come_with(is_unfencing)
+        && !change.may_replace(new.leader)
     {
         return Err(Breach::LeadsInShutdown {
             subject: change.after.describe_replica(new, new.leader),

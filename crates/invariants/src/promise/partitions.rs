@@ -15,6 +15,8 @@ use crate::{Breach, Context, Coverage};
 pub(crate) struct Partitions {
     /// The fenced brokers whose predecessor was unfenced in the image before their registration.
     replaced_brokers: BTreeSet<i32>,
+    /// The fenced brokers that have won an election. They lead for that reason, even if they were replaced too.
+    elected_while_fenced: BTreeSet<i32>,
     last_image: Option<(i64, MetadataImage)>,
     replacements: Replacements,
 }
@@ -129,6 +131,7 @@ impl Partitions {
         self.replaced_brokers
             .extend(unfenced_before.iter().filter(is_replaced));
         self.replaced_brokers.retain(|id| !unfenced.contains(id));
+        self.elected_while_fenced.retain(|id| !unfenced.contains(id));
         let newly_fenced: Vec<&i32> = was_serving.difference(&unfenced).collect();
         let unfenced_or_replaced = &unfenced | &self.replaced_brokers;
         // Two ways to get a fenced leader have their own symptoms, which must not hide another violation.
@@ -150,9 +153,13 @@ impl Partitions {
                 let mut reason = state_violation(new, &unfenced_or_replaced);
                 if new.leader_recovery_state == RECOVERING
                     && new.isr == [new.leader]
-                    && !unfenced_or_replaced.contains(&new.leader)
+                    && !unfenced.contains(&new.leader)
+                    && (!self.replaced_brokers.contains(&new.leader)
+                        || self.elected_while_fenced.contains(&new.leader)
+                        || old.is_none_or(|old| old.leader_epoch != new.leader_epoch))
                 {
                     reason = None;
+                    self.elected_while_fenced.insert(new.leader);
                     result = Err(Breach::FencedLeaderElected {
                         subject: replica(new.leader),
                         offset,
