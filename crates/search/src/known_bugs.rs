@@ -11,6 +11,7 @@ use invariants::known_failures::Precondition;
 use invariants::{CheckSummary, Violation};
 use releases::{KnownBug, Mutant, Release, Rules};
 use scenario::action::Declaration;
+use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario};
 
 use super::attribution::{Evidence, Rerunnable, attribute, causes};
@@ -67,7 +68,12 @@ pub fn named_causes(
         if rerun.is_justified_exit(violation) {
             justified_causes.next()
         } else {
-            other_causes.next()
+            let causes = other_causes.next()?;
+            Some(if causes.is_empty() {
+                rerun.recorded_bug(violation).into_iter().collect()
+            } else {
+                causes
+            })
         }
     });
     causes.collect()
@@ -210,6 +216,19 @@ impl<'a> RerunnableScenario<'a> {
                 .map(|(run, _)| run.check_summary())
                 .unwrap_or_default()
         })
+    }
+
+    /// The bug behind a violation in records that the scenario copies from real Kafka. No rerun can change those.
+    fn recorded_bug(&self, violation: &Violation) -> Option<&'static str> {
+        let mut commands = self
+            .scenario
+            .statements()
+            .map(|statement| &statement.command.value);
+        let writes_records =
+            commands.any(|command| matches!(command, Command::Timing(Timing::Write { .. })));
+        writes_records
+            .then(|| self.check_summary().overlooked_bug(violation))?
+            .map(|bug| bug.id)
     }
 
     fn is_justified_exit(&self, violation: &Violation) -> bool {
