@@ -213,9 +213,18 @@ impl ViolationRecord {
             node: violation.node.map(|node| node.0),
             at_us: violation.at.as_micros(),
             symptom: failure.symptom.name().to_owned(),
-            what: match violation.breach.difference() {
-                Some(difference) => format!("{}: {difference}", violation.what),
-                None => violation.what.clone(),
+            what: match (&violation.difference, &violation.breach) {
+                (
+                    Some(invariants::Difference {
+                        description: difference,
+                        ..
+                    }),
+                    _,
+                )
+                | (_, invariants::Breach::RecordDiffers { difference, .. }) => {
+                    format!("{}: {difference}", violation.what)
+                }
+                _ => violation.what.clone(),
             },
             statement: violation.statement().to_owned(),
             known_bugs,

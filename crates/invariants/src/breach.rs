@@ -27,8 +27,8 @@ macro_rules! breaches {
             $(#[doc = $statement] $promise { subject: String, offset: i64 },)*
             /// Like [`Self::ImageDiffers`], with the differing record. Used in runs with real Kafka nodes.
             RecordDiffers { offset: i64, difference: String },
-            /// `breach`, with the first record, key or topic that differs. `subject` is the part of `difference` that does not depend on
-            /// the seed; it can be empty.
+            /// Carries a [`Difference`](crate::Difference) from a checker to its violation, which never has this variant.
+            #[doc(hidden)]
             Detailed { breach: Box<Breach>, subject: String, difference: String },
             /// An exit that EXIT-1 permits. It fails only a scenario that does not expect it.
             PermittedExit { reason: ExitReason, justification: ExitJustification, description: String },
@@ -337,16 +337,6 @@ impl Breach {
             breach: Box::new(self),
             subject,
             difference,
-        }
-    }
-
-    /// The first record, key or topic that differs, if the frozen wording does not name it.
-    pub fn difference(&self) -> Option<&str> {
-        match self {
-            Breach::Detailed { difference, .. } | Breach::RecordDiffers { difference, .. } => {
-                Some(difference)
-            }
-            _ => None,
         }
     }
 

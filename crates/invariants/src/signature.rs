@@ -4,7 +4,7 @@ use node::ExitReason;
 use raft::message::Errors;
 
 use crate::breach::Breach;
-use crate::violation::Violation;
+use crate::violation::{Difference, Violation};
 
 /// The words that classify a difference, which [`Breach`] stores only as text.
 const DIFFERENCE_KEYWORDS: &str = "feature features fencing broker controller controllers topic partition acl quota credential token producer \
@@ -17,8 +17,8 @@ const SUBJECT_SEPARATOR: &str = "/in/";
 /// `LIN-2/wrong-response/delete-topic/UNKNOWN_TOPIC_ID`. The key needs no quoting in a shell.
 pub fn signature(violation: &Violation) -> String {
     let general = general_signature(violation);
-    match &violation.breach {
-        Breach::Detailed { subject, .. } if !subject.is_empty() => {
+    match &violation.difference {
+        Some(Difference { subject, .. }) if !subject.is_empty() => {
             format!("{general}{SUBJECT_SEPARATOR}{}", hyphenate(subject))
         }
         _ => general,
@@ -48,7 +48,6 @@ fn details(breach: &Breach) -> Vec<String> {
         [request, found].into_iter().chain(expected).collect()
     };
     match breach {
-        Breach::Detailed { breach, .. } => details(breach),
         Breach::ProcessExits { reason, .. } | Breach::PermittedExit { reason, .. } => {
             vec![match reason {
                 // Drop digits, because javac's numbering of lambdas varies between builds.

@@ -23,6 +23,17 @@ pub struct Violation {
     pub sentence: &'static str,
     /// Where Kafka or its documents state the rule.
     pub source: &'static str,
+    /// The first record, key or topic that differs, if `breach` does not name it.
+    pub difference: Option<Difference>,
+}
+
+/// What differs between a node and the log, beyond the released fields of a [`Breach`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Difference {
+    pub description: String,
+    /// The part of the description that does not depend on the seed; it can be empty.
+    pub(crate) subject: String,
 }
 
 impl Violation {
@@ -37,6 +48,21 @@ impl Violation {
         (id, sentence, source): Definition,
         breach: Breach,
     ) -> Self {
+        // Callers match on `breach`, so it must be the released variant.
+        let (breach, difference) = match breach {
+            Breach::Detailed {
+                breach,
+                subject,
+                difference: description,
+            } => (
+                *breach,
+                Some(Difference {
+                    description,
+                    subject,
+                }),
+            ),
+            breach => (breach, None),
+        };
         Violation {
             id,
             at,
@@ -45,12 +71,16 @@ impl Violation {
             breach,
             sentence,
             source,
+            difference,
         }
     }
 
     /// The description of the violation for users.
     pub fn message(&self) -> String {
-        format!("{:#}", self.breach)
+        match &self.difference {
+            Some(difference) => format!("{:#}: {}", self.breach, difference.description),
+            None => format!("{:#}", self.breach),
+        }
     }
 }
 
@@ -64,6 +94,6 @@ impl fmt::Display for Violation {
         if let Some(node) = self.node {
             write!(f, " on node {node}")?;
         }
-        write!(f, ": {:#}", self.breach)
+        write!(f, ": {}", self.message())
     }
 }

@@ -96,6 +96,7 @@ mod tests {
             what,
             source: "",
             sentence: "",
+            difference: None,
         })
     }
 

@@ -77,14 +77,15 @@ pub mod invariants {
     #[doc(hidden)]
     pub use ::invariants::LIVENESS_PROPERTIES as JUDGED;
     pub use ::invariants::{
-        Breach, CommittedBatch, CustomInvariant, ExpectedBootstrap, Invariant, Invariants,
-        LIVENESS_PROPERTIES, LivenessProperty, Observation, Observed, ObservedActivation,
-        SharedBatches, SourceKind, StrictProperty, Symptom, Violation, acknowledged_is_durable,
-        admin_model, bootstrap_as_formatted, callback_contract, check_quorum, checkpoint_voters,
-        checkpoints, committed_is_kept, controller_model, format_model, formatted_as_requested,
-        image_ladder, is_no_op, log_matching, logs, majority_holds, memory_is_stored,
-        metadata_version_first, monotonic_epoch, one_voter_change, records, reported_features,
-        responses_match_log, sets_metadata_version, single_leader, versions_allowed,
+        Breach, CheckKind, CommittedBatch, CustomInvariant, Difference, ExpectedBootstrap,
+        Invariant, Invariants, LIVENESS_PROPERTIES, LivenessProperty, Observation, Observed,
+        ObservedActivation, SharedBatches, SourceKind, StrictProperty, Symptom, Violation,
+        acknowledged_is_durable, admin_model, bootstrap_as_formatted, callback_contract,
+        check_quorum, checkpoint_voters, checkpoints, committed_is_kept, controller_model,
+        format_model, formatted_as_requested, image_ladder, is_no_op, log_matching, logs,
+        majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch,
+        one_voter_change, records, reported_features, responses_match_log, sets_metadata_version,
+        single_leader, versions_allowed,
     };
     #[doc(hidden)]
     pub use ::invariants::{

@@ -131,7 +131,8 @@ impl Partitions {
         self.replaced_brokers
             .extend(unfenced_before.iter().filter(is_replaced));
         self.replaced_brokers.retain(|id| !unfenced.contains(id));
-        self.elected_while_fenced.retain(|id| !unfenced.contains(id));
+        self.elected_while_fenced
+            .retain(|id| !unfenced.contains(id));
         let newly_fenced: Vec<&i32> = was_serving.difference(&unfenced).collect();
         let unfenced_or_replaced = &unfenced | &self.replaced_brokers;
         // Two ways to get a fenced leader have their own symptoms, which must not hide another violation.

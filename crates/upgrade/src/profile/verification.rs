@@ -108,6 +108,7 @@ fn unexpected_outcome(outcome: &Outcome) -> Violation {
         what,
         sentence: property.sentence,
         source: property.source,
+        difference: None,
     }
 }
 
