@@ -162,7 +162,8 @@ impl ImageReplays {
         let (release, dialect) = (view.rules.release, Dialect::from_rules(view.rules));
         if !self.by_release.contains_key(release.name()) {
             self.has_real_nodes |= release.runs_on_jars();
-            self.unknown_keys.on_release(release);
+            self.unknown_keys
+                .on_release(release, dialect.supported_configs);
             let is_known = (self.start - 1..input.committed_end).contains(&view.offset);
             let replay = match self.initial_records() {
                 Some((0, _)) => ImageReplay::default(),
@@ -322,7 +323,8 @@ impl ImageReplays {
         let state = self.plain_history.state(input.committed, index);
         let sum = state.sum_minus(view.image);
         if sum != 0 && !self.dropped_sums.contains(&(release.name(), sum)) {
-            let is_kept = &mut |key: &Key| !key.is_dropped_by(release);
+            let supported = releases::SupportedConfigs::from_rules(view.rules);
+            let is_kept = &mut |key: &Key| !key.is_dropped_by(supported);
             if let Some(difference) = state.difference(&PlainState::from_image(view.image), is_kept)
             {
                 return ReplayResult::Differs(Breach::ReplayDiffers { offset, difference });

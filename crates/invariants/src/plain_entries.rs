@@ -12,7 +12,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::{
     MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, UserScramCredentialRecord,
 };
-use releases::{Release, SupportedConfigs};
+use releases::SupportedConfigs;
 
 use crate::one_line::joined;
 
@@ -82,9 +82,9 @@ impl Key {
         }
     }
 
-    /// Whether this is a config that `release` leaves out of its images and snapshots.
-    pub(crate) fn is_dropped_by(&self, release: Release) -> bool {
-        matches!(self, Key::Config(kind, _, name) if !SupportedConfigs::of(release).contains(*kind, name))
+    /// Whether this is a config that a release with these `supported` configs leaves out of its images and snapshots.
+    pub(crate) fn is_dropped_by(&self, supported: SupportedConfigs) -> bool {
+        matches!(self, Key::Config(kind, _, name) if !supported.contains(*kind, name))
     }
 }
 

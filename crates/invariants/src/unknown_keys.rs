@@ -6,7 +6,7 @@ use std::ops::Range;
 use records::NodeId;
 use records::build::Schemas;
 use records::metadata::MetadataRecord;
-use releases::Release;
+use releases::{Release, SupportedConfigs};
 
 use crate::content::{CommittedBatch, batches_from, custom_builds_for_version};
 use crate::observation::Observed;
@@ -57,8 +57,8 @@ pub(crate) struct UnknownKeys {
     controllers: BTreeSet<NodeId>,
     /// The keys that unknown records have changed, each with the offsets at which it is unknown.
     changed: BTreeMap<Key, Vec<Range<i64>>>,
-    /// The releases that have loaded metadata.
-    releases: BTreeSet<Release>,
+    /// The releases that have loaded metadata, with the configs that each keeps.
+    releases: BTreeMap<Release, SupportedConfigs>,
     /// Whether a snapshot comes from outside the run, so that any release may have written it.
     pub(crate) has_imported_snapshot: bool,
 }
@@ -77,8 +77,8 @@ impl UnknownKeys {
         self.controllers.insert(node);
     }
 
-    pub(crate) fn on_release(&mut self, release: Release) {
-        self.releases.insert(release);
+    pub(crate) fn on_release(&mut self, release: Release, supported: SupportedConfigs) {
+        self.releases.insert(release, supported);
     }
 
     /// Whether an unknown record up to `offset` may have changed any key.
@@ -147,8 +147,11 @@ impl UnknownKeys {
     }
 
     fn may_be_dropped(&self, key: &Key, reader: &Reader, committed: &[CommittedBatch]) -> bool {
-        let is_dropped = |release: &Release| key.is_dropped_by(*release);
-        let may_be_missing = self.releases.iter().any(is_dropped)
+        let is_dropped = |release: &Release| {
+            let supported = self.releases.get(release).copied();
+            key.is_dropped_by(supported.unwrap_or_else(|| SupportedConfigs::of(*release)))
+        };
+        let may_be_missing = self.releases.keys().any(is_dropped)
             || self.has_imported_snapshot && Release::ALL.iter().any(is_dropped);
         match reader.release {
             _ if !may_be_missing => false,

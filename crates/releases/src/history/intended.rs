@@ -1,6 +1,7 @@
 //! The changes that were intended, or harmless side effects. The reasons are model-labelled, from the commits' messages, diffs and tests.
 
 use super::row::{HistoryEntry, change};
+use crate::KnownBug as Bug;
 #[allow(clippy::enum_glob_use, reason = "the table names most of them")]
 use crate::Release::*;
 
@@ -83,7 +84,7 @@ pub(super) const INTENDED: &[HistoryEntry] = &[
         .because("The default version of an image was dropped along with the versions before 3.3."),
     change("loader.record_seen", V4_0_0, "ImageNotEmpty", Some("3dba3125e9"), "KAFKA-18601")
         .because("Needed because an empty image no longer has a default metadata.version."),
-    change("loader.snapshot_counters", V4_0_0, "ResetWhenStarted", Some("167e2f71f0"), "KAFKA-17713")
+    change("loader.snapshot_counters", V4_0_0, "ResetWhenStarted", Some("167e2f71f0"), Bug::KAFKA_17713.id)
         .because("Side effect of that fix: a postponed snapshot must keep its counters."),
     change("loader.unnamed_listeners", V4_1_0, "Refused", Some("81881dee83"), "KAFKA-18760")
         .because("Side effect: an emptiness test moved from an Optional to a String."),
@@ -103,7 +104,7 @@ pub(super) const INTENDED: &[HistoryEntry] = &[
         .because("Makes ApiVersions 5 stable, which ede01b871e had added (KAFKA-20246)."),
     change("raft.auto_join", V4_2_0, "Configurable", Some("92d8cb562a"), "KIP-853")
         .because("A new feature behind a setting (KAFKA-19078)."),
-    change("raft.batch_drain", V3_9_0, "WhenComplete", Some("4ea3b6181a"), "KAFKA-17304")
+    change("raft.batch_drain", V3_9_0, "WhenComplete", Some("4ea3b6181a"), Bug::KAFKA_17304.id)
         .because("A part of the new two-step append API; the known bug of this ticket concerns the predicted offsets, not the draining."),
     change("raft.begin_quorum_epoch_targets", V3_9_0, "EveryVoter", Some("b0054f3a2f"), "KAFKA-16536")
         .because("Under KIP-853 a restarted voter needs the leader's endpoints again, so the request became periodic."),
@@ -111,11 +112,11 @@ pub(super) const INTENDED: &[HistoryEntry] = &[
         .because("An optimisation that spares voters which fetch anyway."),
     change("raft.election_loss", V4_0_0, "BacksOffAfterRejection", Some("3a71d593b1"), "KIP-996")
         .because("The prospective state takes the place of the backoff after a timeout."),
-    change("raft.election_loss", V4_1_0, "WaitsForTimeout", Some("97db06689b"), "KAFKA-18345")
+    change("raft.election_loss", V4_1_0, "WaitsForTimeout", Some("97db06689b"), Bug::KAFKA_18345.id)
         .because("A simplification after the real fix c28f46459a: the random election timeout is throttle enough."),
     change("raft.empty_append", V3_9_1, "Refused", Some("b0ca05b751"), "KAFKA-18723")
         .because("A guard of an internal API, added within another fix. No caller was harmed without it."),
-    change("raft.empty_snapshot_append", V3_9_0, "TakesBuffer", Some("4ea3b6181a"), "KAFKA-17304")
+    change("raft.empty_snapshot_append", V3_9_0, "TakesBuffer", Some("4ea3b6181a"), Bug::KAFKA_17304.id)
         .because("Without non-atomic appends, the batch is allocated before the loop over the records."),
     change("raft.fetch_limit", V4_3_0, "Configured", Some("d50db628ab"), "KIP-1219")
         .because("Two new settings bound the size of fetches (KAFKA-19541)."),
