@@ -146,6 +146,11 @@ impl Logs {
             .verify_snapshot(&self.committed, &self.committed_ranges, end, values)
     }
 
+    /// For a log whose beginning is unknown, the end offset of its snapshot, and the feature levels in it.
+    pub(super) fn initial_levels(&self) -> Option<&(i64, BTreeMap<String, i16>)> {
+        self.replays.initial_levels.as_ref()
+    }
+
     pub(super) fn replays(&self) -> &ImageReplays {
         &self.replays
     }

@@ -3,6 +3,7 @@
 //! An activation asks whether the log is empty (`log_content`), and makes a plan: for an empty log, to write the records that
 //! [`bootstrap::choose`](crate::bootstrap::choose) has selected. The plan then gives the records and the log message.
 
+mod input;
 mod message;
 mod mutants;
 mod plan;
@@ -12,14 +13,14 @@ use image::MetadataImage;
 use image::parts::configs::BROKER;
 use records::feature::{Capability, ELIGIBLE_LEADER_REPLICAS_VERSION, MetadataVersion};
 use records::metadata::{ConfigRecord, VersionedRecord, ZkMigrationStateRecord};
-use releases::Rules;
 use releases::controller::{
     ElrConfigRecord, EmptyLogTest, OpenTransactionRecords, ZkMigration, ZkStateRecord,
 };
 
+pub(crate) use self::input::ActivationInput;
 use self::plan::{Plan, Transactions, ZkStep};
-use crate::bootstrap::{BootstrapError, BootstrapMetadata, BootstrapSource, version_name};
-use crate::config::{ControllerConfig, ZkMigrationConfig};
+use crate::bootstrap::{BootstrapError, BootstrapSource, version_name};
+use crate::config::ZkMigrationConfig;
 use crate::result::{Atomicity, ControllerResult};
 use crate::zk_migration;
 
@@ -90,26 +91,8 @@ impl Activation {
     }
 }
 
-/// What a controller knows when it becomes active.
-pub(crate) struct ActivationInput<'a> {
-    pub(crate) now: Time,
-    pub(crate) epoch: i32,
-    pub(crate) config: &'a ControllerConfig,
-    pub(crate) rules: &'a Rules,
-    pub(crate) bootstrap: &'a BootstrapMetadata,
-    /// The metadata, including the records of an open transaction.
-    pub(crate) image: &'a MetadataImage,
-    /// The start offset of the transaction that an earlier leader has left open.
-    pub(crate) transaction_start: Option<i64>,
-    /// The metadata before that transaction, if it is known.
-    pub(crate) image_before_transaction: Option<&'a MetadataImage>,
-    /// Whether the process has replayed a record, even one that it reverted later.
-    pub(crate) has_ever_replayed: bool,
-    pub(crate) current_version: Option<MetadataVersion>,
-}
-
 pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, ActivationError> {
-    let log = mutants::log_content(input).unwrap_or_else(|| log_content(input));
+    let log = log_content(input);
     let mut plan = match log {
         LogContent::Empty => plan_for_empty_log(input)?,
         LogContent::NotEmpty => plan_for_non_empty_log(input)?,
@@ -143,7 +126,7 @@ fn log_content(input: &ActivationInput<'_>) -> LogContent {
         EmptyLogTest::NoRecordInState => *image == MetadataImage::empty(),
         EmptyLogTest::MetadataVersionUnknown => image.features().metadata_version().is_none(),
     };
-    if is_empty {
+    if is_empty && !mutants::counts_open_transaction(input) {
         LogContent::Empty
     } else {
         LogContent::NotEmpty

@@ -8,6 +8,7 @@ use records::NodeId;
 
 use super::World;
 use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse, BROKER_REQUEST_BASE};
+use super::controller_traffic::ControllerMessage;
 use super::pending_message::{Delivery, Envelope};
 
 impl World {
@@ -152,5 +153,23 @@ fn request_number(request: RequestId) -> u32 {
         RequestId::Registration(number)
         | RequestId::Features(number)
         | RequestId::Controller(number) => number,
+    }
+}
+
+#[doc(hidden)]
+impl World {
+    /// Begins to record the messages for [`Self::take_controller_messages`].
+    pub fn record_controller_messages(&mut self) {
+        self.controller_traffic.0.get_or_insert_default();
+    }
+
+    /// Takes the requests that have reached a controller since the last call, and the responses that controllers have sent.
+    #[inline]
+    pub fn take_controller_messages(&mut self) -> Vec<ControllerMessage> {
+        self.controller_traffic
+            .0
+            .as_mut()
+            .map(std::mem::take)
+            .unwrap_or_default()
     }
 }

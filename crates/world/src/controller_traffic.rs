@@ -6,8 +6,6 @@ use node::{Connection, Destination, Payload};
 use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::NodeId;
 
-use super::World;
-
 /// A request that has arrived at `node`, or a response that `node` has sent.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -19,9 +17,9 @@ pub struct ControllerMessage {
     pub response: Option<Result<ControllerResponse, RequestError>>,
 }
 
-/// The messages since the last [`World::take_controller_messages`]; `None` unless they are recorded.
+/// The messages since the last `World::take_controller_messages`; `None` unless they are recorded.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ControllerTraffic(Option<Vec<ControllerMessage>>);
+pub(super) struct ControllerTraffic(pub(super) Option<Vec<ControllerMessage>>);
 
 impl ControllerTraffic {
     #[inline]
@@ -63,23 +61,5 @@ impl ControllerTraffic {
                 response: Some(outcome.clone()),
             });
         }
-    }
-}
-
-#[doc(hidden)]
-impl World {
-    /// Begins to record the messages for [`Self::take_controller_messages`].
-    pub fn record_controller_messages(&mut self) {
-        self.controller_traffic.0.get_or_insert_default();
-    }
-
-    /// Takes the requests that have reached a controller since the last call, and the responses that controllers have sent.
-    #[inline]
-    pub fn take_controller_messages(&mut self) -> Vec<ControllerMessage> {
-        self.controller_traffic
-            .0
-            .as_mut()
-            .map(std::mem::take)
-            .unwrap_or_default()
     }
 }

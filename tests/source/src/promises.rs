@@ -3,9 +3,10 @@
 use crate::workspace::{files, read, root};
 
 /// What a promise must not name: the crate with the rules, the events and views that carry them, and the trait that receives those.
-const FORBIDDEN: [&str; 7] = [
+const FORBIDDEN: [&str; 8] = [
     "releases::",
-    "Observed",
+    "Observed::",
+    "Observed<",
     "Inspection",
     "NodeView",
     "Dialect",

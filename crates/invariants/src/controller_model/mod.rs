@@ -12,6 +12,7 @@ mod configs;
 mod exchange;
 mod handler;
 mod metadata;
+mod objection;
 mod partition;
 mod replicas;
 mod response;
@@ -27,42 +28,16 @@ use std::collections::BTreeMap;
 pub(crate) use exchange::Circumstances;
 pub use exchange::{ControllerState, Exchange};
 use handler::{RequestHandler, Session};
+pub(crate) use objection::Objection;
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use response::Response;
 pub(crate) use state::{Difference, Replay, State};
 
-use super::{Breach, Skip};
+use super::Breach;
 
 /// The broker state that a controller keeps only in memory. Each activation resets it.
 #[derive(Clone, Debug, Default)]
 pub struct Sessions(Option<BTreeMap<i32, Session>>);
-
-/// Why an exchange does not count as correct.
-#[derive(Clone, Debug)]
-pub(crate) enum Objection {
-    Unchecked(Skip),
-    OtherResponse { found: String, expected: String },
-    OtherEffect(String),
-}
-
-impl Objection {
-    /// The violation, in which `command` identifies the request, or else the reason why the request was not checked.
-    pub(crate) fn into_breach(self, command: &str) -> Result<Breach, Skip> {
-        let request = command.to_owned();
-        match self {
-            Objection::Unchecked(reason) => Err(reason),
-            Objection::OtherResponse { found, expected } => Ok(Breach::OtherResponse {
-                request,
-                found,
-                expected,
-            }),
-            Objection::OtherEffect(difference) => Ok(Breach::OtherEffect {
-                request,
-                difference,
-            }),
-        }
-    }
-}
 
 /// Compares the response that a client received with the one that the controller had prepared.
 pub(crate) fn compare_responses(

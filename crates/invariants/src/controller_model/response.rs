@@ -11,8 +11,8 @@ use raft::message::Errors;
 use records::Uuid;
 use records::digest_text::Text as _;
 
-use super::Objection;
 use super::metadata::Acl;
+use super::objection::Objection;
 use crate::Skip;
 use crate::one_line::joined;
 

@@ -12,7 +12,7 @@ use effects::Effects;
 use records::NodeId;
 use records::control::ControlRecord;
 use records::metadata::MetadataRecord;
-use responses::Responses;
+use responses::{Origin, Responses};
 
 use crate::content::CommittedBatch;
 use crate::controller_model::Replay;
@@ -30,18 +30,6 @@ pub(crate) struct History {
     leader: Option<(NodeId, i32)>,
     responses: Responses,
     pub(crate) effects: Effects,
-}
-
-/// Where the metadata in the model come from.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Origin {
-    /// A replay of the whole log.
-    #[default]
-    Log,
-    /// The image of the current leader, and the records after it.
-    Image,
-    /// The log does not determine the metadata, and the current leader has not shown its image yet.
-    Unknown,
 }
 
 impl History {

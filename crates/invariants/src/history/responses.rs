@@ -10,7 +10,6 @@ use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::MetadataRecord;
 
-use super::Origin;
 use crate::admin_model::{Request, Response, Server};
 use crate::checkpoint_voters::voter_sets;
 use crate::content::CommittedBatch;
@@ -19,6 +18,18 @@ use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::{AdminChange, AdminOutcome};
 use crate::{Breach, Coverage, Observation, Observed};
+
+/// Where the metadata in the model come from.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// A replay of the whole log.
+    #[default]
+    Log,
+    /// The image of the current leader, and the records after it.
+    Image,
+    /// The log does not determine the metadata, and the current leader has not shown its image yet.
+    Unknown,
+}
 
 const ELR: &str = "eligible.leader.replicas.version";
 const MIN_ISR: &str = "min.insync.replicas";
@@ -320,11 +331,9 @@ impl Responses {
                 let is_configured = voters_offset.is_none()
                     && (pending.server.static_voters.is_empty()
                         || voters.iter().eq(&pending.server.static_voters));
-                difference = if *leader != pending.server.id {
-                    Some(format!(
-                        "the leader is {leader}, and not {}",
-                        pending.server.id
-                    ))
+                let server = pending.server.id;
+                difference = if *leader != server {
+                    Some(format!("the leader is {leader}, and not {server}"))
                 } else if *high_watermark != -1
                     && !(committed..=logs.committed_end()).contains(high_watermark)
                 {

@@ -39,7 +39,7 @@ impl Promise for ReportedFeatures {
             // A node reported its finalized features to a client. Their `epoch` is a log offset, or `None` before it has metadata.
             Fact::FeaturesReported { epoch, levels } => {
                 // The levels before the log are those of its snapshot. SNAP-3 records the skip for a node that is behind it.
-                let initial = cx.logs.replays().initial_levels.as_ref();
+                let initial = cx.logs.initial_levels();
                 if let Some((first_offset, levels)) =
                     initial.filter(|(offset, _)| *offset != self.first_offset)
                 {

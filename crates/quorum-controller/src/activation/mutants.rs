@@ -5,13 +5,12 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::mutant;
 
+use super::input::ActivationInput;
 use super::plan::Plan;
-use super::{ActivationInput, LogContent};
 
-/// A wrong answer to whether the log is empty; `None` unless a mutant gives one.
-pub(super) fn log_content(input: &ActivationInput<'_>) -> Option<LogContent> {
-    (input.transaction_start.is_some() && mutant!(input.rules, OpenBootstrapCounts))
-        .then_some(LogContent::NotEmpty)
+/// Whether an open transaction wrongly makes the log non-empty.
+pub(super) fn counts_open_transaction(input: &ActivationInput<'_>) -> bool {
+    input.transaction_start.is_some() && mutant!(input.rules, OpenBootstrapCounts)
 }
 
 pub(super) fn apply(input: &ActivationInput<'_>, plan: &mut Plan<'_>) {

@@ -388,3 +388,33 @@ impl Controller {
         });
     }
 }
+
+impl Controller {
+    /// The request that the last [`Self::poll_event`] processed; `None` for any other event, and on a standby.
+    pub fn processed_request(&self) -> Option<&ProcessedRequest> {
+        self.last_request.0.as_deref()
+    }
+
+    /// Takes the next event that is due, and notes the state before it if it is a request.
+    fn begin_event(&mut self, now: Time) -> Option<ControllerEvent> {
+        self.last_request.0 = None;
+        // Deferred events that are due come first, so for a request this is the time of its arrival.
+        let queued_at = self.queue.next_at()?;
+        let event = self.queue.pop(now)?;
+        if let (ControllerEvent::Request(id, request), Some(epoch), Some(next_offset_before)) =
+            (&event, self.claim_epoch, self.offsets.next_write_offset())
+        {
+            self.last_request.0 = Some(Box::new(ProcessedRequest {
+                id: *id,
+                request: request.clone(),
+                outcome: Err(RequestError::TimedOut), // A fatal fault leaves the request unanswered.
+                epoch,
+                queued_at,
+                at: now,
+                image_before: self.image().clone(),
+                next_offset_before,
+            }));
+        }
+        Some(event)
+    }
+}
