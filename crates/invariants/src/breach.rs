@@ -301,7 +301,7 @@ breaches! {
     DirectoryShared "directory-shared" "both are registered with the same log directory";
     DirectoryNotRequested "directory-not-requested" "it is assigned to a directory that its broker has not named for it";
     LeadsWhileOffline "leads-while-offline" "it leads, although its directory is offline";
-    ElectedWhileAssigned "elected-while-assigned" "it is elected as it is assigned to an offline directory";
+    ElectedWhileGoingOffline "elected-while-going-offline" "it is elected by the request that puts it in an offline directory";
     PlacedOnCordonedBroker "placed-on-cordoned-broker" "it is new, although all directories of its broker are cordoned";
     ElrMemberDropped "elr-member-dropped" "it leaves the ELR, although it still has all committed records";
     ElrMemberNotAdded "elr-member-not-added" "it leaves an ISR that is below its minimum, and does not join the ELR";
@@ -321,15 +321,24 @@ breaches! {
     ConfirmedWithoutEffect "confirmed-without-effect" "its change is confirmed, but the committed state is not as requested";
     RefusedWithEffect "refused-with-effect" "its change is refused or only validated, but the committed state has changed";
     PartitionsPartlyCreated "partitions-partly-created" "a request for more partitions is refused, and has created some of them";
+    PartitionsPartlyPlaced "partitions-partly-placed" "a request for more partitions is refused for lack of brokers, and has created some of them";
     KnownResourceRefused "known-resource-refused" "a change of its configs is refused as if it did not exist";
     RemovedConfigBlocks "removed-config-blocks" "a valid change is refused, because the topic has a config that Kafka has removed";
+}
+
+impl Symptom {
+    /// See [`Breach::is_hashed`].
+    #[doc(hidden)]
+    pub fn is_hashed(self) -> bool {
+        self <= Symptom::ReplicationFactorMismatch
+    }
 }
 
 impl Breach {
     /// Whether run hashes cover this kind of violation. They omit those that kraftsim 0.1.3 could not find, so that seeds keep their hashes.
     #[doc(hidden)]
     pub fn is_hashed(&self) -> bool {
-        self.symptom() <= Symptom::ReplicationFactorMismatch
+        self.symptom().is_hashed()
     }
 
     pub(crate) fn with_difference(self, subject: String, difference: String) -> Self {

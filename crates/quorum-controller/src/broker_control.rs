@@ -259,7 +259,13 @@ pub(crate) fn process_heartbeat(
                 fence_broker(view, id, &mut records)?;
             }
             BrokerState::Unfenced => {
-                unfence_broker(view, id, registered.broker_epoch, &mut records)?;
+                unfence_broker(
+                    view,
+                    id,
+                    registered.broker_epoch,
+                    &heartbeat.offline_log_dirs,
+                    &mut records,
+                )?;
             }
             BrokerState::ControlledShutdown => {
                 begin_controlled_shutdown(view, &registered, &mut records)?;

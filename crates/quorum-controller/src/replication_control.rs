@@ -144,6 +144,7 @@ pub(crate) fn unfence_broker(
     view: View<'_>,
     broker: NodeId,
     epoch: i64,
+    offline_dirs: &[Uuid],
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), WriteFailure> {
     records.push(
@@ -162,7 +163,19 @@ pub(crate) fn unfence_broker(
             VersionedRecord::new(0, record)
         },
     );
-    let leaderless_partitions = view.state.isr_index.leaderless_partitions();
+    let mut leaderless_partitions = view.state.isr_index.leaderless_partitions();
+    // Kafka's election does not know yet which directories the same heartbeat reports as offline.
+    if view
+        .rules
+        .safeguards
+        .offline_replica_is_not_elected
+        .is_present()
+    {
+        for directory in offline_dirs {
+            let offline = view.state.partitions_in_directory(*directory);
+            leaderless_partitions.retain(|tp| !offline.contains(tp));
+        }
+    }
     let transition = BrokerTransition::Unfence(broker);
     apply_broker_transition(view, transition, &leaderless_partitions, records)
 }

@@ -16,7 +16,7 @@ pub enum BugProperty {
     DependsOnDelta,
     /// The bug needs a transaction of several batches, which random runs write only if all such bugs are fixed, or one is injected.
     NeedsSplitTransaction,
-    /// Up to kraftsim 0.1.3, the bug was only a difference between releases. So that seeds keep their events and searches their exit
+    /// Up to kraftsim 0.1.3, the bug counted as ordinary behaviour. So that seeds keep their events and searches their exit
     /// status, a search for new failures does not remove it, but accepts it. A rule change that selects its behaviour adds it.
     FormerRule,
 }

@@ -221,6 +221,7 @@ known_bugs! {
         affects: between(Release::V3_9_0, Release::Kip1170),
         source: "metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentRevert.java; docs/findings/unmarked-unclean-cancel.md",
         scenario: Some("simulations/findings/unmarked-unclean-cancel.scenario"),
+        properties: [FormerRule],
         workaround: "Cancel a reassignment only while one of the original replicas is in sync.",
     }
     /// If one of the new partitions of a topic is placed only on brokers that cannot lead, the request is refused, and the partitions
@@ -231,14 +232,17 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (createPartitions); \
             docs/findings/partial-new-partitions.md",
         scenario: Some("simulations/findings/partial-new-partitions.scenario"),
+        properties: [FormerRule],
         workaround: "After a refused request for more partitions, describe the topic before relying on its partition count.",
     }
-    /// The record that assigns a replica to an offline directory can also elect it, because the election looks at its former directory.
+    /// A request that assigns a replica to an offline directory, or reports its directory as offline, can also elect it. The election
+    /// looks at the state before the request.
     OFFLINE_REPLICA_ELECTED = "OFFLINE-REPLICA-ELECTED" {
         sets: safeguards.offline_replica_is_not_elected = Safeguard::Missing,
         affects: &Release::ALL,
         source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (handleAssignReplicasToDirs); \
             docs/findings/offline-replica-elected.md",
         scenario: Some("simulations/findings/offline-replica-elected.scenario"),
+        properties: [FormerRule],
     }
 }

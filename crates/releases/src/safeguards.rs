@@ -61,7 +61,7 @@ rules! {
         /// Does a request for more partitions write none of them if one cannot be placed?
         new_partitions_are_all_or_none: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
-        /// Is a replica kept from being elected by the record that assigns it to an offline directory?
+        /// Is a replica kept from being elected by the request that puts it in an offline directory?
         offline_replica_is_not_elected: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
         /// Is the cancellation of a reassignment always refused if it would leave no replica in sync?

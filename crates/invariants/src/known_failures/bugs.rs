@@ -131,8 +131,8 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::STALE_DIRECTORY_INDEX).symptoms(&[&[UnexpectedError]])
         .signatures(&[Prefix("EXIT-2/unexpected-error/RuntimeException-in-ReplicationControlManager.generateLeaderAndIsrUpdates")]),
     bug(Bug::UNMARKED_UNCLEAN_CANCEL).symptoms(&[&[CancelledOutOfSync]]).signatures(&[Prefix("PART-3/cancelled-out-of-sync")]),
-    bug(Bug::PARTIAL_NEW_PARTITIONS).symptoms(&[&[PartitionsPartlyCreated]]).signatures(&[Prefix("LIN-4/partitions-partly-created")]),
-    bug(Bug::OFFLINE_REPLICA_ELECTED).symptoms(&[&[ElectedWhileAssigned]]).signatures(&[Prefix("DIR-1/elected-while-assigned")]),
+    bug(Bug::PARTIAL_NEW_PARTITIONS).symptoms(&[&[PartitionsPartlyPlaced]]).signatures(&[Prefix("LIN-4/partitions-partly-placed")]),
+    bug(Bug::OFFLINE_REPLICA_ELECTED).symptoms(&[&[ElectedWhileGoingOffline]]).signatures(&[Prefix("DIR-1/elected-while-going-offline")]),
     bug(Bug::KAFKA_13503).symptoms(&[&[UnexpectedError]])
         .signatures(&[Prefix("EXIT-2/unexpected-error/NumberFormatException-in-ReplicationControlManager.getTopicEffectiveMinIsr")]),
     bug(Bug::KAFKA_18907).symptoms(&[&[UnexpectedError]])

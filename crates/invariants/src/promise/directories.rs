@@ -135,8 +135,8 @@ fn check_leaders(operations: &Operations<'_>, registered: &[i32]) -> Result<(), 
         return Ok(());
     };
     let (subject, offset) = (after.describe_replica(new, new.leader), operations.offset);
-    if old.leader != new.leader && directory_of(old, new.leader) != directory_of(new, new.leader) {
-        Err(Breach::ElectedWhileAssigned { subject, offset })
+    if old.leader != new.leader && before.is_online(old, new.leader) {
+        Err(Breach::ElectedWhileGoingOffline { subject, offset })
     } else {
         Err(Breach::LeadsWhileOffline { subject, offset })
     }

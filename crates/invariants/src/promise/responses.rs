@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use image::MetadataImage;
-use protocol::api_error::ApiError;
+use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{
     AclBinding, AlterClientQuotas, AlterConfigs, AlterScramCredentials, ConfigOperation,
     ConfigResource, ControllerRequest, ControllerResponse, CreatePartitions, Execution, Outcomes,
@@ -52,6 +52,10 @@ impl Promise for ResponsesAreTrue {
                 subject,
                 offset: exchange.offset,
             },
+            Mismatch::SomePlacements(subject) => Breach::PartitionsPartlyPlaced {
+                subject,
+                offset: exchange.offset,
+            },
             Mismatch::Effect(subject) => Breach::RefusedWithEffect {
                 subject,
                 offset: exchange.offset,
@@ -65,6 +69,7 @@ enum Mismatch {
     NoEffect(String),
     Effect(String),
     SomePartitions(String),
+    SomePlacements(String),
 }
 
 /// Judges one item, which the response reports as made or as not made.
@@ -189,7 +194,16 @@ impl Images<'_> {
             });
             let is_confirmed = is_confirmed(outcomes, &item.topic, request.execution);
             if !is_confirmed && old < new && new < usize::try_from(item.count).ok() {
-                return Err(Mismatch::SomePartitions(format!("topic {}", item.topic)));
+                let subject = format!("topic {}", item.topic);
+                let lacks_brokers = outcomes.iter().any(|(topic, outcome)| {
+                    let error = outcome.as_ref().err().map(|refusal| refusal.error);
+                    *topic == item.topic && error == Some(ErrorCode::InvalidReplicationFactor)
+                });
+                return Err(if lacks_brokers {
+                    Mismatch::SomePlacements(subject)
+                } else {
+                    Mismatch::SomePartitions(subject)
+                });
             }
             judge(
                 is_confirmed,
