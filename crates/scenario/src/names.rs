@@ -76,6 +76,11 @@ pub(super) fn check_violation(id: &Spanned<String>) -> Result<(), Problem> {
     if ids.clone().any(|known| known == id.value) {
         return Ok(());
     }
+    if releases::KnownBug::named(&id.value).is_ok_and(|bug| bug.id == id.value) {
+        let message = format!("`expect violation` does not take the bug `{id}`");
+        let advice = "name the invariant that the run reports without this line".to_owned();
+        return Err(Problem::new(id.span.clone(), message).with_suggestion(advice));
+    }
     let message = format!("`{id}` is neither an invariant nor a bug that an invariant finds");
     Err(Problem::new(id.span.clone(), message).suggest_nearest(&id.value, ids))
 }

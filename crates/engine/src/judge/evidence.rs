@@ -1,6 +1,6 @@
 //! The violations, exits and expectations of a run, before a policy is applied.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use invariants::{ExitJustification, ProcessExit, StrictProperty, Violation};
@@ -48,10 +48,25 @@ pub(super) fn exit_of(violation: &Violation) -> Option<(NodeId, ExitReason)> {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ExpectedFailures {
     pub(crate) invariants: Vec<String>,
+    /// For each of `invariants`, the time of the last line that expects it.
+    expected_at: BTreeMap<&'static str, Time>,
     exits: BTreeSet<(Time, (NodeId, ExitReason))>,
 }
 
 impl ExpectedFailures {
+    pub(crate) fn add_invariant(&mut self, id: &'static str, now: Time) {
+        self.invariants.push(id.to_owned());
+        self.expected_at.insert(id, now);
+    }
+
+    /// A line covers only what preceded it, so that it cannot hide another symptom. The symptoms that kraftsim 0.1.3 reported are covered
+    /// at any time, as they were there.
+    pub(super) fn has_violation(&self, violation: &Violation) -> bool {
+        self.expected_at
+            .get(violation.id)
+            .is_some_and(|at| violation.at <= *at || violation.breach.is_hashed())
+    }
+
     /// Marks one exit as expected. Later exits of the same node are not covered.
     pub(crate) fn add_exit(&mut self, violation: &Violation) {
         self.exits

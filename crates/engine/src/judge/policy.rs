@@ -196,7 +196,7 @@ impl Policy {
             Some(exit) if self.exits == Exits::Unexpected || !is_reported => {
                 expected.has_exit(violation) || self.permitted_exits.contains(&exit)
             }
-            _ => expected.invariants.iter().any(|id| id == violation.id),
+            _ => expected.has_violation(violation),
         };
         match (is_expected, is_reported) {
             (true, _) => Status::Expected,
