@@ -3,6 +3,7 @@
 use releases::{BugProperty, KnownBug, Rules};
 
 use crate::known_failures::KNOWN_FAILURES;
+use crate::reports::DISK_INVARIANTS;
 use crate::{CheckSummary, Invariants, Violation};
 
 impl Violation {
@@ -19,9 +20,9 @@ impl Violation {
 impl CheckSummary {
     /// The violations that no earlier check could find. They are not part of the run's hash.
     pub fn unhashed_violations(&self) -> impl Iterator<Item = &Violation> {
-        self.exits
-            .iter()
-            .filter(|violation| !violation.breach.is_hashed())
+        self.exits.iter().filter(|violation| {
+            !violation.breach.is_hashed() || !DISK_INVARIANTS.contains(&violation.id)
+        })
     }
 
     /// The [`Violation::former_rule`], if a process of the run had it without an injection.
@@ -29,6 +30,21 @@ impl CheckSummary {
         violation
             .former_rule()
             .filter(|bug| self.former_rules.contains(bug.id))
+    }
+
+    /// The id of the [`Self::overlooked_bug`], or else the name of a finding that has this unhashed symptom, if its preconditions held.
+    pub fn overlooked_cause(&self, violation: &Violation) -> Option<&'static str> {
+        let symptom = violation.breach.symptom();
+        let finding = || {
+            let mut rows = KNOWN_FAILURES.iter().filter(|row| {
+                !symptom.is_hashed() && row.bug.is_none() && row.matches(symptom, None)
+            });
+            let held = |needed| self.preconditions_at(violation.at, None).contains(needed);
+            Some(rows.find(|row| row.needs.iter().all(held))?.finding?.0)
+        };
+        self.overlooked_bug(violation)
+            .map(|bug| bug.id)
+            .or_else(finding)
     }
 }
 
@@ -42,8 +58,8 @@ impl Invariants {
             .extend(rules.former_rules().map(|bug| bug.id));
     }
 
-    /// See [`CheckSummary::overlooked_bug`].
-    pub fn overlooked_bug(&self, violation: &Violation) -> Option<&'static KnownBug> {
-        self.reports.summary.overlooked_bug(violation)
+    /// See [`CheckSummary::overlooked_cause`].
+    pub fn overlooked_cause(&self, violation: &Violation) -> Option<&'static str> {
+        self.reports.summary.overlooked_cause(violation)
     }
 }

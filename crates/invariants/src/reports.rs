@@ -20,7 +20,7 @@ use crate::violation::{Definition, Violation};
 use crate::{ExitJustification, ProcessExit, StrictProperty};
 
 /// The invariants whose violations are unhashed on the [`Reports::unhashed_nodes`].
-const DISK_INVARIANTS: [&str; 4] = ["EXIT-1", "DUR-3", "EXIT-2", "SNAP-6"];
+pub(crate) const DISK_INVARIANTS: [&str; 4] = ["EXIT-1", "DUR-3", "EXIT-2", "SNAP-6"];
 
 #[derive(Clone, Default)]
 pub(crate) struct Reports {

@@ -1,6 +1,6 @@
 //! Tests that searches name the bugs that kraftsim 0.1.3 overlooked, and keep their exit status.
 
-use kraftsim_tests::cli::{run_cli, run_line};
+use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use kraftsim_tests::repository::root;
 use releases::{BugProperty, KNOWN_BUGS};
 
@@ -39,4 +39,67 @@ fn the_scenario_of_a_former_rule_fails_without_its_expectations_and_names_the_bu
         std::fs::write(&path, lines.collect::<Vec<_>>().join("\n")).unwrap();
         run_cli(&["run", path.to_str().unwrap()]).assert_out(1, &format!("this is {bug}"));
     }
+}
+
+const UNFENCED_AND_OFFLINE: &str = "version 3
+release 4.4.0
+controllers 1
+format all
+start all
+run until stable
+admin register-broker 11 directories 2
+admin broker-heartbeat 11
+admin create-topic t on 11
+admin assign-directory t 0 broker 11 directory 2
+admin broker-heartbeat 11 fence
+admin broker-heartbeat 11 offline 2
+run 1s
+";
+
+fn run_text(text: &str, options: &[&str]) -> CliOutput {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("input.scenario");
+    std::fs::write(&path, text).unwrap();
+    run_cli(&[&["run", path.to_str().unwrap()], options].concat())
+}
+
+#[test]
+fn a_heartbeat_elects_a_replica_whose_directory_it_reports_as_offline() {
+    let failed = run_text(UNFENCED_AND_OFFLINE, &[]);
+    failed.assert_out(1, "this is OFFLINE-REPLICA-ELECTED");
+    run_text(
+        UNFENCED_AND_OFFLINE,
+        &["--without", "OFFLINE-REPLICA-ELECTED"],
+    )
+    .assert_code(0);
+}
+
+#[test]
+fn an_expected_violation_does_not_cover_a_later_symptom() {
+    let path = root().join("simulations/findings/partial-new-partitions.scenario");
+    let text = std::fs::read_to_string(path).unwrap();
+    let lines = text.lines().filter(|line| !line.starts_with('|'));
+    let first = lines
+        .collect::<Vec<_>>()
+        .join("\n")
+        .replace("release 4.4.0", "release 4.3.1");
+    let second = "\nadmin unregister-broker 12\ntry create-partitions a 10020\nrun 1s\n";
+    run_text(&first, &[]).assert_code(0);
+    run_text(&format!("{first}{second}"), &[]).assert_out(1, "this is KAFKA-19673");
+    run_text(&format!("{first}{second}expect violation LIN-4\n"), &[]).assert_code(0);
+}
+
+#[test]
+fn exhaust_names_a_lost_bootstrap_record_and_goes_on_to_the_outcome() {
+    let path = root().join("simulations/exhaust/state-3-one-voter.scenario");
+    let result = run_cli(&[
+        "exhaust",
+        path.to_str().unwrap(),
+        "--kafka",
+        "4.3.1",
+        "--drops",
+        "0",
+    ]);
+    result.assert_out(0, "formatted-by-4.4-for-an-older-server");
+    result.assert_out(0, "lost: SCRAM user alice");
 }

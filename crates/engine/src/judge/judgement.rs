@@ -154,11 +154,11 @@ impl Judgement {
         }
     }
 
-    /// The overlooked bug behind a violation, if a search has added faults to the scenario. Such a search accepts the bug without a rerun.
-    fn searches_past(&self, entry: &JudgedViolation) -> Option<&'static releases::KnownBug> {
+    /// The overlooked cause of a violation, if a search has added faults to the scenario. Such a search accepts it without a rerun.
+    fn searches_past(&self, entry: &JudgedViolation) -> Option<&'static str> {
         let has_added_faults = self.policy.added_faults != AddedFaults::None;
         self.summary
-            .overlooked_bug(&entry.violation)
+            .overlooked_cause(&entry.violation)
             .filter(|_| has_added_faults)
     }
 
@@ -283,7 +283,7 @@ impl Judgement {
                     entry
                         .causes
                         .clone()
-                        .or_else(|| Some(vec![self.searches_past(entry)?.id]))
+                        .or_else(|| Some(vec![self.searches_past(entry)?]))
                         .into_iter()
                         .collect(),
                 );

@@ -147,7 +147,7 @@ impl PendingChecks {
         let is_accepted = |violation| {
             run.observer()
                 .invariants()
-                .overlooked_bug(violation)
+                .overlooked_cause(violation)
                 .is_some()
         };
         self.0
