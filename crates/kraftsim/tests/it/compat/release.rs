@@ -95,7 +95,7 @@ pub(crate) static RELEASES: [Release; 4] = [
             "c74f8a573d4bc50434c5879212dfecbb2584046a6c2cf18374cfdd39b039d06f",
             "7ab9b611cd9cd4949c9a721049eb96fb2dd5ec294e7dcd899942bde86a6101b9",
         ],
-        corrected_scenarios: &[RECORDS_FROM_A_LOCAL_FILE],
+        corrected_scenarios: &[RECORDS_FROM_A_LOCAL_FILE, FENCED_LEADER],
         // 0.1.2 listed only the first process exit of each run, although the transcripts show more. The run hashes below are unchanged.
         corrected_commands: &[
             (
@@ -103,6 +103,8 @@ pub(crate) static RELEASES: [Release; 4] = [
                 &["1ec6f7ec0377d025", "0dbc799824344b99", "15625362"],
             ),
             GROUPED_FAILURES_COMMAND,
+            UNSKIPPED_COMMANDS[0],
+            UNSKIPPED_COMMANDS[1],
         ],
         programs: frozen_code!("0.1.2"),
         superseded_programs: &[],
@@ -116,8 +118,25 @@ pub(crate) static RELEASES: [Release; 4] = [
             "6b4249a3dc22c6750f641aea9826f232dfb90c29aeb67efdc7ef07bf2feb1653",
             "fa2190764d52c2eac087276a4ceacb82eb11ea23129f999c69b6a66aa4f1c28f",
         ],
-        corrected_scenarios: &[RECORDS_FROM_A_LOCAL_FILE, EARLIER_EPOCH_COMMITTED],
-        corrected_commands: &[],
+        corrected_scenarios: &[
+            RECORDS_FROM_A_LOCAL_FILE,
+            EARLIER_EPOCH_COMMITTED,
+            FENCED_LEADER,
+            // The cluster starts without what `format` was given. Real Kafka does the same: `tests/golden/g-zero-scram-4.3.1`.
+            (
+                "simulations/activation/format-4.4-start-4.3.scenario",
+                "BOOT-4 violated",
+            ),
+            (
+                "simulations/kip-1170/state-3-dynamic-on-4.3.1.scenario",
+                "BOOT-4 violated",
+            ),
+            (
+                "simulations/kip-1170/state-3-static-on-4.3.1.scenario",
+                "BOOT-4 violated",
+            ),
+        ],
+        corrected_commands: &UNSKIPPED_COMMANDS,
         programs: frozen_code!("0.1.3"),
         superseded_programs: &[],
         tar: OnceLock::new(),
@@ -137,6 +156,18 @@ pub(crate) const GROUPED_FAILURES_COMMAND: (&str, &[&str]) = (
     "explore --profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seeds 448..450 --effort 1 --failures new-failures --json",
     &["new-failures/BOOT-1-", r#""grouped_with": "BOOT-1""#],
 );
+
+/// 0.1.2 and 0.1.3 skipped checks in these runs, which now hold. The run hashes are unchanged.
+const UNSKIPPED_COMMANDS: [(&str, &[&str]); 2] = [
+    (
+        "explore --profile directories --kafka 4.4.0,legacy-wins.toml --new-only --seeds 1..5 --no-failures --json",
+        &["833637c4a63452e5", r#""skipped": {}"#, r#""new": 0"#],
+    ),
+    (
+        "explore --profile full --kafka 4.4.0 --rule both_files=ZeroCheckpoint --new-only --seeds 1..3 --no-failures --json",
+        &["25a050f011710fc0", r#""skipped": {}"#, r#""new": 0"#],
+    ),
+];
 
 const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
     // `CORRECTED_SCENARIOS_OF_0_1_1` explains these three entries.
@@ -194,6 +225,8 @@ const EARLIER_EPOCH_COMMITTED: (&str, &str) = (
     "simulations/museum/KAFKA-12619-planted.scenario",
     "LOG-3 violated",
 );
+/// The recorded cluster has KAFKA-19522: its own log elects a fenced broker. The check made an exception for that bug.
+const FENCED_LEADER: (&str, &str) = ("simulations/lived/l1-rich-4.0.2.scenario", "BRK-3 violated");
 const TRANSCRIPT_DIFFERS: &str = "only the transcript differs";
 
 /// Library behaviour that changed after 0.1.0, as pairs of the old test program and its replacement. The changelog has an upgrade
