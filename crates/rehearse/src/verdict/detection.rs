@@ -145,7 +145,7 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults, messages: &Message
     problems
 }
 
-/// One problem for each violated invariant. A bug of the release that earlier rehearsals overlooked is only a warning.
+/// One problem for each violated invariant. A bug of the release that earlier rehearsals overlooked is only named.
 fn violation_problems(results: &RunResults) -> Vec<Problem> {
     let key = |run: &crate::Rehearsal, violation: &Violation| {
         (
@@ -159,10 +159,7 @@ fn violation_problems(results: &RunResults) -> Vec<Problem> {
     for run in results.groups().iter().rev().map(|group| &group.example) {
         for violation in run.all_violations() {
             let kind = match run.check_summary.overlooked_bug(violation) {
-                Some(bug) => ProblemKind::Irregularity(Finding::new(
-                    Cause::UNCLASSIFIED,
-                    format!("{bug}: {violation}"),
-                )),
+                Some(bug) => ProblemKind::KnownBug(bug, violation.clone()),
                 None => ProblemKind::Violation(violation.clone()),
             };
             kinds.insert(key(run, violation), kind);

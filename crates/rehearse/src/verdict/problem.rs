@@ -6,7 +6,7 @@ use config::preflight::RemovedProperty;
 use engine::describe::{counted, nodes};
 use invariants::Violation;
 use records::NodeId;
-use releases::Release;
+use releases::{KnownBug, Release};
 
 use super::brokers::{self, OutagePeriod, Unavailable, describe_old_brokers};
 use super::inputs::EarlyExit;
@@ -108,6 +108,8 @@ pub enum ProblemKind {
     UnknownLogs(Vec<NodeId>),
     /// Every node runs and knows a leader, but the cluster does not settle.
     Unstable(Instability),
+    /// A known bug of the release breaks a promise. If that loses data or availability, another problem says so.
+    KnownBug(&'static KnownBug, Violation),
 }
 
 impl From<ProblemKind> for Problem {
@@ -179,6 +181,7 @@ impl ProblemKind {
             Self::OldBrokers { .. } => ("old-brokers", Status::Warning, 1),
             Self::Outage(_) => ("quorum-unavailable", Status::Warning, 2),
             Self::IgnoredProperty(_) => ("ignored-property", Status::Warning, 3),
+            Self::KnownBug(..) => ("known-bug", Status::Passed, 1),
             Self::Downtime => ("downtime", Status::Passed, 0),
             Self::NoRollback(_) => ("no-rollback", Status::Passed, 1),
         }
@@ -244,6 +247,7 @@ impl ProblemKind {
             ],
             Self::IgnoredProperty(property) => vec![property.to_string()],
             Self::Violation(violation) => vec![violation.to_string()],
+            Self::KnownBug(bug, violation) => vec![format!("known bug {bug}: {violation}")],
             Self::Unmet(requirement, why) => {
                 vec![format!("{}: {why}", unmet_headline(*requirement))]
             }
@@ -387,6 +391,7 @@ impl Problem {
             Kind::IgnoredProperty(property) => {
                 format!("Kafka ignores {} since {}", property.key, property.since)
             }
+            Kind::KnownBug(bug, _) => format!("{bug} occurs{in_runs}"),
             Kind::Violation(_) => format!("an invariant does not hold{in_runs}"),
             Kind::Unmet(requirement, _) => unmet_headline(*requirement),
             Kind::NoController => format!("no controller is active {when}{in_runs}"),
