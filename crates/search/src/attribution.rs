@@ -405,11 +405,11 @@ impl<'a> Attribution<'a> {
         if fixed.stuck_at.is_some_and(|stuck| stuck < at) {
             return None;
         }
-        // Neither exits nor unhashed symptoms mask each other, so ignore those of the original run (attributed separately), and the exits
-        // that match a finding.
+        // Exits do not mask each other, so ignore those of the original run (attributed separately) and those that match a finding.
+        // Nothing masks an unhashed symptom.
         let is_unrelated = |other: &Failure| {
-            let is_exit = other.id == StrictProperty::NoExit.definition().0;
-            ((is_exit || !other.symptom.is_hashed()) && run.has(other))
+            !other.symptom.is_hashed()
+                || (other.id == StrictProperty::NoExit.definition().0 && run.has(other))
                 || other.exit.is_some()
                     && KNOWN_FAILURES
                         .iter()
