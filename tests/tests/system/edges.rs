@@ -123,7 +123,7 @@ fn a_typo_gets_a_suggestion() {
     ] {
         assert_hint(line, &format!("did you mean `{suggestion}`?"));
     }
-    assert_hint("with KAFKA-20838", "did you mean KAFKA-20839?");
+    assert_hint("with KAFKA-20838", "did you mean KAFKA-20832?");
     assert_hint("start 1 on 4.4.1", "another release of Kafka 4.4 (4.4.0)");
     assert_hint("never violation", "`kraftsim explain conditions`");
 }

@@ -114,8 +114,11 @@ fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
         mismatches.extend(list.as_array().unwrap().iter().map(Value::to_string));
     }
     for violation in run["violations"].as_array().unwrap() {
-        // Ignore this symptom, which real servers show too: their first segment can begin before their first known leader epoch.
-        if violation["symptom"] != "epochs-incomplete" {
+        // Real servers show these symptoms too: MISSING-EPOCHS and PARTIAL-NEW-PARTITIONS.
+        if !["epochs-incomplete", "partitions-partly-placed"]
+            .map(Value::from)
+            .contains(&violation["symptom"])
+        {
             mismatches.push(violation.to_string());
         }
     }

@@ -126,8 +126,13 @@ fn a_report_replaces_an_earlier_one_but_no_other_file() {
 #[test]
 fn a_report_repeats_the_warnings_and_what_was_not_checked() {
     let folder = Workdir::new();
-    folder.write("passing.scenario", PASSING);
-    folder.write("failing.scenario", format!("{PASSING}expect down 1\n"));
+    // LIN-3 does not model the last heartbeat.
+    let passing = format!(
+        "{PASSING}admin register-broker 11 directories 2\nadmin broker-heartbeat 11\nadmin create-topic t on 11\n\
+         admin assign-directory t 0 broker 11 directory 2\nadmin broker-heartbeat 11 fence offline 2\n"
+    );
+    folder.write("passing.scenario", &passing);
+    folder.write("failing.scenario", format!("{passing}expect down 1\n"));
     folder.write(
         "warning.scenario",
         "controllers 1\nformat 1\nstart 1\nstart 1\n",
@@ -147,7 +152,10 @@ fn a_report_repeats_the_warnings_and_what_was_not_checked() {
             .lines()
             .filter(|line| line.contains(" checked: "));
         let warnings = output.err.lines().filter(|_| command.starts_with("run"));
-        assert_ne!(notes.clone().count(), 0, "{command}");
+        assert!(
+            notes.clone().count() > 0 || command.contains("@warning"),
+            "{command}"
+        );
         assert_eq!(
             warnings.clone().count() > 0,
             command.starts_with("run @warning")

@@ -76,7 +76,13 @@ fn the_limits_profile_fails_only_for_known_bugs() {
     for (options, has_accepted_failures) in [("--accept all", true), ("--new-only", false)] {
         let report = run_json(&format!("{line} {options}"));
         assert_eq!(report["passed"], true, "{}", report["distinct"]);
-        assert_eq!(report["excused"] != json!({}), has_accepted_failures);
+        // `--new-only` does not fix the former rules.
+        let is_former_rule = |id: &str| {
+            releases::KnownBug::named(id)
+                .is_ok_and(|bug| bug.has(releases::BugProperty::FormerRule))
+        };
+        let mut causes = report["excused"].as_object().unwrap().keys();
+        assert_eq!(causes.any(|id| !is_former_rule(id)), has_accepted_failures);
     }
 }
 

@@ -131,7 +131,7 @@ fn a_run_warns_about_skipped_checks() {
     assert!(warned_lines("strict", "broker-heartbeat 11").is_empty());
     assert!(warned_lines("strict", "register-broker 12\nregister-broker 13").is_empty());
     let unknown_config = "create-topic a on 11 config remote.storage.enable true";
-    assert_eq!(warned_lines("strict", unknown_config), [6]);
+    assert_eq!(warned_lines("strict", unknown_config), [8, 6]);
     let manual_heartbeat = "broker-heartbeat 11\nrun 1s\nexpect partitions offline 0";
     assert_eq!(warned_lines("", manual_heartbeat), [10]);
     assert!(warned_lines("brokers 21", manual_heartbeat).is_empty());

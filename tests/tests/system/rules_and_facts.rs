@@ -37,8 +37,11 @@ fn rules_per_minor_version() -> impl Iterator<Item = (RuleSet, Rules)> {
 #[test]
 fn the_model_uses_every_rule() {
     let sources = repository::files(&repository::root().join("crates"), &[".rs"]);
-    let is_outside_releases =
-        |path: &std::path::PathBuf| !path.components().any(|part| part.as_os_str() == "releases");
+    // The model reads one rule through `SupportedConfigs`.
+    let is_outside_releases = |path: &std::path::PathBuf| {
+        !path.components().any(|part| part.as_os_str() == "releases")
+            || path.ends_with("supported_configs.rs")
+    };
     let sources = sources.iter().filter(|path| is_outside_releases(path));
     let code: String = sources
         .map(|path| fs::read_to_string(path).unwrap())

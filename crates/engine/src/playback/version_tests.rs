@@ -50,9 +50,7 @@ fn voter_and_non_voter_take_a_role() {
 #[test]
 fn a_setting_without_effect_is_reported() {
     let script = |line: &str| {
-        format!(
-            "controllers 1;brokers 2;{line};format all metadata-version 4.0-IV3;start all on 4.0.2"
-        )
+        format!("controllers 1;brokers 2;{line};format all with 4.0.2;start all on 4.0.2")
     };
     for ignored in [
         "set broker.rack a",

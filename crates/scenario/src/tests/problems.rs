@@ -169,7 +169,7 @@ fn misplaced_output_and_missing_controllers_are_rejected() {
 #[test]
 fn an_unknown_bug_is_rejected() {
     let message = error_for("controllers 1\nwithout KAFKA-20838\n");
-    assert!(message.starts_with("s:2:9: unknown bug `KAFKA-20838`: did you mean KAFKA-20839?"));
+    assert!(message.starts_with("s:2:9: unknown bug `KAFKA-20838`: did you mean KAFKA-20832?"));
 }
 
 #[test]
