@@ -152,7 +152,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_21252).symptoms(&[&[ReplicationFactorMismatch]]).signatures(&[Prefix("LIN-3/other-replication-factor")]),
     bug(Bug::KAFKA_21657).symptoms(&[&[RaftSpins]]).signatures(&[Prefix("LIVE-5/raft-spins")]),
     bug(Bug::KAFKA_19964).symptoms(&[&[FeaturesGuessed]]).signatures(&[Prefix("FEAT-1/features-guessed")]),
-    bug(Bug::ELR_CLEARED_BY_ASSIGNMENT).symptoms(&[&[ElrMemberDropped, ElrMemberNotAdded, IneligibleReplicaInElr]]),
+    bug(Bug::ELR_CLEARED_BY_ASSIGNMENT).symptoms(&[&[ElrMemberDropped, ElrMemberNotAdded]]),
     bug(Bug::KAFKA_14619).symptoms(&[&[SnapshotInsideBatch]]),
     bug(Bug::KAFKA_15665).symptoms(&[&[ReassignmentEndsEarly]]),
     bug(Bug::KAFKA_16624).symptoms(&[&[NeedlessChange]]),
