@@ -90,6 +90,12 @@ fn an_expected_violation_does_not_cover_a_later_symptom() {
 }
 
 #[test]
+fn an_unclean_election_of_an_elr_member_may_clear_the_elr() {
+    run_line("explore --profile all --kafka 4.4.0 --new-only --seeds 7101242 --no-failures")
+        .assert_code(0);
+}
+
+#[test]
 fn exhaust_names_a_lost_bootstrap_record_and_goes_on_to_the_outcome() {
     let path = root().join("simulations/exhaust/state-3-one-voter.scenario");
     let result = run_cli(&[

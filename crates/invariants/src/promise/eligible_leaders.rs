@@ -10,7 +10,7 @@ use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{Change, MIN_ISR, Metadata, NO_LEADER, elr};
+use crate::metadata_facts::{Change, MIN_ISR, Metadata, NO_LEADER, RECOVERING, elr};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
@@ -108,9 +108,12 @@ impl ElrIsKept {
             });
         }
         let is_candidate = |id: &i32| old.isr.contains(id) || elr(old).contains(id);
+        // While the ISR is not empty, even the election of an ELR member is unclean.
+        let is_marked =
+            new.leader_recovery_state == RECOVERING && old.leader_recovery_state != RECOVERING;
         let is_unclean_election = new.leader != old.leader
             && new.leader != NO_LEADER
-            && (!is_candidate(&new.leader) || self.may_lose_data(change, new.leader));
+            && (is_marked || !is_candidate(&new.leader) || self.may_lose_data(change, new.leader));
         if new.isr.len() >= *min_isr.start() || is_unclean_election {
             return Ok(());
         }
