@@ -213,15 +213,8 @@ impl ViolationRecord {
             node: violation.node.map(|node| node.0),
             at_us: violation.at.as_micros(),
             symptom: failure.symptom.name().to_owned(),
-            what: match (&violation.difference, &violation.breach) {
-                (
-                    Some(invariants::Difference {
-                        description: difference,
-                        ..
-                    }),
-                    _,
-                )
-                | (_, invariants::Breach::RecordDiffers { difference, .. }) => {
+            what: match &violation.breach {
+                invariants::Breach::RecordDiffers { difference, .. } => {
                     format!("{}: {difference}", violation.what)
                 }
                 _ => violation.what.clone(),

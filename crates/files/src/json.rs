@@ -174,7 +174,7 @@ fn violation_json(violation: &Violation, known_bugs: Option<&[&str]>) -> Value {
         node: violation.node.map(|node| node.0),
         at_us: violation.at.as_micros(),
         symptom: violation.breach.symptom().name(),
-        details: &violation.what,
+        details: violation.frozen_description(),
         invariant: violation.statement(),
         known_bugs,
         permitted_because: violation

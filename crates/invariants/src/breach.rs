@@ -27,9 +27,9 @@ macro_rules! breaches {
             $(#[doc = $statement] $promise { subject: String, offset: i64 },)*
             /// Like [`Self::ImageDiffers`], with the differing record. Used in runs with real Kafka nodes.
             RecordDiffers { offset: i64, difference: String },
-            /// Carries a [`Difference`](crate::Difference) from a checker to its violation, which never has this variant.
+            /// Carries a [`difference`](crate::Violation::difference) from a checker to its violation, which never has this variant.
             #[doc(hidden)]
-            Detailed { breach: Box<Breach>, subject: String, difference: String },
+            Detailed { breach: Box<Breach>, difference: String },
             /// An exit that EXIT-1 permits. It fails only a scenario that does not expect it.
             PermittedExit { reason: ExitReason, justification: ExitJustification, description: String },
         }
@@ -79,7 +79,7 @@ macro_rules! breaches {
                         write!(f, "{:#}: {difference}", Breach::ImageDiffers { offset: *offset })
                     }
                     Breach::RecordDiffers { offset, .. } => write!(f, "{}", Breach::ImageDiffers { offset: *offset }),
-                    Breach::Detailed { breach, difference, .. } if f.alternate() => write!(f, "{breach:#}: {difference}"),
+                    Breach::Detailed { breach, difference } if f.alternate() => write!(f, "{breach:#}: {difference}"),
                     Breach::Detailed { breach, .. } => write!(f, "{breach}"),
                     Breach::PermittedExit { description, .. } => write!(f, "it exits: {}", standard_wording(description)),
                 }
@@ -341,10 +341,9 @@ impl Breach {
         self.symptom().is_hashed()
     }
 
-    pub(crate) fn with_difference(self, subject: String, difference: String) -> Self {
+    pub(crate) fn with_difference(self, difference: String) -> Self {
         Breach::Detailed {
             breach: Box::new(self),
-            subject,
             difference,
         }
     }

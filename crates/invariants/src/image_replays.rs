@@ -17,7 +17,6 @@ use super::plain_entries::Key;
 use super::plain_state::{PlainHistory, PlainState};
 use super::record_difference::{DifferingRecord, describe, differing_records};
 use super::shared_batches::SharedBatches;
-use super::signature::difference_kind;
 use super::skip::{Skip, Subject};
 use super::unknown_keys::{Reader, UnknownKeys};
 
@@ -258,7 +257,7 @@ impl ImageReplays {
             Some(difference) if self.has_real_nodes && !is_broker => {
                 Breach::RecordDiffers { offset, difference }
             }
-            Some(difference) => breach.with_difference(difference_kind(&difference), difference),
+            Some(difference) => breach.with_difference(difference),
             None => breach,
         })
     }

@@ -114,4 +114,4 @@ pub use shared_batches::SharedBatches;
 pub use signature::{signature, signature_covers};
 pub use skip::{Period, Skip, SkipKind, Subject};
 pub use strict_property::StrictProperty;
-pub use violation::{Difference, Violation};
+pub use violation::Violation;

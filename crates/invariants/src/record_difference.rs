@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use image::{Dialect, MetadataImage};
 use raft_log::batch::Batch;
-use records::metadata::{MetadataRecord, VersionedRecord};
+use records::metadata::VersionedRecord;
 use releases::loader::ElrInSnapshot;
 
 use crate::content::records;
@@ -95,16 +95,6 @@ fn describe_record(record: &VersionedRecord) -> String {
     let mut fields = OneLineFormatter::default();
     record.accept(&mut fields);
     format!("{} {}", record.record.name(), fields.finish())
-}
-
-/// The part of a record that is the same in every run: its type, and the name of its feature or config.
-pub(crate) fn record_subject(record: &VersionedRecord) -> String {
-    let kind = record.record.name();
-    match &record.record {
-        MetadataRecord::FeatureLevel(level) => format!("{kind} {}", level.name),
-        MetadataRecord::Config(config) => format!("{kind} {}", config.name),
-        _ => kind.to_owned(),
-    }
 }
 
 /// Describes the first record in which two overlapping batches differ, as "offset 3 is X, and not Y".

@@ -166,7 +166,7 @@ fn a_signature_names_the_record_and_the_shorter_one_still_covers_it() {
     show(&mut run, (1, KEEPS), 1, &[metadata_version(20)]);
     let violation = &run.violations()[0];
     assert_eq!(
-        violation.what,
+        violation.frozen_description(),
         crate::Breach::ImageDiffers { offset: 1 }.to_string()
     );
     let actual = signature(violation);

@@ -4,7 +4,7 @@ use node::ExitReason;
 use raft::message::Errors;
 
 use crate::breach::Breach;
-use crate::violation::{Difference, Violation};
+use crate::violation::Violation;
 
 /// The words that classify a difference, which [`Breach`] stores only as text.
 const DIFFERENCE_KEYWORDS: &str = "feature features fencing broker controller controllers topic partition acl quota credential token producer \
@@ -17,11 +17,27 @@ const SUBJECT_SEPARATOR: &str = "/in/";
 /// `LIN-2/wrong-response/delete-topic/UNKNOWN_TOPIC_ID`. The key needs no quoting in a shell.
 pub fn signature(violation: &Violation) -> String {
     let general = general_signature(violation);
-    match &violation.difference {
-        Some(Difference { subject, .. }) if !subject.is_empty() => {
-            format!("{general}{SUBJECT_SEPARATOR}{}", hyphenate(subject))
+    match subject(violation).filter(|subject| !subject.is_empty()) {
+        Some(subject) => format!("{general}{SUBJECT_SEPARATOR}{}", hyphenate(&subject)),
+        None => general,
+    }
+}
+
+/// The part of a violation's difference that does not depend on the seed.
+fn subject(violation: &Violation) -> Option<String> {
+    let difference = violation.difference()?;
+    let (first_word, rest) = difference.split_once(' ')?;
+    match violation.breach {
+        Breach::ImageDiffers { .. } => Some(difference_kind(difference)),
+        Breach::FeaturesDiffer { .. } => Some(first_word.to_owned()),
+        Breach::OtherBootstrapRecords { .. } => {
+            let is_named = matches!(first_word, "FeatureLevelRecord" | "ConfigRecord");
+            let mut fields = rest.split(['{', ',']);
+            let name = fields.find_map(|field| field.trim().strip_prefix("name: "));
+            let name = name.filter(|_| is_named).unwrap_or_default();
+            Some(format!("{first_word} {name}"))
         }
-        _ => general,
+        _ => None,
     }
 }
 
@@ -134,7 +150,7 @@ fn error_code(response: &str) -> String {
 }
 
 /// Reduces the description of a difference to its record types and [`DIFFERENCE_KEYWORDS`], joined by hyphens.
-pub(crate) fn difference_kind(difference: &str) -> String {
+fn difference_kind(difference: &str) -> String {
     // Skip record fields, which are in braces. A word in backquotes is the resource name of a config.
     let mut depth = 0;
     let words = difference.split(' ').filter_map(|word| {
@@ -165,6 +181,26 @@ pub(crate) fn hyphenate(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_wrong_bootstrap_record_is_identified_by_its_type_and_name() {
+        let signature_of = |record| {
+            let breach = Breach::OtherBootstrapRecords {
+                epoch: 1,
+                source: raft_log::SourceKind::ZeroCheckpoint,
+                written: 1,
+                expected: 2,
+            };
+            let difference = crate::record_difference::describe_pair(Some(&record), None).unwrap();
+            let (at, definition) = (determinism::Time::ZERO, ("BOOT-2", "", ""));
+            let breach = breach.with_difference(difference);
+            signature(&Violation::new(at, None, definition, breach))
+        };
+        assert_eq!(
+            signature_of(crate::test_images::metadata_version(20)),
+            "BOOT-2/other-bootstrap-records/in/FeatureLevelRecord-metadata.version"
+        );
+    }
 
     #[test]
     fn a_response_is_identified_by_its_request_and_code_but_not_by_its_arguments() {

@@ -17,23 +17,13 @@ pub struct Violation {
     pub node: Option<NodeId>,
     /// The kind of violation, with the observed values.
     pub breach: Breach,
-    /// The description of `breach` in frozen wording, because it is hashed and stored. [`Self::message`] has the text for users.
+    /// The description of `breach` in frozen wording, because it is stored, followed by the [`difference`](Self::difference), if there
+    /// is one. [`Self::message`] has the text for users.
     pub what: String,
     /// The rule in one sentence.
     pub sentence: &'static str,
     /// Where Kafka or its documents state the rule.
     pub source: &'static str,
-    /// The first record, key or topic that differs, if `breach` does not name it.
-    pub difference: Option<Difference>,
-}
-
-/// What differs between a node and the log, beyond the released fields of a [`Breach`].
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Difference {
-    pub description: String,
-    /// The part of the description that does not depend on the seed; it can be empty.
-    pub(crate) subject: String,
 }
 
 impl Violation {
@@ -48,37 +38,40 @@ impl Violation {
         (id, sentence, source): Definition,
         breach: Breach,
     ) -> Self {
-        // Callers match on `breach`, so it must be the released variant.
-        let (breach, difference) = match breach {
-            Breach::Detailed {
-                breach,
-                subject,
-                difference: description,
-            } => (
-                *breach,
-                Some(Difference {
-                    description,
-                    subject,
-                }),
-            ),
-            breach => (breach, None),
+        // Callers match on `breach` and build this struct, so it keeps the released variant and the released fields.
+        let (what, breach) = match breach {
+            Breach::Detailed { breach, difference } => (format!("{breach}: {difference}"), *breach),
+            breach => (breach.to_string(), breach),
         };
         Violation {
             id,
             at,
             node,
-            what: breach.to_string(),
+            what,
             breach,
             sentence,
             source,
-            difference,
         }
+    }
+
+    /// The first record, key or topic that differs, if `breach` does not name it.
+    pub fn difference(&self) -> Option<&str> {
+        self.what
+            .strip_prefix(&self.breach.to_string())?
+            .strip_prefix(": ")
+    }
+
+    /// [`Self::what`] without the difference: the part that run hashes cover.
+    #[doc(hidden)]
+    pub fn frozen_description(&self) -> &str {
+        let difference = self.difference().map_or(0, |text| ": ".len() + text.len());
+        &self.what[..self.what.len() - difference]
     }
 
     /// The description of the violation for users.
     pub fn message(&self) -> String {
-        match &self.difference {
-            Some(difference) => format!("{:#}: {}", self.breach, difference.description),
+        match self.difference() {
+            Some(difference) => format!("{:#}: {difference}", self.breach),
             None => format!("{:#}", self.breach),
         }
     }

@@ -36,9 +36,10 @@ impl Failure {
     /// The failure that a violation is an instance of.
     pub fn of(violation: &Violation) -> Self {
         // A violation without a node is about liveness. Keep the awaited condition, and drop the cluster state that follows it.
+        let description = violation.frozen_description();
         let label = match violation.node {
-            Some(_) => &violation.what,
-            None => violation.what.split([':', ';']).next().unwrap_or_default(),
+            Some(_) => description,
+            None => description.split([':', ';']).next().unwrap_or_default(),
         };
         Failure {
             id: violation.id,
@@ -96,7 +97,6 @@ mod tests {
             what,
             source: "",
             sentence: "",
-            difference: None,
         })
     }
 

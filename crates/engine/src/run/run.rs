@@ -415,7 +415,7 @@ impl Run {
         for violation in self.observer.invariants().violations() {
             digest.write_bytes(violation.id.as_bytes());
             digest.write_u64(violation.at.as_micros());
-            digest.write_bytes(violation.what.as_bytes());
+            digest.write_bytes(violation.frozen_description().as_bytes());
         }
         digest.value()
     }

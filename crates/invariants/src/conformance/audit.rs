@@ -56,7 +56,7 @@ pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), 
 
 fn with_key(breach: Breach, key: Option<String>) -> Breach {
     match key {
-        Some(key) => breach.with_difference(String::new(), key),
+        Some(key) => breach.with_difference(key),
         None => breach,
     }
 }

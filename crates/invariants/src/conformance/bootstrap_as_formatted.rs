@@ -6,7 +6,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 
 use crate::SourceKind;
 use crate::content::{custom_builds_for_version, sets_metadata_version};
-use crate::record_difference::{describe_pair, record_subject};
+use crate::record_difference::describe_pair;
 use crate::{Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation};
 
 /// Checks that the bootstrap records are committed once, atomically, and as expected from the disk and release of the leader.
@@ -97,8 +97,7 @@ impl BootstrapAsFormatted {
             return Ok(());
         };
         let (missing, extra) = first_difference(written, &expected.records);
-        let (Some(first), Some(difference)) = (missing.or(extra), describe_pair(missing, extra))
-        else {
+        let Some(difference) = describe_pair(missing, extra) else {
             return Ok(());
         };
         let breach = Breach::OtherBootstrapRecords {
@@ -107,7 +106,7 @@ impl BootstrapAsFormatted {
             written: written.len(),
             expected: expected.records.len(),
         };
-        Err(breach.with_difference(record_subject(first), difference))
+        Err(breach.with_difference(difference))
     }
 
     /// Checks that bootstrap records without a transaction are in one batch, because only a batch is committed atomically.

@@ -360,7 +360,7 @@ impl Responses {
         let request = pending.request.to_string();
         let breach = Breach::WrongResult { request };
         Err(match difference {
-            Some(difference) => breach.with_difference(String::new(), difference),
+            Some(difference) => breach.with_difference(difference),
             None => breach,
         })
     }

@@ -111,8 +111,9 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
             Some(entry) => {
                 let (offset, epoch) = (committed.base_offset(), committed.leader_epoch());
                 let difference = batch_difference(committed, &entry.batch);
-                return Err(replacement_breach(offset, epoch, &entry.batch)
-                    .with_difference(String::new(), difference));
+                return Err(
+                    replacement_breach(offset, epoch, &entry.batch).with_difference(difference)
+                );
             }
             // The batch precedes the log start offset, so a snapshot covers it.
             None if committed.base_offset() < log.end_offset() => {}

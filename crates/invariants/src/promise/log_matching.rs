@@ -125,7 +125,7 @@ impl LogMatching {
                 .then(|| first_difference(logs, first.node, new.node, new.position.0))
                 .flatten()
             {
-                Some(difference) => breach.with_difference(String::new(), difference),
+                Some(difference) => breach.with_difference(difference),
                 None => breach,
             },
         )

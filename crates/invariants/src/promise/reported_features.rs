@@ -142,10 +142,7 @@ impl ReportedFeatures {
             return Err(breach);
         };
         let (found, expected) = (level_in(Some(levels), name), level_in(expected, name));
-        Err(breach.with_difference(
-            name.clone(),
-            format!("{name} is {found}, and not {expected}"),
-        ))
+        Err(breach.with_difference(format!("{name} is {found}, and not {expected}")))
     }
 }
 

@@ -108,7 +108,6 @@ fn unexpected_outcome(outcome: &Outcome) -> Violation {
         what,
         sentence: property.sentence,
         source: property.source,
-        difference: None,
     }
 }
 

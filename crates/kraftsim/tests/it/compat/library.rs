@@ -97,3 +97,20 @@ fn hidden_functions_keep_their_released_names() {
     assert_eq!(Release::with_jars_suffix("4.4.0+jars"), Some(with_jars));
     assert!(keys::may_name("node.id", false));
 }
+
+/// `Violation` has no public constructor, so callers build it with a literal.
+#[test]
+fn a_violation_has_exactly_its_released_fields() {
+    let breach = kraftsim::Breach::ImageDiffers { offset: 3 };
+    let violation = kraftsim::Violation {
+        id: "SNAP-3",
+        at: determinism::Time::ZERO,
+        node: None,
+        what: "a caller's own text".to_owned(),
+        breach: breach.clone(),
+        sentence: "",
+        source: "",
+    };
+    assert_eq!(violation.difference(), None);
+    assert_eq!(violation.message(), format!("{breach:#}"));
+}
