@@ -89,9 +89,6 @@ impl Run {
                 let breach = Breach::LeaderDeposed {
                     unmet: unmet.clone(),
                 };
-                for precondition in self.preconditions_of_processes() {
-                    self.observer.record_precondition(now, precondition);
-                }
                 self.observer.report_liveness_violation(now, id, breach);
                 Ok(Err(unmet))
             }
@@ -174,6 +171,9 @@ impl Run {
                         .record_precondition(now, Precondition::ClearedElr);
                 }
             }
+            for precondition in self.preconditions_of_processes() {
+                self.observer.record_precondition(now, precondition);
+            }
             self.observer.report_liveness_violation(now, id, breach);
         }
         message
@@ -193,7 +193,30 @@ impl Run {
                 (is_unregistered && !node.rules().release.retries_registration())
                     .then_some(Precondition::UnregisteredController)
             });
-        preconditions.collect()
+        let candidate = self
+            .has_removed_candidate()
+            .then_some(Precondition::RemovedCandidate);
+        preconditions.chain(candidate).collect()
+    }
+
+    /// See [`Precondition::RemovedCandidate`].
+    fn has_removed_candidate(&self) -> bool {
+        let Some(active) = self.active_process() else {
+            return false;
+        };
+        let ahead = || {
+            self.processes()
+                .filter(|node| node.epoch() > active.epoch())
+        };
+        ahead().all(|node| active.voters().voter(node.id()).is_none())
+            && ahead().any(|node| {
+                node.rules().raft.pre_vote == releases::raft::PreVote::Absent
+                    && node.voters().voter(node.id()).is_some()
+                    && active
+                        .voters()
+                        .voter_keys()
+                        .all(|key| node.voters().voter(key.id).is_none())
+            })
     }
 
     /// Whether a `ClearElrRecord` is committed, and some partitions are under-replicated, all with no ISR and no eligible leader replicas.

@@ -77,6 +77,10 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    the partition stays without a leader.")
         .symptoms(&[&[NoProgress]]).needs(&[ClearedElr]).with_page()
         .workaround("Do not set min.insync.replicas during a roll. An affected partition needs an unclean election."),
+    finding("removed-candidate-raises-epochs", "Before 4.0, a removed voter that knows none of the current voters keeps raising the \
+                   epoch of other removed controllers, which then cannot follow the leader.")
+        .symptoms(&[&[NodeBehind]]).needs(&[RemovedCandidate])
+        .workaround("Stop a controller after its removal."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")

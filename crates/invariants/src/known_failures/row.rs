@@ -53,6 +53,8 @@ pub enum Precondition {
     DisabledElr,
     /// The committed log deletes a topic, and later clears the eligible leader replicas of all topics.
     ClearedElrAfterDeletion,
+    /// A removed voter without pre-vote still campaigns, and only non-voters are in a later epoch than the active controller.
+    RemovedCandidate,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. On real nodes, where no rerun can confirm a cause, the
