@@ -7,6 +7,12 @@ use crate::reports::DISK_INVARIANTS;
 use crate::{CheckSummary, Invariants, Violation};
 
 impl Violation {
+    /// Whether kraftsim 0.1.3 reported this violation even where the run's hash omits it.
+    #[doc(hidden)]
+    pub fn was_always_reported(&self) -> bool {
+        self.breach.is_hashed() && DISK_INVARIANTS.contains(&self.id)
+    }
+
     /// The [former rule](BugProperty::FormerRule) that has this violation as its symptom. No two share a symptom that is not hashed.
     pub fn former_rule(&self) -> Option<&'static KnownBug> {
         let rows = KNOWN_FAILURES
@@ -20,9 +26,9 @@ impl Violation {
 impl CheckSummary {
     /// The violations that no earlier check could find. They are not part of the run's hash.
     pub fn unhashed_violations(&self) -> impl Iterator<Item = &Violation> {
-        self.exits.iter().filter(|violation| {
-            !violation.breach.is_hashed() || !DISK_INVARIANTS.contains(&violation.id)
-        })
+        self.exits
+            .iter()
+            .filter(|violation| !violation.was_always_reported())
     }
 
     /// The [`Violation::former_rule`], if a process of the run had it without an injection.

@@ -13,9 +13,6 @@ use super::evidence::{
 use super::policy::{AddedFaults, Novelty, Policy, Status, Transcript};
 use super::skip_notes::{omission_notes, stop_warnings};
 
-/// The invariants whose unhashed violations kraftsim 0.1.3 reported too.
-const ALWAYS_REPORTED: [&str; 4] = ["EXIT-1", "EXIT-2", "DUR-3", "SNAP-6"];
-
 /// A violation, or the exit of a process, with its known causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -35,11 +32,7 @@ impl JudgedViolation {
     fn novelty(&self) -> Novelty {
         match self.origin {
             Origin::Invariant => Novelty::Hashed,
-            _ if self.violation.breach.is_hashed()
-                && ALWAYS_REPORTED.contains(&self.violation.id) =>
-            {
-                Novelty::Unhashed
-            }
+            _ if self.violation.was_always_reported() => Novelty::Unhashed,
             _ => Novelty::NewCheck,
         }
     }
@@ -156,10 +149,10 @@ impl Judgement {
 
     /// The overlooked cause of a violation, if a search has added faults to the scenario. Such a search accepts it without a rerun.
     fn searches_past(&self, entry: &JudgedViolation) -> Option<&'static str> {
-        let has_added_faults = self.policy.added_faults != AddedFaults::None;
-        self.summary
-            .overlooked_cause(&entry.violation)
-            .filter(|_| has_added_faults)
+        if self.policy.added_faults == AddedFaults::None {
+            return None;
+        }
+        self.summary.overlooked_cause(&entry.violation)
     }
 
     /// The violations and exits with this status.

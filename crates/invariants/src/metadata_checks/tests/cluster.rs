@@ -145,13 +145,13 @@ pub(super) fn config(
 pub(super) fn heartbeat(
     number: i32,
     broker_epoch: i64,
-    wish: RequestedBrokerState,
+    intent: RequestedBrokerState,
 ) -> ControllerRequest {
     ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
         broker_id: NodeId(number),
         broker_epoch,
         metadata_offset: broker_epoch,
-        wish,
+        wish: intent,
         offline_log_dirs: Vec::new(),
         cordoned_log_dirs: None,
     })
