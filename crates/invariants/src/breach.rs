@@ -306,6 +306,7 @@ breaches! {
     ElrMemberDropped "elr-member-dropped" "it leaves the ELR, although it still has all committed records";
     ElrMemberNotAdded "elr-member-not-added" "it leaves an ISR that is below its minimum, and does not join the ELR";
     IneligibleReplicaInElr "ineligible-replica-in-elr" "it joins the ELR, although it may lack committed records";
+    RemovedReplicaIsEligible "removed-replica-is-eligible" "it is added without messages, and the ELR still lists it from before its removal";
     UncleanReplicaStays "unclean-replica-stays" "it stays in the ISR or the ELR after an unclean restart of its broker";
     MinIsrMisplaced "min-isr-misplaced" "with eligible leader replicas, the cluster must have a min.insync.replicas, and no node";
     ElrNotCleared "elr-not-cleared" "its min.insync.replicas changes, and the ELRs are not cleared";

@@ -138,18 +138,24 @@ pub(crate) fn is_handover(old: &PartitionRecord, new: &PartitionRecord) -> bool 
     is_removed || new.isr.contains(&old.leader)
 }
 
-/// Whether a change drops the replicas that were being added although only they were in sync, without an unclean election. PART-3
+/// Whether a change cancels a reassignment although no original replica was in sync, without an unclean election. PART-3
 /// reports that, so the other promises leave it out.
 pub(crate) fn is_unmarked_cancellation(old: &PartitionRecord, new: &PartitionRecord) -> bool {
     let is_dropped = |id: &i32| old.adding_replicas.contains(id) && !new.replicas.contains(id);
     let is_behind = |id: &i32| !old.isr.contains(id);
-    let is_marked =
-        new.leader_recovery_state == RECOVERING && old.leader_recovery_state != RECOVERING;
-    !old.adding_replicas.is_empty()
-        && new.adding_replicas.is_empty()
+    let is_reassigning = |partition: &PartitionRecord| {
+        !partition.adding_replicas.is_empty() || !partition.removing_replicas.is_empty()
+    };
+    is_reassigning(old)
+        && !is_reassigning(new)
         && old.isr.iter().all(is_dropped)
         && matches!(&new.isr[..], [id] if is_behind(id) && !old.adding_replicas.contains(id))
-        && !is_marked
+        && !is_marked_unclean(old, new)
+}
+
+/// Whether a change marks its election as unclean (KIP-704).
+pub(crate) fn is_marked_unclean(old: &PartitionRecord, new: &PartitionRecord) -> bool {
+    new.leader_recovery_state == RECOVERING && old.leader_recovery_state != RECOVERING
 }
 
 /// The first member of `replicas` that `others` lacks.
@@ -198,6 +204,14 @@ impl<'a> Change<'a> {
     /// Whether the record's operation may include a record for which `is_match` holds.
     pub(crate) fn may_come_with(&self, is_match: impl Fn(&MetadataRecord) -> bool) -> bool {
         self.may_be_split || self.batch.iter().any(|other| is_match(&other.record))
+    }
+
+    /// The offset of the first record of its batch.
+    pub(crate) fn batch_start(&self) -> i64 {
+        let earlier = self.batch.iter();
+        let earlier =
+            earlier.take_while(|other| !std::ptr::eq(&raw const other.record, self.record));
+        self.offset - earlier.count() as i64
     }
 
     /// Whether the record may be a part of the broker's restart or unregistration.

@@ -34,6 +34,7 @@ pub(crate) enum Election {
 pub(crate) struct ChangeContext<'a> {
     pub(crate) rules: &'a ReplicationRules,
     pub(crate) is_elr_enabled: bool,
+    pub(crate) removed_replica_leaves_elr: bool,
     /// Whether the metadata.version requires a new leader epoch when the ISR shrinks.
     pub(crate) bump_on_isr_shrink: bool,
     pub(crate) supports_leader_recovery: bool,
@@ -175,6 +176,9 @@ impl<'a> PartitionChange<'a> {
             .into_iter()
             .filter(|replica| !self.isr.contains(replica))
             .filter(|replica| self.unclean_shutdown != Some(*replica))
+            .filter(|replica| {
+                !self.context.removed_replica_leaves_elr || self.replicas.contains(replica)
+            })
             .collect();
     }
 

@@ -1,5 +1,6 @@
 //! Moves partitions to other brokers (`alterPartitionReassignments` in `4.4:…/controller/ReplicationControlManager.java`).
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 
 use records::metadata::{PartitionRecord, RegisterBrokerRecord, VersionedRecord};
@@ -69,7 +70,7 @@ fn reassign_partition(
             if let Err(error) = validation {
                 return Ok(Err(error));
             }
-            begin_reassignment(view, tp, partition, replicas).map(Ok)
+            begin_reassignment(view, tp, partition, replicas)
         }
     }
 }
@@ -117,10 +118,16 @@ fn begin_reassignment(
     tp: TopicPartition,
     partition: &PartitionRecord,
     replicas: &[i32],
-) -> Result<Option<VersionedRecord>, WriteFailure> {
+) -> ReassignResult {
     let plan = ReassignmentPlan::between(&partition.replicas, replicas);
-    let may_lead = |broker| view.is_broker_active(broker);
-    change_partition(view, tp, &may_lead, |change| {
+    // A stale ELR can make an added replica a candidate. Kafka then looks up its directory among the old replicas, which throws.
+    let has_thrown = Cell::new(false);
+    let may_lead = |broker| {
+        let is_active = view.is_broker_active(broker);
+        has_thrown.set(has_thrown.get() || is_active && !partition.replicas.contains(&broker));
+        is_active
+    };
+    let record = change_partition(view, tp, &may_lead, |change| {
         change.replicas = plan.replicas;
         if !plan.removing.is_empty() {
             change.removing = plan.removing;
@@ -128,7 +135,12 @@ fn begin_reassignment(
         if !plan.adding.is_empty() {
             change.adding = plan.adding;
         }
-    })
+    })?;
+    if has_thrown.get() {
+        let text = "an added replica is a candidate for the leader, and has no directory";
+        return Ok(Err(ApiError::new(ErrorCode::UnknownServerError, text)));
+    }
+    Ok(Ok(record))
 }
 
 /// Checks whether an administrator may move a partition to these brokers.

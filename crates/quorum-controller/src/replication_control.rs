@@ -55,6 +55,11 @@ pub(crate) fn change_partition(
     let context = ChangeContext {
         rules: &view.rules.replication,
         is_elr_enabled: view.is_elr_enabled(),
+        removed_replica_leaves_elr: view
+            .rules
+            .safeguards
+            .removed_replica_leaves_elr
+            .is_present(),
         bump_on_isr_shrink: !view.supports(Capability::LeaderEpochKeptOnIsrShrink),
         supports_leader_recovery: version >= LEADER_RECOVERY,
         supports_directories: view.supports(Capability::DirectoryAssignment),

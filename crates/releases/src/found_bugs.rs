@@ -245,4 +245,15 @@ known_bugs! {
         scenario: Some("simulations/findings/offline-replica-elected.scenario"),
         properties: [FormerRule],
     }
+    /// If a reassignment ends while the ISR is below its minimum, the removed replicas are in the ELR, although their brokers delete
+    /// them. One that is added again can be elected without any message.
+    REMOVED_REPLICA_IN_ELR = "REMOVED-REPLICA-IN-ELR" {
+        sets: safeguards.removed_replica_leaves_elr = Safeguard::Missing,
+        affects: between(Release::V4_0_0, Release::Kip1170),
+        source: "metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java (maybePopulateTargetElr); \
+            docs/findings/removed-replica-in-elr.md",
+        scenario: Some("simulations/findings/removed-replica-in-elr.scenario"),
+        properties: [FormerRule],
+        workaround: "Do not reassign a partition to a broker that its ELR lists. Start a replica that has the messages first.",
+    }
 }

@@ -64,6 +64,9 @@ rules! {
         /// Is a replica kept from being elected by the request that puts it in an offline directory?
         offline_replica_is_not_elected: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
+        /// Does a replica that a reassignment removes stay out of the ELR?
+        removed_replica_leaves_elr: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java";
         /// Is the cancellation of a reassignment always refused if it would leave no replica in sync?
         cancellation_keeps_an_in_sync_replica: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentRevert.java";

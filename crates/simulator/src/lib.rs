@@ -77,8 +77,8 @@ pub mod invariants {
     #[doc(hidden)]
     pub use ::invariants::LIVENESS_PROPERTIES as JUDGED;
     pub use ::invariants::{
-        Breach, CheckKind, CommittedBatch, CustomInvariant, ExpectedBootstrap,
-        Invariant, Invariants, LIVENESS_PROPERTIES, LivenessProperty, Observation, Observed,
+        Breach, CheckKind, CommittedBatch, CustomInvariant, ExpectedBootstrap, Invariant,
+        Invariants, LIVENESS_PROPERTIES, LivenessProperty, Observation, Observed,
         ObservedActivation, SharedBatches, SourceKind, StrictProperty, Symptom, Violation,
         acknowledged_is_durable, admin_model, bootstrap_as_formatted, callback_contract,
         check_quorum, checkpoint_voters, checkpoints, committed_is_kept, controller_model,

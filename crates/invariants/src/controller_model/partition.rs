@@ -1,5 +1,6 @@
 //! The rules for every change of a partition: KIP-455 (reassignment), KIP-704 (recovery), KIP-858 (directories), KIP-966 (ELR).
 
+use protocol::api_error::ErrorCode;
 use records::Uuid;
 use records::feature::{Capability, MetadataVersion};
 use releases::replication::{
@@ -8,7 +9,7 @@ use releases::replication::{
 
 use super::handler::RequestHandler;
 use super::metadata::Partition;
-use super::response::{ModelError, Outcome};
+use super::response::{ModelError, Outcome, require};
 
 pub(super) const NO_LEADER: i32 = -1;
 // Kafka's `DirectoryId.UNASSIGNED` and `DirectoryId.LOST`, as arguments of `reserved_directory`.
@@ -97,9 +98,17 @@ impl RequestHandler<'_> {
             new.elr.extend(&old.isr);
             new.elr
                 .retain(|id| !has_min_isr && !new.isr.contains(id) && Some(*id) != unclean_broker);
+            if self
+                .rules()
+                .safeguards
+                .removed_replica_leaves_elr
+                .is_present()
+            {
+                new.elr.retain(|id| new.replicas.contains(id));
+            }
         }
         let is_unclean;
-        (new.leader, is_unclean) = self.choose_leader(old, &new, options, has_elr);
+        (new.leader, is_unclean) = self.choose_leader(old, &new, options, has_elr)?;
         if new.leader != old.leader && (new.elr.remove(&new.leader) || is_unclean) {
             new.isr = vec![new.leader];
             if is_unclean {
@@ -209,14 +218,24 @@ impl RequestHandler<'_> {
         new: &Partition,
         options: ChangeOptions,
         has_elr: bool,
-    ) -> (i32, bool) {
+    ) -> Outcome<(i32, bool)> {
+        let is_added = |id: &i32| new.replicas.contains(id) && !old.replicas.contains(id);
         let can_lead = |id: &i32| {
             Some(*id) != options.broker_to_remove
                 && (Some(*id) == options.broker_to_add || self.before.is_active(*id))
-                && old
-                    .directories
-                    .get(id)
-                    .is_some_and(|directory| self.is_online(*id, *directory))
+                && (is_added(id)
+                    || old
+                        .directories
+                        .get(id)
+                        .is_some_and(|directory| self.is_online(*id, *directory)))
+        };
+        // An added replica has no directory yet, so Kafka fails when it tests one as a candidate.
+        let elect = |leader: i32, is_unclean| {
+            require(
+                !is_added(&leader) || !self.before.is_active(leader),
+                ErrorCode::UnknownServerError,
+            )?;
+            Ok((leader, is_unclean))
         };
         let is_clean_candidate = |id: &i32| {
             if new.isr.is_empty() {
@@ -235,7 +254,7 @@ impl RequestHandler<'_> {
             .chain(&new.replicas)
             .copied();
         if let Some(leader) = clean_candidates.find(|id| is_clean_candidate(id) && can_lead(id)) {
-            return (leader, false);
+            return elect(leader, false);
         }
         let even_if_fenced =
             self.rules().replication.last_known_leader == LastKnownLeader::EvenIfFenced;
@@ -250,6 +269,6 @@ impl RequestHandler<'_> {
         last_known
             .chain(any_replica)
             .next()
-            .map_or((NO_LEADER, false), |leader| (leader, true))
+            .map_or(Ok((NO_LEADER, false)), |leader| elect(leader, true))
     }
 }

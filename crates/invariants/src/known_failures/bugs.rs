@@ -133,6 +133,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::UNMARKED_UNCLEAN_CANCEL).symptoms(&[&[CancelledOutOfSync]]).signatures(&[Prefix("PART-3/cancelled-out-of-sync")]),
     bug(Bug::PARTIAL_NEW_PARTITIONS).symptoms(&[&[PartitionsPartlyPlaced]]).signatures(&[Prefix("LIN-4/partitions-partly-placed")]),
     bug(Bug::OFFLINE_REPLICA_ELECTED).symptoms(&[&[ElectedWhileGoingOffline]]).signatures(&[Prefix("DIR-1/elected-while-going-offline")]),
+    bug(Bug::REMOVED_REPLICA_IN_ELR).symptoms(&[&[RemovedReplicaIsEligible]]).signatures(&[Prefix("ELR-1/removed-replica-is-eligible")]),
     bug(Bug::KAFKA_13503).symptoms(&[&[UnexpectedError]])
         .signatures(&[Prefix("EXIT-2/unexpected-error/NumberFormatException-in-ReplicationControlManager.getTopicEffectiveMinIsr")]),
     bug(Bug::KAFKA_18907).symptoms(&[&[UnexpectedError]])

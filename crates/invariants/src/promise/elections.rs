@@ -6,7 +6,7 @@ use protocol::controller::{ControllerRequest, ElectionKind};
 use records::metadata::PartitionRecord;
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{Change, Metadata, NO_LEADER, RECOVERING, elr, is_handover};
+use crate::metadata_facts::{Change, Metadata, NO_LEADER, elr, is_handover, is_marked_unclean};
 use crate::{Breach, Context};
 
 const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
@@ -20,7 +20,7 @@ pub(crate) struct ElectionsAreSafe {
 impl Promise for ElectionsAreSafe {
     const ID: &str = "PART-1";
     const STATEMENT: &str = "A new leader is from the ISR, or from the ELR if no other member of the ISR remains. Any other is elected only \
-        if neither has a replica that can lead, and only if it is the last known leader, unclean elections are enabled, \
+        if none of these can lead, and only if it is the last known leader, unclean elections are enabled, \
         or an administrator asks for one.";
     const SOURCE: &str =
         "KIP-460; KIP-704; KIP-966; 4.4:docs/operations/eligible-leader-replicas.md";
@@ -61,11 +61,7 @@ impl ElectionsAreSafe {
             change.after.describe_replica(new, new.leader),
             change.offset,
         );
-        if old.isr.contains(&new.leader)
-            || is_handover(old, new)
-                && (new.leader_recovery_state != RECOVERING
-                    || old.leader_recovery_state == RECOVERING)
-        {
+        if old.isr.contains(&new.leader) || is_handover(old, new) && !is_marked_unclean(old, new) {
             return Ok(());
         }
         // The old leader is the one replica that may be unable to lead although the metadata do not say so yet.
@@ -78,9 +74,11 @@ impl ElectionsAreSafe {
         if elr(old).contains(&new.leader) {
             return Ok(());
         }
-        if elr(old)
-            .iter()
-            .any(|id| can_lead(id) && !change.may_replace(*id))
+        // The ELR has candidates only while the ISR is empty.
+        if old.isr.iter().all(|id| *id == old.leader)
+            && elr(old)
+                .iter()
+                .any(|id| can_lead(id) && !change.may_replace(*id))
         {
             return Err(Breach::InSyncReplicaPassedOver { subject, offset });
         }

@@ -10,20 +10,24 @@ use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{Change, MIN_ISR, Metadata, NO_LEADER, RECOVERING, elr};
+use crate::metadata_facts::{
+    Change, MIN_ISR, Metadata, NO_LEADER, elr, first_missing, is_marked_unclean,
+};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ElrIsKept {
     /// For each process of a broker, the epoch in which it says that its predecessor shut down cleanly.
     previous_epochs: BTreeMap<Uuid, Option<i64>>,
+    /// The offset, and the partition's previous state, of the last changes that removed members from an ELR.
+    shrunk: Vec<(i64, PartitionRecord)>,
 }
 
 impl Promise for ElrIsKept {
     const ID: &str = "ELR-1";
     const STATEMENT: &str = "The ELR has the replicas that left the ISR while it was below min.insync.replicas. A replica leaves the ELR only \
         if it joins the ISR, the ISR reaches its minimum, an election is unclean, it is reassigned away, or its broker \
-        is unregistered or restarts uncleanly; after such a restart it must leave.";
+        is unregistered or restarts uncleanly; after such a restart it must leave. A replica that is added is not eligible.";
     const SOURCE: &str = "KIP-966";
     const EXERCISED_BY: &str = "a change of a partition with eligible leader replicas enabled";
 
@@ -44,6 +48,11 @@ impl Promise for ElrIsKept {
                     }
                     (_, Some((old, new))) => {
                         cx.coverage.mark();
+                        if first_missing(elr(old), elr(new)).is_some() {
+                            let start = change.batch_start();
+                            self.shrunk.retain(|(offset, _)| *offset >= start);
+                            self.shrunk.push((change.offset, old.clone()));
+                        }
                         self.check_partition(change, old, new)
                     }
                     _ => Ok(()),
@@ -86,6 +95,18 @@ impl ElrIsKept {
         }
     }
 
+    /// Whether an earlier record of the same batch removed the replica from the ELR. Kafka can compute two records of a request from
+    /// the same state, so that the second one restores the ELR, and no broker acts on the state between them.
+    fn has_just_left(&self, change: &Change<'_>, partition: &PartitionRecord, id: i32) -> bool {
+        self.shrunk.iter().any(|(offset, before)| {
+            (change.batch_start()..change.offset).contains(offset)
+                && (before.topic_id, before.partition_id)
+                    == (partition.topic_id, partition.partition_id)
+                && elr(before).contains(&id)
+                && !self.may_lose_data(change, id)
+        })
+    }
+
     fn check_partition(
         &self,
         change: &Change<'_>,
@@ -96,7 +117,19 @@ impl ElrIsKept {
             return Ok(());
         };
         let (offset, describe) = (change.offset, |id| change.after.describe_replica(new, id));
-        let is_joining = |id: &&i32| !elr(old).contains(id);
+        let is_added_as_eligible = |id: &&i32| {
+            new.replicas.contains(id)
+                && !old.replicas.contains(id)
+                && (elr(new).contains(id) || new.isr.contains(id) && !is_marked_unclean(old, new))
+        };
+        if let Some(id) = elr(old).iter().find(is_added_as_eligible) {
+            return Err(Breach::RemovedReplicaIsEligible {
+                subject: describe(*id),
+                offset,
+            });
+        }
+        let is_joining =
+            |id: &&i32| !elr(old).contains(id) && !self.has_just_left(change, new, **id);
         if let Some(id) = elr(new)
             .iter()
             .filter(is_joining)
@@ -109,11 +142,11 @@ impl ElrIsKept {
         }
         let is_candidate = |id: &i32| old.isr.contains(id) || elr(old).contains(id);
         // While the ISR is not empty, even the election of an ELR member is unclean.
-        let is_marked =
-            new.leader_recovery_state == RECOVERING && old.leader_recovery_state != RECOVERING;
         let is_unclean_election = new.leader != old.leader
             && new.leader != NO_LEADER
-            && (is_marked || !is_candidate(&new.leader) || self.may_lose_data(change, new.leader));
+            && (is_marked_unclean(old, new)
+                || !is_candidate(&new.leader)
+                || self.may_lose_data(change, new.leader));
         if new.isr.len() >= *min_isr.start() || is_unclean_election {
             return Ok(());
         }

@@ -3,7 +3,9 @@
 use records::metadata::{MetadataRecord, PartitionRecord};
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{Change, elr, first_missing, is_unmarked_cancellation};
+use crate::metadata_facts::{
+    Change, elr, first_missing, is_marked_unclean, is_unmarked_cancellation,
+};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
@@ -71,6 +73,10 @@ fn check_removal(
         .collect();
     // A cancellation removes only the replicas that were being added.
     if first_missing(&original, &new.replicas).is_none() {
+        return Ok(());
+    }
+    // An unclean election overwrites the ISR with which the reassignment ended. PART-1 judges that election.
+    if is_marked_unclean(old, new) {
         return Ok(());
     }
     let is_required = |id: &&i32| !original.contains(id) || new.replicas.len() < original.len();

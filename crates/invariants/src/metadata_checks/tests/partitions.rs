@@ -208,3 +208,31 @@ fn a_change_changes_more_than_the_epochs() {
         cluster.commit(&[change(|record| record.leader = if wrong { 1 } else { 2 })])
     });
 }
+
+#[test]
+fn only_a_record_of_the_same_batch_may_restore_the_elr() {
+    assert_only_if_wrong(Symptom::IneligibleReplicaInElr, |cluster, wrong| {
+        let records = [state(1, &[1, 2], &[]), state(1, &[1], &[2, 3])];
+        if wrong {
+            shrink(cluster).commit(&records[..1]).commit(&records[1..])
+        } else {
+            shrink(cluster).commit(&records)
+        }
+    });
+}
+
+#[test]
+fn a_replica_that_is_added_again_is_not_eligible() {
+    assert_only_if_wrong(Symptom::RemovedReplicaIsEligible, |cluster, wrong| {
+        let added = if wrong { 3 } else { 4 };
+        shrink(cluster)
+            .commit(&[assignment(&[1, 2, 3], &[1], &[], &[3])])
+            .commit(&[change(|record| {
+                (record.leader, record.replicas) = (1, Some(vec![1, 2]));
+                (record.isr, record.removing_replicas) = (Some(vec![1, 2]), Some(Vec::new()));
+                record.directories = Some(vec![id(1), id(2)]);
+                record.eligible_leader_replicas = Some(vec![3]);
+            })])
+            .commit(&[assignment(&[1, 2, added], &[1, 2], &[added], &[])])
+    });
+}
