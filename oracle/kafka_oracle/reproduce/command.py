@@ -13,10 +13,10 @@ from .. import home, jars
 from . import (
     deleted_topics,
     eligible_leaders,
+    empty_leaders,
     faults,
     late_registration,
     partitions,
-    replaced_disk,
     scheduled,
     scram_users,
     standby_deletion,
@@ -28,10 +28,10 @@ from .finding import REPRODUCED, Finding, Run, verdict
 MODULES = (
     deleted_topics,
     eligible_leaders,
+    empty_leaders,
     faults,
     late_registration,
     partitions,
-    replaced_disk,
     scheduled,
     scram_users,
     standby_deletion,
