@@ -5,9 +5,10 @@ use std::sync::Arc;
 use engine::judge::{AcceptedBugs, Judgement, Policy, Status};
 use engine::playback::{Options, attempt};
 use engine::run::BugOverrides;
-use releases::{ActiveRule, Release};
+use invariants::known_failures::findings;
+use releases::{ActiveRule, KNOWN_BUGS, Release};
 use search::Failure;
-use search::explore::{CoverageEvent, Exploration, SeedOutcome};
+use search::explore::{CoverageEvent, Exploration, SeedOutcome, keeps_frozen_run};
 use upgrade::profile::Scope;
 use upgrade::{Checker, Generator};
 
@@ -20,13 +21,14 @@ use crate::upgrades::GeneratedPaths;
 #[derive(Clone, Debug)]
 pub struct Campaign {
     kind: Kind,
-    policy: Policy,
+    accepted: AcceptedBugs,
+    /// Whether every known cause is accepted in the runs that only the profile `latest` has.
+    accepts_latest_causes: bool,
 }
 
 #[derive(Clone, Debug)]
 enum Kind {
-    /// A round-robin of profiles. The seed selects one slot.
-    Faults(Vec<Slot>),
+    Faults(Slots),
     /// The upgrade paths of the `upgrade` profile.
     ProfilePaths(ProfilePaths),
     Upgrades(GeneratedPaths),
@@ -39,14 +41,45 @@ struct Slot {
     exploration: Arc<Exploration>,
 }
 
-fn slot_of(slots: &[Slot], seed: u64) -> &Slot {
-    &slots[(seed % slots.len() as u64) as usize]
+/// A round-robin of profiles. The seed selects one slot.
+#[derive(Clone, Debug)]
+struct Slots {
+    slots: Vec<Slot>,
+    /// Under the profile `latest`, the slots of `all`, for the seeds that keep their run. Otherwise it is empty.
+    frozen: Vec<Slot>,
+}
+
+impl Slots {
+    fn of(&self, seed: u64) -> &Slot {
+        let is_frozen = !self.frozen.is_empty() && keeps_frozen_run(seed);
+        let slots = if is_frozen { &self.frozen } else { &self.slots };
+        &slots[(seed % slots.len() as u64) as usize]
+    }
+}
+
+/// Spreads the slots of each profile over the round, so that even a few seeds are a fair sample.
+fn round_robin(profiles: Vec<(&str, Exploration, usize)>) -> Vec<Slot> {
+    let mut positioned_slots = Vec::new();
+    for (name, exploration, count) in profiles {
+        let slot = Slot {
+            label: format!("profile {name}: "),
+            exploration: Arc::new(exploration),
+        };
+        positioned_slots
+            .extend((0..count).map(|number| ((2 * number + 1) * 1_000 / count, slot.clone())));
+    }
+    assert!(!positioned_slots.is_empty(), "some profile has a slot");
+    positioned_slots.sort_by_key(|(position, _)| *position);
+    positioned_slots.into_iter().map(|(_, slot)| slot).collect()
 }
 
 impl Campaign {
     fn new(kind: Kind, accepted: AcceptedBugs) -> Self {
-        let policy = Policy::for_random_runs(accepted);
-        Campaign { kind, policy }
+        Campaign {
+            kind,
+            accepted,
+            accepts_latest_causes: false,
+        }
     }
 
     /// A campaign that injects faults into clusters. With `new_only`, violations that a known bug causes are omitted.
@@ -55,7 +88,7 @@ impl Campaign {
             label: String::new(),
             exploration: Arc::new(exploration),
         };
-        Campaign::from_slots(vec![slot], new_only)
+        Campaign::from_slots(vec![slot], Vec::new(), new_only)
     }
 
     /// A campaign over several profiles, each with its name and its number of slots in the round-robin. A seed produces
@@ -65,31 +98,29 @@ impl Campaign {
     ///
     /// Panics if no profile has a slot.
     pub fn from_profiles(profiles: Vec<(&str, Exploration, usize)>, new_only: bool) -> Self {
-        let mut positioned_slots = Vec::new();
-        for (name, exploration, count) in profiles {
-            let slot = Slot {
-                label: format!("profile {name}: "),
-                exploration: Arc::new(exploration),
-            };
-            // Spread the slots of each profile over the round, so that even a few seeds are a fair sample.
-            positioned_slots
-                .extend((0..count).map(|number| ((2 * number + 1) * 1_000 / count, slot.clone())));
-        }
-        assert!(!positioned_slots.is_empty(), "some profile has a slot");
-        positioned_slots.sort_by_key(|(position, _)| *position);
-        Campaign::from_slots(
-            positioned_slots.into_iter().map(|(_, slot)| slot).collect(),
-            new_only,
-        )
+        Campaign::from_slots(round_robin(profiles), Vec::new(), new_only)
     }
 
-    fn from_slots(slots: Vec<Slot>, new_only: bool) -> Self {
+    /// The campaign of the profile `latest`. Some seeds keep the run that they have with the profiles `frozen`.
+    ///
+    /// # Panics
+    ///
+    /// Panics if one of the lists has no slot.
+    pub fn from_latest_profiles(
+        latest: Vec<(&str, Exploration, usize)>,
+        frozen: Vec<(&str, Exploration, usize)>,
+        new_only: bool,
+    ) -> Self {
+        Campaign::from_slots(round_robin(latest), round_robin(frozen), new_only)
+    }
+
+    fn from_slots(slots: Vec<Slot>, frozen: Vec<Slot>, new_only: bool) -> Self {
         let accepted = if new_only {
             AcceptedBugs::All
         } else {
             AcceptedBugs::Standard
         };
-        Campaign::new(Kind::Faults(slots), accepted)
+        Campaign::new(Kind::Faults(Slots { slots, frozen }), accepted)
     }
 
     /// Sets the known causes whose failures do not fail the campaign.
@@ -98,14 +129,37 @@ impl Campaign {
         Campaign::new(self.kind, accepted)
     }
 
+    /// Also accepts every known cause in the runs that only the profile `latest` has. This must follow [`Self::accepting`].
+    #[must_use]
+    pub fn accepting_latest_causes(self) -> Self {
+        Campaign {
+            accepts_latest_causes: true,
+            ..self
+        }
+    }
+
+    fn accepted_in(&self, seed: u64) -> AcceptedBugs {
+        if !self.accepts_latest_causes || keeps_frozen_run(seed) {
+            return self.accepted().clone();
+        }
+        let AcceptedBugs::Only(names) = self.accepted() else {
+            return AcceptedBugs::All;
+        };
+        // The list can have signatures, which `All` would lose.
+        let known = KNOWN_BUGS.iter().map(|bug| bug.id);
+        let known = known.chain(findings().map(|(name, _)| name));
+        let known = known.chain(invariants::bugs_of_real_nodes());
+        AcceptedBugs::Only(known.map(str::to_owned).chain(names.clone()).collect())
+    }
+
     pub(crate) fn accepted(&self) -> &AcceptedBugs {
-        &self.policy.accepted
+        &self.accepted
     }
 
     /// The generator of the seed's fault-injection run; `None` if the campaign runs upgrade paths.
     pub(crate) fn exploration(&self, seed: u64) -> Option<&Exploration> {
         match &self.kind {
-            Kind::Faults(slots) => Some(&slot_of(slots, seed).exploration),
+            Kind::Faults(slots) => Some(&slots.of(seed).exploration),
             _ => None,
         }
     }
@@ -183,7 +237,7 @@ impl Campaign {
     pub fn coverage_targets(&self) -> BTreeSet<CoveragePoint> {
         match &self.kind {
             Kind::Faults(slots) => {
-                let targets = slots[0].exploration.coverage_goals();
+                let targets = slots.slots[0].exploration.coverage_goals();
                 targets.into_iter().map(CoveragePoint::from).collect()
             }
             Kind::ProfilePaths(_) | Kind::Upgrades(_) => BTreeSet::new(),
@@ -193,7 +247,7 @@ impl Campaign {
     /// The release-specific behaviors (rules) that [`Self::run_seed`] can vary to test whether they affect a run.
     pub fn rules(&self) -> Vec<ActiveRule> {
         match &self.kind {
-            Kind::Faults(slots) => slots[0].exploration.active_rules(),
+            Kind::Faults(slots) => slots.slots[0].exploration.active_rules(),
             Kind::ProfilePaths(_) | Kind::Upgrades(_) => Vec::new(),
         }
     }
@@ -201,9 +255,9 @@ impl Campaign {
     /// Runs a seed and attributes its failures to known causes. Each of `rules` counts as covered if varying it changes the run.
     pub fn run_seed(&self, seed: u64, rules: &[ActiveRule]) -> SeedResult {
         match &self.kind {
-            Kind::Faults(slots) => self.fault_result(slot_of(slots, seed), seed, rules),
-            Kind::ProfilePaths(paths) => paths.result(seed, &self.policy.accepted),
-            Kind::Upgrades(paths) => paths.result(seed, &self.policy.accepted),
+            Kind::Faults(slots) => self.fault_result(slots.of(seed), seed, rules),
+            Kind::ProfilePaths(paths) => paths.result(seed, &self.accepted_in(seed)),
+            Kind::Upgrades(paths) => paths.result(seed, &self.accepted_in(seed)),
         }
     }
 
@@ -211,7 +265,7 @@ impl Campaign {
         let mut judgement = Judgement::of(
             &outcome.violations,
             outcome.check_summary().clone(),
-            self.policy.clone(),
+            Policy::for_random_runs(self.accepted_in(outcome.seed)),
         );
         // A random run expects no violations, so `causes` returns one entry for each failed violation, in the same order.
         judgement.attribute(Status::Failed, &exploration.bug_overrides().with, |_| {
@@ -269,7 +323,7 @@ impl Campaign {
         };
         if exploration.releases().any(Release::runs_on_jars) {
             let releases: Vec<_> = exploration.releases().collect();
-            result.record_jar_violations(&judgement, &releases, self.accepted());
+            result.record_jar_violations(&judgement, &releases, &self.accepted_in(seed));
         }
         result
     }
@@ -277,9 +331,9 @@ impl Campaign {
     /// Runs a seed and returns the hash of the run, without attributing failures to known bugs.
     pub(crate) fn run_and_hash(&self, seed: u64) -> u64 {
         match &self.kind {
-            Kind::Faults(slots) => slot_of(slots, seed).exploration.run_seed(seed).hash,
+            Kind::Faults(slots) => slots.of(seed).exploration.run_seed(seed).hash,
             Kind::ProfilePaths(paths) => paths.run_and_hash(seed),
-            Kind::Upgrades(paths) => paths.verdict(seed, &self.policy.accepted).hash,
+            Kind::Upgrades(paths) => paths.verdict(seed, &self.accepted_in(seed)).hash,
         }
     }
 
@@ -297,7 +351,7 @@ impl Campaign {
             Kind::ProfilePaths(paths) => paths.shrink(seed, event_budget, should_stop),
             Kind::Upgrades(paths) => paths.shrink(
                 (seed, signature),
-                &self.policy.accepted,
+                &self.accepted_in(seed),
                 event_budget,
                 should_stop,
             ),
@@ -309,7 +363,7 @@ impl Campaign {
         let Kind::Faults(slots) = &self.kind else {
             return self.shrink_path((seed, None), 0, &|| true);
         };
-        let Slot { label, exploration } = slot_of(slots, seed);
+        let Slot { label, exploration } = slots.of(seed);
         let outcome = exploration.run_seed(seed);
         let summary = crate::standard_description(&outcome.drawn);
         let mut description = format!("seed {seed}: {label}{summary}\n");

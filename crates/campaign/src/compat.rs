@@ -34,7 +34,9 @@ impl ProfileKind {
                 return format!("Faults({})", capitalized(profile.name()));
             }
             ProfileKind::UpgradePath => return "UpgradePath".to_owned(),
-            ProfileKind::All | ProfileKind::Full => return capitalized(self.name()),
+            ProfileKind::All | ProfileKind::Full | ProfileKind::Latest => {
+                return capitalized(self.name());
+            }
             ProfileKind::Recipe { name, recipe } => (name.escape_debug(), recipe),
         };
         let list = |items: Vec<String>| items.join(", ");

@@ -22,10 +22,12 @@ mod campaign;
 mod compared_failure;
 mod compat;
 mod consequences;
+mod control;
 mod counts;
 pub mod coverage;
 mod gate;
 pub mod jobs;
+mod latest;
 mod ledger;
 mod profile;
 mod profile_file;
@@ -46,15 +48,18 @@ pub use compared_failure::{Attempts, Change, ComparedFailure};
 #[doc(hidden)]
 pub use compat::{SeedKind, standard_description};
 pub use consequences::FailureGroup;
+pub use control::Control;
 pub use counts::{Count, Counts};
 pub use engine::judge::AcceptedBugs;
 pub use gate::{Gate, Replacement};
+pub use latest::LATEST_REVISION;
 pub use ledger::{Ledger, LedgerFiles};
 pub use profile::{ProfileKind, bundled_recipe};
 pub use result::{
     CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, Transition,
     ViolationRecord,
 };
+pub use resume::has_resumable_seeds;
 pub use runner::{Runner, StopReason};
 pub use seeds::{ParseSeedsError, Seeds, UNBOUNDED};
 pub use summary::{DistinctFailure, Overlap, Summary};

@@ -52,6 +52,8 @@ pub enum ProfileKind {
     All,
     /// The `All` mix plus the `directories` profile.
     Full,
+    /// Every fault profile with every input, or with `--from` and `--to` every kind of path. See [`crate::LATEST_REVISION`].
+    Latest,
 }
 
 impl ProfileKind {
@@ -63,6 +65,7 @@ impl ProfileKind {
             ProfileKind::UpgradePath => "upgrade",
             ProfileKind::All => "all",
             ProfileKind::Full => "full",
+            ProfileKind::Latest => "latest",
         }
     }
 
@@ -83,7 +86,7 @@ impl ProfileKind {
         built_in
             .chain(["upgrade"])
             .chain(files)
-            .chain(["all", "full"])
+            .chain(["all", "full", "latest"])
     }
 
     /// Looks up a profile by name, or reads it from a file if `name` ends in `.toml`.
@@ -92,6 +95,7 @@ impl ProfileKind {
             "upgrade" => return Ok(ProfileKind::UpgradePath),
             "all" => return Ok(ProfileKind::All),
             "full" => return Ok(ProfileKind::Full),
+            "latest" => return Ok(ProfileKind::Latest),
             _ => {}
         }
         if let Ok(profile) = name.parse() {
@@ -137,8 +141,14 @@ impl ProfileKind {
 
     /// The profiles of [`ProfileKind::All`], each with its number of slots in the round-robin.
     pub fn mix() -> Vec<(ProfileKind, usize)> {
+        Self::named_mix(&MIX)
+    }
+
+    pub(crate) fn named_mix(mix: &[(&str, usize)]) -> Vec<(ProfileKind, usize)> {
         let profile = |name| ProfileKind::named(name).expect("the profile comes with the program");
-        MIX.map(|(name, slots)| (profile(name), slots)).into()
+        mix.iter()
+            .map(|(name, slots)| (profile(name), *slots))
+            .collect()
     }
 
     /// The profiles of [`ProfileKind::Full`].

@@ -44,6 +44,9 @@ pub struct SeedResult {
     /// The run of this seed on the baseline; `None` without a baseline, and after the comparison.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) baseline: Option<BuildRun>,
+    /// The ids of the [controls](crate::Control) that have agreed with this seed and with all that ended before it.
+    #[serde(skip)]
+    pub(crate) without_effect: Vec<String>,
     /// The result of the upgrade path; `None` if the seed does not run one.
     pub path: Option<PathResult>,
     /// The coverage points that the run reached.

@@ -86,6 +86,12 @@ impl ResumeFile {
     }
 }
 
+/// Whether an earlier search with `--resume` has run seeds under this key. A file that cannot be read has none.
+pub fn has_resumable_seeds(failures_dir: &Path, key: &str) -> bool {
+    read_ranges(&failures_dir.join(FILE_NAME))
+        .is_ok_and(|ranges| ranges.get(key).is_some_and(|seeds| !seeds.is_empty()))
+}
+
 fn failed_key(key: &str) -> String {
     format!("failed: {key}")
 }

@@ -8,6 +8,7 @@ use serde::Serialize;
 use terminal::Diagnosis;
 
 use crate::campaign::Campaign;
+use crate::control::Control;
 use crate::gate::Gate;
 use crate::jobs::Jobs;
 use crate::result::SeedResult;
@@ -44,6 +45,8 @@ pub struct Runner {
     has_failed: AtomicBool,
     /// The regression gate, which also runs each seed on a baseline build of Kafka for comparison.
     pub gate: Option<Gate>,
+    /// The campaign without each of its injected bugs and changed rules.
+    pub controls: Vec<Control>,
     /// Whether to stop once recent seeds reach no new coverage point.
     pub until_saturated: bool,
     /// The release-specific behaviour rules to cover. A seed covers a rule if changing the rule changes the run.
@@ -61,6 +64,7 @@ impl Runner {
             shrink_reserve: Duration::ZERO,
             has_failed: AtomicBool::new(false),
             gate: None,
+            controls: Vec::new(),
             until_saturated: false,
             rules: Vec::new(),
             on_slow_seed: |_, _| (),
@@ -144,6 +148,9 @@ impl Runner {
             },
             |seed| {
                 let mut result = campaign.run_seed(seed, &uncovered_rules);
+                let controls = self.controls.iter();
+                let agreeing = controls.filter(|control| control.agrees_with(&result));
+                result.without_effect = agreeing.map(|control| control.id().to_owned()).collect();
                 if let Some(gate) = &self.gate {
                     gate.run_baseline(&mut result, campaign);
                 }

@@ -71,6 +71,9 @@ pub struct Summary {
     /// Number of seeds whose run has a different hash on the baseline.
     #[serde(default)]
     pub diverged: u64,
+    /// The injected bugs and changed rules that made no difference to any seed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub without_effect: Vec<String>,
     /// The Java classes that the patch changes, each mapped to whether any run has loaded it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub changed_classes: BTreeMap<String, bool>,
@@ -130,6 +133,7 @@ impl Summary {
                 )
             })
             .collect();
+        summary.without_effect.clone_from(&result.without_effect);
         summary.hashes.insert(result.seed, vec![result.hash]);
         summary.coverage = Counts::of(result.seed, result.reached.iter().cloned());
         summary.diverged = result
@@ -225,6 +229,12 @@ impl Summary {
             {
                 return Err(Overlap(*start.max(from)));
             }
+        }
+        if self.hashes.is_empty() {
+            self.without_effect = other.without_effect;
+        } else if !other.hashes.is_empty() {
+            self.without_effect
+                .retain(|id| other.without_effect.contains(id));
         }
         for (from, hashes) in other.hashes {
             self.add_hashes(from, hashes);
@@ -397,6 +407,7 @@ impl DistinctFailure {
 fn without_details(result: &SeedResult) -> SeedResult {
     SeedResult {
         reached: Vec::new(),
+        without_effect: Vec::new(),
         logged_faults: Vec::new(),
         checks: StoredChecks::default(),
         ..result.clone()

@@ -26,6 +26,7 @@ pub struct Generator {
     brokers: Vec<Brokers>,
     faults: Vec<Fault>,
     max_steps: usize,
+    is_latest: bool,
 }
 
 impl Generator {
@@ -47,6 +48,7 @@ impl Generator {
             brokers: [&[Brokers::None; 7][..], &with_brokers].concat(),
             faults: Fault::ALL.to_vec(),
             max_steps: usize::MAX,
+            is_latest: false,
         }
     }
 
@@ -56,6 +58,14 @@ impl Generator {
             .into_iter()
             .filter(|release| release.published() == *release)
             .collect()
+    }
+
+    /// Generates every kind of path, like `explore --profile latest`. The path of a seed may then change between releases of kraftsim.
+    pub fn latest(self) -> Self {
+        Generator {
+            is_latest: true,
+            ..self
+        }
     }
 
     /// The numbers of initial voters. The default is mostly 3, and sometimes 1 or 5.

@@ -48,6 +48,8 @@ pub struct ClusterShape {
     pub world_seed: u64,
     /// The time limit: the run is cut short soon after it.
     pub horizon: Time,
+    /// Whether the generators use the inputs that only the profile `latest` has.
+    pub has_all_inputs: bool,
 }
 
 /// Settings for small and frequent snapshots with a short retention. With them, snapshots and log deletion occur within seconds.
@@ -190,6 +192,7 @@ impl ClusterShape {
             first_release: None,
             world_seed: seed,
             horizon: Time::MAX,
+            has_all_inputs: false,
         }
     }
 

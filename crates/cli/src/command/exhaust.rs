@@ -153,7 +153,10 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     summary.unused_rules = unused_rules(
         args,
         (&search, &summary),
-        outcomes::scenario_rule_changes(&source.text, &options),
+        (
+            outcomes::scenario_rule_changes(&source.text, &options),
+            &options.bug_overrides().with,
+        ),
         &jobs,
         |id| search_with(&outcomes::revert_rule(&options, id))?.ok(),
     );
@@ -182,6 +185,9 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         let file = engine::describe::shell::path(file);
         format!("kraftsim run {file}{}", outcomes::flags(&options))
     });
+    if args.output.format() == crate::output_args::OutputFormat::Text {
+        outcomes::print_unused(console, &summary.unused_rules)?;
+    }
     render::print(
         console,
         args.output.format(),
@@ -215,12 +221,12 @@ fn start_error(source: &ScenarioText, reason: &StartError) -> Diagnosis {
 fn unused_rules(
     args: &ExhaustArgs,
     (search, summary): (&ExhaustiveSearch, &SearchSummary),
-    changes: Vec<releases::RuleChange>,
+    (changes, injected): (Vec<releases::RuleChange>, &[String]),
     jobs: &Jobs,
     search_without: impl Fn(&str) -> Option<ExhaustiveSearch>,
 ) -> Vec<String> {
     // The closure returns whether the change affects the search. If that cannot be determined, it assumes so.
-    outcomes::unused_rules(changes, |id| {
+    outcomes::unused_rules(changes, injected, |id| {
         let Some(mut reverted) = search_without(id).filter(|_| summary.limit.is_none()) else {
             return true;
         };

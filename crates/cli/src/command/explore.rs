@@ -10,6 +10,7 @@ mod coverage;
 mod document;
 mod failures;
 mod jars;
+mod latest;
 pub mod merge;
 mod path_failures;
 mod profile_parser;
@@ -104,7 +105,7 @@ fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
 pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandError> {
     check_options_and_output_paths(args)?;
     jars::check(args)?;
-    let args = &args.resolve_releases()?;
+    let args = &args.resolve_profile()?;
     let jvm_guard = crate::jars_args::JvmGuard::new(args.jars().into_iter().chain(args.baseline));
     let time_limit = args.length;
     let mut runner = Runner::new(args.jobs, time_limit)?;
@@ -114,11 +115,12 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     }
     runner.until_saturated = args.counting.until_saturated;
     if args.table {
-        return table::run(args, &runner, console);
+        return table::run(args, runner, console);
     }
     let releases = args.kafka_releases();
     let campaign = args.campaign(&releases, &args.selection())?;
     runner.gate = args.gate()?;
+    runner.controls = args.controls(&releases, &args.selection())?;
     for bug in args.redundant_bugs(&releases) {
         writeln!(
             console.err,

@@ -138,7 +138,7 @@ fn unused_rules(matrix: &Matrix) -> Vec<String> {
         .iter()
         .flat_map(|release| release.changes())
         .copied();
-    outcomes::unused_rules(changes.collect(), |id| {
+    outcomes::unused_rules(changes.collect(), &[], |id| {
         let mut affected = matrix
             .releases
             .iter()

@@ -206,21 +206,42 @@ pub(crate) fn scenario_rule_changes(text: &str, options: &Options) -> Vec<RuleCh
     .concat()
 }
 
-/// The ids of the rule changes that have no effect. `differs(id)` returns whether reverting that change alters any run.
-pub(crate) fn unused_rules(
+/// The ids of the rule changes and of the injected bugs that can be reverted one at a time.
+pub(crate) fn revertible_ids(
     mut changes: Vec<RuleChange>,
-    differs: impl Fn(&'static str) -> bool,
-) -> Vec<String> {
+    injected: &[String],
+) -> Vec<&'static str> {
     changes.sort_unstable();
     changes.dedup();
     // Coupled rules are only valid together, so neither can be switched off alone.
     let is_independent =
         |change: &&RuleChange| !changes.iter().any(|other| change.is_coupled_with(*other));
-    let ids = changes
+    let rules = changes.iter().filter(is_independent);
+    let bugs = injected
         .iter()
-        .filter(is_independent)
-        .map(|change| change.id());
+        .filter(|id| id.parse::<RuleChange>().is_err());
+    let bugs = bugs.filter_map(|id| releases::Rules::known_bug(id).ok());
+    rules.map(|change| change.id()).chain(bugs).collect()
+}
+
+/// The ids of the rule changes and injected bugs that have no effect. `differs(id)` returns whether reverting one alters any run.
+pub(crate) fn unused_rules(
+    changes: Vec<RuleChange>,
+    injected: &[String],
+    differs: impl Fn(&'static str) -> bool,
+) -> Vec<String> {
+    let ids = revertible_ids(changes, injected).into_iter();
     ids.filter(|id| !differs(id)).map(str::to_owned).collect()
+}
+
+/// The part of a search's first line that names the bugs and rules without effect; `None` if there is none.
+pub(crate) fn describe_unused(ids: &[String]) -> Option<String> {
+    (!ids.is_empty()).then(|| format!("{} changed no run", ids.join(" and ")))
+}
+
+/// Prints [`describe_unused`] as the first line of a search whose output begins with a table.
+pub(crate) fn print_unused(console: &mut Console, ids: &[String]) -> io::Result<()> {
+    describe_unused(ids).map_or(Ok(()), |line| writeln!(console.out, "{line}"))
 }
 
 pub(crate) fn revert_rule(options: &Options, id: &str) -> Options {
@@ -239,7 +260,7 @@ pub(crate) fn warn_unused_rules(
         writeln!(
             console.err,
             "warning: {id} was not consulted, or changed nothing: {subject} the same \
-             without it, so the result says nothing about this rule"
+             without it, so the result says nothing about it"
         )
     })
 }

@@ -174,6 +174,7 @@ fn output_results(
             files::json::print(console, &document)?;
         }
         OutputFormat::Text => {
+            outcomes::print_unused(console, &unused_rules)?;
             render::print(console, results)?;
             builds.print_limitations(console)?;
         }
@@ -190,6 +191,7 @@ fn unused_rules(
 ) -> Vec<String> {
     outcomes::unused_rules(
         outcomes::scenario_rule_changes(&source.text, sweep.options()),
+        &sweep.options().bug_overrides().with,
         |id| {
             let variants = [
                 sweep.options().clone(),

@@ -52,6 +52,7 @@ pub struct Exploration {
     horizon: Time,
     /// The number of an alternative schedule; `None` for the seed's original schedule.
     schedule: Option<u64>,
+    has_all_inputs: bool,
 }
 
 impl Exploration {
@@ -92,6 +93,7 @@ impl Exploration {
             selection: Selection::default(),
             horizon: Time::MAX,
             schedule: None,
+            has_all_inputs: false,
         })
     }
 
@@ -118,6 +120,16 @@ impl Exploration {
             });
         }
         Ok(Exploration { selection, ..self })
+    }
+
+    /// Adds every input that this profile's generator has, as the profile `latest` does. The run of a seed may then change between
+    /// releases of kraftsim.
+    #[must_use]
+    pub fn latest(self) -> Self {
+        Exploration {
+            has_all_inputs: true,
+            ..self
+        }
     }
 
     /// The coverage points that the runs of many seeds should reach.
@@ -247,6 +259,7 @@ impl Exploration {
         bugs.without.extend(self.disabled_metadata_delta_bugs());
         let mut shape = ClusterShape::random(seed, voter_counts, (&self.rules, &bugs), overrides);
         shape.horizon = self.horizon;
+        shape.has_all_inputs = self.has_all_inputs;
         shape.world_seed = seed.wrapping_add(self.schedule.unwrap_or(0) << 32);
         shape
     }

@@ -47,11 +47,13 @@ Profiles:
   calm         five voters with clients, and few faults
   all          all of the above except directories and limits
   full         all of the above except limits
+  latest       everything that kraftsim can generate, also with --from and --to; its seeds may change between releases of kraftsim
   upgrade      upgrade paths with fewer steps and faults than those of --from and --to
   FILE.toml    your own mix of faults (docs/random-testing.md)
 
 Each violation is compared with the known bugs, and failures with no known cause are listed first. Kafka's documented exits are accepted \
-in every profile. Other known causes are accepted only in upgrade paths and with --new-only. --accept replaces these defaults.
+in every profile. Other known causes are accepted only in upgrade paths and with --new-only. --accept replaces these defaults. \
+Where latest is the default, the known causes in the runs that only it has are accepted too.
 
 Exit status: 0 every seed passed; 1 a failure that is not accepted; 2 bad usage, or no verdict on jars; 130 interrupted, and the seeds \
 that ran passed. Ctrl-C stops with a summary of what ran; a second one exits at once.";
@@ -84,7 +86,12 @@ pub struct CoverageArgs {
     reason = "each is a flag of the command line"
 )]
 pub struct ExploreArgs {
-    /// One of the profiles below, or a .toml file. With --for, the default is all
+    #[command(flatten)]
+    pub(super) defaulted: crate::defaulted_args::DefaultedArgs,
+    /// Set if the seeds are those of the profile `latest`. `profile` cannot say so for upgrade paths.
+    #[arg(skip)]
+    pub(super) latest: Option<super::latest::Latest>,
+    /// One of the profiles below, or a .toml file. With --for, the default is latest, or all if --seeds is given too
     #[arg(
         long,
         value_name = "PROFILE|FILE",
@@ -175,8 +182,6 @@ pub struct ExploreArgs {
     /// Also print the failing seeds, the totals of the runs, the skipped checks, and the coverage
     #[arg(long, conflicts_with = "table")]
     pub verbose: bool,
-    #[command(flatten)]
-    pub(super) defaulted: crate::defaulted_args::DefaultedArgs,
     /// The shrinking budget.
     #[command(flatten)]
     pub effort: EffortArgs,
@@ -208,9 +213,11 @@ impl ExploreArgs {
         &self.quirks
     }
 
-    /// Adds the bug to the `--without` list (`mended`), and removes it from the `--with` list (`planted`).
-    pub(super) fn fix_bug(&mut self, id: &'static str) {
-        self.quirks.mended.push(id);
+    /// Undoes an injected bug or a changed rule. A changed rule is fixed instead of removed, so that its release keeps its name.
+    pub(super) fn revert(&mut self, id: &'static str) {
+        if id.parse::<releases::RuleChange>().is_ok() {
+            self.quirks.mended.push(id);
+        }
         self.quirks.planted.retain(|injected| *injected != id);
     }
 
@@ -272,6 +279,9 @@ impl ExploreArgs {
     /// jars gets a distinct name.
     pub(super) fn resolve_releases(&self) -> Result<Self, terminal::Diagnosis> {
         let mut args = self.clone();
+        if self.profile == ProfileKind::Latest {
+            args.latest.get_or_insert(super::latest::Latest::Requested);
+        }
         if let Some((_, mut to)) = self.upgrade.sources_and_targets() {
             for release in to.0.iter_mut().filter(|release| !release.runs_on_jars()) {
                 *release = self.override_args().apply_rules(*release)?;
@@ -336,7 +346,12 @@ impl ExploreArgs {
         let options = self.command(&self.kafka_argument(), &self.selection(), rules, "--beyond");
         let mut profile_digest = Digest::new();
         profile_digest.write_bytes(self.profile.stored_identity().as_bytes());
-        format!("{options} # profile {:016x}", profile_digest.value())
+        let revision = self.revision().map(|number| format!(" revision {number}"));
+        format!(
+            "{options} # profile {:016x}{}",
+            profile_digest.value(),
+            revision.unwrap_or_default()
+        )
     }
 
     /// The shell command that reruns `seed` with the same options.
@@ -364,7 +379,8 @@ impl ExploreArgs {
     ) -> String {
         let mut parts = vec![match self.upgrade.sources_and_targets() {
             Some((from, to)) => format!(
-                "kraftsim explore --from {} --to {}",
+                "kraftsim explore {}--from {} --to {}",
+                self.latest.map_or("", |_| "--profile latest "),
                 shell::path(from.to_string()),
                 shell::path(to.to_string())
             ),

@@ -10,6 +10,7 @@ use upgrade::profile::Scope;
 use upgrade::{Brokers, Error, Generator};
 
 use super::arguments::ExploreArgs;
+use super::latest::Latest;
 
 impl ExploreArgs {
     pub(super) fn campaign(
@@ -27,7 +28,14 @@ impl ExploreArgs {
             return Err(Diagnosis::new(message).advice("remove it from --with or from --accept"));
         }
         let campaign = self.base_campaign(releases, selection)?;
-        Ok(accepted.into_iter().fold(campaign, Campaign::accepting))
+        let campaign = accepted.into_iter().fold(campaign, Campaign::accepting);
+        // With a baseline, known failures fail nothing, and accepting them could hide an introduced one.
+        let is_lenient = self.latest == Some(Latest::Default) && self.baseline.is_none();
+        Ok(if is_lenient {
+            campaign.accepting_latest_causes()
+        } else {
+            campaign
+        })
     }
 
     /// The `--with` bugs that all `releases` already have. Empty with `--new-only`, which removes known bugs unless `--with` names them.
@@ -65,7 +73,11 @@ impl ExploreArgs {
         let overrides = self.bug_overrides(releases)?;
         let exploration = |profile: &ProfileKind| {
             check_quorum_kind(profile, releases, selection)?;
-            let exploration = exploration_for_profile(profile, releases, overrides.clone())?
+            let mut overrides = overrides.clone();
+            if self.new_only && *profile == ProfileKind::Faults(Profile::Limits) {
+                overrides = overrides.without_pedantic_bugs(releases);
+            }
+            let exploration = exploration_for_profile(profile, releases, overrides)?
                 .with_selection(selection.clone());
             exploration.map_err(|error| Diagnosis::new(error.to_string()))
         };
@@ -84,27 +96,36 @@ impl ExploreArgs {
                     campaign
                 })
             }
-            kind @ (ProfileKind::All | ProfileKind::Full) => {
-                let mix = if *kind == ProfileKind::All {
-                    ProfileKind::mix()
-                } else {
-                    ProfileKind::full_mix()
-                };
+            kind @ (ProfileKind::All | ProfileKind::Full | ProfileKind::Latest) => {
                 // Fail if even `bootstrap` cannot run with these releases and options. Other unsupported profiles are skipped.
                 exploration(&ProfileKind::Faults(Profile::Bootstrap))?;
                 let needs_model = |profile: &ProfileKind| {
                     self.has_jars() && *profile == ProfileKind::Faults(Profile::Combined)
                 };
-                let explorations = mix
-                    .iter()
-                    .filter(|(profile, _)| !needs_model(profile))
-                    .filter_map(|(profile, weight)| {
+                let (all, full, latest) = (
+                    ProfileKind::mix(),
+                    ProfileKind::full_mix(),
+                    ProfileKind::latest_mix(),
+                );
+                let [all, full, latest] = [&all, &full, &latest].map(|mix| {
+                    let usable = mix.iter().filter(|(profile, _)| !needs_model(profile));
+                    usable.filter_map(|(profile, weight)| {
                         Some((profile.name(), exploration(profile).ok()?, *weight))
-                    });
-                Ok(Campaign::from_profiles(
-                    explorations.collect(),
-                    self.new_only,
-                ))
+                    })
+                });
+                Ok(match kind {
+                    ProfileKind::All => Campaign::from_profiles(all.collect(), self.new_only),
+                    ProfileKind::Full => Campaign::from_profiles(full.collect(), self.new_only),
+                    _ => {
+                        let latest =
+                            latest.map(|(name, runs, weight)| (name, runs.latest(), weight));
+                        Campaign::from_latest_profiles(
+                            latest.collect(),
+                            all.collect(),
+                            self.new_only,
+                        )
+                    }
+                })
             }
             profile => Ok(Campaign::from_exploration(
                 exploration(profile)?,
@@ -121,6 +142,9 @@ impl ExploreArgs {
             .fold(Generator::new(from, to), Generator::quorum);
         if let Some(voters) = self.voters {
             generator = generator.voters([voters as usize]);
+        }
+        if self.latest.is_some() {
+            generator = generator.latest();
         }
         if self.brokers {
             generator = generator.brokers([
@@ -147,9 +171,6 @@ impl ExploreArgs {
         let mut overrides = self.override_args().overrides()?;
         if self.new_only {
             overrides = overrides.without_known_bugs(releases);
-            if self.profile == ProfileKind::Faults(Profile::Limits) {
-                overrides = overrides.without_pedantic_bugs(releases);
-            }
         }
         Ok(overrides)
     }
@@ -159,7 +180,7 @@ impl ExploreArgs {
 ///
 /// # Panics
 ///
-/// If `profile` is `all`, `full` or `upgrade`.
+/// If `profile` is `all`, `full`, `latest` or `upgrade`.
 pub(crate) fn exploration_for_profile(
     profile: &ProfileKind,
     releases: &[Release],
@@ -173,7 +194,7 @@ pub(crate) fn exploration_for_profile(
         ProfileKind::Faults(profile) => {
             Exploration::new(*profile, releases, overrides).map_err(|error| error.to_string())
         }
-        ProfileKind::UpgradePath | ProfileKind::All | ProfileKind::Full => {
+        ProfileKind::UpgradePath | ProfileKind::All | ProfileKind::Full | ProfileKind::Latest => {
             unreachable!("this is not a single exploration")
         }
     };

@@ -318,6 +318,8 @@ pub(super) struct FailureFile {
     pub(super) violation: Option<Value>,
     pub(super) known_bugs: Vec<String>,
     pub(super) profile: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) revision: Option<u32>,
     pub(super) kafka: String,
     pub(super) failing_seeds: u64,
     pub(super) seeds: Vec<u64>,
@@ -347,7 +349,8 @@ fn document(
         version: format_version::CURRENT,
         violation: shrunk.map(|shrunk| files::json::violation(&shrunk.violation)),
         known_bugs: failure.violation.known_bugs.clone(),
-        profile: args.profile.name().to_owned(),
+        profile: args.profile_name().to_owned(),
+        revision: args.revision(),
         kafka: args.kafka_argument(),
         failing_seeds: failure.count,
         seeds: failure.seeds.clone(),

@@ -185,7 +185,11 @@ pub(super) fn print_verdict(
     };
     let seeds = describe_seed_count(args, summary, stop_reason, "seed");
     let (profile, releases) = (&args.profile, args.kafka_argument());
-    writeln!(console.out, "{profile}, {releases}: {seeds}: {verdict}")?;
+    let unused = describe_unused(summary);
+    writeln!(
+        console.out,
+        "{profile}, {releases}: {seeds}: {verdict}{unused}"
+    )?;
     if profile.exceeds_fault_tolerance() {
         writeln!(
             console.out,
@@ -196,6 +200,12 @@ pub(super) fn print_verdict(
         writeln!(console.out, "{}", saturation(summary))?;
     }
     Ok(())
+}
+
+/// The end of the first line, if an injected bug or a changed rule had no effect.
+pub(super) fn describe_unused(summary: &Summary) -> String {
+    crate::command::outcomes::describe_unused(&summary.without_effect)
+        .map_or(String::new(), |text| format!("; {text}"))
 }
 
 pub(super) fn describe_seed_count(

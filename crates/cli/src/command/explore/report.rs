@@ -101,7 +101,9 @@ struct Document<'a> {
     faults: Option<document::Document<'a>>,
     #[serde(flatten)]
     paths: Option<upgrade::Document<'a>>,
-    rules_not_consulted: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    revision: Option<u32>,
+    rules_not_consulted: &'a [String],
     accept: &'a [&'static str],
     #[serde(rename = "excused")]
     accepted: BTreeMap<String, verdict::SeedCount>,
@@ -145,7 +147,7 @@ fn print(
         .map(|replay| as_scenario::run_and_write_outputs(args, replay, exit, command_line))
         .transpose()?;
     let traced_run = report.as_ref().filter(|_| args.trace.is_on());
-    let unused_rules = super::rule_sets::warn_and_list_unused(args, summary, console)?;
+    super::rule_sets::warn(args, summary, console)?;
     let is_upgrade = args.profile == ProfileKind::UpgradePath;
     if !is_text {
         let entry = |failure| failures.iter().find_map(|folder| folder.document(failure));
@@ -157,7 +159,8 @@ fn print(
         let document = Document {
             faults: (!is_upgrade).then(|| document::document(args, summary, stop_reason)),
             paths: is_upgrade.then(|| upgrade::document(args, summary, stop_reason)),
-            rules_not_consulted: unused_rules,
+            revision: args.revision(),
+            rules_not_consulted: &summary.without_effect,
             accept: &args.accept,
             accepted: verdict::document(&summary.excused),
             skipped: verdict::document(&summary.skipped),

@@ -1,24 +1,18 @@
-//! Warns if a user-defined rule set (a release with changed behaviour) loses bootstrap records, or has no effect.
+//! Warns if a user-defined rule set (a release with changed behaviour) loses bootstrap records, or if a rule or a bug has no effect.
 
-use std::collections::BTreeSet;
-
-use campaign::{Campaign, Summary};
+use campaign::{Control, Summary};
 use engine::describe::counted;
-use search::explore::{CoverageEvent, NOT_AS_FORMATTED};
-use terminal::{CommandError, Console};
+use search::explore::NOT_AS_FORMATTED;
+use terminal::{CommandError, Console, Diagnosis};
 
 use super::arguments::ExploreArgs;
 use crate::command::outcomes;
 
-/// At most this many seeds are rerun with a rule change reverted, to test whether the change has an effect.
-const MAX_COMPARED_SEEDS: u64 = 200;
-
-/// Warns of lost bootstrap records, and of rule changes that have no effect. Returns the ids of those changes.
-pub(super) fn warn_and_list_unused(
+pub(super) fn warn(
     args: &ExploreArgs,
     summary: &Summary,
     console: &mut Console,
-) -> Result<Vec<String>, CommandError> {
+) -> Result<(), CommandError> {
     for (point, count) in summary
         .coverage
         .iter()
@@ -32,45 +26,35 @@ pub(super) fn warn_and_list_unused(
             point.what
         )?;
     }
-    let releases = args.kafka_releases();
-    let changes =
-        outcomes::changed_rules(releases.iter().copied(), &args.override_args().overrides()?);
-    let seed_count = summary.seed_count().min(MAX_COMPARED_SEEDS);
-    let ids = outcomes::unused_rules(changes, |id| {
-        let mut reverted = args.clone();
-        reverted.fix_bug(id);
-        reverted
-            .campaign(&releases, &args.selection())
-            .ok()
-            .is_none_or(|reverted_campaign| runs_differ(summary, &reverted_campaign))
-    });
-    let subject = format!("each of the first {} is", counted(seed_count, "seed"));
-    outcomes::warn_unused_rules(console, &ids, &subject)?;
-    Ok(ids)
+    Ok(outcomes::warn_unused_rules(
+        console,
+        &summary.without_effect,
+        "every seed is",
+    )?)
 }
 
-/// Whether the first seeds of `summary` run differently in `reverted_campaign`. Run hashes are comparable because reverting a rule does
-/// not rename the release. Coverage is compared too, since a hash covers neither disk contents nor the source of the bootstrap records.
-fn runs_differ(summary: &Summary, reverted_campaign: &Campaign) -> bool {
-    let mut rerun_summary = Summary::default();
-    for (seed, hash) in summary.hashes().take(MAX_COMPARED_SEEDS as usize) {
-        let result = reverted_campaign.run_seed(seed, &[]);
-        if result.hash != hash {
-            return true;
-        }
-        rerun_summary
-            .merge(Summary::of(&result))
-            .expect("a summary has each seed once");
+impl ExploreArgs {
+    /// The campaign on `releases` without each injected bug and changed rule.
+    pub(super) fn controls(
+        &self,
+        releases: &[releases::Release],
+        selection: &search::explore::Selection,
+    ) -> Result<Vec<Control>, Diagnosis> {
+        let overrides = self.override_args().overrides()?;
+        let lists = self.upgrade.sources_and_targets().into_iter();
+        let path_releases = lists.flat_map(|(from, to)| [from.0, to.0].concat());
+        let changes =
+            outcomes::changed_rules(releases.iter().copied().chain(path_releases), &overrides);
+        let controls = outcomes::revertible_ids(changes, &overrides.with)
+            .into_iter()
+            .filter_map(|id| {
+                let mut reverted = self.clone();
+                reverted.revert(id);
+                Some(Control::new(
+                    id,
+                    reverted.campaign(releases, selection).ok()?,
+                ))
+            });
+        Ok(controls.collect())
     }
-    // Rule coverage (`--rules`) is collected only by the original runs, so ignore it.
-    let rules = reverted_campaign.rules().into_iter();
-    let ignored: BTreeSet<_> = rules.map(|rule| CoverageEvent::from(rule).kind).collect();
-    let all_rerun = rerun_summary.seed_count() == summary.seed_count();
-    let [original, rerun] = [summary, &rerun_summary].map(|runs| {
-        let points = runs.coverage.iter().filter(|(point, count)| {
-            Some(count.first_seed) <= rerun_summary.last_seed() && !ignored.contains(&*point.kind)
-        });
-        points.map(|(point, count)| (point, count.first_seed, all_rerun.then_some(count.times)))
-    });
-    original.ne(rerun)
 }

@@ -36,6 +36,8 @@ const VALUE_OPTIONS: [&str; 10] = [
 #[serde(rename_all = "kebab-case")]
 struct StoredOptions<'a> {
     profile: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    revision: Option<u32>,
     profile_file: Option<String>,
     kafka: Vec<String>,
     situation: Vec<&'static str>,
@@ -59,7 +61,7 @@ struct StoredOptions<'a> {
 
 /// Serializes the options that determine a seed's run. A profile file is embedded, since `kraftsim merge` may run without it.
 pub(super) fn encode_options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
-    let name = args.profile.name();
+    let name = args.profile_name();
     let is_profile_file = ProfileKind::names().all(|known| known != name);
     let text = is_profile_file
         .then(|| files::text_file::read(Path::new(name), MAX_CONFIG_BYTES))
@@ -78,6 +80,7 @@ pub(super) fn encode_options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
     let baseline = args.baseline.map(|jars| stored_names([&jars]));
     let options = StoredOptions {
         profile: name.trim_start_matches("./"),
+        revision: args.revision(),
         profile_file: text,
         kafka,
         situation: args.situation_names(),
@@ -128,6 +131,19 @@ pub(super) fn decode_args(file: &ShardFile, builds: &[Release]) -> Result<Explor
         None if ProfileKind::names().any(|known| known == name) => ProfileKind::named(name)?,
         None => return Err(format!("the unknown profile `{name}`")),
     };
+    if args.profile == ProfileKind::Latest {
+        args.latest = Some(super::latest::Latest::Requested);
+        if options["revision"] != campaign::LATEST_REVISION {
+            return Err(format!(
+                "revision {} of the profile latest, and this kraftsim has revision {}",
+                options["revision"],
+                campaign::LATEST_REVISION
+            ));
+        }
+        if args.upgrade.sources_and_targets().is_some() {
+            args.profile = ProfileKind::UpgradePath;
+        }
+    }
     args.seeds = file.seeds;
     Ok(args)
 }

@@ -42,11 +42,11 @@ struct Row {
 
 pub(super) fn run(
     args: &ExploreArgs,
-    runner: &Runner,
+    mut runner: Runner,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let cells = cells(args)?;
-    let progress = render::progress(runner, args.seeds.count() * cells.len() as u64);
+    let progress = render::progress(&runner, args.seeds.count() * cells.len() as u64);
     let started_at = Instant::now();
     let mut rows: Vec<Row> = Vec::new();
     if args.output.format() == OutputFormat::Text {
@@ -57,6 +57,13 @@ pub(super) fn run(
         if !rows.is_empty() && runner.is_time_up() {
             break;
         }
+        // A bug or a rule that has changed a run needs no further control.
+        let is_open = |id: &str| {
+            rows.iter()
+                .all(|row| row.summary.without_effect.iter().any(|other| other == id))
+        };
+        runner.controls = args.controls(&cell.releases.0, &cell.selection)?;
+        runner.controls.retain(|control| is_open(control.id()));
         let started_at = Instant::now();
         let (summary, stop_reason) = runner.run(&cell.campaign, &[args.seeds], |result, so_far| {
             render::advance(&progress, result, so_far);
@@ -79,7 +86,13 @@ pub(super) fn run(
     let total = Total::new(&rows, planned_cells, started_at.elapsed());
     match args.output.format() {
         OutputFormat::Json => json::print(console, &document(args, &rows, &total))?,
-        OutputFormat::Text => total.print(console)?,
+        OutputFormat::Text => {
+            total.print(console)?;
+            let unused = rows
+                .last()
+                .map_or(&[][..], |row| &row.summary.without_effect);
+            crate::command::outcomes::print_unused(console, unused)?;
+        }
     }
     Ok(Exit::failed_if(total.failed).max(Exit::interrupted_if(total.interrupted)))
 }

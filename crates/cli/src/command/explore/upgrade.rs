@@ -102,7 +102,8 @@ fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> S
         };
         format!("{outcomes}; {verdict}; hash {:016x}", summary.hash())
     };
-    format!("{}: {paths}: {result}", args.title())
+    let unused = super::render::describe_unused(summary);
+    format!("{}: {paths}: {result}{unused}", args.title())
 }
 
 /// The run that shows what a line of the result is about.
@@ -372,7 +373,7 @@ pub(super) fn document<'a>(
         reached: reached.collect(),
     };
     Document {
-        profile: args.profile.name(),
+        profile: args.profile_name(),
         allows_unsupported: is_upgrade_profile.then_some(args.beyond),
         with: args.override_args().injected_bugs(),
         without: args.override_args().fixed_bugs(),

@@ -10,8 +10,7 @@ use upgrade::Generator;
 use super::release_set::ReleaseSet;
 
 const ANY: &str = "any";
-const CONFLICTING_OPTIONS: [&str; 6] =
-    ["profile", "kafka", "situations", "table", "beyond", "rules"];
+const CONFLICTING_OPTIONS: [&str; 5] = ["kafka", "situations", "table", "beyond", "rules"];
 
 #[derive(Clone, Debug, Args)]
 pub(super) struct UpgradeArgs {

@@ -92,7 +92,7 @@ pub(super) fn unused_rules(inputs: &Inputs, runs: &Runs, changes: Vec<RuleChange
         let file_counts = nodes.map(|node| node.disk.files_in("").count());
         (run.hash, file_counts.collect::<Vec<_>>())
     };
-    crate::command::outcomes::unused_rules(changes, |id| {
+    crate::command::outcomes::unused_rules(changes, &[], |id| {
         plans.clone().any(|mut plan| {
             let original = fingerprint(&plan);
             plan.bug_overrides_mut().without.push(id.to_owned());

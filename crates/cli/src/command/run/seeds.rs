@@ -74,7 +74,7 @@ pub(super) fn run_all(
 pub(super) fn unused_rules(reports: &[RunReport], seeds: Option<Seeds>) -> Vec<String> {
     let changes =
         |report: &RunReport| outcomes::scenario_rule_changes(&report.source.text, &report.options);
-    outcomes::unused_rules(reports.iter().flat_map(changes).collect(), |id| {
+    outcomes::unused_rules(reports.iter().flat_map(changes).collect(), &[], |id| {
         let mut affected = reports
             .iter()
             .filter(|report| changes(report).iter().any(|change| change.id() == id));

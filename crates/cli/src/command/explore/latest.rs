@@ -1,0 +1,50 @@
+//! Decides whether a search uses the profile `latest`.
+
+use campaign::{LATEST_REVISION, ProfileKind, has_resumable_seeds};
+use terminal::Diagnosis;
+
+use super::arguments::ExploreArgs;
+
+/// Why a search uses the profile `latest`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Latest {
+    Requested,
+    /// `--for` is given without `--seeds` and `--profile`.
+    Default,
+}
+
+impl ExploreArgs {
+    /// Like [`Self::resolve_releases`], and applies the default profile of `--for`, unless the search resumes one with the earlier default.
+    pub(super) fn resolve_profile(&self) -> Result<Self, Diagnosis> {
+        let is_default = |option| self.defaulted.contains(option);
+        let has_paths = self.upgrade.sources_and_targets().is_some();
+        if has_paths && !is_default("profile") && self.profile != ProfileKind::Latest {
+            let message = format!(
+                "--from and --to cannot be used with --profile {}",
+                self.profile
+            );
+            return Err(
+                Diagnosis::new(message).advice("leave out --profile, or use --profile latest")
+            );
+        }
+        let frozen = self.resolve_releases()?;
+        let is_resumed =
+            || self.counting.resume && has_resumable_seeds(&self.failures, &frozen.resume_key());
+        if self.length.is_none() || !is_default("profile") || !is_default("seeds") || is_resumed() {
+            return Ok(frozen);
+        }
+        let mut args = self.clone();
+        (args.profile, args.latest) = (ProfileKind::Latest, Some(Latest::Default));
+        args.resolve_releases()
+    }
+
+    /// The revision that stored results record; `None` for a profile whose seeds never change.
+    pub(super) fn revision(&self) -> Option<u32> {
+        self.latest.map(|_| LATEST_REVISION)
+    }
+
+    /// The name of the profile in stored results.
+    pub(super) fn profile_name(&self) -> &str {
+        self.latest.map_or(self.profile.name(), |_| "latest")
+    }
+}
