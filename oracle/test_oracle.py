@@ -4,6 +4,7 @@ import contextlib
 import io
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -14,6 +15,7 @@ from pathlib import Path
 from unittest import mock
 
 from kafka_oracle import cell, cli, drive, home, patience
+from kafka_oracle.branches import report
 from kafka_oracle.explored.command import differences
 from kafka_oracle.explored.path import UpgradePath
 from kafka_oracle.mixed import faults
@@ -213,6 +215,27 @@ class ExploredPaths(unittest.TestCase):
         for count, change in enumerate(changes):
             change()
             self.assertEqual(len(list(differences(path, recording, model.get))), count)
+
+
+class BranchCoverage(unittest.TestCase):
+    def test_gaps_are_listed_by_method_without_equals(self) -> None:
+        def method(name: str, line: int, reached: int, missed: int) -> str:
+            counts = {"BRANCH": (reached, missed), "METHOD": (min(reached, 1), 0)}
+            counters = "".join(f'<counter type="{kind}" covered="{c}" missed="{m}"/>' for kind, (c, m) in counts.items())
+            return f'<method name="{name}" desc="()V" line="{line}">{counters}</method>'
+
+        members = method("poll", 1, 3, 1) + method("lambda$poll$0", 3, 0, 2) + method("equals", 9, 0, 4)
+        counts = {1: (2, 0), 2: (0, 0), 3: (0, 2), 5: (1, 1), 9: (0, 4)}
+        lines = "".join(f'<line nr="{line}" cb="{c}" mb="{m}"/>' for line, (c, m) in counts.items())
+        methods = report.parse(
+            f'<report><package name="org/apache/kafka/raft"><class name="org/apache/kafka/raft/A" sourcefilename="A.java">{members}</class>'
+            f'<sourcefile name="A.java">{lines}</sourcefile></package></report>'.encode(),
+            "public class org.apache.kafka.raft.A {\n  void poll();\n    descriptor: ()V\n      line 1: 0\n      line 5: 4\n",
+        )
+        self.assertIn("| **all: 50 %** | 3 | 6 |", report.tables(methods))
+        expected = ["raft.A: 3 of 6 branches missed", "    2  A.lambda$poll$0:3  never called", "    1  A.poll:1  lines 5 (1/2)"]
+        self.assertEqual(report.gaps(methods, re.compile("A")), expected)
+        self.assertEqual(report.gaps(methods, re.compile("B")), [])
 
 
 if __name__ == "__main__":

@@ -1,0 +1,1 @@
+"""Which branches of Kafka's raft and controller code the runs of `kraftsim explore` reach."""
