@@ -9,6 +9,12 @@ pub(crate) fn was_removed(key: &str) -> bool {
     has_key.windows(2).any(|pair| pair[0] && !pair[1])
 }
 
+/// Whether some releases have this topic config, and others do not. Those may drop it from their state, although it stays in the log.
+pub(crate) fn is_in_some_releases(key: &str) -> bool {
+    let has_key = ReleaseLine::ALL.map(|line| TopicConfig::named(line, key).is_some());
+    has_key.contains(&true) && has_key.contains(&false)
+}
+
 /// Whether every release accepts this value, whatever the topic's other configs are. `false` can also mean undecided.
 pub(crate) fn is_always_valid(key: &str, value: &str) -> bool {
     let depends_on_others = ["compaction.lag", "remote.", "local."]

@@ -184,6 +184,8 @@ pub struct Change<'a> {
     pub(crate) is_applied: bool,
     /// All records of its batch.
     pub(crate) batch: &'a [VersionedRecord],
+    /// The partitions as they were before the earlier directory assignments of its batch.
+    pub(crate) before_assignments: &'a [PartitionRecord],
     /// Whether the controller may have written other records of the same operation into another batch.
     pub(crate) may_be_split: bool,
     /// The writer; `None` for a recorded log, whose requests are unknown.
@@ -206,12 +208,43 @@ impl<'a> Change<'a> {
         self.may_be_split || self.batch.iter().any(|other| is_match(&other.record))
     }
 
-    /// The offset of the first record of its batch.
-    pub(crate) fn batch_start(&self) -> i64 {
-        let earlier = self.batch.iter();
-        let earlier =
-            earlier.take_while(|other| !std::ptr::eq(&raw const other.record, self.record));
-        self.offset - earlier.count() as i64
+    /// The states of the partition before the earlier directory assignments of this batch. Kafka computes all records of that request
+    /// from the same state, so a later one can restore it. No broker acts on the state between them.
+    pub(crate) fn before_assignment(
+        &self,
+        partition: &PartitionRecord,
+    ) -> impl Iterator<Item = &'a PartitionRecord> {
+        let key = (partition.topic_id, partition.partition_id);
+        self.before_assignments
+            .iter()
+            .filter(move |old| (old.topic_id, old.partition_id) == key)
+    }
+
+    pub(crate) fn was_eligible_at_assignment(&self, partition: &PartitionRecord, id: i32) -> bool {
+        self.before_assignment(partition)
+            .any(|old| elr(old).contains(&id))
+    }
+
+    /// The partition before the record, if the record moves one of its replicas to another directory.
+    pub(crate) fn assigned_partition(&self) -> Option<&'a PartitionRecord> {
+        let (old, new) = self.partition()?;
+        let is_moved = |id: &i32| {
+            directory_of(new, *id)
+                .is_some_and(|directory| Some(directory) != directory_of(old, *id))
+        };
+        old.replicas.iter().any(is_moved).then_some(old)
+    }
+
+    /// Whether the record may be a part of an operation after which the broker cannot lead. Its own record comes last.
+    pub(crate) fn may_deactivate(&self, broker: i32) -> bool {
+        self.may_replace(broker)
+            || self.may_come_with(|record| match record {
+                MetadataRecord::BrokerRegistrationChange(change) => {
+                    change.broker_id == broker && (change.fenced > 0 || !change.log_dirs.is_empty())
+                }
+                MetadataRecord::FenceBroker(record) => record.id == broker,
+                _ => false,
+            })
     }
 
     /// Whether the record may be a part of the broker's restart or unregistration.

@@ -217,6 +217,7 @@ impl MetadataHistory {
             .unwrap_or(MAX_APPEND);
         let is_full = batch.metadata().len() >= limit && !batch.metadata().iter().all(is_no_op);
         let may_be_split = std::mem::replace(&mut self.was_last_batch_full, is_full) || is_full;
+        let mut before_assignments = Vec::new();
         for (offset, record) in batch.with_offsets().filter(|(_, record)| !is_no_op(record)) {
             // A record of an unknown type may change anything.
             if self.unknown_until.is_some() || record.as_opaque().is_some() {
@@ -229,7 +230,7 @@ impl MetadataHistory {
                 self.before_operations = None;
                 continue;
             }
-            emit(&Fact::Change(&Change {
+            let change = Change {
                 now,
                 offset,
                 record: &record.record,
@@ -237,9 +238,13 @@ impl MetadataHistory {
                 after: &self.current,
                 is_applied,
                 batch: batch.metadata(),
+                before_assignments: &before_assignments,
                 may_be_split,
                 leader: leader.as_ref(),
-            }));
+            };
+            emit(&Fact::Change(&change));
+            let assigned = change.assigned_partition().cloned();
+            before_assignments.extend(assigned);
             if matches!(record.record, MetadataRecord::AbortTransaction(_)) {
                 self.before_operations = None;
             } else {

@@ -81,6 +81,10 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    epoch of other removed controllers, which then cannot follow the leader.")
         .symptoms(&[&[NodeBehind]]).needs(&[RemovedCandidate])
         .workaround("Stop a controller after its removal."),
+    finding("stored-config-rejected", "A topic has a config value that the old release accepted and the new one does not. No broker \
+                   starts on the new release.")
+        .exits(&[Exit::TopicConfig]).needs(&[MixedReleases])
+        .workaround("Before the roll, delete the config or give it a value that the new release accepts."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")

@@ -77,6 +77,9 @@ impl DirectoriesAreTracked {
                 Some(previous) => {
                     previous == directory
                         || change.leader.is_none()
+                        || change
+                            .before_assignment(new)
+                            .any(|old| directory_of(old, id) == Some(directory))
                         || self
                             .requested
                             .contains(&(new.topic_id, new.partition_id, id, directory))

@@ -64,22 +64,21 @@ impl ElectionsAreSafe {
         if old.isr.contains(&new.leader) || is_handover(old, new) && !is_marked_unclean(old, new) {
             return Ok(());
         }
-        // The old leader is the one replica that may be unable to lead although the metadata do not say so yet.
+        // The old leader may be unable to lead although the metadata do not say so.
         let can_lead = |id: &i32| {
-            *id != old.leader && new.replicas.contains(id) && change.before.can_lead(old, *id)
+            *id != old.leader
+                && new.replicas.contains(id)
+                && change.before.can_lead(old, *id)
+                && !change.may_deactivate(*id)
         };
         if old.isr.iter().any(can_lead) {
             return Err(Breach::InSyncReplicaPassedOver { subject, offset });
         }
-        if elr(old).contains(&new.leader) {
+        if elr(old).contains(&new.leader) || change.was_eligible_at_assignment(old, new.leader) {
             return Ok(());
         }
         // The ELR has candidates only while the ISR is empty.
-        if old.isr.iter().all(|id| *id == old.leader)
-            && elr(old)
-                .iter()
-                .any(|id| can_lead(id) && !change.may_replace(*id))
-        {
+        if old.isr.iter().all(|id| *id == old.leader) && elr(old).iter().any(can_lead) {
             return Err(Breach::InSyncReplicaPassedOver { subject, offset });
         }
         let is_last_resort = old.last_known_elr.as_deref() == Some(&[new.leader])

@@ -10,17 +10,13 @@ use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{
-    Change, MIN_ISR, Metadata, NO_LEADER, elr, first_missing, is_marked_unclean,
-};
+use crate::metadata_facts::{Change, MIN_ISR, Metadata, NO_LEADER, elr, is_marked_unclean};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ElrIsKept {
     /// For each process of a broker, the epoch in which it says that its predecessor shut down cleanly.
     previous_epochs: BTreeMap<Uuid, Option<i64>>,
-    /// The offset, and the partition's previous state, of the last changes that removed members from an ELR.
-    shrunk: Vec<(i64, PartitionRecord)>,
 }
 
 impl Promise for ElrIsKept {
@@ -48,11 +44,6 @@ impl Promise for ElrIsKept {
                     }
                     (_, Some((old, new))) => {
                         cx.coverage.mark();
-                        if first_missing(elr(old), elr(new)).is_some() {
-                            let start = change.batch_start();
-                            self.shrunk.retain(|(offset, _)| *offset >= start);
-                            self.shrunk.push((change.offset, old.clone()));
-                        }
                         self.check_partition(change, old, new)
                     }
                     _ => Ok(()),
@@ -95,18 +86,6 @@ impl ElrIsKept {
         }
     }
 
-    /// Whether an earlier record of the same batch removed the replica from the ELR. Kafka can compute two records of a request from
-    /// the same state, so that the second one restores the ELR, and no broker acts on the state between them.
-    fn has_just_left(&self, change: &Change<'_>, partition: &PartitionRecord, id: i32) -> bool {
-        self.shrunk.iter().any(|(offset, before)| {
-            (change.batch_start()..change.offset).contains(offset)
-                && (before.topic_id, before.partition_id)
-                    == (partition.topic_id, partition.partition_id)
-                && elr(before).contains(&id)
-                && !self.may_lose_data(change, id)
-        })
-    }
-
     fn check_partition(
         &self,
         change: &Change<'_>,
@@ -129,7 +108,7 @@ impl ElrIsKept {
             });
         }
         let is_joining =
-            |id: &&i32| !elr(old).contains(id) && !self.has_just_left(change, new, **id);
+            |id: &&i32| !elr(old).contains(id) && !change.was_eligible_at_assignment(old, **id);
         if let Some(id) = elr(new)
             .iter()
             .filter(is_joining)

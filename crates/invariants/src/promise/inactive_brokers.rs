@@ -7,7 +7,10 @@ use crate::metadata_facts::{Change, Operations, is_unmarked_cancellation};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct InactiveBrokersStayOut;
+pub(crate) struct InactiveBrokersStayOut {
+    /// The brokers that the current operations have unfenced. They serve again, although the mark of their shutdown stays.
+    unfenced: Vec<i32>,
+}
 
 impl Promise for InactiveBrokersStayOut {
     const ID: &str = "BRK-6";
@@ -21,6 +24,10 @@ impl Promise for InactiveBrokersStayOut {
             Fact::Change(change) => {
                 let (old, new) = match (change.record, change.partition()) {
                     (MetadataRecord::Partition(new), _) => (None, new),
+                    (MetadataRecord::BrokerRegistrationChange(record), _) if record.fenced < 0 => {
+                        self.unfenced.push(record.broker_id);
+                        return Ok(());
+                    }
                     (_, Some((old, new))) if !is_unmarked_cancellation(old, new) => {
                         (Some(old), new)
                     }
@@ -29,7 +36,9 @@ impl Promise for InactiveBrokersStayOut {
                 cx.coverage.mark();
                 check_partition(change, old, new)
             }
-            Fact::Operations(operations) => check_shutdowns(operations),
+            Fact::Operations(operations) => {
+                check_shutdowns(operations, &std::mem::take(&mut self.unfenced))
+            }
             _ => Ok(()),
         }
     }
@@ -67,11 +76,13 @@ fn check_partition(
     Ok(())
 }
 
-fn check_shutdowns(operations: &Operations<'_>) -> Result<(), Breach> {
+fn check_shutdowns(operations: &Operations<'_>, unfenced: &[i32]) -> Result<(), Breach> {
     let after = operations.after;
     let brokers = after.image.cluster().brokers();
     for broker in brokers.filter(|broker| {
-        broker.in_controlled_shutdown && operations.before.is_active(broker.broker_id)
+        broker.in_controlled_shutdown
+            && operations.before.is_active(broker.broker_id)
+            && !unfenced.contains(&broker.broker_id)
     }) {
         if let Some((_, new)) = operations
             .partitions()

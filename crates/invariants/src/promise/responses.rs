@@ -241,7 +241,11 @@ impl Images<'_> {
                     .filter(|item| !item.is_empty());
                 let is_as_requested = match change.operation {
                     ConfigOperation::Set => new == change.value.as_deref(),
-                    ConfigOperation::Delete => new.is_none(),
+                    // A controller that has dropped a config writes no record to delete it. LIN-3 knows which releases do.
+                    ConfigOperation::Delete => {
+                        new.is_none()
+                            || crate::documented_configs::is_in_some_releases(&change.name)
+                    }
                     ConfigOperation::Append => operands.all(has_item),
                     // A subtraction removes only one of several equal items.
                     _ => true,

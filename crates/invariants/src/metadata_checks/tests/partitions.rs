@@ -210,13 +210,23 @@ fn a_change_changes_more_than_the_epochs() {
 }
 
 #[test]
-fn only_a_record_of_the_same_batch_may_restore_the_elr() {
+fn only_the_batch_of_an_assignment_may_restore_the_elr() {
     assert_only_if_wrong(Symptom::IneligibleReplicaInElr, |cluster, wrong| {
-        let records = [state(1, &[1, 2], &[]), state(1, &[1], &[2, 3])];
+        let request = AssignReplicas {
+            broker: 2,
+            broker_epoch: 1,
+            directories: vec![(id(20), vec![(id(100), vec![0])])],
+        };
+        let assign = change(|record| {
+            record.directories = Some(vec![id(1), id(20), id(3)]);
+            (record.isr, record.eligible_leader_replicas) = (Some(vec![1, 2]), Some(Vec::new()));
+        });
+        let records = [assign, state(1, &[1], &[2, 3])];
+        let cluster = shrink(cluster).receive(ControllerRequest::AssignReplicas(request));
         if wrong {
-            shrink(cluster).commit(&records[..1]).commit(&records[1..])
+            cluster.commit(&records[..1]).commit(&records[1..])
         } else {
-            shrink(cluster).commit(&records)
+            cluster.commit(&records)
         }
     });
 }
