@@ -344,9 +344,15 @@ impl<'a> Attribution<'a> {
         failure: &Failure,
         at: Time,
     ) -> Bugs {
-        let fixes = bugs
-            .iter()
-            .filter_map(|bug| self.sufficient_fixes(vec![bug], failure, at));
+        let fixes = bugs.iter().filter_map(|bug| {
+            let fixes = self.sufficient_fixes(vec![bug], failure, at)?;
+            // If no single bug explains a masked failure, all candidates were added, and most of them are not needed.
+            Some(if fixes.len() > 2 {
+                self.minimal_set(fixes, failure, at)
+            } else {
+                fixes
+            })
+        });
         fixes.flatten().collect()
     }
 
