@@ -338,6 +338,10 @@ pub enum PathEvent {
     Rollback(String, Option<String>),
     /// `kafka-features upgrade --release-version` turned a static quorum into a dynamic one.
     MadeDynamic,
+    /// A directory was formatted that the initial release cannot use, while the levels still allowed a rollback.
+    NewerFormat,
+    /// The upgrade came before or during the first activation.
+    EarlyUpgrade,
 }
 
 impl PathEvent {

@@ -145,10 +145,22 @@ impl GeneratedPaths {
             if let Some(stage) = report.prevents_rollback {
                 once_per_path.insert(PathEvent::rollback(stage, None));
             }
+            once_per_path.extend(
+                report
+                    .format_prevents_rollback
+                    .then_some(PathEvent::NewerFormat),
+            );
             if report.makes_quorum_dynamic && report.outcome == Outcome::Passed {
                 once_per_path.insert(PathEvent::MadeDynamic);
             }
         }
+        events.extend(
+            verdict
+                .path
+                .setup()
+                .early_upgrade
+                .map(|_| PathEvent::EarlyUpgrade),
+        );
         events.extend(once_per_path);
         events
     }

@@ -3,13 +3,16 @@
 use records::build::Build;
 use records::feature::{FeatureTable, METADATA_VERSION, ReleaseLine};
 use releases::Release;
+use releases::topic_configs::TopicConfig;
 use scenario::Spanned;
 use scenario::action::{QuorumKind, RELEASE_VERSION};
 
 use crate::error::Error;
 use crate::expected::{ExpectedState, finalization};
+use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::{Fault, FeatureLevel, RollOrder, Step};
+use crate::stored_config::StoredConfig;
 
 /// Builds an [`UpgradePath`]. [`Self::build`] reports the first error.
 #[derive(Clone, Debug)]
@@ -18,15 +21,13 @@ use crate::step::{Fault, FeatureLevel, RollOrder, Step};
 pub struct UpgradePathBuilder {
     path: UpgradePath,
     error: Option<Error>,
+    has_version: bool,
 }
 
 impl UpgradePath {
     /// Begins a path on this release. The defaults are seed 1, a static quorum of three, [`History::Metadata`] and random client requests.
     pub fn builder(release: Release) -> UpgradePathBuilder {
-        UpgradePathBuilder {
-            path: UpgradePath::new(1, Setup::new(release)),
-            error: None,
-        }
+        UpgradePathBuilder::of(UpgradePath::new(1, Setup::new(release)))
     }
 }
 
@@ -60,6 +61,14 @@ impl FeatureLevel {
 }
 
 impl UpgradePathBuilder {
+    pub(crate) fn of(path: UpgradePath) -> Self {
+        UpgradePathBuilder {
+            path,
+            error: None,
+            has_version: false,
+        }
+    }
+
     /// Sets [`UpgradePath::seed`].
     pub fn seed(mut self, seed: u64) -> Self {
         self.path.seed = seed;
@@ -87,6 +96,84 @@ impl UpgradePathBuilder {
     /// Sets what happens to the cluster before the upgrade.
     pub fn history(mut self, history: History) -> Self {
         self.path.setup.history = history;
+        self
+    }
+
+    /// Formats the initial nodes at this metadata.version, such as `3.9-IV0`. The default is the newest that the tool and the nodes know.
+    pub fn metadata_version(mut self, version: &str) -> Self {
+        self.has_version = true;
+        self.push_update(METADATA_VERSION, version, |path, parsed| {
+            path.setup.metadata_version = parsed.level
+        })
+    }
+
+    /// Formats the initial nodes with the tool of another release.
+    pub fn formatted_by(self, release: Release) -> Self {
+        let options = self.path.setup.format.by(release);
+        self.format(options)
+    }
+
+    /// Sets how the initial nodes are formatted.
+    pub fn format(mut self, options: FormatOptions) -> Self {
+        self.path.setup.format = options;
+        self.choose_version()
+    }
+
+    /// Sets how an added controller and a replaced disk are formatted.
+    pub fn later_format(mut self, options: FormatOptions) -> Self {
+        self.path.setup.later_format = options;
+        self
+    }
+
+    /// Upgrades the nodes to this release before or during their first activation.
+    pub fn early_upgrade(mut self, release: Release, moment: EarlyUpgrade) -> Self {
+        self.path.setup.early_upgrade = Some((release, moment));
+        self.choose_version()
+    }
+
+    fn choose_version(mut self) -> Self {
+        let setup = &mut self.path.setup;
+        let first = match setup.early_upgrade {
+            Some((release, EarlyUpgrade::BeforeStart)) => release,
+            _ => setup.release,
+        };
+        let [of_tool, of_nodes] =
+            [setup.tool(), first].map(|release| release.features().latest_production.0);
+        if !self.has_version {
+            setup.metadata_version = if setup.format.has_default_version {
+                of_tool
+            } else {
+                of_tool.min(of_nodes)
+            };
+        }
+        self
+    }
+
+    /// Stores a config in a topic before step 1, and changes the topic's configs after every step. Kafka may refuse each request.
+    pub fn topic_config(mut self, key: &str, value: &str) -> Self {
+        let is_word = |text: &str| {
+            !text.is_empty() && !text.contains(|c: char| c.is_whitespace() || c == ';')
+        };
+        let is_known = Release::ALL
+            .into_iter()
+            .any(|release| TopicConfig::named_in(release, key).is_some());
+        if !is_known || !is_word(value) {
+            let message = format!(
+                "{key:?} must be a topic config of some release, and {value:?} a value without spaces and `;`"
+            );
+            self.error.get_or_insert(Error::InvalidArgument(message));
+        }
+        self.path.configs.push(StoredConfig {
+            key: key.to_owned(),
+            value: value.to_owned(),
+            is_default: false,
+        });
+        self
+    }
+
+    /// Sets [`Setup::touches_records`].
+    pub fn touch_records(mut self) -> Self {
+        self.path.setup.touches_records = true;
         self
     }
 
@@ -124,6 +211,7 @@ impl UpgradePathBuilder {
     /// Adds the finalization step from the current release's upgrade guide: `upgrade --release-version`.
     pub fn finalize(self) -> Self {
         let release = self.path.steps().into_iter().rev().find_map(Step::release);
+        let release = release.or(self.path.setup.early_upgrade.map(|(release, _)| release));
         let update = finalization(release.unwrap_or(self.path.setup.release));
         self.step(Step::Upgrade(update))
     }

@@ -11,8 +11,9 @@ use releases::{KnownBug, Rules};
 
 use crate::expected::ExpectedState;
 use crate::fault::{InjectedFault, fault_effect_count};
+use crate::format::EarlyUpgrade;
 use crate::operator::Operator;
-use crate::path::{PlannedStep, UpgradePath};
+use crate::path::UpgradePath;
 use crate::preamble;
 use crate::step::{Fault, Step};
 use search::Failure;
@@ -23,7 +24,7 @@ use workload::Cluster;
 /// A finished run. It ends with the first step that cannot be completed.
 pub(crate) struct Execution<'a> {
     pub(crate) path: &'a UpgradePath,
-    bugs: &'a BugOverrides,
+    pub(crate) bugs: &'a BugOverrides,
     /// The expected cluster state after each step.
     pub(crate) states: Vec<ExpectedState>,
     /// The end time and the fault of each step that was begun.
@@ -55,13 +56,13 @@ impl<'a> Execution<'a> {
             cluster.run.stop_at_endless_loop();
         }
         let mut executed = Vec::new();
-        for (planned, goal) in path.steps.iter().zip(&states).take(max_steps) {
-            let rng = path.rng(*planned);
+        for (number, goal) in states.iter().enumerate().take(max_steps) {
+            let rng = path.rng(path.steps[number]);
             let mut operator = Operator { cluster, goal, rng };
             let mut fault = None;
             let effects_before = fault_effect_count(&operator.cluster);
             let is_complete =
-                run_step(&mut operator, *planned, path.has_jars(), &mut fault).is_some();
+                run_step(&mut operator, (path, &states), number, &mut fault).is_some();
             cluster = operator.cluster;
             if let Some(fault) = &mut fault {
                 fault.has_fired = fault_effect_count(&cluster) > effects_before;
@@ -100,7 +101,10 @@ impl<'a> Execution<'a> {
     /// Whether every process that ended was stopped cleanly.
     pub(crate) fn has_only_clean_stops(&self) -> bool {
         let mut faults = self.executed.iter().filter_map(|(_, fault)| *fault);
-        self.summary.process_exits.is_empty()
+        !matches!(
+            self.path.setup.early_upgrade,
+            Some((_, EarlyUpgrade::DuringActivation))
+        ) && self.summary.process_exits.is_empty()
             && !faults.any(|fault| fault.kind == Fault::Crash && fault.has_fired)
     }
 
@@ -130,10 +134,11 @@ impl<'a> Execution<'a> {
 /// Runs one step, and stores its fault in `injected`. Returns `None` if the step cannot be completed.
 fn run_step(
     operator: &mut Operator<'_>,
-    planned: PlannedStep,
-    has_jars: bool,
+    (path, states): (&UpgradePath, &[ExpectedState]),
+    number: usize,
     injected: &mut Option<InjectedFault>,
 ) -> Option<()> {
+    let (planned, has_jars) = (path.steps[number], path.has_jars());
     operator.prepare(planned.step)?;
     if let Some(kind) = planned.fault.filter(|_| has_jars) {
         let (nodes, mut rng) = (operator.goal.nodes(), operator.rng.fork("fault"));
@@ -157,7 +162,17 @@ fn run_step(
         fault.end(&mut operator.cluster);
     }
     if planned.step == Step::Start {
-        operator.build_history(has_jars)?;
+        operator.build_history(has_jars, &path.configs)?;
+    } else {
+        operator.touch_configs(&path.configs)?;
+    }
+    if path.setup.touches_records {
+        // The first step prepares for every later change, and each other step follows its own.
+        operator.touch_records(
+            number
+                .checked_sub(1)
+                .map_or(states, |last| &states[last..number]),
+        )?;
     }
     operator.verify()
 }

@@ -1,6 +1,11 @@
 //! The steps that Kafka's documentation supports, and the state that it promises after them
 //! (`4.4:docs/getting-started/upgrade.md`, `4.4:docs/operations/kraft.md`).
 
+mod formats;
+mod refusals;
+
+pub(crate) use refusals::INVALID_UPDATE;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
@@ -10,10 +15,11 @@ use records::feature::{
 use releases::Release;
 use releases::controller::FeatureUpdates;
 use releases::raft::KRaftVersionUpgrade;
-use releases::storage::BootstrapFile;
 use scenario::action::{QuorumKind, RELEASE_VERSION};
 
-use crate::path::{Brokers, Setup, UpgradePath};
+use crate::format::EarlyUpgrade;
+use crate::mistake::Mistake;
+use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::stage::Stage;
 use crate::step::{FeatureLevel, RollOrder, Step};
 use crate::unsupported::{MAX_BROKERS, MAX_CONTROLLERS, Unsupported};
@@ -77,19 +83,28 @@ impl ExpectedState {
             (1..=MAX_CONTROLLERS).contains(&setup.voters) && has_valid_brokers,
             Unsupported::Size,
         )?;
-        let (features, version) = (setup.release.features(), setup.metadata_version);
-        let too_old =
-            Unsupported::Level(setup.release, FeatureLevel::new(METADATA_VERSION, version));
-        require(version >= features.minimum_bootstrap.0, too_old)?;
         let mut expected = ExpectedState::initial(setup, Downgrades::Lossless);
-        expected.check_can_run(setup.release)?;
-        expected.record_format()?;
-        Ok(expected)
+        expected.record_first_format()?;
+        let (target, moment) = setup.early_upgrade.unzip();
+        if moment != Some(EarlyUpgrade::BeforeStart) {
+            expected.check_can_run(setup.release)?;
+        }
+        let Some(target) = target else {
+            return Ok(expected);
+        };
+        require(
+            setup.release.base() <= target.base(),
+            Unsupported::NotApplicable("an early upgrade cannot go to an older release"),
+        )?;
+        expected.after(match moment {
+            Some(EarlyUpgrade::OfSomeNodes) => Step::PartialRoll(target, RollOrder::Random, 1),
+            _ => Step::Restart(target),
+        })
     }
 
-    /// The levels and voters with which `setup.release` formats a cluster. It checks nothing, and records no format.
+    /// The levels and voters with which a cluster is formatted. It checks nothing, and records no format.
     pub(crate) fn initial(setup: Setup, downgrades: Downgrades) -> Self {
-        let (features, version) = (setup.release.features(), setup.metadata_version);
+        let (features, version) = (setup.tool().features(), setup.metadata_version);
         let is_dynamic = setup.quorum == QuorumKind::Dynamic;
         let mut levels: BTreeMap<_, _> =
             features.default_levels(MetadataVersion(version)).collect();
@@ -97,6 +112,12 @@ impl ExpectedState {
             (METADATA_VERSION, version),
             (KRAFT_VERSION, is_dynamic.into()),
         ]);
+        levels.extend(
+            setup
+                .format
+                .feature
+                .map(|given| (given.feature, given.level)),
+        );
         ExpectedState {
             setup,
             release: setup.release,
@@ -113,6 +134,12 @@ impl ExpectedState {
 
     /// Returns the state after each step of a path, or the number of the first unsupported step with the reason.
     pub(crate) fn after_each_step(path: &UpgradePath) -> Result<Vec<Self>, (usize, Unsupported)> {
+        let has_topic = path.configs.is_empty() || path.setup.history != History::None;
+        require(
+            has_topic,
+            Unsupported::NotApplicable("stored configs need a history"),
+        )
+        .map_err(|reason| (0, reason))?;
         let mut states = vec![ExpectedState::new(path.setup).map_err(|reason| (0, reason))?];
         for (index, step) in path.steps().into_iter().enumerate() {
             let state = states[index].after(step);
@@ -183,6 +210,12 @@ impl ExpectedState {
                     Unsupported::NotApplicable("Kafka need not refuse this update here"),
                 )?;
             }
+            Step::Mistake(mistake) => {
+                require(
+                    self.error_of(mistake).is_some(),
+                    Unsupported::NotApplicable("Kafka need not refuse this here"),
+                )?;
+            }
             Step::UseBootstrapServers => {
                 self.require_level(KRAFT_VERSION, 1)?;
                 require(
@@ -200,7 +233,7 @@ impl ExpectedState {
                 next.highest_controller_id += 1;
                 next.voters
                     .insert(NodeId(next.highest_controller_id as i32));
-                next.record_format()?;
+                next.record_later_format()?;
             }
             Step::RetireController(id) => {
                 require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
@@ -213,7 +246,7 @@ impl ExpectedState {
                     Unsupported::StaticQuorum,
                 )?;
                 self.check_removable(id)?;
-                next.record_format()?;
+                next.record_later_format()?;
             }
         }
         Ok(next)
@@ -259,56 +292,18 @@ impl ExpectedState {
         Some(downgrades)
     }
 
-    /// Records a `format` command. Fails for a dynamic quorum whose metadata.version predates `kraft.version` 1, because some
-    /// releases of kafka-storage refuse that combination (KAFKA-19719).
-    fn record_format(&mut self) -> Result<(), Unsupported> {
-        let dynamic_quorum_level = self
-            .release
-            .features()
-            .feature(KRAFT_VERSION)
-            .and_then(|feature| feature.level(1));
-        let needed = dynamic_quorum_level
-            .filter(|_| self.has_bootstrap_servers)
-            .map_or(0, |level| level.bootstrap_metadata_version.0);
-        let version = self.level(METADATA_VERSION);
-        self.add_format(version);
-        self.require_level(METADATA_VERSION, needed)
-    }
-
     fn check_roll_is_complete(&self, step: Step) -> Result<(), Unsupported> {
         let allows_mixed_releases = matches!(
             step,
-            Step::Roll(..) | Step::Restart(_) | Step::RefusedUpdate(_)
+            Step::Roll(..)
+                | Step::Restart(_)
+                | Step::RefusedUpdate(_)
+                | Step::Mistake(Mistake::UpgradeWhileOldNodeIsDown(_))
         );
         require(
             allows_mixed_releases || self.partial_release.is_none(),
             Unsupported::RollIncomplete,
         )
-    }
-
-    /// Records that the current release formats a directory at this metadata.version.
-    pub(crate) fn add_format(&mut self, version: i16) {
-        self.formats.push((self.release, version));
-    }
-
-    pub(crate) fn check_can_run(&self, release: Release) -> Result<(), Unsupported> {
-        self.levels
-            .iter()
-            .try_for_each(|(feature, level)| check_level(release, feature, *level))?;
-        let newest = release.features().latest_production.0;
-        let knows_formats = self.formats.iter().all(|(_, version)| *version <= newest);
-        require(
-            knows_formats && !self.is_older_than_a_tool(release),
-            Unsupported::NewerFormat,
-        )
-    }
-
-    /// Whether a newer release has formatted a directory without the legacy file.
-    pub(crate) fn is_older_than_a_tool(&self, release: Release) -> bool {
-        self.formats.iter().any(|(tool, _)| {
-            release.base() < tool.base()
-                && tool.rules().storage.bootstrap_file != BootstrapFile::LegacyFile
-        })
     }
 
     fn check_removable(&self, id: NodeId) -> Result<(), Unsupported> {
@@ -413,20 +408,5 @@ impl ExpectedState {
     fn require_level(&self, feature: &'static str, minimum: i16) -> Result<(), Unsupported> {
         let error = Unsupported::Dependency(FeatureLevel::new(feature, minimum));
         require(self.level(feature) >= minimum, error)
-    }
-
-    /// Whether Kafka must refuse this update. Kafka can detect an incomplete roll only if controllers register their features.
-    fn refuses(&self, update: FeatureLevel) -> bool {
-        let feature = if update.sets_metadata_version() {
-            METADATA_VERSION
-        } else {
-            update.feature
-        };
-        let is_unsupported = |release| check_level(release, feature, update.level).is_err();
-        let is_premature = self
-            .partial_release
-            .is_some_and(|other| is_unsupported(other) || is_unsupported(self.release));
-        is_premature && self.has(Capability::ControllerRegistration)
-            || update.feature == METADATA_VERSION && self.is_lossy(feature, update.level)
     }
 }

@@ -1,16 +1,20 @@
 //! Generates random upgrade paths: the steps of Kafka's upgrade guide, with rollbacks and maintenance in between.
 
-use determinism::Rng;
-use records::NodeId;
-use records::feature::{KRAFT_VERSION, METADATA_VERSION};
-use releases::Release;
-use scenario::action::{QuorumKind, RELEASE_VERSION};
+mod draft;
+mod formats;
 
+use determinism::Rng;
+use records::feature::KRAFT_VERSION;
+use releases::Release;
+use scenario::action::QuorumKind;
+
+use self::draft::Draft;
 use crate::error::Error;
-use crate::expected::{ExpectedState, finalization};
+use crate::expected::ExpectedState;
 use crate::path::{Brokers, History, Setup, UpgradePath};
-use crate::step::{Fault, FeatureLevel, RollOrder, Step};
-use workload::supports;
+use crate::step::{Fault, Step};
+use crate::stored_config::differing_configs;
+use workload::{keeps_frozen_run, supports};
 
 /// Generates an upgrade path from a seed. Each parameter is sampled from a list, in which repeating a value raises its weight.
 ///
@@ -27,6 +31,8 @@ pub struct Generator {
     faults: Vec<Fault>,
     max_steps: usize,
     is_latest: bool,
+    /// The only path, which each seed gives another timing.
+    fixed: Option<UpgradePath>,
 }
 
 impl Generator {
@@ -49,6 +55,7 @@ impl Generator {
             faults: Fault::ALL.to_vec(),
             max_steps: usize::MAX,
             is_latest: false,
+            fixed: None,
         }
     }
 
@@ -64,6 +71,15 @@ impl Generator {
     pub fn latest(self) -> Self {
         Generator {
             is_latest: true,
+            ..self
+        }
+    }
+
+    /// Generates only this path, with each seed.
+    #[doc(hidden)]
+    pub fn fixed(self, path: UpgradePath) -> Self {
+        Generator {
+            fixed: Some(path),
             ..self
         }
     }
@@ -99,6 +115,13 @@ impl Generator {
 
     /// The pairs of releases that paths connect. A release is paired with itself only if there is no other pair.
     pub fn pairs(&self) -> Result<Vec<(Release, Release)>, Error> {
+        if let Some(path) = &self.fixed {
+            return Ok(path
+                .releases()
+                .into_iter()
+                .map(|to| (path.setup.release, to))
+                .collect());
+        }
         if self.voters.is_empty() || self.brokers.is_empty() || self.max_steps == 0 {
             let message =
                 "`voters` and `brokers` need at least one value, and `max_steps` must be above 0";
@@ -133,27 +156,42 @@ impl Generator {
 
     /// The path of a seed. If the configuration is not valid, every seed has the same error.
     pub fn generate(&self, seed: u64) -> Result<UpgradePath, Error> {
+        if let Some(path) = &self.fixed {
+            return Ok(UpgradePath {
+                seed,
+                ..path.clone()
+            });
+        }
+        let is_latest = self.is_latest && !keeps_frozen_run(seed);
         let mut rng = Rng::from_seed(seed).fork("operator");
         let (from, to) = pick(&mut rng, &self.pairs()?);
         let mut intermediates = self.to.clone();
         intermediates.retain(|release| from.base() < release.base() && release.base() < to.base());
         // Retry until a path is valid. Retries are rare, and mostly due to a dynamic quorum at an old metadata.version.
         for _ in 0..10_000 {
-            let Ok(state) = ExpectedState::new(self.random_setup(from, &mut rng)) else {
+            let mut setup = self.random_setup(from, &mut rng);
+            if is_latest {
+                formats::vary(&mut setup, to, &mut rng);
+            }
+            let Ok(state) = ExpectedState::new(setup) else {
                 continue;
             };
             let intermediate = rng
                 .pick(&intermediates)
                 .copied()
-                .filter(|_| rng.chance(1, 4));
+                .filter(|_| rng.chance(1, 4) && setup.early_upgrade.is_none());
             let mut draft = Draft {
                 path: UpgradePath::new(seed, state.setup),
                 state,
                 rng: &mut rng,
+                target: is_latest.then_some(to),
             };
             draft.add_upgrade_steps(intermediate, to);
             let mut path = draft.path;
             path.steps.truncate(self.max_steps.saturating_add(1));
+            if is_latest {
+                add_differences(&mut path, to, &mut rng);
+            }
             let mut faults = self.faults.clone();
             let is_single_node =
                 path.setup.voters == 1 && !matches!(path.setup.brokers, Brokers::Separate(_));
@@ -166,8 +204,9 @@ impl Generator {
                     .or(random_fault);
             }
             let has_combined_jar_nodes = path.has_jars() && path.setup.brokers == Brokers::Combined;
-            if !has_combined_jar_nodes && path.steps().iter().any(|step| step.release() == Some(to))
-            {
+            let reaches_target = path.setup.early_upgrade.is_some()
+                || path.steps().iter().any(|step| step.release() == Some(to));
+            if !has_combined_jar_nodes && reaches_target {
                 return Ok(path);
             }
         }
@@ -199,165 +238,24 @@ impl Generator {
     }
 }
 
+/// Lets clients use the configs and the records that differ between the releases.
+fn add_differences(path: &mut UpgradePath, to: Release, rng: &mut Rng) {
+    path.setup.touches_records = rng.chance(2, 3);
+    let mut configs = differing_configs(path.setup.release, to);
+    // Brokers validate their own defaults, and the model does not know all of their rules.
+    configs.retain(|config| !config.is_default || path.setup.brokers == Brokers::None);
+    rng.shuffle(&mut configs);
+    configs.truncate(pick(rng, &[0, 1, 1, 2, 3]));
+    if path.setup.history != History::None {
+        path.configs = configs;
+    }
+    let formats_later =
+        |step: &Step| matches!(step, Step::AddController | Step::ReplaceController(_));
+    if !path.steps().iter().any(formats_later) {
+        path.setup.later_format = crate::FormatOptions::default();
+    }
+}
+
 fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
     *rng.pick(choices).expect("no list of choices is empty")
-}
-
-/// An upgrade path under construction. A method that returns `bool` reports whether it added its steps, unless noted.
-struct Draft<'a> {
-    path: UpgradePath,
-    state: ExpectedState,
-    rng: &'a mut Rng,
-}
-
-impl Draft<'_> {
-    /// Adds `step` if the current state supports it.
-    fn add(&mut self, step: Step) -> bool {
-        let Ok(next) = self.state.after(step) else {
-            return false;
-        };
-        self.state = next;
-        self.path.push(step);
-        true
-    }
-
-    fn add_upgrade_steps(&mut self, intermediate: Option<Release>, to: Release) {
-        let (from, version) = (self.state.release, self.state.level(METADATA_VERSION));
-        let latest = from.features().latest_production.0;
-        if version < latest && (self.rng.chance(1, 3) || !supports(to, METADATA_VERSION, version)) {
-            self.add(Step::Upgrade(FeatureLevel::new(METADATA_VERSION, latest)));
-        }
-        self.add_maintenance(1, 4);
-        // A network partition interrupts the upgrade, and the operator rolls back with a full restart.
-        if self.rng.chance(1, 10) && self.switch_release(to) {
-            let last = self.path.steps.len() - 1;
-            self.path.steps[last].fault = Some(Fault::Partition);
-            self.add(Step::Restart(from));
-            return;
-        }
-        if let Some(release) = intermediate {
-            self.switch_release(release);
-            if self.rng.chance(1, 2) {
-                self.finalize();
-            }
-        }
-        if self.rng.chance(1, 3)
-            && self.roll_partly(to)
-            && self.rng.chance(1, 2)
-            && self.try_final_rollback()
-        {
-            return;
-        }
-        self.switch_release(to);
-        self.add_maintenance(1, 3);
-        if self.rng.chance(1, 4) && self.try_final_rollback() {
-            return;
-        }
-        if self.state.release != to {
-            self.switch_release(to);
-        }
-        self.finalize();
-        self.add_maintenance(1, 2);
-        let has_rolled_back = self.rng.chance(1, 2) && self.roll_back();
-        // Only a restart shows whether the nodes can read what they have written at the new levels.
-        if !has_rolled_back && self.rng.chance(1, 3) {
-            self.switch_release(to);
-        }
-    }
-
-    fn random_order(&mut self) -> RollOrder {
-        use RollOrder::{BrokersFirst, LeaderFirst, LeaderLast, Random};
-        let extra_order = match self.state.setup.brokers {
-            Brokers::Separate(_) => BrokersFirst,
-            _ => LeaderLast,
-        };
-        pick(self.rng, &[LeaderLast, LeaderFirst, Random, extra_order])
-    }
-
-    fn switch_release(&mut self, release: Release) -> bool {
-        let step = if self.rng.chance(1, 6) {
-            Step::Restart(release)
-        } else {
-            Step::Roll(release, self.random_order())
-        };
-        self.add(step)
-    }
-
-    fn roll_partly(&mut self, to: Release) -> bool {
-        let nodes = self
-            .rng
-            .range(1, (self.state.nodes().len() as u64 - 1).max(1));
-        let step = Step::PartialRoll(to, self.random_order(), nodes as usize);
-        let is_added = self.add(step);
-        if self.rng.chance(1, 3) {
-            self.add(Step::RefusedUpdate(finalization(to)));
-        }
-        is_added
-    }
-
-    fn finalize(&mut self) {
-        let mut update = finalization(self.state.release);
-        if self.rng.chance(1, 3) {
-            update.feature = METADATA_VERSION;
-        }
-        self.add(Step::Upgrade(update));
-    }
-
-    fn roll_back(&mut self) -> bool {
-        let downgrades = self.state.downgrades_for_rollback();
-        downgrades.is_some_and(|steps| steps.into_iter().all(|step| self.add(step)))
-            && self.switch_release(self.state.setup.release)
-    }
-
-    /// Tries a rollback, and returns whether the path ends with it. Otherwise the operator continues with the upgrade.
-    fn try_final_rollback(&mut self) -> bool {
-        self.roll_back() && self.rng.chance(2, 3)
-    }
-
-    /// Adds up to three feature or voter changes. Before each one, it continues with probability `numerator / denominator`.
-    fn add_maintenance(&mut self, numerator: u64, denominator: u64) {
-        for _ in 0..3 {
-            if !self.rng.chance(numerator, denominator) || !(0..10).any(|_| self.add_change()) {
-                break;
-            }
-        }
-    }
-
-    fn add_change(&mut self) -> bool {
-        let voters: Vec<NodeId> = self.state.voters.iter().copied().collect();
-        let voter = pick(self.rng, &voters);
-        match self.rng.below(12) {
-            0 | 1 => self.make_dynamic(),
-            2 => self.add(Step::AddController),
-            3 => self.add(Step::RetireController(voter)),
-            4 if self.add(Step::ReplaceController(voter)) => {
-                if self.rng.chance(1, 2) {
-                    self.make_dynamic();
-                }
-                true
-            }
-            _ => self.change_feature(),
-        }
-    }
-
-    fn make_dynamic(&mut self) -> bool {
-        let is_upgraded = self.state.level(KRAFT_VERSION) == 0
-            && self.add(Step::Upgrade(FeatureLevel::new(KRAFT_VERSION, 1)));
-        self.add(Step::UseBootstrapServers) || is_upgraded
-    }
-
-    fn change_feature(&mut self) -> bool {
-        let table = self.state.release.features();
-        let mut features: Vec<_> = table.features.iter().map(|feature| feature.name).collect();
-        features.extend([METADATA_VERSION, METADATA_VERSION, RELEASE_VERSION]);
-        let feature = pick(self.rng, &features);
-        let difference = pick(self.rng, &[-2, -1, -1, -1, 1, 1, 1, 2]);
-        let update = FeatureLevel::new(feature, self.state.level(feature) + difference);
-        if difference > 0 {
-            self.add(Step::Upgrade(update))
-        } else {
-            self.add(Step::Downgrade(update))
-                || self.rng.chance(1, 3) && self.add(Step::RefusedUpdate(update))
-        }
-    }
 }

@@ -1,7 +1,7 @@
 //! Describes the triggers and workarounds of the known Kafka problems that upgrades can hit.
 
-use invariants::known_failures::KNOWN_FAILURES;
-use releases::KnownBug;
+use invariants::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
+use releases::{KnownBug, Release};
 
 /// A known Kafka bug, or a finding (a Kafka problem for which no fix is modelled). `kraftsim explain NAME` has its details.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,7 +15,45 @@ pub struct Hazard {
     pub workaround: Option<&'static str>,
 }
 
+/// The bugs that need a change of the release or of a feature level.
+const BUGS_OF_UPGRADES: [&KnownBug; 7] = [
+    KnownBug::REFUSED_UPGRADE,
+    KnownBug::ELR_NOT_IN_SNAPSHOT,
+    KnownBug::KAFKA_17305,
+    KnownBug::KAFKA_18281,
+    KnownBug::KAFKA_16842,
+    KnownBug::KAFKA_19192,
+    KnownBug::KAFKA_19851,
+];
+
+/// The preconditions that only such a change can make true.
+const PRECONDITIONS_OF_UPGRADES: [Precondition; 8] = [
+    Precondition::OldFirstLevel,
+    Precondition::Downgrade,
+    Precondition::OldVote,
+    Precondition::KRaftVersionUpgrade,
+    Precondition::KRaftVersionTooEarly,
+    Precondition::OlderThanTool,
+    Precondition::MixedReleases,
+    Precondition::RetiredController,
+];
+
 impl Hazard {
+    /// Whether an upgrade between one of these pairs of releases causes the hazard: it needs another release or level, or the upgrade brings the bug.
+    /// The other hazards also come with restarts and maintenance on the old release.
+    pub fn is_of_upgrade(&self, pairs: &[(Release, Release)]) -> bool {
+        let needs = KnownFailure::named(self.name).map_or(&[][..], |row| row.needs);
+        needs
+            .iter()
+            .any(|needed| PRECONDITIONS_OF_UPGRADES.contains(needed))
+            || KnownBug::named(self.name).is_ok_and(|bug| {
+                BUGS_OF_UPGRADES.contains(&bug)
+                    || pairs
+                        .iter()
+                        .any(|(from, to)| !bug.is_in(*from) && bug.is_in(*to))
+            })
+    }
+
     /// Looks up a bug by its id, or a finding by its name.
     pub fn named(name: &str) -> Option<Self> {
         let finding = KNOWN_FAILURES.iter().find_map(|row| {

@@ -1,5 +1,9 @@
 //! Executes upgrade steps. Each wait is recorded with the invariant that its timeout violates, so the scenario reproduces any failure.
 
+mod early_upgrade;
+mod mistakes;
+mod touches;
+
 use config::ProcessRole;
 use determinism::{Rng, Time};
 use engine::operator::{self, Host, Moment, Pacing, Purpose, Recovery, VoterChange};
@@ -8,15 +12,14 @@ use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::Capability;
 use releases::Release;
-use scenario::action::{
-    ClientAction, Declaration, DiskAction, Format, FormatVoters, Nodes, ProcessAction, UpgradeType,
-};
+use scenario::action::{ClientAction, Declaration, DiskAction, Nodes, ProcessAction, UpgradeType};
 use scenario::condition::{Count, Fact, PartitionState};
 use scenario::{Action, Condition, Spanned};
 
-use crate::expected::ExpectedState;
+use crate::expected::{ExpectedState, INVALID_UPDATE};
 use crate::path::History;
 use crate::step::{FeatureLevel, RollOrder, Step};
+use crate::stored_config::StoredConfig;
 use crate::{preamble, workload};
 use ::workload::{Cluster, selector, update_feature};
 
@@ -39,14 +42,14 @@ impl Operator<'_> {
     pub(crate) fn prepare(&mut self, step: Step) -> Option<()> {
         match step {
             Step::AddController => {
-                let format = self.format(self.newest_controller());
+                let format = preamble::later_format(self.goal, self.newest_controller());
                 self.cluster.perform(DiskAction::Format(format));
             }
             Step::ReplaceController(id) => {
-                let format = self.format(id);
+                let format = preamble::later_format(self.goal, id);
                 self.operator().reformat(id, format).ok()?;
             }
-            Step::Upgrade(_) | Step::Downgrade(_) | Step::RefusedUpdate(_) => {
+            Step::Upgrade(_) | Step::Downgrade(_) | Step::RefusedUpdate(_) | Step::Mistake(_) => {
                 for registration in workload::broker_reregistrations(&self.cluster.run) {
                     self.cluster.perform(registration);
                 }
@@ -60,7 +63,8 @@ impl Operator<'_> {
     pub(crate) fn execute(&mut self, step: Step) -> Option<()> {
         let release = self.goal.release;
         match step {
-            Step::Start => self.start_all(),
+            Step::Start => self.first_start(),
+            Step::Mistake(mistake) => self.make_mistake(mistake),
             Step::Roll(release, order) => self.roll(release, order, usize::MAX),
             Step::PartialRoll(release, order, nodes) => self.roll(release, order, nodes),
             Step::Restart(_) => {
@@ -78,7 +82,7 @@ impl Operator<'_> {
                 } else {
                     UpgradeType::Upgrade
                 };
-                self.update(update, change, "INVALID_UPDATE_VERSION")
+                self.update(update, change, INVALID_UPDATE)
             }
             Step::UseBootstrapServers => {
                 let controllers = self
@@ -129,7 +133,7 @@ impl Operator<'_> {
     }
 
     /// Creates the metadata, snapshots and retention that the cluster has before the upgrade.
-    pub(crate) fn build_history(&mut self, has_jars: bool) -> Option<()> {
+    pub(crate) fn build_history(&mut self, has_jars: bool, configs: &[StoredConfig]) -> Option<()> {
         let (history, nodes) = (self.goal.setup.history, self.goal.nodes());
         if history == History::None {
             return Some(());
@@ -138,6 +142,7 @@ impl Operator<'_> {
         for request in workload::initial_requests(self.goal, has_jars) {
             self.commit(&request)?;
         }
+        self.store_configs(configs)?;
         for _ in 0..if self.goal.setup.has_clients { 8 } else { 0 } {
             self.send_client_request();
             self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)?;
@@ -186,25 +191,23 @@ impl Operator<'_> {
             .map(drop)
     }
 
-    fn format(&self, id: NodeId) -> Format {
-        preamble::format(
-            self.goal,
-            vec![id],
-            Some(FormatVoters::NoInitialControllers),
-        )
+    fn start_all(&mut self) -> Option<()> {
+        let release = self.goal.release;
+        self.start_shuffled(|_| release);
+        self.await_recovery(&self.goal.nodes())
     }
 
-    fn start_all(&mut self) -> Option<()> {
+    /// Starts all nodes in a random order. `release_of` gets a node's position in that order.
+    fn start_shuffled(&mut self, release_of: impl Fn(usize) -> Release) {
         let mut nodes = self.goal.nodes();
         self.rng.shuffle(&mut nodes);
-        for id in &nodes {
-            self.cluster.start(*id, self.goal.release);
+        for (position, id) in nodes.iter().enumerate() {
+            self.cluster.start(*id, release_of(position));
             if self.rng.chance(1, 2) {
                 self.cluster
                     .run_for(Time::from_millis(self.rng.below(1_500)));
             }
         }
-        self.await_recovery(&self.goal.nodes())
     }
 
     fn roll(&mut self, release: Release, order: RollOrder, limit: usize) -> Option<()> {

@@ -9,7 +9,9 @@ use records::feature::MetadataVersion;
 use releases::Release;
 use scenario::action::QuorumKind;
 
+use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::step::{Fault, Step};
+use crate::stored_config::StoredConfig;
 use workload::FIRST_BROKER;
 
 /// An upgrade that Kafka's documentation supports. It includes its seed, so the same path always has the same run.
@@ -21,6 +23,7 @@ pub struct UpgradePath {
     pub(crate) setup: Setup,
     /// The first element is always [`Step::Start`].
     pub(crate) steps: Vec<PlannedStep>,
+    pub(crate) configs: Vec<StoredConfig>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,14 +31,14 @@ pub(crate) struct PlannedStep {
     pub(crate) step: Step,
     pub(crate) fault: Option<Fault>,
     /// Seeds this step's random choices. Unlike the step's index, it stays the same when shrinking removes another step.
-    salt: usize,
+    pub(crate) salt: usize,
 }
 
 /// The cluster before its upgrade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Setup {
-    /// The release that formats the nodes, and on which they first start.
+    /// The release before the upgrade. It formats the nodes and they first start on it, unless `format` or `early_upgrade` says otherwise.
     pub release: Release,
     /// The level of metadata.version at which they are formatted.
     pub metadata_version: i16,
@@ -50,6 +53,14 @@ pub struct Setup {
     pub has_clients: bool,
     /// Whether the only node listens on 0.0.0.0 and advertises nothing, as is usual in a container.
     pub has_wildcard_listener: bool,
+    /// How the initial nodes are formatted.
+    pub format: FormatOptions,
+    /// How an added controller and a replaced disk are formatted.
+    pub later_format: FormatOptions,
+    /// An upgrade to this release that is part of the first start.
+    pub early_upgrade: Option<(Release, EarlyUpgrade)>,
+    /// Whether clients write each kind of record whose version changes on the path, before the first step and after each change.
+    pub touches_records: bool,
 }
 
 /// The brokers of a cluster.
@@ -89,7 +100,16 @@ impl Setup {
             history: History::Metadata,
             has_clients: true,
             has_wildcard_listener: false,
+            format: FormatOptions::default(),
+            later_format: FormatOptions::default(),
+            early_upgrade: None,
+            touches_records: false,
         }
+    }
+
+    /// The release that formats the initial nodes.
+    pub(crate) fn tool(&self) -> Release {
+        self.format.release.unwrap_or(self.release)
     }
 
     pub(crate) fn voter_ids(&self) -> Vec<NodeId> {
@@ -111,6 +131,7 @@ impl UpgradePath {
             seed,
             setup,
             steps: Vec::new(),
+            configs: Vec::new(),
         };
         path.push(Step::Start);
         path
@@ -141,13 +162,47 @@ impl UpgradePath {
         self.releases().into_iter().any(Release::runs_on_jars)
     }
 
+    /// Every place at which the path names a release.
+    pub(crate) fn releases_mut(&mut self) -> impl Iterator<Item = &mut Release> {
+        let of_steps = self
+            .steps
+            .iter_mut()
+            .filter_map(|planned| match &mut planned.step {
+                Step::Roll(release, _)
+                | Step::PartialRoll(release, ..)
+                | Step::Restart(release) => Some(release),
+                _ => None,
+            });
+        let Setup {
+            release,
+            format,
+            later_format,
+            early_upgrade,
+            ..
+        } = &mut self.setup;
+        of_steps
+            .chain([release])
+            .chain(format.releases_mut())
+            .chain(later_format.releases_mut())
+            .chain(early_upgrade.iter_mut().map(|(release, _)| release))
+    }
+
+    /// Describes the cluster and its stored configs in one line.
+    pub(crate) fn describe_cluster(&self) -> String {
+        let configs = self
+            .configs
+            .iter()
+            .map(|config| format!("; {config} is stored"));
+        format!("{}{}", self.setup, configs.collect::<String>())
+    }
+
     /// The releases that the path uses, oldest first.
     pub fn releases(&self) -> Vec<Release> {
-        let later = self
-            .steps
-            .iter()
-            .filter_map(|planned| planned.step.release());
-        let mut releases: Vec<Release> = later.chain([self.setup.release]).collect();
+        let mut releases: Vec<Release> = self
+            .clone()
+            .releases_mut()
+            .map(|release| *release)
+            .collect();
         releases.sort_by_key(|release| (release.base(), *release));
         releases.dedup();
         releases
@@ -163,7 +218,14 @@ impl fmt::Display for Setup {
             Brokers::Combined => f.write_str(" (combined)")?,
         }
         let version = version_name(MetadataVersion(self.metadata_version));
-        write!(f, " on {}, formatted at {version}", self.release)?;
+        write!(
+            f,
+            " on {}, formatted at {version}{}",
+            self.release, self.format
+        )?;
+        if let Some((release, moment)) = self.early_upgrade {
+            write!(f, ", upgraded to {release} {moment}")?;
+        }
         let properties = [
             (self.history >= History::Metadata, "metadata"),
             (self.history >= History::Snapshots, "snapshots"),
@@ -172,11 +234,15 @@ impl fmt::Display for Setup {
                 "a deleted log start",
             ),
             (self.has_clients, "clients"),
+            (self.touches_records, "writes of changed records"),
             (self.has_wildcard_listener, "a listener on 0.0.0.0"),
         ];
         let mut separator = ", with ";
         for (_, name) in properties.iter().filter(|(has, _)| *has) {
             write!(f, "{}{name}", std::mem::replace(&mut separator, ", "))?;
+        }
+        if self.later_format != FormatOptions::default() {
+            write!(f, "; later nodes are formatted{}", self.later_format)?;
         }
         Ok(())
     }
@@ -184,7 +250,7 @@ impl fmt::Display for Setup {
 
 impl fmt::Display for UpgradePath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.setup)?;
+        f.write_str(&self.describe_cluster())?;
         for (number, planned) in self.steps.iter().enumerate() {
             match planned.fault {
                 Some(fault) => {

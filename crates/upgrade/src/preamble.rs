@@ -4,14 +4,16 @@ use engine::describe::version_name;
 use engine::run::BugOverrides;
 use engine::run::setting::address;
 use records::NodeId;
-use records::feature::{METADATA_VERSION, MetadataVersion};
-use scenario::action::{Declaration, DiskAction, Format, FormatVoters};
-use scenario::{Command, Spanned};
+use records::feature::MetadataVersion;
+use releases::Release;
+use scenario::action::{Declaration, DiskAction, Format, FormatVoters, QuorumKind, ReformatPolicy};
+use scenario::{Action, Command, Spanned};
 
 use crate::expected::ExpectedState;
-use crate::path::{Brokers, History, UpgradePath};
+use crate::format::FormatOptions;
+use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::Step;
-use workload::{Cluster, set_config};
+use workload::{Cluster, parse_action, set_config};
 
 fn set(key: &str, value: &str) -> Declaration {
     set_config(None, key, value)
@@ -26,17 +28,82 @@ pub(crate) fn bootstrap_servers(controllers: impl Iterator<Item = NodeId>) -> De
     )
 }
 
-/// The `format` action for `nodes`. It uses the running release at the finalized metadata.version, which keeps a rollback possible.
-pub(crate) fn format(
-    state: &ExpectedState,
+fn format(
     nodes: Vec<NodeId>,
+    (tool, version): (Release, i16),
+    options: FormatOptions,
     voters: Option<FormatVoters>,
 ) -> Format {
-    let voters = voters.filter(|_| state.has_bootstrap_servers);
     Format {
-        metadata_version: Some(version_name(MetadataVersion(state.level(METADATA_VERSION)))),
-        ..Format::new(nodes, Some(state.release), voters)
+        metadata_version: (!options.has_default_version)
+            .then(|| version_name(MetadataVersion(version))),
+        features: Vec::from_iter(
+            options
+                .feature
+                .map(|given| (given.feature.to_owned(), given.level)),
+        ),
+        scram: (1..=options.scram_users)
+            .map(|number| format!("operator-{number}"))
+            .collect(),
+        ..Format::new(nodes, Some(tool), voters)
     }
+}
+
+/// The `format` action for a controller that joins the running cluster.
+pub(crate) fn later_format(state: &ExpectedState, id: NodeId) -> Format {
+    let voters = state
+        .has_bootstrap_servers
+        .then_some(FormatVoters::NoInitialControllers);
+    format(
+        vec![id],
+        state.later_format(),
+        state.setup.later_format,
+        voters,
+    )
+}
+
+/// The actions that format the initial nodes, and those that then put a leftover back.
+fn first_formats(setup: &Setup) -> (Vec<Action>, Vec<Action>) {
+    let voters = if setup.format.is_standalone {
+        FormatVoters::Standalone
+    } else {
+        FormatVoters::InitialControllers
+    };
+    let voters = (setup.quorum == QuorumKind::Dynamic).then_some(voters);
+    let tool = (setup.tool(), setup.metadata_version);
+    let controllers = format(setup.voter_ids(), tool, setup.format, voters);
+    let has_brokers = matches!(setup.brokers, Brokers::Separate(_));
+    let brokers = has_brokers.then(|| format(setup.broker_ids(), tool, setup.format, None));
+    let actions = |controllers: Format| {
+        [controllers]
+            .into_iter()
+            .chain(brokers)
+            .map(|format| DiskAction::Format(format).into())
+            .collect()
+    };
+    let Some(older) = setup.format.leftover else {
+        return (actions(controllers), Vec::new());
+    };
+    // The leftover has the defaults of its tool, so a controller that reads the wrong file ends with other levels or users.
+    let earlier = Format::new(setup.voter_ids(), Some(older), voters);
+    let again = Format {
+        formatted: Some(ReformatPolicy::Again),
+        ..controllers
+    };
+    let mut edits = vec![
+        parse_action("copy 1:bootstrap.checkpoint as leftover"),
+        DiskAction::Format(again).into(),
+    ];
+    for id in setup.voter_ids() {
+        // After a restore, the invariants expect the records of the files as they are, and not those of the last format.
+        let lines = [
+            format!("put leftover at {id}:bootstrap.checkpoint"),
+            format!("back-up {id} as disk-{id}"),
+            format!("restore disk-{id} to {id}"),
+        ];
+        edits.extend(lines.iter().map(|line| parse_action(line)));
+    }
+    (actions(earlier), edits)
 }
 
 /// Creates the path's cluster, with its initial nodes formatted but not started.
@@ -96,17 +163,10 @@ pub(crate) fn cluster(
             set("metadata.max.retention.bytes", "1000"),
         ]);
     }
-    let mut formats = vec![format(
-        initial_state,
-        voters.to_vec(),
-        Some(FormatVoters::InitialControllers),
-    )];
-    if let Brokers::Separate(_) = setup.brokers {
-        formats.push(format(initial_state, brokers, None));
-    }
-    let formats = formats
-        .into_iter()
-        .map(|format| Command::Action(DiskAction::Format(format).into()));
+    let (formats, edits) = first_formats(setup);
     let declarations = declarations.into_iter().map(Command::Declaration);
-    Cluster::from_preamble(declarations.chain(formats).collect())
+    let formats = formats.into_iter().map(Command::Action);
+    let mut cluster = Cluster::from_preamble(declarations.chain(formats).collect());
+    edits.into_iter().for_each(|edit| cluster.perform(edit));
+    cluster
 }

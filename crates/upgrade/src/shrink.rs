@@ -8,6 +8,7 @@ use crate::checker::Checker;
 use crate::error::Error;
 use crate::execution::Execution;
 use crate::expected::ExpectedState;
+use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::{RollOrder, Step};
 use crate::verdict::Verdict;
@@ -19,21 +20,22 @@ const OTHER_SEEDS: u64 = 8;
 /// While a path has more steps than this, further seeds are tried until the budget is spent.
 const TARGET_STEPS: usize = 5;
 
+const FORMAT_SIMPLIFICATIONS: [fn(&mut FormatOptions); 7] = [
+    |format| *format = FormatOptions::default(),
+    |format| format.leftover = None,
+    |format| format.release = None,
+    |format| format.feature = None,
+    |format| format.scram_users = format.scram_users.saturating_sub(1),
+    |format| format.has_default_version = false,
+    |format| format.is_standalone = false,
+];
+
 impl UpgradePath {
     /// Replaces releases according to these `(old, new)` pairs; `None` if the resulting path is not supported.
     #[doc(hidden)]
     pub fn on_releases(&self, pairs: &[(Release, Release)]) -> Option<UpgradePath> {
         let mut path = self.clone();
-        let step_releases = path
-            .steps
-            .iter_mut()
-            .filter_map(|planned| match &mut planned.step {
-                Step::Roll(release, _)
-                | Step::PartialRoll(release, ..)
-                | Step::Restart(release) => Some(release),
-                _ => None,
-            });
-        for release in step_releases.chain([&mut path.setup.release]) {
+        for release in path.releases_mut() {
             if let Some((_, new)) = pairs.iter().find(|(old, _)| old == release) {
                 *release = *new;
             }
@@ -92,6 +94,18 @@ impl UpgradePath {
         }
         add(&|path| path.setup.has_wildcard_listener = false);
         add(&|path| path.setup.metadata_version = Setup::new(path.setup.release).metadata_version);
+        add(&|path| path.setup.touches_records = false);
+        add(&|path| path.configs.clear());
+        (0..self.configs.len()).for_each(|index| add(&|path| drop(path.configs.remove(index))));
+        add(&|path| path.setup.early_upgrade = None);
+        add(&|path| {
+            let upgrade = path.setup.early_upgrade.iter_mut();
+            upgrade.for_each(|(_, moment)| *moment = EarlyUpgrade::BeforeStart);
+        });
+        for simplify in FORMAT_SIMPLIFICATIONS {
+            add(&|path| simplify(&mut path.setup.format));
+            add(&|path| simplify(&mut path.setup.later_format));
+        }
         paths
     }
 }

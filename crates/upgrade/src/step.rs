@@ -8,6 +8,8 @@ use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::Release;
 use scenario::action::RELEASE_VERSION;
 
+use crate::mistake::Mistake;
+
 /// One operation of Kafka's upgrade guide. It is complete when every node has caught up and a write was acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -34,6 +36,8 @@ pub enum Step {
     RetireController(NodeId),
     /// Gives a voter an empty disk. In a dynamic quorum, it is then removed from the voters and added again.
     ReplaceController(NodeId),
+    /// A request that must be refused and change nothing.
+    Mistake(Mistake),
 }
 
 /// The order of the nodes in a roll.
@@ -105,6 +109,7 @@ impl Step {
             Step::Upgrade(update) => return format!("upgrade {}", update.feature),
             Step::Downgrade(update) => return format!("downgrade {}", update.feature),
             Step::RefusedUpdate(_) => "refused update",
+            Step::Mistake(_) => "mistake",
             Step::UseBootstrapServers => "use bootstrap servers",
             Step::AddController => "add a controller",
             Step::RetireController(_) => "retire a controller",
@@ -121,6 +126,15 @@ impl FeatureLevel {
 
     pub(crate) fn sets_metadata_version(self) -> bool {
         [METADATA_VERSION, RELEASE_VERSION].contains(&self.feature)
+    }
+
+    /// The feature whose range decides whether a release supports the update.
+    pub(crate) fn deciding_feature(self) -> &'static str {
+        if self.sets_metadata_version() {
+            METADATA_VERSION
+        } else {
+            self.feature
+        }
     }
 
     pub(crate) fn level_name(self) -> String {
@@ -168,6 +182,7 @@ impl fmt::Display for Step {
             Step::Upgrade(update) => write!(f, "upgrade {update}"),
             Step::Downgrade(update) => write!(f, "downgrade {update}"),
             Step::RefusedUpdate(update) => write!(f, "update {update}, which must be refused"),
+            Step::Mistake(mistake) => write!(f, "{mistake}, which must be refused"),
             Step::UseBootstrapServers => {
                 f.write_str("roll with bootstrap servers in place of controller.quorum.voters")
             }

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use determinism::Time;
+use engine::describe::shell;
 use engine::judge::{JudgedViolation, Judgement, Status, describe_causes_of};
+use engine::run::BugOverrides;
 use records::feature::KRAFT_VERSION;
 use scenario::action::RELEASE_VERSION;
 use scenario::{Command, Scenario};
@@ -54,6 +56,8 @@ pub struct StepReport {
     pub prevents_rollback: Option<Stage>,
     /// Whether the step is an `upgrade --release-version` that makes a static quorum dynamic permanently (KAFKA-21426).
     pub makes_quorum_dynamic: bool,
+    /// Whether the step formats a directory that the initial release cannot use, which ends the rollbacks that the levels still allow.
+    pub format_prevents_rollback: bool,
 }
 
 /// The result of one path. `Display` prints its steps, and what went wrong.
@@ -72,6 +76,7 @@ pub struct Verdict {
     /// The simulated time.
     pub duration: std::time::Duration,
     script: Vec<Command>,
+    bugs: BugOverrides,
 }
 
 fn worst_outcome(judgement: &Judgement, is_included: impl Fn(Time) -> bool) -> Outcome {
@@ -105,6 +110,11 @@ impl Verdict {
                 prevents_rollback: upgrade
                     .filter(|_| after.has_newer_levels())
                     .map(|update| before.stage_of(update)),
+                format_prevents_rollback: matches!(
+                    step,
+                    Step::AddController | Step::ReplaceController(_)
+                ) && after.has_newer_format()
+                    && !before.has_newer_format(),
                 makes_quorum_dynamic: upgrade
                     .is_some_and(|update| update.feature == RELEASE_VERSION)
                     && before.level(KRAFT_VERSION) < after.level(KRAFT_VERSION),
@@ -118,6 +128,7 @@ impl Verdict {
             events: execution.events(),
             messages: execution.cluster.run.world().messages_sent(),
             duration: std::time::Duration::from_micros(execution.cluster.run.now().as_micros()),
+            bugs: execution.bugs.clone(),
             script: execution.cluster.into_script().0,
         }
     }
@@ -155,6 +166,40 @@ impl Verdict {
         })
     }
 
+    /// The command that repeats this run, and fails for every violation; `None` for a path on jars, which the command could not find.
+    /// It does not check custom invariants.
+    pub fn command(&self) -> Option<String> {
+        let releases = self.path.releases();
+        let (newest, text) = (releases.last()?, self.path.to_text());
+        let [from, to, text] =
+            [self.path.setup.release.name(), newest.name(), &text].map(shell::path);
+        let flags = [("with", &self.bugs.with), ("without", &self.bugs.without)].into_iter();
+        let flags = flags.flat_map(|(flag, ids)| {
+            ids.iter()
+                .map(move |id| format!(" --{flag} {}", shell::path(id)))
+        });
+        let (seed, flags) = (self.path.seed, flags.collect::<String>());
+        (!self.path.has_jars()).then(|| format!("kraftsim explore --from {from} --to {to} --seeds {seed} --accept none{flags} --steps {text}"))
+    }
+
+    /// The seed of the path, and how to repeat its run.
+    pub(crate) fn describe_repetition(&self) -> String {
+        let seed = self.path.seed;
+        let is_custom = |entry: &JudgedViolation| {
+            invariants::Invariants::required_input(entry.violation.id).is_none()
+        };
+        match self
+            .command()
+            .filter(|_| !self.judgement.failures().all(is_custom))
+        {
+            Some(command) => format!("seed {seed}; again: {command}"),
+            None => format!(
+                "seed {seed}; again: checker.check(&UpgradePath::parse({seed}, {:?})?)",
+                self.path.to_text()
+            ),
+        }
+    }
+
     /// The run as a scenario for `kraftsim run` and `kraftsim step`, with the same hash. It does not check custom invariants.
     pub fn scenario(&self) -> Scenario {
         Scenario::from_commands(&self.path.to_string(), &self.script).in_version(scenario::VERSION)
@@ -163,7 +208,12 @@ impl Verdict {
 
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.outcome().name(), self.path.setup)?;
+        write!(
+            f,
+            "{}: {}",
+            self.outcome().name(),
+            self.path.describe_cluster()
+        )?;
         for (number, planned) in self.path.steps.iter().enumerate() {
             let report = self.steps.get(number);
             let fault = report

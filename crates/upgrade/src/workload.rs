@@ -4,6 +4,7 @@ use determinism::Rng;
 use engine::run::Run;
 use quorum_controller::request::Execution;
 use records::feature::Capability;
+use records::metadata::RecordKind;
 use scenario::action::{ClientAction, Incarnation, MetadataRequest};
 use scenario::{Action, Command, parse_command};
 
@@ -75,13 +76,38 @@ pub(crate) fn probe_write(run: &Run) -> ClientAction {
 
 /// A random request, which may be refused; `None` while there is no leader.
 pub(crate) fn random_request(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
-    let image = run.leading_process()?.image();
+    run.leading_process()?;
     let kind = if run.spec().brokers.is_empty() {
         rng.below(MetadataRequests::KINDS)
     } else {
         *rng.pick(&MetadataRequests::KINDS_WITH_BROKER_PROCESSES)?
     };
-    Some(MetadataRequests { rng, image }.generate(kind))
+    request_of_kind(run, rng, kind)
+}
+
+/// A random request of this kind; `None` while there is no leader, or if only the cluster's own brokers may send it.
+pub(crate) fn request_of_kind(run: &Run, rng: &mut Rng, kind: u64) -> Option<ClientAction> {
+    let image = run.leading_process()?.image();
+    let is_allowed = run.spec().brokers.is_empty()
+        || MetadataRequests::KINDS_WITH_BROKER_PROCESSES.contains(&kind);
+    is_allowed.then(|| MetadataRequests { rng, image }.generate(kind))
+}
+
+/// The kinds of [`MetadataRequests`] that usually write this record. The steps themselves write the records of controllers.
+pub(crate) fn kinds_that_write(record: RecordKind) -> &'static [u64] {
+    match record {
+        RecordKind::RegisterBroker => &[2, MetadataRequests::PLAIN_HEARTBEAT],
+        RecordKind::BrokerRegistrationChange => &[0, 0, MetadataRequests::PLAIN_HEARTBEAT],
+        RecordKind::Partition => &[MetadataRequests::TOPIC, 4],
+        RecordKind::PartitionChange => &[5, 7, 9],
+        RecordKind::ClearElr | RecordKind::Config => &[10],
+        RecordKind::AccessControlEntry | RecordKind::RemoveAccessControlEntry => &[12],
+        RecordKind::ClientQuota => &[13],
+        RecordKind::UserScramCredential
+        | RecordKind::RemoveUserScramCredential
+        | RecordKind::ProducerIds => &[14],
+        _ => &[],
+    }
 }
 
 /// Requests that re-register the scripted brokers with the leader's features. They have no process, so a roll does not upgrade them.

@@ -34,6 +34,7 @@ mod hostile_configurations;
 mod html_reports;
 mod inspect;
 mod known_bugs;
+mod latest;
 mod library;
 mod limits_page;
 mod loading;

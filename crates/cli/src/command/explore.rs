@@ -19,6 +19,7 @@ mod render;
 mod report;
 mod rule_sets;
 mod shard;
+mod stored_configs;
 mod stored_options;
 mod table;
 mod upgrade;

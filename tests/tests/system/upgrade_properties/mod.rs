@@ -1,5 +1,6 @@
 //! Tests the generated upgrade paths of `explore --from … --to …` and of `kraftsim::property`.
 
 mod detection;
+mod latest;
 mod library;
 mod program;

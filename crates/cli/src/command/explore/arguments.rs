@@ -407,6 +407,12 @@ impl ExploreArgs {
         parts.extend(
             (!self.accept.is_empty()).then(|| format!("--accept {}", self.accept.join(","))),
         );
+        parts.extend(
+            self.upgrade
+                .steps
+                .iter()
+                .map(|path| format!("--steps {}", shell::path(path.to_text()))),
+        );
         parts.extend(self.brokers.then(|| "--brokers".to_owned()));
         parts.extend(self.beyond.then(|| unsupported_flag.to_owned()));
         parts.extend(crate::release_args::override_flags(

@@ -143,6 +143,9 @@ impl ExploreArgs {
         if let Some(voters) = self.voters {
             generator = generator.voters([voters as usize]);
         }
+        if let Some(path) = &self.upgrade.steps {
+            generator = generator.fixed((**path).clone());
+        }
         if self.latest.is_some() {
             generator = generator.latest();
         }

@@ -30,7 +30,12 @@ impl ExploreArgs {
         let frozen = self.resolve_releases()?;
         let is_resumed =
             || self.counting.resume && has_resumable_seeds(&self.failures, &frozen.resume_key());
-        if self.length.is_none() || !is_default("profile") || !is_default("seeds") || is_resumed() {
+        if self.length.is_none()
+            || self.upgrade.steps.is_some()
+            || !is_default("profile")
+            || !is_default("seeds")
+            || is_resumed()
+        {
             return Ok(frozen);
         }
         let mut args = self.clone();

@@ -82,7 +82,7 @@ fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> S
     } else if args.baseline.is_some() {
         format!("{failed} failed, unlike the baseline")
     } else if args.upgrade.sources_and_targets().is_some() {
-        let table = UpgradeTable::new(summary);
+        let table = UpgradeTable::new(args, summary);
         format!(
             "{} passed, {} hit a known hazard, {failed} failed",
             table.passed_count, table.hazard_count
@@ -132,12 +132,38 @@ fn details(
         .map(|(index, failure)| section(failure.lines(args), Some(Example::Failure(index))))
         .collect();
     if args.upgrade.sources_and_targets().is_some() {
-        let table = UpgradeTable::new(summary);
-        sections.push(section(args.upgrade.untested_notes(args.quorum), None));
-        let hazards = table.hazards.iter();
-        let hazards =
-            hazards.flat_map(|row| section(row.lines(), Some(Example::Seed(row.first_seed))));
-        sections.push(hazards.collect());
+        let table = UpgradeTable::new(args, summary);
+        let mut notes = args.upgrade.untested_notes(args.quorum);
+        let is_sample = summary.seed_count() > 1 && args.upgrade.steps.is_none();
+        if is_sample && args.latest.is_none() {
+            notes.push("not tested: a first activation on the new release, other options of format, and stored configs; --profile latest has them".to_owned());
+        }
+        sections.push(section(notes, None));
+        for (is_of_upgrade, heading) in [
+            (true, "hazards of this upgrade"),
+            (
+                false,
+                "hazards of any restart or maintenance, also without an upgrade",
+            ),
+        ] {
+            let rows = table
+                .hazards
+                .iter()
+                .filter(|row| row.of_upgrade == is_of_upgrade);
+            let mut lines: Vec<_> = rows
+                .flat_map(|row| section(row.lines(), Some(Example::Seed(row.first_seed))))
+                .collect();
+            if is_of_upgrade && is_sample {
+                lines.extend(section(
+                    super::stored_configs::lines(&table.stored_configs),
+                    None,
+                ));
+            }
+            if !lines.is_empty() {
+                lines.insert(0, (format!("{heading}:"), None));
+            }
+            sections.push(lines);
+        }
         sections.extend((summary.seed_count() > 1).then(|| section(table.rollback_lines(), None)));
     }
     sections.push(section(
@@ -192,7 +218,7 @@ pub(super) fn html(
     let hazards = args
         .upgrade
         .sources_and_targets()
-        .map(|_| UpgradeTable::new(summary).hazards);
+        .map(|_| UpgradeTable::new(args, summary).hazards);
     let hazards = hazards.unwrap_or_default();
     // The report has each failure, and one path for each hazard and each accepted cause. If there are none, it has the last path.
     let accepted = summary.excused.iter().map(|(_, count)| count.first_seed);
@@ -357,7 +383,7 @@ pub(super) fn document<'a>(
         .map(|(from, to)| Upgrade {
             from: names(from),
             to: names(to),
-            table: UpgradeTable::new(summary),
+            table: UpgradeTable::new(args, summary),
         });
     let is_upgrade_profile = upgrade.is_none();
     let result_counts = ResultCounts {

@@ -5,7 +5,7 @@ use std::fmt;
 use clap::Args;
 use releases::Release;
 use scenario::action::QuorumKind;
-use upgrade::Generator;
+use upgrade::{Generator, UpgradePath};
 
 use super::release_set::ReleaseSet;
 
@@ -20,20 +20,37 @@ pub(super) struct UpgradeArgs {
     /// The releases, rule sets or jars:DIR to upgrade to, or `any`; the default with --from is the newest release
     #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = CONFLICTING_OPTIONS)]
     pub(super) to: Option<ReleaseList>,
+    /// Run this path with each seed. A failed check of the library prints the text
+    #[arg(long, value_name = "TEXT", requires = "to", value_parser = parse_path, conflicts_with_all = ["shard", "baseline", "voters", "quorum", "brokers", "profile", "rule"])]
+    pub(super) steps: Option<Box<UpgradePath>>,
+}
+
+fn parse_path(text: &str) -> Result<Box<UpgradePath>, String> {
+    let path = UpgradePath::parse(1, text).map_err(|error| error.to_string())?;
+    if path.releases().into_iter().any(Release::runs_on_jars) {
+        return Err("a path on jars can be repeated only in Rust".to_owned());
+    }
+    Ok(Box::new(path))
 }
 
 impl UpgradeArgs {
+    /// The pairs of releases that paths connect; empty without `--from` and `--to`.
+    pub(super) fn pairs(&self, quorum: Option<QuorumKind>) -> Vec<(Release, Release)> {
+        let Some((from, to)) = self.sources_and_targets() else {
+            return Vec::new();
+        };
+        let generator = quorum
+            .into_iter()
+            .fold(Generator::new(from.0, to.0), Generator::quorum);
+        generator.pairs().unwrap_or_default()
+    }
+
     /// A note for each requested release that is not tested, because no supported upgrade starts or ends on it.
     pub(super) fn untested_notes(&self, quorum: Option<QuorumKind>) -> Vec<String> {
         let Some((from, to)) = self.sources_and_targets() else {
             return Vec::new();
         };
-        let generator = quorum.into_iter().fold(
-            Generator::new(from.0.clone(), to.0.clone()),
-            Generator::quorum,
-        );
-        let (sources, targets): (Vec<_>, Vec<_>) =
-            generator.pairs().unwrap_or_default().into_iter().unzip();
+        let (sources, targets): (Vec<_>, Vec<_>) = self.pairs(quorum).into_iter().unzip();
         let lists = [("from", from.0, sources), ("to", to.0, targets)].into_iter();
         let lines = lists
             .filter(|(_, requested, _)| *requested != Generator::all_releases())

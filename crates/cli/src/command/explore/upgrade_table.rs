@@ -7,6 +7,9 @@ use engine::describe::counted;
 use serde::Serialize;
 use upgrade::{Hazard, Outcome, Stage};
 
+use super::arguments::ExploreArgs;
+use super::stored_configs::StoredConfigRow;
+
 const WRAP_WIDTH: usize = 110;
 
 #[derive(Serialize)]
@@ -20,6 +23,11 @@ pub(super) struct UpgradeTable {
     last_reversible_step: Option<&'static str>,
     /// The number of paths in which `upgrade --release-version` made a static quorum dynamic.
     made_dynamic: u64,
+    /// The number of paths in which the format of a later node ended the rollbacks.
+    newer_format: u64,
+    /// The number of paths whose upgrade came before or during the first activation.
+    pub(super) early_upgrades: u64,
+    pub(super) stored_configs: Vec<StoredConfigRow>,
 }
 
 #[derive(Serialize)]
@@ -29,6 +37,8 @@ pub(super) struct HazardRow {
     pub(super) first_seed: u64,
     precondition: &'static str,
     workaround: Option<&'static str>,
+    /// Whether the upgrade causes it, and not any restart.
+    pub(super) of_upgrade: bool,
 }
 
 #[derive(Serialize)]
@@ -112,7 +122,8 @@ impl RollbackRow {
 }
 
 impl UpgradeTable {
-    pub(super) fn new(summary: &Summary) -> Self {
+    pub(super) fn new(args: &ExploreArgs, summary: &Summary) -> Self {
+        let pairs = args.upgrade.pairs(args.quorum);
         let hazards = summary.path_events.iter().filter_map(|(event, count)| {
             let PathEvent::Hazard(name) = event else {
                 return None;
@@ -124,10 +135,11 @@ impl UpgradeTable {
                 first_seed: count.first_seed,
                 precondition: hazard.precondition,
                 workaround: hazard.workaround,
+                of_upgrade: hazard.is_of_upgrade(&pairs),
             })
         });
         let mut hazards: Vec<_> = hazards.collect();
-        hazards.sort_by_key(|row| Reverse(row.paths));
+        hazards.sort_by_key(|row| Reverse((row.of_upgrade, row.paths)));
         let rollbacks: Vec<_> = Stage::ALL
             .iter()
             .map(|stage| RollbackRow::new(summary, *stage))
@@ -145,6 +157,9 @@ impl UpgradeTable {
             last_reversible_step: reversible_rows.last().map(|row| row.stage_name),
             rollbacks,
             made_dynamic: summary.path_events.times(&PathEvent::MadeDynamic),
+            newer_format: summary.path_events.times(&PathEvent::NewerFormat),
+            early_upgrades: summary.path_events.times(&PathEvent::EarlyUpgrade),
+            stored_configs: StoredConfigRow::all(&pairs),
         }
     }
 
@@ -178,6 +193,10 @@ impl UpgradeTable {
             None => "unknown, because too few early rollbacks passed; run more seeds".to_owned(),
         };
         lines.push(format!("last step that can be rolled back: {step}"));
+        if self.newer_format > 0 {
+            let paths = counted(self.newer_format, "path");
+            lines.push(format!("  except after the new release has formatted an added controller or a replaced disk, as in {paths}"));
+        }
         let untested_rows = self
             .rollbacks
             .iter()
@@ -197,7 +216,7 @@ impl UpgradeTable {
     }
 }
 
-fn wrap_with_label(label: &str, text: &str) -> Vec<String> {
+pub(super) fn wrap_with_label(label: &str, text: &str) -> Vec<String> {
     let indent = " ".repeat(label.len());
     let options = textwrap::Options::new(WRAP_WIDTH)
         .initial_indent(label)

@@ -1,0 +1,90 @@
+//! Draws how the nodes of a path are formatted, and when the upgrade comes. The caller rejects what Kafka does not support.
+
+use determinism::Rng;
+use records::feature::KRAFT_VERSION;
+use releases::Release;
+use releases::storage::BootstrapFile;
+use scenario::action::QuorumKind;
+
+use super::{Generator, pick};
+use crate::format::{EarlyUpgrade, FormatOptions};
+use crate::path::{History, Setup};
+use crate::step::FeatureLevel;
+
+fn writes_legacy_file(release: Release) -> bool {
+    release.rules().storage.bootstrap_file == BootstrapFile::LegacyFile
+}
+
+fn random_options(tool: Release, rng: &mut Rng) -> FormatOptions {
+    let mut features = Vec::from_iter(tool.features().features);
+    features.retain(|feature| feature.name != KRAFT_VERSION);
+    let feature = rng.pick(&features).filter(|_| rng.chance(1, 3));
+    FormatOptions {
+        has_default_version: rng.chance(1, 3),
+        feature: feature.map(|feature| {
+            FeatureLevel::new(
+                feature.name,
+                rng.range(0, feature.latest_production as u64 + 1) as i16,
+            )
+        }),
+        scram_users: pick(rng, &[0, 0, 1, 2]),
+        ..FormatOptions::default()
+    }
+}
+
+pub(super) fn vary(setup: &mut Setup, to: Release, rng: &mut Rng) {
+    let from = setup.release;
+    let mut older = Generator::all_releases();
+    older.retain(|release| *release < from.base());
+    let mut tool = None;
+    if rng.chance(2, 5) {
+        let moment = pick(
+            rng,
+            &[
+                EarlyUpgrade::BeforeStart,
+                EarlyUpgrade::BeforeStart,
+                EarlyUpgrade::OfSomeNodes,
+                EarlyUpgrade::DuringActivation,
+            ],
+        );
+        setup.early_upgrade = Some((to, moment));
+        // Only the new tool gives the states 3 and 4 of KIP-1170 if the old one writes the legacy file.
+        tool = (moment == EarlyUpgrade::BeforeStart && rng.chance(1, 2)).then_some(to);
+    } else if rng.chance(1, 6) {
+        tool = rng.pick(&older).copied();
+    }
+    let release = tool.unwrap_or(from);
+    setup.format = FormatOptions {
+        release: tool.filter(|tool| *tool != from),
+        ..random_options(release, rng)
+    };
+    if !writes_legacy_file(release) && rng.chance(1, 2) {
+        setup.format.leftover = older
+            .iter()
+            .copied()
+            .chain([from])
+            .rfind(|release| writes_legacy_file(*release));
+    }
+    let (oldest, latest) = (
+        release.features().minimum_bootstrap.0,
+        release.features().latest_production.0,
+    );
+    if setup.format.has_default_version {
+        setup.metadata_version = latest;
+    } else if tool.is_some() || rng.chance(1, 3) {
+        setup.metadata_version = rng.range(oldest as u64, latest as u64 + 1) as i16;
+    }
+    setup.format.is_standalone =
+        setup.voters == 1 && setup.quorum == QuorumKind::Dynamic && rng.chance(2, 3);
+    // Without a history, step 1 meets a log that has little more than the bootstrap records.
+    if rng.chance(1, 8) {
+        setup.history = History::None;
+    }
+    if rng.chance(2, 3) {
+        let is_stale = rng.chance(1, 3);
+        setup.later_format = FormatOptions {
+            release: is_stale.then_some(from),
+            ..random_options(if is_stale { from } else { to }, rng)
+        };
+    }
+}

@@ -1,0 +1,63 @@
+//! Sends the request of a mistake, and waits for its refusal.
+
+use config::ProcessRole;
+use records::NodeId;
+use scenario::action::{ClientAction, Nodes, UpgradeType};
+use workload::{add_voter, remove_voter, supports};
+
+use super::Operator;
+use crate::expected::INVALID_UPDATE;
+use crate::mistake::Mistake;
+use crate::step::FeatureLevel;
+
+impl Operator<'_> {
+    pub(super) fn make_mistake(&mut self, mistake: Mistake) -> Option<()> {
+        let error = self
+            .goal
+            .error_of(mistake)
+            .expect("only supported paths can be built");
+        match mistake {
+            Mistake::Upgrade(update) => self.update(update, UpgradeType::Upgrade, error),
+            Mistake::Downgrade(update) => self.update(update, UpgradeType::Downgrade, error),
+            Mistake::UnsafeDowngrade(update) => {
+                self.update(update, UpgradeType::UnsafeDowngrade, error)
+            }
+            Mistake::UpgradeWhileOldNodeIsDown(update) => self.upgrade_without_old_node(update),
+            Mistake::AddVoter(id) => self.expect_error(&add_voter(id), error),
+            Mistake::RemoveVoter(id) => self.expect_error(&remove_voter(id), error),
+        }
+    }
+
+    fn expect_error(&mut self, request: &ClientAction, error: &str) -> Option<()> {
+        self.operator()
+            .update_feature(request, error, Vec::new())
+            .ok()
+            .map(drop)
+    }
+
+    /// If the quorum needs every old node, none is stopped.
+    fn upgrade_without_old_node(&mut self, update: FeatureLevel) -> Option<()> {
+        let stoppable = |id: NodeId| {
+            let release = self.cluster.director.release_of(id)?;
+            let is_spare = self.goal.voters.len() >= 3
+                || !self.cluster.run.has_role(id, ProcessRole::Controller);
+            (is_spare && !supports(release, update.deciding_feature(), update.level))
+                .then_some((id, release))
+        };
+        let old_nodes: Vec<_> = self
+            .goal
+            .nodes()
+            .into_iter()
+            .filter_map(stoppable)
+            .collect();
+        let Some(&(id, release)) = self.rng.pick(&old_nodes) else {
+            return self.update(update, UpgradeType::Upgrade, INVALID_UPDATE);
+        };
+        self.operator().stop(&Nodes::single(id), None).ok()?;
+        self.update(update, UpgradeType::Upgrade, INVALID_UPDATE)?;
+        self.operator()
+            .start(Nodes::single(id), Some(release))
+            .ok()?;
+        self.await_recovery(&[id])
+    }
+}

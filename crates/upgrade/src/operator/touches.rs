@@ -1,0 +1,101 @@
+//! Writes what differs between the releases of a path: its stored configs, and the records whose version changes.
+//!
+//! A request may be refused. Each one is sent alone, so that the reference model checks its response and its effect.
+
+use engine::operator::Purpose;
+use quorum_controller::request::{
+    ConfigChange, ConfigOperation, ConfigResource, Execution, ResourceKind,
+};
+use records::feature::{METADATA_VERSION, MetadataVersion};
+use records::metadata::{RecordKind, record_version_for};
+use scenario::action::{ClientAction, MetadataRequest};
+use scenario::condition::Fact;
+
+use super::Operator;
+use crate::expected::ExpectedState;
+use crate::stored_config::StoredConfig;
+use crate::workload;
+
+/// The topic of [`workload::initial_requests`] that gets the stored configs.
+const TOPIC: &str = "orders";
+
+fn record_version(state: &ExpectedState, kind: RecordKind) -> Option<i16> {
+    let version = MetadataVersion(state.level(METADATA_VERSION));
+    record_version_for(state.release.features().line, kind, version)
+}
+
+impl Operator<'_> {
+    /// Writes each kind of record that has another version in one of the `others` than in the step's goal.
+    pub(crate) fn touch_records(&mut self, others: &[ExpectedState]) -> Option<()> {
+        let goal = self.goal;
+        let differs = |kind: &&RecordKind| {
+            others
+                .iter()
+                .any(|other| record_version(other, **kind) != record_version(goal, **kind))
+        };
+        for kind in RecordKind::ALL.iter().filter(differs) {
+            for request_kind in workload::kinds_that_write(*kind) {
+                self.wait_for([Fact::Writable], Purpose::Quorum)?;
+                if let Some(request) =
+                    workload::request_of_kind(&self.cluster.run, &mut self.rng, *request_kind)
+                {
+                    self.send_alone(request)?;
+                }
+            }
+        }
+        Some(())
+    }
+
+    pub(crate) fn store_configs(&mut self, configs: &[StoredConfig]) -> Option<()> {
+        configs
+            .iter()
+            .try_for_each(|config| self.alter(config, &config.key, Some(&config.value)))
+    }
+
+    /// Changes a neighbour of each config, sets the config again, or deletes it.
+    pub(crate) fn touch_configs(&mut self, configs: &[StoredConfig]) -> Option<()> {
+        for config in configs {
+            let neighbour = if config.is_default {
+                "log.retention.ms"
+            } else {
+                "retention.ms"
+            };
+            let retention = (3_600_000 + self.rng.below(1_000)).to_string();
+            match self.rng.below(6) {
+                0 => self.alter(config, &config.key, None)?,
+                1 | 2 => self.alter(config, &config.key, Some(&config.value))?,
+                _ => self.alter(config, neighbour, Some(&retention))?,
+            }
+        }
+        Some(())
+    }
+
+    /// Sets or deletes `key` in the resource of `config`.
+    fn alter(&mut self, config: &StoredConfig, key: &str, value: Option<&str>) -> Option<()> {
+        let (kind, name) = if config.is_default {
+            (ResourceKind::Broker, "")
+        } else {
+            (ResourceKind::Topic, TOPIC)
+        };
+        let operation = value.map_or(ConfigOperation::Delete, |_| ConfigOperation::Set);
+        self.wait_for([Fact::Writable], Purpose::Quorum)?;
+        self.send_alone(ClientAction::Metadata(MetadataRequest::AlterConfig {
+            resource: ConfigResource {
+                kind,
+                name: name.to_owned(),
+            },
+            changes: vec![ConfigChange::new(
+                key.to_owned(),
+                operation,
+                value.map(str::to_owned),
+            )],
+            execution: Execution::Apply,
+        }))
+    }
+
+    fn send_alone(&mut self, request: ClientAction) -> Option<()> {
+        self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)?;
+        self.cluster.perform(request);
+        self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)
+    }
+}

@@ -1,0 +1,155 @@
+//! Tests when `explore` uses the profile `latest`, and what it accepts then.
+
+use campaign::{AcceptedBugs, Campaign};
+use kraftsim::Release;
+use kraftsim::simulator::search::explore::{BugOverrides, Exploration, Profile, keeps_frozen_run};
+use kraftsim_tests::cli::run_line;
+use kraftsim_tests::repository::{files, root};
+use serde_json::{Value, json};
+
+fn report(options: &str) -> Value {
+    run_line(&format!("explore --no-failures --jobs 1 --json {options}")).json()
+}
+
+#[test]
+fn only_a_time_limit_without_seeds_and_profile_selects_latest() {
+    for (options, profile) in [
+        ("--for 1ms", "latest"),
+        ("--for 1ms --from 4.3.1", "latest"),
+        ("--for 1ms --seeds 1..3", "all"),
+        ("--for 1ms --seeds 1..3 --from 4.3.1", "upgrade"),
+        ("--for 1ms --profile all", "all"),
+        ("--seeds 1..3", "bootstrap"),
+    ] {
+        let report = report(options);
+        assert_eq!(report["profile"], profile, "{options}");
+        assert_eq!(
+            report["revision"].is_u64(),
+            profile == "latest",
+            "{options}"
+        );
+    }
+    assert_eq!(run_line("explore --from 4.3.1 --profile all").code, 2);
+}
+
+#[test]
+fn some_seeds_keep_their_run_of_all() {
+    let is_same = |seed: u64| {
+        let [latest, all] = ["latest", "all"]
+            .map(|profile| report(&format!("--profile {profile} --seeds {seed}"))["hash"].clone());
+        latest == all
+    };
+    let frozen: Vec<u64> = (1..)
+        .filter(|seed| keeps_frozen_run(*seed))
+        .take(3)
+        .collect();
+    assert!(frozen.into_iter().all(is_same));
+    assert!(!(1..6).all(is_same));
+}
+
+#[test]
+fn as_a_default_it_fails_for_known_bugs_only_in_the_runs_of_the_earlier_default() {
+    let failing_seeds = |is_default: bool, injected: &[&str]| -> Vec<u64> {
+        let with = injected.iter().map(|id| (*id).to_owned()).collect();
+        let bugs = BugOverrides {
+            with,
+            without: Vec::new(),
+        };
+        // On 4.3.1, many seeds with clients show KAFKA-19964.
+        let runs = Exploration::new(Profile::Admin, &[Release::V4_3_1], bugs).unwrap();
+        let campaign = Campaign::from_latest_profiles(
+            vec![("new", runs.clone().latest(), 1)],
+            vec![("old", runs, 1)],
+            false,
+        );
+        let campaign = campaign.accepting(AcceptedBugs::Only([].into()));
+        let campaign = if is_default {
+            campaign.accepting_latest_causes()
+        } else {
+            campaign
+        };
+        let [frozen, others] = [true, false].map(|is_frozen| {
+            (1..)
+                .filter(move |seed| keeps_frozen_run(*seed) == is_frozen)
+                .take(4)
+        });
+        frozen
+            .chain(others)
+            .filter(|seed| campaign.run_seed(*seed, &[]).has_failed())
+            .collect()
+    };
+    let (frozen, others): (Vec<u64>, Vec<u64>) = failing_seeds(false, &[])
+        .into_iter()
+        .partition(|seed| keeps_frozen_run(*seed));
+    assert!(!frozen.is_empty() && !others.is_empty());
+    assert_eq!(failing_seeds(true, &[]), frozen);
+    assert!(
+        !failing_seeds(true, &["KAFKA-19964"])
+            .into_iter()
+            .all(keeps_frozen_run)
+    );
+}
+
+#[test]
+fn a_resumed_search_keeps_its_profile() {
+    for (first_options, profile) in [
+        ("--profile all --seeds 1..3", "all"),
+        ("--for 1ms", "latest"),
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        let line = format!(
+            "explore --resume --new-only --json --failures {}",
+            folder.path().display()
+        );
+        assert_eq!(run_line(&format!("{line} {first_options}")).code, 0);
+        assert_eq!(
+            run_line(&format!("{line} --for 1ms")).json()["profile"],
+            profile
+        );
+    }
+}
+
+#[test]
+fn shards_of_another_revision_are_not_merged() {
+    let folder = tempfile::tempdir().unwrap();
+    for (number, options) in ["--new-only", "--from 4.3.1"].into_iter().enumerate() {
+        let file = folder.path().join(format!("{number}.json"));
+        let shard = format!(
+            "explore --profile latest --seeds 1..3 {options} --shard 1/1 --out {}",
+            file.display()
+        );
+        assert_eq!(run_line(&shard).code, 0);
+        let merge = format!("merge --no-failures --json {}", file.display());
+        let direct = report(&format!("--profile latest --seeds 1..3 {options}"));
+        assert_eq!(run_line(&merge).json()["hash"], direct["hash"]);
+        let mut stored: Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
+        stored["options"]["revision"] = json!(0);
+        std::fs::write(&file, stored.to_string()).unwrap();
+        assert_eq!(run_line(&merge).code, 2);
+    }
+}
+
+#[test]
+fn the_first_line_of_every_search_names_an_injected_bug_that_changed_no_run() {
+    let scenario = root().join("simulations/kip-1170");
+    let scenario = files(&scenario, &[".scenario"]).remove(0);
+    for search in [
+        "explore --profile tiny --seeds 1..4 --no-failures".to_owned(),
+        "explore --profile upgrade --seeds 1..3 --no-failures".to_owned(),
+        format!("sweep {} --only crashes", scenario.display()),
+    ] {
+        let output = run_line(&format!("{search} --with KAFKA-19522"));
+        assert!(
+            output
+                .out
+                .lines()
+                .next()
+                .unwrap()
+                .ends_with("KAFKA-19522 changed no run"),
+            "{}",
+            output.out
+        );
+    }
+    let effective = report("--seeds 1..4 --with MUTANT-ZERO-CHECKPOINT-IGNORED");
+    assert_eq!(effective["rules_not_consulted"], json!([]));
+}

@@ -1,0 +1,254 @@
+//! Tests the paths that begin at `kafka-storage format`, and the other inputs of the profile `latest`.
+
+use kraftsim::Release::{V3_9_2, V4_0_2, V4_3_1, V4_4_0};
+use kraftsim::property::{
+    Brokers, Checker, EarlyUpgrade, Error, FeatureLevel, FormatOptions, Generator, History,
+    Mistake, Outcome, RollOrder, Step, Unsupported, UpgradePath, UpgradePathBuilder,
+};
+use kraftsim::{NodeId, QuorumKind, Release};
+use kraftsim_tests::cli::{run_cli, run_line};
+use serde_json::json;
+
+fn small(release: Release) -> UpgradePathBuilder {
+    UpgradePath::builder(release)
+        .history(History::None)
+        .without_clients()
+}
+
+fn level(feature: &str, level: &str) -> FeatureLevel {
+    FeatureLevel::parse(feature, level).unwrap()
+}
+
+fn hazards(path: UpgradePathBuilder) -> Vec<&'static str> {
+    let verdict = Checker::accepting_known_hazards()
+        .check(&path.build().unwrap())
+        .unwrap();
+    verdict.hazards().iter().map(|hazard| hazard.name).collect()
+}
+
+#[test]
+fn the_new_release_bootstraps_in_each_state_of_kip_1170() {
+    let old_tool = FormatOptions::default().with_scram_users(1);
+    let new_tool = old_tool.by(V4_4_0);
+    let states = [
+        (QuorumKind::Static, old_tool, false),
+        (QuorumKind::Dynamic, old_tool, false),
+        (QuorumKind::Static, new_tool, true),
+        (QuorumKind::Dynamic, new_tool.over_leftover_of(V4_3_1), true),
+    ];
+    let mutant = Checker::strict().with_bug("MUTANT-ZERO-CHECKPOINT-IGNORED");
+    for (quorum, format, reads_zero_checkpoint) in states {
+        let path = small(V4_3_1).quorum(quorum).format(format);
+        let path = path
+            .early_upgrade(V4_4_0, EarlyUpgrade::BeforeStart)
+            .build()
+            .unwrap();
+        assert_eq!(
+            Checker::strict().check(&path).unwrap().outcome(),
+            Outcome::Passed
+        );
+        assert_eq!(
+            mutant.check(&path).is_err(),
+            reads_zero_checkpoint,
+            "{path}"
+        );
+    }
+}
+
+#[test]
+fn an_upgrade_can_overlap_with_the_first_activation() {
+    for moment in [EarlyUpgrade::OfSomeNodes, EarlyUpgrade::DuringActivation] {
+        for seed in 1..=4 {
+            let path = small(V4_3_1)
+                .seed(seed)
+                .early_upgrade(V4_4_0, moment)
+                .roll(V4_4_0)
+                .finalize();
+            assert_eq!(hazards(path), [""; 0], "{moment} {seed}");
+        }
+    }
+}
+
+#[test]
+fn a_format_decides_which_releases_can_run() {
+    let replace = |path: UpgradePathBuilder| {
+        path.roll(V4_4_0)
+            .step(Step::ReplaceController(NodeId(2)))
+            .roll(V4_3_1)
+    };
+    let refused = replace(small(V4_3_1)).build();
+    assert!(matches!(
+        refused,
+        Err(Error::UnsupportedStep {
+            step: 3,
+            reason: Unsupported::NewerFormat
+        })
+    ));
+    let old_tool = FormatOptions::default()
+        .by(V4_3_1)
+        .default_version()
+        .with_scram_users(2);
+    assert_eq!(
+        hazards(replace(small(V4_3_1).later_format(old_tool))),
+        [""; 0]
+    );
+    assert_eq!(
+        hazards(small(V4_4_0).formatted_by(V3_9_2).finalize()),
+        [""; 0]
+    );
+    let newer_tool = small(V4_3_1).formatted_by(V4_4_0).build();
+    assert!(matches!(
+        newer_tool,
+        Err(Error::UnsupportedCluster(Unsupported::NewerFormat))
+    ));
+}
+
+#[test]
+fn a_stored_config_that_the_new_release_lacks_or_rejects_is_a_hazard() {
+    let stored = |key, value| {
+        UpgradePath::builder(V3_9_2)
+            .voters(1)
+            .without_clients()
+            .topic_config(key, value)
+    };
+    let with_broker = |value| {
+        stored("segment.bytes", value)
+            .brokers(Brokers::Separate(1))
+            .roll(V4_4_0)
+    };
+    assert!(hazards(with_broker("1048575")).contains(&"stored-config-rejected"));
+    assert!(!hazards(with_broker("1048576")).contains(&"stored-config-rejected"));
+    let is_blocked = |to| {
+        (1..=4).any(|seed| {
+            hazards(
+                stored("message.downconversion.enable", "false")
+                    .seed(seed)
+                    .roll(to),
+            )
+            .contains(&"KAFKA-19851")
+        })
+    };
+    assert_eq!([V4_0_2, V4_4_0].map(is_blocked), [true, false]);
+    assert!(matches!(
+        stored("segment.byte", "1").build(),
+        Err(Error::InvalidArgument(_))
+    ));
+}
+
+#[test]
+fn mistakes_must_be_refused_and_other_requests_are_no_mistakes() {
+    let too_new = level("metadata.version", "4.4-IV2");
+    let mistakes = [
+        Mistake::Upgrade(too_new),
+        Mistake::Upgrade(level("group.version", "0")),
+        Mistake::UnsafeDowngrade(level("metadata.version", "3.3-IV3")),
+        Mistake::AddVoter(NodeId(1)),
+    ];
+    let path = mistakes
+        .into_iter()
+        .map(Step::Mistake)
+        .fold(small(V4_3_1), UpgradePathBuilder::step);
+    let path = path.step(Step::PartialRoll(V4_4_0, RollOrder::LeaderFirst, 2));
+    assert_eq!(
+        hazards(path.step(Step::Mistake(Mistake::UpgradeWhileOldNodeIsDown(too_new)))),
+        [""; 0]
+    );
+    let valid = small(V4_3_1)
+        .roll(V4_4_0)
+        .step(Step::Mistake(Mistake::Upgrade(too_new)))
+        .build();
+    assert!(matches!(valid, Err(Error::UnsupportedStep { step: 2, .. })));
+}
+
+#[test]
+fn the_command_of_a_failure_repeats_its_shrunk_path() {
+    let checker = Checker::accepting_known_hazards().with_bug("MUTANT-UPGRADE-WITHOUT-MIN-ISR");
+    let path = UpgradePath::builder(V3_9_2)
+        .seed(7)
+        .roll(V4_4_0)
+        .roll(V4_4_0)
+        .finalize()
+        .build()
+        .unwrap();
+    let error = checker.check_and_shrink(&path).unwrap_err();
+    let Error::Failed(verdict) = &error else {
+        panic!("{error}")
+    };
+    let command = verdict.command().unwrap();
+    assert!(
+        error
+            .to_string()
+            .ends_with(&format!("seed {}; again: {command}", verdict.path.seed))
+    );
+    let (options, steps) = command.split_once(" --steps ").unwrap();
+    let mut arguments: Vec<_> = options.split(' ').skip(1).collect();
+    arguments.extend([
+        "--steps",
+        steps.trim_matches('\''),
+        "--no-failures",
+        "--json",
+        "--effort",
+        "0",
+    ]);
+    let output = run_cli(&arguments);
+    assert_eq!(output.code, 1);
+    assert_eq!(
+        output.json()["failures"][0]["outcome"],
+        format!("{verdict}\n")
+    );
+}
+
+#[test]
+fn the_program_and_the_library_generate_the_same_paths() {
+    let generator = Generator::new([V4_3_1], [V4_4_0]).latest();
+    let path = generator.generate(2).unwrap();
+    assert_ne!(
+        path,
+        Generator::new([V4_3_1], [V4_4_0]).generate(2).unwrap()
+    );
+    let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
+    let output =
+        run_line("explore --profile latest --from 4.3.1 --to 4.4.0 --seeds 2 --no-failures");
+    assert!(output.out.contains(&verdict.to_string()), "{}", output.out);
+}
+
+#[test]
+fn a_target_that_ignores_its_bootstrap_records_fails_or_is_named_as_unreached() {
+    let line = "explore --from 4.3.1 --to 4.4.0 --with MUTANT-ZERO-CHECKPOINT-IGNORED --no-failures --effort 0 --json";
+    let frozen = run_line(&format!("{line} --seeds 1..3")).json();
+    assert_eq!(
+        frozen["rules_not_consulted"],
+        json!(["MUTANT-ZERO-CHECKPOINT-IGNORED"])
+    );
+    let latest = run_line(&format!("{line} --seeds 1..21 --profile latest"));
+    assert_eq!(
+        (latest.code, &latest.json()["rules_not_consulted"]),
+        (1, &json!([]))
+    );
+}
+
+#[test]
+fn the_summary_separates_the_hazards_of_the_upgrade() {
+    let report =
+        run_line("explore --from 3.9.2 --to 4.4.0 --seeds 1..12 --no-failures --json").json();
+    let hazards = report["hazards"].as_array().unwrap().iter();
+    let hazards: Vec<_> = hazards
+        .map(|row| (row["name"].as_str().unwrap(), row["of_upgrade"] == true))
+        .collect();
+    assert!(
+        hazards.contains(&("first-level-too-old", true)),
+        "{hazards:?}"
+    );
+    assert!(
+        hazards.contains(&("CONFIG-OF-A-DELETED-TOPIC", false)),
+        "{hazards:?}"
+    );
+    assert!(hazards.is_sorted_by_key(|(_, of_upgrade)| !of_upgrade));
+    let rejected = json!({"key": "segment.bytes", "fate": "rejected", "minimum": 1_048_576});
+    assert!(
+        report["stored_configs"]
+            .as_array()
+            .unwrap()
+            .contains(&rejected)
+    );
+}
