@@ -308,6 +308,8 @@ breaches! {
     IneligibleReplicaInElr "ineligible-replica-in-elr" "it joins the ELR, although it may lack committed records";
     RemovedReplicaIsEligible "removed-replica-is-eligible" "it is added without messages, and the ELR still lists it from before its removal";
     UncleanReplicaStays "unclean-replica-stays" "it stays in the ISR or the ELR after an unclean restart of its broker";
+    StaleElrWhileDisabled "stale-elr-while-disabled" "the feature is disabled, and it stays in the ELR after an unclean restart of its broker";
+    CandidatesLostWhileDisabled "candidates-lost-while-disabled" "the feature is disabled, and it loses its ELR while its ISR is empty, so no clean election remains";
     MinIsrMisplaced "min-isr-misplaced" "with eligible leader replicas, the cluster must have a min.insync.replicas, and no node";
     ElrNotCleared "elr-not-cleared" "its min.insync.replicas changes, and the ELRs are not cleared";
     ElrClearedWithoutReason "elr-cleared-without-reason" "its ELRs are cleared, although its min.insync.replicas does not change";

@@ -251,6 +251,11 @@ impl<'a> Process<'a> {
         self.0.log_kraft_version() > 0 && self.0.voters().voter(key.id).is_some_and(is_outdated)
     }
 
+    /// Without broker nodes, a modelled controller lets no session expire.
+    pub(crate) fn expires_sessions(self) -> bool {
+        self.0.model().is_none_or(node::Node::expires_sessions)
+    }
+
     pub(crate) fn session_timeout(self) -> Time {
         crate::inspection::LeaderSettings::of(self.0.config()).session_timeout
     }

@@ -69,6 +69,12 @@ pub struct Node {
 }
 
 impl Node {
+    /// Whether its controller fences the brokers whose heartbeats have stopped.
+    #[doc(hidden)]
+    pub fn expires_sessions(&self) -> bool {
+        self.components.background_work() == quorum_controller::BackgroundWork::Everything
+    }
+
     pub(crate) fn new(
         config: Arc<NodeConfig>,
         rules: Arc<Rules>,

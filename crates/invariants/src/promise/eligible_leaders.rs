@@ -49,12 +49,40 @@ impl Promise for ElrIsKept {
                     _ => Ok(()),
                 }
             }
+            Fact::Change(change) => self.check_disabled(change),
             _ => Ok(()),
         }
     }
 }
 
 impl ElrIsKept {
+    /// Disabling the feature leaves the ELRs and the empty ISRs as they are, and elections still read them.
+    fn check_disabled(&self, change: &Change<'_>) -> Result<(), Breach> {
+        let offset = change.offset;
+        match (change.record, change.partition()) {
+            (MetadataRecord::RegisterBroker(broker), _)
+                if self.is_unclean(change.before, broker) == Some(true) =>
+            {
+                let topics = change.after.image.topics();
+                let mut partitions = topics.iter().flat_map(TopicImage::partitions);
+                let stale = partitions.find(|partition| elr(partition).contains(&broker.broker_id));
+                stale.map_or(Ok(()), |partition| {
+                    let subject = change.after.describe_replica(partition, broker.broker_id);
+                    Err(Breach::StaleElrWhileDisabled { subject, offset })
+                })
+            }
+            (_, Some((old, new)))
+                if new.isr.is_empty()
+                    && elr(new).is_empty()
+                    && elr(old).iter().any(|id| !self.may_lose_data(change, *id)) =>
+            {
+                let subject = change.after.describe(new);
+                Err(Breach::CandidatesLostWhileDisabled { subject, offset })
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Whether this registration is that of a new process after an unclean shutdown; `None` if its request is unknown.
     fn is_unclean(&self, before: &Metadata, new: &RegisterBrokerRecord) -> Option<bool> {
         let old = before.broker(new.broker_id);

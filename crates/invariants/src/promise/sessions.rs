@@ -133,7 +133,7 @@ impl Promise for SessionsEnd {
                 self.on_contact(cx.node, exchange.now, exchange.request);
                 return result;
             }
-            Fact::Periodic { process, .. } => {
+            Fact::Periodic { process, .. } if process.expires_sessions() => {
                 if let (Some(epoch), Some(image)) = (process.claim_epoch(), process.active_image())
                 {
                     return self.check_silence(cx, epoch, image, process.session_timeout());
