@@ -12,7 +12,7 @@ use crate::expected::{ExpectedState, finalization};
 use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::{Fault, FeatureLevel, RollOrder, Step};
-use crate::stored_config::StoredConfig;
+use crate::stored_config::{Scope, StoredConfig};
 
 /// Builds an [`UpgradePath`]. [`Self::build`] reports the first error.
 #[derive(Clone, Debug)]
@@ -166,7 +166,7 @@ impl UpgradePathBuilder {
         self.path.configs.push(StoredConfig {
             key: key.to_owned(),
             value: value.to_owned(),
-            is_default: false,
+            scope: Scope::Topic,
         });
         self
     }

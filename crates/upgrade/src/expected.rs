@@ -140,6 +140,15 @@ impl ExpectedState {
             Unsupported::NotApplicable("stored configs need a history"),
         )
         .map_err(|reason| (0, reason))?;
+        let lets_start = path
+            .configs
+            .iter()
+            .all(|config| config.lets_start(&path.releases()));
+        require(
+            lets_start,
+            Unsupported::NotApplicable("a release rejects one of its properties"),
+        )
+        .map_err(|reason| (0, reason))?;
         let mut states = vec![ExpectedState::new(path.setup).map_err(|reason| (0, reason))?];
         for (index, step) in path.steps().into_iter().enumerate() {
             let state = states[index].after(step);

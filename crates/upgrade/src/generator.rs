@@ -13,7 +13,7 @@ use crate::error::Error;
 use crate::expected::ExpectedState;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::{Fault, Step};
-use crate::stored_config::differing_configs;
+use crate::stored_config::{Scope, differing_configs, differing_properties};
 use workload::{keeps_frozen_run, supports};
 
 /// Generates an upgrade path from a seed. Each parameter is sampled from a list, in which repeating a value raises its weight.
@@ -243,11 +243,16 @@ fn add_differences(path: &mut UpgradePath, to: Release, rng: &mut Rng) {
     path.setup.touches_records = rng.chance(2, 3);
     let mut configs = differing_configs(path.setup.release, to);
     // Brokers validate their own defaults, and the model does not know all of their rules.
-    configs.retain(|config| !config.is_default || path.setup.brokers == Brokers::None);
+    configs.retain(|config| config.scope == Scope::Topic || path.setup.brokers == Brokers::None);
     rng.shuffle(&mut configs);
     configs.truncate(pick(rng, &[0, 1, 1, 2, 3]));
     if path.setup.history != History::None {
         path.configs = configs;
+        let mut properties = differing_properties(path.setup.release, to);
+        let releases = path.releases();
+        properties.retain(|property| property.lets_start(&releases));
+        path.configs
+            .extend(rng.pick(&properties).filter(|_| rng.chance(1, 2)).cloned());
     }
     let formats_later =
         |step: &Step| matches!(step, Step::AddController | Step::ReplaceController(_));

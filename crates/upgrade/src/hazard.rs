@@ -16,7 +16,8 @@ pub struct Hazard {
 }
 
 /// The bugs that need a change of the release or of a feature level.
-const BUGS_OF_UPGRADES: [&KnownBug; 7] = [
+const BUGS_OF_UPGRADES: [&KnownBug; 8] = [
+    KnownBug::KAFKA_18979,
     KnownBug::REFUSED_UPGRADE,
     KnownBug::ELR_NOT_IN_SNAPSHOT,
     KnownBug::KAFKA_17305,

@@ -6,7 +6,8 @@ use std::fmt::Debug;
 use std::str::FromStr;
 
 use records::NodeId;
-use releases::Release;
+use releases::definitions::Default;
+use releases::{Definitions, Release};
 use scenario::action::QuorumKind;
 
 use crate::builder::UpgradePathBuilder;
@@ -15,7 +16,7 @@ use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::mistake::Mistake;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::{Fault, FeatureLevel, RollOrder, Step};
-use crate::stored_config::StoredConfig;
+use crate::stored_config::{Scope, StoredConfig};
 
 const ORDERS: &[RollOrder] = &[
     RollOrder::LeaderLast,
@@ -34,7 +35,7 @@ fn variant<T: Copy + Debug>(variants: &[T], word: &str) -> Option<T> {
     variants
         .iter()
         .copied()
-        .find(|variant| format!("{variant:?}") == word)
+        .find(|variant| format!("{variant:?}").eq_ignore_ascii_case(word))
 }
 
 fn value<T: FromStr>(word: &str) -> Option<T> {
@@ -115,6 +116,7 @@ fn print_step(step: Step) -> Option<String> {
 fn parse_step(words: &[&str]) -> Option<Step> {
     let node = |id: &str| value(id).map(NodeId);
     Some(match words {
+        ["roll", release] => Step::Roll(value(release)?, RollOrder::LeaderLast),
         ["roll", release, order] => Step::Roll(value(release)?, variant(ORDERS, order)?),
         ["roll", release, order, nodes] => {
             Step::PartialRoll(value(release)?, variant(ORDERS, order)?, value(nodes)?)
@@ -169,16 +171,11 @@ impl UpgradePath {
             print_format("format", setup.format)
                 .chain(print_format("later-format", setup.later_format)),
         );
-        items.extend(self.configs.iter().map(|config| {
-            format!(
-                "{} {config}",
-                if config.is_default {
-                    "cluster-config"
-                } else {
-                    "topic-config"
-                }
-            )
-        }));
+        items.extend(
+            self.configs
+                .iter()
+                .map(|config| format!("config {:?} {config}", config.scope)),
+        );
         for (number, planned) in self.steps.iter().enumerate() {
             items.extend(print_step(planned.step));
             items.extend((planned.salt != number).then(|| format!("salt {}", planned.salt)));
@@ -191,10 +188,13 @@ impl UpgradePath {
     pub fn parse(seed: u64, text: &str) -> Result<Self, Error> {
         let invalid = |item: &str| {
             Error::InvalidArgument(format!(
-                "{item:?} is no item of a path here; copy the whole text that the failure has printed"
+                "{item:?} is no item of a path here; copy the whole text that the failure has printed, which has the form `on 4.3.1; roll 4.4.0; upgrade release-version=4.4`"
             ))
         };
-        let mut items = text.split(';').map(str::trim);
+        let mut items = text
+            .split([';', '\n'])
+            .map(str::trim)
+            .filter(|item| !item.is_empty());
         let first = items.next().unwrap_or_default();
         let release: Option<Release> = first.strip_prefix("on ").and_then(value);
         let mut path = UpgradePath::new(seed, Setup::new(release.ok_or_else(|| invalid(first))?));
@@ -224,12 +224,19 @@ impl UpgradePath {
             ["later-format", option @ ..] => {
                 setup.later_format = parse_format(setup.later_format, option)?
             }
-            [keyword @ ("topic-config" | "cluster-config"), config] => {
+            ["config", scope, config] => {
                 let (key, value) = config.split_once('=')?;
+                // Any other property could keep a node from being formatted.
+                let is_default = |release| {
+                    Definitions::of(release).get(key).is_some_and(|(_, known)| matches!(known.default, Default::Value(default) if default == value))
+                };
+                if *scope == "Server" && !Release::ALL.into_iter().any(is_default) {
+                    return None;
+                }
                 self.configs.push(StoredConfig {
                     key: key.to_owned(),
                     value: value.to_owned(),
-                    is_default: *keyword == "cluster-config",
+                    scope: variant(&[Scope::Topic, Scope::Cluster, Scope::Server], scope)?,
                 });
             }
             ["salt", salt] => self.steps.last_mut()?.salt = value(salt)?,
@@ -264,7 +271,7 @@ mod tests {
             "",
             "voters 3",
             "on 9.9",
-            "on 4.3.1; roll 4.4.0",
+            "on 4.3.1; roll to 4.4.0",
             "on 4.3.1; voters -1",
         ] {
             assert!(
@@ -272,6 +279,11 @@ mod tests {
                 "{text}"
             );
         }
+        let typed = UpgradePath::parse(1, "on 4.3.1\r\n roll 4.4.0 leaderlast;").unwrap();
+        assert_eq!(
+            typed,
+            UpgradePath::parse(1, "on 4.3.1; roll 4.4.0").unwrap()
+        );
         let result = UpgradePath::parse(1, "on 4.4.0; restart 3.9.2");
         assert!(matches!(
             result,

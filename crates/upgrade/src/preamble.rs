@@ -13,6 +13,7 @@ use crate::expected::ExpectedState;
 use crate::format::FormatOptions;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::Step;
+use crate::stored_config::Scope;
 use workload::{Cluster, parse_action, set_config};
 
 fn set(key: &str, value: &str) -> Declaration {
@@ -126,6 +127,11 @@ pub(crate) fn cluster(
         Declaration::Controllers(spanned(voters)),
     ];
     declarations.extend((added_count > 0).then(|| Declaration::Observers(spanned(observers))));
+    let properties = path
+        .configs
+        .iter()
+        .filter(|config| config.scope == Scope::Server);
+    declarations.extend(properties.map(|config| set(&config.key, &config.value)));
     if !brokers.is_empty() {
         declarations.extend([
             Declaration::Brokers(spanned(&brokers)),

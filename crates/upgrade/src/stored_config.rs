@@ -1,17 +1,44 @@
-//! The topic configs that two releases define differently, derived from their tables.
+//! The configs that two releases define differently, derived from their tables.
 
 use std::fmt;
 
-use releases::Release;
+use releases::definitions::{Default, Definition, Validator, ValueKind};
 use releases::topic_configs::{ConfigKind, TopicConfig};
+use releases::{Definitions, Release};
 
 /// A config that a path sets before its first step, and changes again after each one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct StoredConfig {
     pub(crate) key: String,
     pub(crate) value: String,
-    /// Whether it is a default of the cluster, and not a topic's own config.
-    pub(crate) is_default: bool,
+    pub(crate) scope: Scope,
+}
+
+/// Where a config is stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Scope {
+    Topic,
+    /// The dynamic defaults of all brokers.
+    Cluster,
+    /// The `server.properties` of every node, which each start reads again.
+    Server,
+}
+
+impl StoredConfig {
+    /// Whether a node of each release starts with this config. A later release can exclude the default of an earlier one, and that of
+    /// `broker.id` contradicts the node's id.
+    pub(crate) fn lets_start(&self, releases: &[Release]) -> bool {
+        let definition = |release: &Release| Some(Definitions::of(*release).get(&self.key)?.1);
+        let is_in_range = |known: &Definition| match known.valid {
+            Validator::Whole { min, max, also } => self
+                .value
+                .parse()
+                .is_ok_and(|number| (min..=max).contains(&number) || also == Some(number)),
+            _ => true,
+        };
+        self.scope != Scope::Server
+            || self.key != "broker.id" && releases.iter().filter_map(definition).all(is_in_range)
+    }
 }
 
 impl fmt::Display for StoredConfig {
@@ -104,15 +131,15 @@ pub(crate) fn differing_configs(from: Release, to: Release) -> Vec<StoredConfig>
                 .synonyms
                 .iter()
                 .find(|synonym| synonym.factor.is_none());
-            let keys = [(config.name, false)]
+            let keys = [(config.name, Scope::Topic)]
                 .into_iter()
-                .chain(synonym.map(|synonym| (synonym.name, true)));
-            for (key, is_default) in keys {
+                .chain(synonym.map(|synonym| (synonym.name, Scope::Cluster)));
+            for (key, scope) in keys {
                 for value in values.iter().filter(|value| !value.is_empty()) {
                     let config = StoredConfig {
                         key: key.to_owned(),
                         value: value.clone(),
-                        is_default,
+                        scope,
                     };
                     if !configs.contains(&config) {
                         configs.push(config);
@@ -122,6 +149,33 @@ pub(crate) fn differing_configs(from: Release, to: Release) -> Vec<StoredConfig>
         }
     }
     configs
+}
+
+/// The numbers and flags of `server.properties` that two releases define differently, each with its default in the older one that has it.
+pub(crate) fn differing_properties(from: Release, to: Release) -> Vec<StoredConfig> {
+    let [old, new] = [from, to].map(Definitions::of);
+    let added = new
+        .iter()
+        .filter(|definition| old.get(definition.key).is_none());
+    let differing = old.iter().filter(|definition| {
+        // A key that has become required is set already.
+        new.get(definition.key)
+            .is_none_or(|(_, other)| other != *definition && other.default != Default::Required)
+    });
+    let properties = differing.chain(added).filter_map(|definition| {
+        match (definition.kind, definition.default) {
+            (
+                ValueKind::Boolean | ValueKind::Short | ValueKind::Int | ValueKind::Long,
+                Default::Value(value),
+            ) => Some(StoredConfig {
+                key: definition.key.to_owned(),
+                value: value.to_owned(),
+                scope: Scope::Server,
+            }),
+            _ => None,
+        }
+    });
+    properties.collect()
 }
 
 #[cfg(test)]
@@ -152,6 +206,22 @@ mod tests {
             Some(ConfigFate::BlocksChanges)
         );
         assert_eq!(endangered_configs(V4_4_0, V4_4_0), []);
+    }
+
+    #[test]
+    fn properties_are_those_that_were_removed_changed_or_added() {
+        let properties = differing_properties(V3_9_2, V4_4_0);
+        let has = |key: &str| properties.iter().any(|property| property.key == key);
+        assert!(
+            [
+                "controlled.shutdown.max.retries",
+                "log.segment.bytes",
+                "controller.quorum.auto.join.enable"
+            ]
+            .into_iter()
+            .all(has)
+        );
+        assert!(!has("node.id") && !has("num.partitions"));
     }
 
     #[test]

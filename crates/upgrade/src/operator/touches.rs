@@ -13,7 +13,7 @@ use scenario::condition::Fact;
 
 use super::Operator;
 use crate::expected::ExpectedState;
-use crate::stored_config::StoredConfig;
+use crate::stored_config::{Scope, StoredConfig};
 use crate::workload;
 
 /// The topic of [`workload::initial_requests`] that gets the stored configs.
@@ -55,7 +55,7 @@ impl Operator<'_> {
     /// Changes a neighbour of each config, sets the config again, or deletes it.
     pub(crate) fn touch_configs(&mut self, configs: &[StoredConfig]) -> Option<()> {
         for config in configs {
-            let neighbour = if config.is_default {
+            let neighbour = if config.scope == Scope::Cluster {
                 "log.retention.ms"
             } else {
                 "retention.ms"
@@ -72,7 +72,10 @@ impl Operator<'_> {
 
     /// Sets or deletes `key` in the resource of `config`.
     fn alter(&mut self, config: &StoredConfig, key: &str, value: Option<&str>) -> Option<()> {
-        let (kind, name) = if config.is_default {
+        if config.scope == Scope::Server {
+            return Some(());
+        }
+        let (kind, name) = if config.scope == Scope::Cluster {
             (ResourceKind::Broker, "")
         } else {
             (ResourceKind::Topic, TOPIC)

@@ -136,6 +136,17 @@ impl ExploreArgs {
 
     fn path_campaign(&self, from: Vec<Release>, to: Vec<Release>) -> Result<Campaign, Diagnosis> {
         let overrides = self.bug_overrides(&[&from[..], &to].concat())?;
+        if let Some(path) = &self.upgrade.steps {
+            let (first, newest) = (path.setup().release, path.releases().pop());
+            if !from.contains(&first) || newest.is_some_and(|newest| !to.contains(&newest)) {
+                let newest = newest.unwrap_or(first);
+                let advice = format!("write --from {first} --to {newest}");
+                return Err(
+                    Diagnosis::new("--steps has other releases than --from and --to")
+                        .advice(advice),
+                );
+            }
+        }
         let mut generator = self
             .quorum
             .into_iter()

@@ -141,17 +141,14 @@ fn details(
         sections.push(section(notes, None));
         for (is_of_upgrade, heading) in [
             (true, "hazards of this upgrade"),
-            (
-                false,
-                "hazards of any restart or maintenance, also without an upgrade",
-            ),
+            (false, "hazards without an upgrade too, as in any restart"),
         ] {
             let rows = table
                 .hazards
                 .iter()
                 .filter(|row| row.of_upgrade == is_of_upgrade);
             let mut lines: Vec<_> = rows
-                .flat_map(|row| section(row.lines(), Some(Example::Seed(row.first_seed))))
+                .flat_map(|row| section(row.lines(args), Some(Example::Seed(row.first_seed))))
                 .collect();
             if is_of_upgrade && is_sample {
                 lines.extend(section(
@@ -164,7 +161,7 @@ fn details(
             }
             sections.push(lines);
         }
-        sections.extend((summary.seed_count() > 1).then(|| section(table.rollback_lines(), None)));
+        sections.extend(is_sample.then(|| section(table.rollback_lines(), None)));
     }
     sections.push(section(
         Vec::from_iter(FaultCounts::new(summary).line()),

@@ -74,9 +74,10 @@ impl FaultCounts {
 }
 
 impl HazardRow {
-    pub(super) fn lines(&self) -> Vec<String> {
+    pub(super) fn lines(&self, args: &ExploreArgs) -> Vec<String> {
         let (name, paths, seed) = (self.name, counted(self.paths, "path"), self.first_seed);
-        let mut lines = vec![format!("{name}: {paths}, such as --seeds {seed}")];
+        let profile = args.latest.map_or("", |_| "--profile latest ");
+        let mut lines = vec![format!("{name}: {paths}, such as {profile}--seeds {seed}")];
         lines.extend(wrap_with_label("  when:        ", self.precondition));
         let workaround = self.workaround.unwrap_or("None is recorded.");
         lines.extend(wrap_with_label("  workaround:  ", workaround));
