@@ -327,6 +327,7 @@ breaches! {
     PartitionsPartlyPlaced "partitions-partly-placed" "a request for more partitions is refused for lack of brokers, and has created some of them";
     KnownResourceRefused "known-resource-refused" "a change of its configs is refused as if it did not exist";
     RemovedConfigBlocks "removed-config-blocks" "a valid change is refused, because the topic has a config that Kafka has removed";
+    PartitionLimitBypassed "partition-limit-bypassed" "they have more than 10,000 partitions in total, and the request is not refused as a whole";
 }
 
 impl Symptom {

@@ -311,6 +311,7 @@ fn subjects(request: &ControllerRequest) -> &'static [Subject] {
         Request::CreateTopics(_)
         | Request::CreateConfiguredTopics(_)
         | Request::DeleteTopics(_)
+        | Request::DeleteTopicsById(_)
         | Request::CreatePartitions(_)
         | Request::UpdateFeatures(_)
         | Request::SetConfigs(_)
@@ -324,6 +325,7 @@ fn subjects(request: &ControllerRequest) -> &'static [Subject] {
         Request::AllocateProducerIds { .. } => &[ProducerIds],
         Request::BrokerHeartbeat(_)
         | Request::ElectLeaders(_)
+        | Request::ElectAllLeaders(_)
         | Request::AlterPartition(_)
         | Request::Reassign(_)
         | Request::AssignReplicas(_) => &[],

@@ -74,16 +74,11 @@ const KNOWN_DIFFERENCES: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "An election of an unknown type or for all partitions gets INVALID_REQUEST, without results for partitions",
+        "An election of an unknown type gets INVALID_REQUEST, without results for partitions",
         &[
             "ElectLeaders: ElectionType = -1",
             "ElectLeaders: ElectionType = 127",
-            "ElectLeaders: TopicPartitions is null",
         ],
-    ),
-    (
-        "A topic that occurs twice in `DeleteTopics` is not refused",
-        &["DeleteTopics: Topics has a duplicate"],
     ),
 ];
 

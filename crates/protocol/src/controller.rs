@@ -16,7 +16,8 @@ mod topics;
 
 pub use brokers::{BrokerHeartbeat, BrokerRegistration, HeartbeatReply, RequestedBrokerState};
 pub use configs::{
-    AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ResourceKind, SetConfigs,
+    AlterConfigs, ConfigChange, ConfigForm, ConfigOperation, ConfigResource, ResourceKind,
+    SetConfigs,
 };
 pub use quotas::{AlterClientQuotas, QuotaChanges, QuotaEntity};
 pub use security::{Acl, AclBinding, AclFilter, AlterScramCredentials, ScramUpsertion};
@@ -71,13 +72,17 @@ pub enum ControllerRequest {
     /// Like [`Self::CreateTopics`], but also supports topic configs and manual replica assignments.
     CreateConfiguredTopics(CreateTopics),
     CreatePartitions(CreatePartitions),
-    /// Kafka's `IncrementalAlterConfigs`. Unlike [`Self::SetConfigs`], it can also delete, append and subtract, on several resources.
+    /// Changes of configs in either [`ConfigForm`]. Unlike [`Self::SetConfigs`], it can delete, append and subtract, on several resources.
     AlterConfigs(AlterConfigs),
     CreateAcls(Vec<AclBinding>),
     /// An administrator removes the ACLs that match any of the filters.
     DeleteAcls(Vec<AclFilter>),
     AlterScramCredentials(AlterScramCredentials),
     AlterClientQuotas(AlterClientQuotas),
+    /// An administrator deletes topics, by id.
+    DeleteTopicsById(Vec<Uuid>),
+    /// An election in every partition that needs one. The response omits the other partitions.
+    ElectAllLeaders(ElectionKind),
 }
 
 impl ControllerRequest {
@@ -102,9 +107,12 @@ impl ControllerRequest {
             Self::UnregisterBroker(_) => "unregisterBroker",
             Self::BrokerHeartbeat(_) => "processBrokerHeartbeat",
             Self::CreateTopics(_) | Self::CreateConfiguredTopics(_) => "createTopics",
-            Self::DeleteTopics(_) => "deleteTopics",
+            Self::DeleteTopics(_) | Self::DeleteTopicsById(_) => "deleteTopics",
+            Self::AlterConfigs(request) if request.form == ConfigForm::Legacy => {
+                "legacyAlterConfigs"
+            }
             Self::SetConfigs(_) | Self::AlterConfigs(_) => "incrementalAlterConfigs",
-            Self::ElectLeaders(_) => "electLeaders",
+            Self::ElectLeaders(_) | Self::ElectAllLeaders(_) => "electLeaders",
             Self::AlterPartition(_) => "alterPartition",
             Self::Reassign(_) => "alterPartitionReassignments",
             Self::AssignReplicas(_) => "assignReplicasToDirs",
@@ -251,6 +259,8 @@ pub enum ControllerResponse {
     /// The result for each user.
     ScramCredentialsAltered(Outcomes<String>),
     ClientQuotasAltered(Outcomes<QuotaEntity>),
+    /// The result of [`ControllerRequest::DeleteTopicsById`]: the id of each topic, with its name if it was deleted.
+    TopicsDeletedById(Vec<(Uuid, Result<String, ApiError>)>),
 }
 
 /// The parts of a request that succeed or fail independently, each with its result.
@@ -259,7 +269,7 @@ pub type Outcomes<K> = Vec<(K, Result<(), ApiError>)>;
 impl ControllerResponse {
     /// The first error in a response about topics, partitions, configs, ACLs, credentials or quotas.
     pub fn first_error(&self) -> Option<&ApiError> {
-        fn find_error<K>(outcomes: &Outcomes<K>) -> Option<&ApiError> {
+        fn find_error<K, T>(outcomes: &[(K, Result<T, ApiError>)]) -> Option<&ApiError> {
             outcomes
                 .iter()
                 .find_map(|(_, outcome)| outcome.as_ref().err())
@@ -285,6 +295,7 @@ impl ControllerResponse {
             Self::TopicsDeleted(results)
             | Self::PartitionsCreated(results)
             | Self::ScramCredentialsAltered(results) => find_error(results),
+            Self::TopicsDeletedById(results) => find_error(results),
             Self::ConfigsAltered(results) => find_error(results),
             Self::ClientQuotasAltered(results) => find_error(results),
             Self::AclsCreated(results) => results.iter().find_map(|outcome| outcome.as_ref().err()),

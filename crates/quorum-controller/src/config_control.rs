@@ -15,8 +15,8 @@ use releases::topic_configs::{ConfigKind, TopicConfig};
 use crate::api_error::{ApiError, ErrorCode};
 use crate::java_map::JavaMap;
 use crate::request::{
-    AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ControllerResponse, ResourceKind,
-    SetConfigs,
+    AlterConfigs, ConfigChange, ConfigForm, ConfigOperation, ConfigResource, ControllerResponse,
+    ResourceKind, SetConfigs,
 };
 use crate::result::{ControllerResult, WriteFailure, check_record_limit, without_duplicates};
 use crate::topic_config::{check_topic_name, is_valid_config, static_config_value};
@@ -57,8 +57,18 @@ pub(crate) fn alter_configs(
     let (resources, mut results) = without_duplicates(&request.resources, |resource| &resource.0);
     let mut records = Vec::new();
     for (resource, changes) in resources {
-        let outcome = new_values(view, resource, changes)?
-            .and_then(|values| records_for_existing_resource(view, resource, &values));
+        let outcome = new_values(view, resource, changes)?.and_then(|mut values| {
+            if request.form == ConfigForm::Legacy {
+                let stored = view
+                    .image()
+                    .configs()
+                    .for_resource(resource.kind as i8, &resource.name);
+                let omitted =
+                    stored.filter(|(key, _)| changes.iter().all(|change| change.name != *key));
+                values.extend(omitted.map(|(key, _)| (key, None)));
+            }
+            records_for_existing_resource(view, resource, &values)
+        });
         results.push((resource.clone(), outcome.map(|new| records.extend(new))));
     }
     records.extend(clear_elr_records(view, &records));

@@ -72,6 +72,31 @@ pub(crate) fn elect_leaders(
     ))
 }
 
+/// Runs an election in every partition that needs one. The topics are visited by name, whereas Kafka's order is that of a hash map.
+pub(crate) fn elect_all_leaders(
+    view: View<'_>,
+    kind: ElectionKind,
+) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+    let topics = view.image().topics().iter().map(|topic| {
+        let partitions = topic
+            .partitions()
+            .filter(|partition| is_election_needed(partition, kind));
+        (
+            topic.name().to_owned(),
+            partitions.map(|partition| partition.partition_id).collect(),
+        )
+    });
+    let partitions = topics.collect();
+    elect_leaders(view, &ElectLeaders { kind, partitions })
+}
+
+fn is_election_needed(partition: &PartitionRecord, kind: ElectionKind) -> bool {
+    match kind {
+        ElectionKind::Preferred => !has_preferred_leader(partition),
+        ElectionKind::Unclean => !has_leader(partition),
+    }
+}
+
 /// Runs the requested election for one partition. The outer error fails the whole request, the inner one only this partition.
 fn elect_leader(
     view: View<'_>,
@@ -84,19 +109,11 @@ fn elect_leader(
         Ok(entry) => entry,
         Err(error) => return Ok(Err(error)),
     };
-    let (is_needed, election, unavailable_error) = match kind {
-        ElectionKind::Preferred => (
-            !has_preferred_leader(current),
-            Election::Preferred,
-            ErrorCode::PreferredLeaderNotAvailable,
-        ),
-        ElectionKind::Unclean => (
-            !has_leader(current),
-            Election::Unclean,
-            ErrorCode::EligibleLeadersNotAvailable,
-        ),
+    let (election, unavailable_error) = match kind {
+        ElectionKind::Preferred => (Election::Preferred, ErrorCode::PreferredLeaderNotAvailable),
+        ElectionKind::Unclean => (Election::Unclean, ErrorCode::EligibleLeadersNotAvailable),
     };
-    if !is_needed {
+    if !is_election_needed(current, kind) {
         return refuse(ErrorCode::ElectionNotNeeded, "no election is needed");
     }
     match elect(view, tp, election)? {

@@ -30,11 +30,16 @@ pub(crate) fn create_partitions(
         .new_partitions_are_limited
         .is_present()
     {
-        check_partition_count(topics.iter().filter_map(|spec| {
-            let topic = view.image().topics().by_name(&spec.topic)?;
-            let current_count = topic.partitions().count();
-            Some((i64::from(spec.count) - current_count as i64).max(0))
-        }))?;
+        check_partition_count(
+            topics
+                .iter()
+                .filter_map(|spec| {
+                    let topic = view.image().topics().by_name(&spec.topic)?;
+                    let current_count = topic.partitions().count();
+                    Some((i64::from(spec.count) - current_count as i64).max(0))
+                })
+                .sum(),
+        )?;
     }
     // The server passes the topics in the order of a hash set (`4.4:core/…/server/ControllerApis.scala`).
     let topics = JavaMap::from_entries(

@@ -42,7 +42,9 @@ pub(crate) fn create_topics(
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let (topics, duplicates) = without_duplicates(&request.topics, |spec| &spec.topic.name);
     if view.rules.safeguards.new_topics_are_limited.is_present() {
-        check_partition_count(topics.iter().map(|spec| partition_count(view, spec)))?;
+        let sum: i64 = topics.iter().map(|spec| partition_count(view, spec)).sum();
+        let is_exact = view.rules.safeguards.partition_sum_is_exact.is_present();
+        check_partition_count(if is_exact { sum } else { i64::from(sum as i32) })?;
     }
     let (mut records, mut results) = (Vec::new(), Vec::new());
     for topic in topics {
@@ -78,34 +80,73 @@ pub(crate) fn delete_topics(
     stable_state: Option<&ControlState>,
     names: &[String],
 ) -> (ControllerResult, ControllerResponse) {
+    let (names, duplicates) = without_duplicates(names, |name| name);
     let mut records = Vec::new();
     let mut results = Vec::with_capacity(names.len());
     for name in names {
-        let existing = stable_state.and_then(|state| state.image().topics().by_name(name));
-        let outcome = match existing.map(TopicImage::id) {
+        let outcome = match stable_state.and_then(|state| state.image().topics().by_name(name)) {
             None => {
                 let text = format!("there is no topic {name}");
                 Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, text))
             }
-            Some(id) if view.image().topics().by_id(id).is_none() => {
-                let text = format!("topic {name} is deleted already");
-                Err(ApiError::new(ErrorCode::UnknownTopicId, text))
-            }
-            Some(topic_id) => {
-                let record = RemoveTopicRecord {
-                    topic_id,
-                    ..Default::default()
-                };
-                records.push(VersionedRecord::new(0, record));
-                Ok(())
-            }
+            Some(topic) => removal_record(view, topic).map(|record| records.push(record)),
         };
         results.push((name.clone(), outcome));
     }
+    results.extend(duplicates);
     (
         ControllerResult::atomic(records),
         ControllerResponse::TopicsDeleted(results),
     )
+}
+
+/// Like [`delete_topics`]. Kafka looks up the names in the committed state, because it authorizes by name.
+pub(crate) fn delete_topics_by_id(
+    view: View<'_>,
+    stable_state: Option<&ControlState>,
+    ids: &[Uuid],
+) -> (ControllerResult, ControllerResponse) {
+    let (ids, duplicates) = without_duplicates(ids, |id| id);
+    let mut records = Vec::new();
+    let mut results: Vec<_> = duplicates
+        .into_iter()
+        .filter_map(|(id, outcome)| Some((id, Err(outcome.err()?))))
+        .collect();
+    for id in ids {
+        let outcome = match stable_state.and_then(|state| state.image().topics().by_id(*id)) {
+            _ if *id == Uuid::ZERO => Err(ApiError::new(
+                ErrorCode::InvalidRequest,
+                "a topic has neither a name nor an id",
+            )),
+            None => Err(ApiError::new(
+                ErrorCode::UnknownTopicId,
+                "no topic has this id",
+            )),
+            Some(topic) => removal_record(view, topic).map(|record| {
+                records.push(record);
+                topic.name().to_owned()
+            }),
+        };
+        results.push((*id, outcome));
+    }
+    results.sort_by_key(|(id, _)| *id);
+    (
+        ControllerResult::atomic(records),
+        ControllerResponse::TopicsDeletedById(results),
+    )
+}
+
+/// The record that removes a topic of the committed state, unless an uncommitted record has removed it.
+fn removal_record(view: View<'_>, topic: &TopicImage) -> Result<VersionedRecord, ApiError> {
+    if view.image().topics().by_id(topic.id()).is_none() {
+        let text = format!("topic {} is deleted already", topic.name());
+        return Err(ApiError::new(ErrorCode::UnknownTopicId, text));
+    }
+    let record = RemoveTopicRecord {
+        topic_id: topic.id(),
+        ..Default::default()
+    };
+    Ok(VersionedRecord::new(0, record))
 }
 
 fn partition_count(view: View<'_>, spec: &ConfiguredTopic) -> i64 {
@@ -116,9 +157,9 @@ fn partition_count(view: View<'_>, spec: &ConfiguredTopic) -> i64 {
     }
 }
 
-/// Refuses a request whose per-topic partition `counts` add up to more than `MAX_PARTITIONS_PER_REQUEST`.
-pub(crate) fn check_partition_count(counts: impl Iterator<Item = i64>) -> Result<(), WriteFailure> {
-    if counts.sum::<i64>() > MAX_PARTITIONS_PER_REQUEST {
+/// Refuses a request for more than `MAX_PARTITIONS_PER_REQUEST` partitions in total.
+pub(crate) fn check_partition_count(sum: i64) -> Result<(), WriteFailure> {
+    if sum > MAX_PARTITIONS_PER_REQUEST {
         let text = format!("more than {MAX_PARTITIONS_PER_REQUEST} partitions at once");
         return Err(api_failure(ErrorCode::PolicyViolation, text));
     }

@@ -188,4 +188,12 @@ known_bugs! {
         source: "fixed in 4.3.2: metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
         properties: [FormerRule],
     }
+    /// The partition counts of a CreateTopics request are added as 32-bit integers. If the sum overflows, the request passes the limit of
+    /// 10,000 partitions, which protects the controller's memory.
+    PARTITION_COUNT_OVERFLOW = "PARTITION-COUNT-OVERFLOW" {
+        sets: safeguards.partition_sum_is_exact = Safeguard::Missing,
+        affects: between(Release::V3_9_1, Release::V4_3_2),
+        source: "fixed in 4.4.0 (pull request 22722): metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
+        workaround: "Allow only trusted clients to create topics.",
+    }
 }

@@ -82,6 +82,7 @@ pub fn controller_api_versions(line: ReleaseLine, api_key: i16) -> Option<RangeI
         19 => value_at(line, 0, &[(V4_0, 2)])..=7, // CreateTopics
         20 => value_at(line, 0, &[(V4_0, 1)])..=6, // DeleteTopics
         30 | 31 => value_at(line, 0, &[(V4_0, 1)])..=3, // CreateAcls, DeleteAcls
+        33 => 0..=2,                               // AlterConfigs
         37 => 0..=3,                               // CreatePartitions
         43 => 0..=2,                               // ElectLeaders
         44 => 0..=1,                               // IncrementalAlterConfigs

@@ -202,6 +202,9 @@ rules! {
         /// Is a request for too many partitions in new topics refused before they are placed?
         new_topics_are_limited: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
+        /// Are the partition counts of new topics added up without an overflow?
+        partition_sum_is_exact: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
         /// Is a request for too many additional partitions refused?
         new_partitions_are_limited: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";

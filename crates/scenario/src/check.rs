@@ -18,7 +18,7 @@ use super::verbs::inspection::Inspection;
 use super::verbs::time::{ElseInvariant, Timing};
 use crate::action::{
     Action, ClientAction, ClockChange, Declaration, DiskAction, FileRef, MachineAction,
-    NetworkAction, NodeSelector, Nodes, ProcessAction,
+    MetadataRequest, NetworkAction, NodeSelector, Nodes, ProcessAction,
 };
 use crate::invariant_ids::LIVENESS;
 use crate::{Problem, Span, Spanned, VersionDefault, duration, feature_level};
@@ -423,6 +423,10 @@ impl Checker {
                 // Only the level is validated. An unknown feature name is allowed, so that a scenario can test the response to it.
                 feature_level(&feature.value, level).map(|_| ())
             }
+            ClientAction::Metadata(MetadataRequest::Compound(request)) => request
+                .items()
+                .iter()
+                .try_for_each(|item| self.check_client(item)),
             // Other requests may refer to a controller or broker that is not simulated.
             _ => Ok(()),
         }

@@ -173,19 +173,28 @@ fn properties(command: &Command) -> Vec<(&str, &str)> {
     match command {
         Command::Declaration(Declaration::Set { key, value, .. }) => vec![(&key.value, value)],
         Command::Action(Action::Client(action))
-        | Command::Timing(crate::verbs::time::Timing::Admin(action)) => match action {
-            ClientAction::SetTopicConfig { key, value, .. } => vec![(&key.value, &value.value)],
-            ClientAction::Metadata(MetadataRequest::CreateTopic { configs, .. }) => {
-                let configs = configs.iter();
-                configs.map(|(key, value)| (&**key, &**value)).collect()
-            }
-            ClientAction::Metadata(MetadataRequest::AlterConfig { changes, .. }) => changes
-                .iter()
-                .filter_map(|change| Some((&*change.name, change.value.as_deref()?)))
-                .collect(),
-            _ => Vec::new(),
-        },
+        | Command::Timing(crate::verbs::time::Timing::Admin(action)) => {
+            action.items().iter().flat_map(requested_configs).collect()
+        }
         _ => command.deferred().map_or_else(Vec::new, properties),
+    }
+}
+
+fn requested_configs(item: &ClientAction) -> Vec<(&str, &str)> {
+    match item {
+        ClientAction::SetTopicConfig { key, value, .. } => vec![(&key.value, &value.value)],
+        ClientAction::Metadata(
+            MetadataRequest::CreateTopic { configs, .. }
+            | MetadataRequest::ReplaceConfig { configs, .. },
+        ) => {
+            let configs = configs.iter();
+            configs.map(|(key, value)| (&**key, &**value)).collect()
+        }
+        ClientAction::Metadata(MetadataRequest::AlterConfig { changes, .. }) => changes
+            .iter()
+            .filter_map(|change| Some((&*change.name, change.value.as_deref()?)))
+            .collect(),
+        _ => Vec::new(),
     }
 }
 

@@ -36,16 +36,23 @@ pub(crate) fn bugs_to_disable(rules: &[Rules], bugs: &BugOverrides) -> Vec<Strin
 
 /// Whether the command deletes a topic or a SCRAM user, which is needed to trigger a delta bug.
 pub(crate) fn is_deletion(command: &Command) -> bool {
-    matches!(
-        command.client_action(),
-        Some(
+    let mut items = command
+        .client_action()
+        .into_iter()
+        .flat_map(ClientAction::items);
+    items.any(|item| {
+        matches!(
+            item,
             ClientAction::DeleteTopic(_)
-                | ClientAction::Metadata(MetadataRequest::AlterCredential {
-                    iterations: None,
-                    ..
-                })
+                | ClientAction::Metadata(
+                    MetadataRequest::DeleteTopicById(_)
+                        | MetadataRequest::AlterCredential {
+                            iterations: None,
+                            ..
+                        }
+                )
         )
-    )
+    })
 }
 
 /// Whether the command is a `without` line that disables a delta bug. A scenario with such a line cannot run on real Kafka jars.

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use bytes::Bytes;
 use node::Node;
 use protocol::message::{ApiKey, ApiVersionsResponseData, Errors};
+use protocol::wire::controller_rpc::ControllerApi;
 use protocol::wire::frame::RequestPrefix;
 use protocol::wire::{self, Api};
 use records::StructSchema;
@@ -62,6 +63,10 @@ pub fn served_apis(rules: &Rules) -> impl Iterator<Item = (i16, RangeInclusive<i
 }
 
 pub(crate) fn versions(rules: &Rules, api_key: i16) -> Option<RangeInclusive<i16>> {
+    // The list of APIs is part of every recording of a live node, so it stays without this one.
+    if api_key == ControllerApi::AlterConfigs as i16 {
+        return None;
+    }
     let raft_versions = rules.raft.api_versions.versions(api_key);
     raft_versions.or_else(|| controller_api_versions(rules.release.rule_set().line(), api_key))
 }

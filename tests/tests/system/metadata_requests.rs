@@ -1,6 +1,8 @@
 //! Tests the scenario commands for brokers, partitions, configs and security. Also tests the invariant LIN-3, which compares the
 //! responses and effects of these commands with a reference model. A mismatch has the symptom `OtherResponse` or `OtherEffect`.
 
+use std::fmt::Write as _;
+
 use determinism::Time;
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment, ReassignmentEnd};
 use releases::{Release, Rules};
@@ -10,7 +12,7 @@ use simulator::run::{BugOverrides, ClusterSpec, Run};
 use simulator::scenario::run::{Options, attempt};
 use simulator::scenario::{Command, parse, parse_command};
 
-use crate::support::outcome_of;
+use crate::support::{outcome_of, run_scenario};
 
 const SETUP: &str = "controllers 1\nstrict\nformat all\nstart all\nregister-broker 11\nregister-broker 12 directories 2\n\
     register-broker 13\nbroker-heartbeat 11\nbroker-heartbeat 12\nbroker-heartbeat 13\n";
@@ -89,6 +91,72 @@ fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
     }
 }
 
+/// Each line has the first error code of its response, which Kafka's jars give too.
+const COMPOUND_REQUESTS: &str = "\
+    create-topic a on 11 12 on 12 13 and create-topic b on 11 and create-topic c and create-topic c | INVALID_REQUEST
+    create-partitions b 2 and create-partitions c 2 | UNKNOWN_TOPIC_OR_PARTITION
+    alter-config topic a set retention.ms 1 set segment.ms 9 and alter-config topic b set retention.ms x | INVALID_CONFIG
+    replace-config topic a set retention.ms 2 | NONE
+    set-credential u SCRAM-SHA-256 and set-credential v SCRAM-SHA-256 and set-credential v SCRAM-SHA-512 | DUPLICATE_RESOURCE
+    set-quota producer_byte_rate 1 for user u and set-quota consumer_byte_rate 2 for user u and set-quota x 1 for user v | INVALID_REQUEST
+    create-acl allow User:u read topic a and create-acl allow User:u read topic a and create-acl deny User:v all group g | NONE
+    delete-acls deny and delete-acls principal User:v | NONE
+    reassign a 0 to 12 11 and reassign b 0 cancel | NO_REASSIGNMENT_IN_PROGRESS
+    elect-all-leaders | NONE
+    alter-partition a 0 isr 12 and alter-partition a 1 isr 12 api-version 2 | NONE
+    register-broker 14 with foreign-directory | INVALID_REGISTRATION
+    delete-topic b and delete-topic b | INVALID_REQUEST
+    delete-topic b by-id and delete-topic c by-id | UNKNOWN_TOPIC_ID";
+
+#[test]
+fn each_item_of_a_request_has_its_own_effect_and_is_checked() {
+    let mut text = "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable\n".to_owned();
+    for id in 11..=13 {
+        writeln!(
+            text,
+            "admin register-broker {id}\nadmin broker-heartbeat {id}"
+        )
+        .unwrap();
+    }
+    for (request, code) in COMPOUND_REQUESTS
+        .lines()
+        .filter_map(|line| line.split_once(" | "))
+    {
+        writeln!(text, "try admin {request}\nexpect response {code}").unwrap();
+    }
+    text += "expect topic a and no topic b and no topic c
+        expect config topic a retention.ms=2 and no config topic a segment.ms
+        expect scram-user u and no scram-user v
+        expect acl allow User:u read topic a and no acl deny User:v all group g
+        expect partition a 0 leader 12 isr 12 and partition a 1 isr 12\n";
+    let scenario = parse(&text).unwrap();
+    let (run, _) = attempt(&scenario, &Options::default(), &mut |_| Err(String::new())).unwrap();
+    assert_eq!(
+        run.checked_request_count(),
+        6 + COMPOUND_REQUESTS.lines().count() as u64
+    );
+    let output = run_scenario(&text, &[]);
+    assert_eq!(output.code, 0, "{output:?}");
+}
+
+#[test]
+fn the_sum_of_partition_counts_overflows_before_4_4() {
+    let request = "create-topic a partitions 2147483647 replication-factor 0 and create-topic b partitions 2 replication-factor 0";
+    for (release, expected) in [
+        (
+            "4.3.1",
+            "INVALID_REPLICATION_FACTOR\nexpect violation LIN-5",
+        ),
+        ("4.4.0", "POLICY_VIOLATION"),
+    ] {
+        let text = format!(
+            "version 3\nrelease {release}\ncontrollers 1\nformat all\nstart all\nrefused admin {request}\nexpect response {expected}\n"
+        );
+        let output = run_scenario(&text, &["--deny-warnings"]);
+        assert_eq!(output.code, 0, "{output:?}");
+    }
+}
+
 /// LIN-3 must check most requests of the `metadata` profile, or the profile would pass vacuously.
 #[test]
 fn most_requests_of_the_metadata_profile_are_checked() {
@@ -159,6 +227,15 @@ fn commands_round_trip_through_the_parser() {
         "alter-partition a 0 isr 1 2 recovering from 2 with old-replica-epoch",
         "assign-directory a 0 broker 1 directory 2",
         "allocate-producer-ids 1",
+        "create-topic and and create-topic b on 1 and create-topic c partitions 2",
+        "delete-topic a by-id and delete-topic by-id by-id",
+        "replace-config cluster dry-run and replace-config topic a set b c set d e dry-run",
+        "set-topic-config a b c and alter-config cluster delete d",
+        "elect-all-leaders unclean",
+        "alter-partition a 0 isr 1 and alter-partition a 1 isr 1 2 api-version 1",
+        "upgrade-feature group.version 1 and upgrade-feature metadata.version 4.0-IV1",
+        "register-broker 1 with foreign-directory",
+        "format 1 with 4.4.0 initial-controllers with no-port again",
     ] {
         assert_eq!(parse_command(line).unwrap().to_string(), line);
     }
@@ -167,6 +244,13 @@ fn commands_round_trip_through_the_parser() {
         "set-quota a 1 for user b default-user",
         "register-broker 1 directories 1001",
         "reassign a 0 to",
+        "create-topic a and delete-topic a",
+        "create-topic a and create-topic b dry-run",
+        "create-topic a and add-voter 1",
+        "delete-topic a and delete-topic b by-id",
+        "register-broker 1 and register-broker 2",
+        "create-topic a api-version 2",
+        "alter-partition a 0 isr 1 api-version 3",
     ] {
         assert!(parse_command(line).is_err(), "{line}");
     }

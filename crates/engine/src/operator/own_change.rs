@@ -72,6 +72,7 @@ impl Subject {
                 Metadata::CreateTopic { name, .. } => {
                     (Part::Topic(name), &["TOPIC_ALREADY_EXISTS"])
                 }
+                Metadata::DeleteTopicById(name) => (Part::Topic(name), &["UNKNOWN_TOPIC_ID"]),
                 Metadata::CreatePartitions { topic, .. } => {
                     (Part::Topic(topic), &["INVALID_PARTITIONS"])
                 }
@@ -136,7 +137,10 @@ impl EarlierAttempt {
     /// The outcome of the request, if a retry got this code. `None` if the earlier change may be there, but is not committed yet.
     pub(super) fn outcome_of_retry(&self, run: &Run, code: ResponseCode) -> Option<Outcome> {
         let Subject { part, errors } = &self.subject;
-        let mut rivals = run.rival_requests().filter_map(Subject::of);
+        let mut rivals = run
+            .rival_requests()
+            .flat_map(ClientAction::items)
+            .filter_map(Subject::of);
         if !errors.contains(&code.name) || rivals.any(|rival| rival.part == *part) {
             return Some(Outcome::Response(code));
         }

@@ -70,7 +70,7 @@ fn config_change(resource: &ConfigResource, change: &ConfigChange) -> Option<Adm
     }
 }
 
-/// The changes that a request may make if it creates topics, alters configs or updates several features; empty for other requests.
+/// The changes that a request may make if it creates topics, alters configs, or has several topics or features; empty for other requests.
 pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange> {
     let mut changes = Vec::new();
     match admin_request {
@@ -109,6 +109,9 @@ pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange>
                         .filter_map(|change| config_change(resource, change)),
                 );
             }
+        }
+        AdminRequest::Controller(ControllerRequest::DeleteTopics(names)) => {
+            changes.extend(names.iter().cloned().map(AdminChange::DeleteTopic));
         }
         _ => {}
     }

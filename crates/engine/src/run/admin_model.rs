@@ -1,8 +1,11 @@
 //! Converts admin requests and responses to the types of the reference model that the invariants use.
 
+use std::collections::BTreeSet;
+
+use image::MetadataImage;
 use invariants::admin_model::{self as model, Server};
 use quorum_controller::ControllerRequest;
-use quorum_controller::request::{Execution, UpgradeType};
+use quorum_controller::request::{BrokerRegistration, Execution, UpgradeType};
 use raft::message::{DescribeQuorumResponse, Errors, Request, Response};
 use records::feature::KRAFT_VERSION;
 use records::{NodeId, ReplicaKey};
@@ -24,6 +27,11 @@ impl Run {
             self.observer.record_injected_error(node);
         }
         let process = self.process(node)?;
+        if let AdminRequest::Controller(ControllerRequest::RegisterBroker(broker)) = admin_request
+            && !has_own_directories(broker, process.newest_image())
+        {
+            return None;
+        }
         let config = process.config().server();
         let mut server = Server::new(node, process.rules().release);
         server.static_voters = config.quorum_voters.iter().map(|(id, _)| *id).collect();
@@ -52,6 +60,20 @@ impl Run {
             .filter(|request| !(is_stale && *request == model::Request::DescribeQuorum))?;
         Some((request, server))
     }
+}
+
+/// Whether a registration has directories, each with an ordinary id that occurs nowhere else. Only LIN-3 judges other registrations.
+fn has_own_directories(broker: &BrokerRegistration, image: &MetadataImage) -> bool {
+    let others = image
+        .cluster()
+        .brokers()
+        .filter(|other| other.broker_id != broker.broker_id.0);
+    let mut taken: BTreeSet<_> = others.flat_map(|other| &other.log_dirs).collect();
+    !broker.log_dirs.is_empty()
+        && broker
+            .log_dirs
+            .iter()
+            .all(|id| !id.is_reserved() && taken.insert(id))
 }
 
 fn convert_request(admin_request: &AdminRequest) -> Option<model::Request> {
@@ -86,19 +108,17 @@ fn convert_controller_request(request: &ControllerRequest) -> Option<model::Requ
         ControllerRequest::CreateConfiguredTopics(_) | ControllerRequest::AlterConfigs(_) => {
             model::Request::Controller(request.clone())
         }
-        ControllerRequest::DeleteTopics(names) => {
-            model::Request::DeleteTopic(names.first()?.clone())
+        ControllerRequest::DeleteTopics(names) if names.len() == 1 => {
+            model::Request::DeleteTopic(names[0].clone())
         }
-        ControllerRequest::RegisterBroker(broker) if !broker.log_dirs.is_empty() => {
-            model::Request::RegisterBroker {
-                id: broker.broker_id,
-                features: broker
-                    .features
-                    .iter()
-                    .map(|(name, range)| (name.clone(), *range))
-                    .collect(),
-            }
-        }
+        ControllerRequest::RegisterBroker(broker) => model::Request::RegisterBroker {
+            id: broker.broker_id,
+            features: broker
+                .features
+                .iter()
+                .map(|(name, range)| (name.clone(), *range))
+                .collect(),
+        },
         ControllerRequest::BrokerHeartbeat(heartbeat) => model::Request::Heartbeat {
             id: heartbeat.broker_id,
             epoch: heartbeat.broker_epoch,

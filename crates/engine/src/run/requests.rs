@@ -3,7 +3,7 @@
 use invariants::Observed;
 use invariants::controller_model::ControllerState;
 use invariants::inspection::{ActiveController, Inspection, ObservedResponse};
-use invariants::observation::AdminOutcome;
+use invariants::observation::{AdminChange, AdminOutcome};
 use node::{NodeView, Payload, Thread};
 use quorum_controller::ControllerRequest;
 use quorum_controller::request::Execution;
@@ -16,7 +16,7 @@ use super::admin_changes::{classify_response, possible_changes, single_change};
 use super::responses::{LastRequest, command_kind};
 
 /// Converts `CreateTopics` and `SetConfigs` to their general variants for the invariants. The original is sent, as the run hash covers it.
-fn normalize(admin_request: &AdminRequest) -> AdminRequest {
+pub(super) fn normalize(admin_request: &AdminRequest) -> AdminRequest {
     if let AdminRequest::Controller(request) = admin_request
         && let Some(general) = request.to_general_variant()
     {
@@ -40,9 +40,11 @@ impl Run {
     /// Sends a request to a node. The journal will contain the response, together with `command`.
     pub fn send_request(&mut self, node: NodeId, admin_request: AdminRequest, command: String) {
         let (normalized, now) = (normalize(&admin_request), self.now());
+        let deleted_by_id = self.deletions_by_id(node, &normalized);
         let single = single_change(&normalized);
         let modelled = self.model_request(node, &normalized);
         let mut possible = possible_changes(&normalized);
+        possible.extend(deleted_by_id);
         possible.retain(|change| single.as_ref().is_none_or(|(single, _)| single != change));
         let number = self.send(node, admin_request);
         if let Some((request, server)) = &modelled {
@@ -79,6 +81,21 @@ impl Run {
             }
         }
         self.observe(node);
+    }
+
+    /// The changes that a request may make if it deletes topics by id. The invariants know topics by name.
+    fn deletions_by_id(&self, node: NodeId, request: &AdminRequest) -> Vec<AdminChange> {
+        let (AdminRequest::Controller(ControllerRequest::DeleteTopicsById(ids)), Some(process)) =
+            (request, self.process(node))
+        else {
+            return Vec::new();
+        };
+        let topics = ids
+            .iter()
+            .filter_map(|id| process.newest_image().topics().by_id(*id));
+        topics
+            .map(|topic| AdminChange::DeleteTopic(topic.name().to_owned()))
+            .collect()
     }
 
     pub(super) fn send(&mut self, id: NodeId, admin_request: AdminRequest) -> u32 {

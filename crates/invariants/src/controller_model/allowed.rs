@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use image::parts::configs::TOPIC;
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
-    AlterConfigs, ConfigOperation, ConfiguredTopic, ControllerRequest, Execution, ResourceKind,
+    AlterConfigs, ConfigForm, ConfigOperation, ConfiguredTopic, ControllerRequest, Execution,
+    ResourceKind,
 };
 use raft::message::Errors;
 use records::feature::{
@@ -45,8 +46,12 @@ fn is_valid_topic_name(name: &str) -> bool {
 fn single_topic_config(request: &AlterConfigs) -> Option<(&String, &String, &String)> {
     let (resource, changes) = single_item(&request.resources).ok()?;
     let change = single_item(changes).ok()?;
-    let sets_topic_config =
-        (resource.kind, change.operation) == (ResourceKind::Topic, ConfigOperation::Set);
+    let sets_topic_config = (request.form, resource.kind, change.operation)
+        == (
+            ConfigForm::Incremental,
+            ResourceKind::Topic,
+            ConfigOperation::Set,
+        );
     sets_topic_config.then_some((&resource.name, &change.name, change.value.as_ref()?))
 }
 
@@ -211,10 +216,11 @@ impl State {
                 &[Errors::UNKNOWN_TOPIC_OR_PARTITION, Errors::UNKNOWN_TOPIC_ID]
             }
             Request::RegisterBroker { id, features }
-                if !self
-                    .levels
-                    .iter()
-                    .all(|(name, level)| supports(features, name, *level)) =>
+                if !supports(features, KRAFT_VERSION, self.kraft_version)
+                    || !self
+                        .levels
+                        .iter()
+                        .all(|(name, level)| supports(features, name, *level)) =>
             {
                 // Kafka checks for a live session of the broker's previous process before it checks the features.
                 if metadata.brokers.contains_key(&id.0) {

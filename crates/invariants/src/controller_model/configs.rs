@@ -5,21 +5,23 @@ use std::collections::BTreeMap;
 use image::parts::configs::{BROKER, TOPIC};
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
-    AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ResourceKind,
+    ConfigChange, ConfigForm, ConfigOperation, ConfigResource, ResourceKind,
 };
 use records::NodeId;
+use records::feature::Capability;
 use releases::Release;
 use releases::definitions::{Definitions, ValueKind};
-use releases::replication::ConfigurableNodes;
+use releases::replication::{ConfigurableNodes, CordonedLogDirs};
 use releases::topic_configs::{ConfigKind, TopicConfig};
 
 use super::handler::RequestHandler;
 use super::response::ModelError::{NotModelled, Unknown};
-use super::response::{Outcome, Response, require, single_item};
+use super::response::{Outcome, Response, require};
 use super::topic_configs::{self, Configs};
 use crate::Skip;
 
 const MIN_ISR: &str = "min.insync.replicas";
+const CORDONED: &str = "cordoned.log.dirs";
 
 /// The value after a change; `None` if the change deletes the key.
 fn new_value(
@@ -92,6 +94,25 @@ impl RequestHandler<'_> {
         }
     }
 
+    /// Only the broker knows its directories, so a request that it has not forwarded may only uncordon (KIP-1066).
+    fn check_cordoned(&self, broker: &str, value: &str) -> Outcome<()> {
+        if self.rules().replication.cordoned_log_dirs == CordonedLogDirs::Unknown {
+            return Ok(());
+        }
+        let current = self
+            .before
+            .configs
+            .get(&(BROKER, broker.to_owned(), CORDONED.to_owned()));
+        let is_cordoned = |path: &str| {
+            current.is_some_and(|paths| paths.split(',').any(|other| other.trim() == path.trim()))
+        };
+        require(
+            self.supports(Capability::CordonedLogDirs)
+                && (value.trim().is_empty() || value.split(',').all(is_cordoned)),
+            ErrorCode::InvalidConfig,
+        )
+    }
+
     fn check_broker_resource(&self, name: &str, changes: &[ConfigChange]) -> Outcome<()> {
         let definitions = Definitions::of(self.exchange.config.release);
         for change in changes {
@@ -105,10 +126,10 @@ impl RequestHandler<'_> {
                 ConfigOperation::Append | ConfigOperation::Subtract
             );
             require(!is_list_operation || is_list(), ErrorCode::InvalidConfig)?;
-            require(
-                !is_list_operation && change.name != "cordoned.log.dirs",
-                Unknown(Skip::UnknownConfig),
-            )?;
+            require(!is_list_operation, Unknown(Skip::UnknownConfig))?;
+            if change.name == CORDONED {
+                self.check_cordoned(name, change.value.as_deref().unwrap_or_default())?;
+            }
             // Kafka stores an invalid value; the invariant EXIT-2 reports the resulting controller error (KAFKA-13503).
             let is_positive_int =
                 |value: &String| value.trim().parse().is_ok_and(|count: i32| count > 0);
@@ -139,16 +160,27 @@ impl RequestHandler<'_> {
         )
     }
 
-    pub(super) fn alter_config(&mut self, request: &AlterConfigs) -> Outcome {
-        let (ConfigResource { kind, name }, changes) = single_item(&request.resources)?;
-        let by_key: BTreeMap<&str, &ConfigChange> = changes
-            .iter()
-            .map(|change| (change.name.as_str(), change))
+    pub(super) fn alter_config(
+        &mut self,
+        form: ConfigForm,
+        ConfigResource { kind, name }: &ConfigResource,
+        changes: &[ConfigChange],
+    ) -> Outcome {
+        // A legacy request deletes every key that it does not set. Of several changes of one key, the last one applies.
+        let stored = self
+            .before
+            .configs_of(*kind as i8, name)
+            .filter(|_| form == ConfigForm::Legacy);
+        let deletions =
+            stored.map(|(key, _)| ConfigChange::new(key, ConfigOperation::Delete, None));
+        let by_key: BTreeMap<String, ConfigChange> = deletions
+            .chain(changes.iter().cloned())
+            .map(|change| (change.name.clone(), change))
             .collect();
+        let changes: &[ConfigChange] = &by_key.values().cloned().collect::<Vec<_>>();
         let is_topic = *kind == ResourceKind::Topic;
         require(
-            by_key.len() == changes.len()
-                && (*kind == ResourceKind::Broker || (is_topic && !name.is_empty())),
+            *kind == ResourceKind::Broker || (is_topic && !name.is_empty()),
             NotModelled,
         )?;
         if !is_topic {

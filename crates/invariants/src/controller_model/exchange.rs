@@ -102,12 +102,11 @@ impl<'a> Exchange<'a> {
                 .map(|(_, name)| &**name)
                 .chain(before.topics().changed_names(after.topics()))
                 .collect();
-            if let (ControllerRequest::CreateConfiguredTopics(_), [name]) =
-                (self.request, &requested[..])
-                && name.contains(['.', '_'])
-            {
-                let all = before.topics().iter().map(TopicImage::name);
-                topics.extend(all.filter(|topic| names_collide(topic, name)));
+            if let ControllerRequest::CreateConfiguredTopics(_) = self.request {
+                for name in requested.iter().filter(|name| name.contains(['.', '_'])) {
+                    let all = before.topics().iter().map(TopicImage::name);
+                    topics.extend(all.filter(|topic| names_collide(topic, name)));
+                }
             }
             topics.extend(requested);
             topics
@@ -143,9 +142,13 @@ impl<'a> Exchange<'a> {
             }
             Request::DeleteTopics(names) => names.iter().map(String::as_str).collect(),
             Request::AlterConfigs(request) => {
-                let (resource, _) = request.resources.first()?;
-                vec![(resource.kind == ResourceKind::Topic).then_some(&*resource.name)?]
+                let resources = request.resources.iter();
+                let topics = resources.map(|(resource, _)| {
+                    (resource.kind == ResourceKind::Topic).then_some(&*resource.name)
+                });
+                topics.collect::<Option<_>>()?
             }
+            Request::DeleteTopicsById(ids) => ids.iter().filter_map(|id| name_of(*id)).collect(),
             Request::ElectLeaders(request) => {
                 request.partitions.iter().map(|(name, _)| &**name).collect()
             }
@@ -153,7 +156,7 @@ impl<'a> Exchange<'a> {
             Request::AlterPartition(request) => request
                 .topics
                 .iter()
-                .filter_map(|topic| name_of(topic.id))
+                .map(|topic| name_of(topic.id).unwrap_or(&topic.name))
                 .collect(),
             Request::AssignReplicas(request) => {
                 let topics = request.directories.iter().flat_map(|(_, topics)| topics);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use determinism::Time;
+use protocol::api_error::ErrorCode;
 use protocol::controller::{ControllerRequest, Execution};
 use raft::message::Errors;
 use records::feature::Capability;
@@ -12,7 +13,7 @@ use releases::replication::EligibleLeaders;
 
 use super::exchange::{Circumstances, Exchange};
 use super::metadata::Metadata;
-use super::response::{ModelError, Outcome, single_item};
+use super::response::{ModelError, Outcome, Response, combine};
 use crate::Skip;
 
 /// A broker's session. The model observes the controller only before and after a request, so times and write offsets are ranges.
@@ -43,6 +44,15 @@ pub(super) struct RequestHandler<'a> {
     pub(super) assumption: Option<Skip>,
 }
 
+/// The items with each key, in their order.
+pub(super) fn group_by<T, K: Ord>(items: &[T], key: fn(&T) -> &K) -> BTreeMap<&K, Vec<&T>> {
+    let mut groups: BTreeMap<&K, Vec<&T>> = BTreeMap::new();
+    for item in items {
+        groups.entry(key(item)).or_default().push(item);
+    }
+    groups
+}
+
 impl<'a> RequestHandler<'a> {
     /// Returns the expected response, and leaves the expected metadata in `after`.
     pub(super) fn run(&mut self) -> Outcome {
@@ -55,28 +65,67 @@ impl<'a> RequestHandler<'a> {
                 broker,
                 broker_epoch,
             } => self.allocate_producer_ids(broker.0, *broker_epoch),
-            Request::CreateConfiguredTopics(request) => {
-                self.create_topic(single_item(&request.topics)?)
+            Request::CreateConfiguredTopics(request) => self.create_topics(&request.topics),
+            Request::CreatePartitions(request) => self.create_partitions(&request.topics),
+            Request::DeleteTopics(names) => {
+                self.for_each_unique(names, |name| name, |this, name| this.delete_topic(name))
             }
-            Request::CreatePartitions(request) => {
-                self.create_partitions(single_item(&request.topics)?)
+            Request::DeleteTopicsById(ids) => {
+                self.for_each_unique(ids, |id| id, |this, id| this.delete_topic_by_id(*id))
             }
-            Request::DeleteTopics(names) => self.delete_topic(single_item(names)?),
-            Request::AlterConfigs(request) => self.alter_config(request),
-            Request::ElectLeaders(request) => self.elect_leader(request),
+            Request::AlterConfigs(request) => self.for_each_unique(
+                &request.resources,
+                |(resource, _)| resource,
+                |this, (resource, changes)| this.alter_config(request.form, resource, changes),
+            ),
+            Request::ElectLeaders(request) => self.elect_leaders(request),
+            Request::ElectAllLeaders(kind) => self.elect_all_leaders(*kind),
             Request::Reassign(request) => self.reassign(request),
             Request::AlterPartition(request) => self.alter_partition(request),
             Request::AssignReplicas(request) => self.assign_directory(request),
-            Request::CreateAcls(acls) => self.create_acl(single_item(acls)?),
-            Request::DeleteAcls(filters) => self.delete_acls(single_item(filters)?),
-            Request::AlterScramCredentials(request) => self.alter_credential(request),
-            Request::AlterClientQuotas(request) => self.alter_quota(single_item(&request.entries)?),
+            Request::CreateAcls(acls) => self.for_each(acls.iter(), Self::create_acl),
+            Request::DeleteAcls(filters) => self.for_each(filters.iter(), Self::delete_acls),
+            Request::AlterScramCredentials(request) => self.alter_credentials(request),
+            Request::AlterClientQuotas(request) => self.alter_quotas(&request.entries),
             _ => Err(ModelError::NotModelled),
         };
         if self.is_dry_run() {
             self.after = self.before.clone();
         }
         outcome
+    }
+
+    /// Handles the items in the order of [`Response::Each`]. Meanwhile, `actual_response` is the controller's result for the current item.
+    pub(super) fn for_each<T>(
+        &mut self,
+        items: impl Iterator<Item = T>,
+        mut handle: impl FnMut(&mut Self, T) -> Outcome,
+    ) -> Outcome {
+        let whole = self.actual_response;
+        let outcome = combine(items.enumerate().map(|(index, item)| {
+            if let Ok(Response::Each(results)) = whole {
+                self.actual_response = results.get(index).unwrap_or(whole);
+            }
+            handle(self, item)
+        }));
+        self.actual_response = whole;
+        outcome
+    }
+
+    /// Like [`Self::for_each`], by key. A key that occurs twice gets one refusal (`4.4:core/…/server/ControllerApis.scala`).
+    pub(super) fn for_each_unique<T, K: Ord>(
+        &mut self,
+        items: &[T],
+        key: fn(&T) -> &K,
+        mut handle: impl FnMut(&mut Self, &T) -> Outcome,
+    ) -> Outcome {
+        self.for_each(
+            group_by(items, key).into_values(),
+            |this, group| match group[..] {
+                [item] => handle(this, item),
+                _ => Err(ErrorCode::InvalidRequest.into()),
+            },
+        )
     }
 
     pub(super) fn is_dry_run(&self) -> bool {

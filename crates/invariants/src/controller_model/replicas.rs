@@ -9,17 +9,16 @@ use protocol::controller::{
 };
 use records::Uuid;
 use records::feature::Capability;
+use releases::client::{ClientFormats, TopicNaming};
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment};
 
 use super::handler::RequestHandler;
 use super::metadata::Partition;
 use super::partition::{ChangeOptions, NO_LEADER};
-use super::response::{
-    ModelError::NotModelled, Outcome, Response, for_each_partition, require, single_item,
-};
+use super::response::{ModelError::NotModelled, Outcome, Response, combine, require};
 
 /// For a partition that occurs twice, Kafka writes two changes that are both computed from its old state. That is not modelled.
-fn require_distinct(mut partitions: impl Iterator<Item = (Uuid, i32)>) -> Outcome<()> {
+fn require_distinct<K: Ord>(mut partitions: impl Iterator<Item = (K, i32)>) -> Outcome<()> {
     let mut seen = BTreeSet::new();
     require(
         partitions.all(|partition| seen.insert(partition)),
@@ -69,10 +68,29 @@ impl<'a> RequestHandler<'a> {
         )
     }
 
-    pub(super) fn elect_leader(&mut self, request: &ElectLeaders) -> Outcome {
-        let (topic, indexes) = single_item(&request.partitions)?;
-        let old = self.partition(topic, *single_item(indexes)?)?;
-        let is_preferred = request.kind == ElectionKind::Preferred;
+    pub(super) fn elect_leaders(&mut self, request: &ElectLeaders) -> Outcome {
+        let topics = request.partitions.iter();
+        let mut partitions: Vec<_> = topics
+            .flat_map(|(topic, indexes)| indexes.iter().map(move |index| (topic, *index)))
+            .collect();
+        partitions.sort_unstable();
+        require_distinct(partitions.iter().copied())?;
+        combine(
+            partitions
+                .into_iter()
+                .map(|(topic, index)| self.elect_leader(topic, index, request.kind)),
+        )
+    }
+
+    pub(super) fn elect_all_leaders(&mut self, kind: ElectionKind) -> Outcome {
+        let partitions = self.before.partitions.keys();
+        let outcomes = partitions.map(|(topic, index)| self.elect_leader(topic, *index, kind));
+        combine(outcomes.filter(|outcome| *outcome != Err(ErrorCode::ElectionNotNeeded.into())))
+    }
+
+    fn elect_leader(&mut self, topic: &str, index: i32, kind: ElectionKind) -> Outcome {
+        let old = self.partition(topic, index)?;
+        let is_preferred = kind == ElectionKind::Preferred;
         let (is_needed, unavailable_error) = if is_preferred {
             (
                 old.replicas.first() != Some(&old.leader),
@@ -92,13 +110,33 @@ impl<'a> RequestHandler<'a> {
         };
         let new = self.compute_change(topic, old, old.clone(), options)?;
         require(new != *old, unavailable_error)?;
-        Ok(self.set_partition(topic, indexes[0], new))
+        Ok(self.set_partition(topic, index, new))
     }
 
     pub(super) fn reassign(&mut self, request: &Reassign) -> Outcome {
-        let (topic, targets) = single_item(&request.topics)?;
-        let (index, target) = single_item(targets)?;
-        let old = self.partition(topic, *index)?;
+        let topics = request.topics.iter();
+        let mut targets: Vec<_> = topics
+            .flat_map(|(topic, targets)| {
+                targets
+                    .iter()
+                    .map(move |(index, target)| ((topic, *index), target))
+            })
+            .collect();
+        targets.sort_unstable();
+        require_distinct(targets.iter().map(|(partition, _)| *partition))?;
+        combine(targets.into_iter().map(|((topic, index), target)| {
+            self.reassign_partition(topic, index, target.as_deref(), request.replication_factor)
+        }))
+    }
+
+    fn reassign_partition(
+        &mut self,
+        topic: &str,
+        index: i32,
+        target: Option<&[i32]>,
+        factor_change: ReplicationFactorChange,
+    ) -> Outcome {
+        let old = self.partition(topic, index)?;
         let (mut new, mut options) = (old.clone(), ChangeOptions::default());
         if let Some(target) = target {
             self.check_replicas(target)?;
@@ -110,8 +148,7 @@ impl<'a> RequestHandler<'a> {
                 .collect::<BTreeSet<_>>()
                 .len();
             require(
-                request.replication_factor == ReplicationFactorChange::Allowed
-                    || factor == target.len(),
+                factor_change == ReplicationFactorChange::Allowed || factor == target.len(),
                 ErrorCode::InvalidReplicationFactor,
             )?;
             let difference = |left: &[i32], right: &[i32]| -> BTreeSet<i32> {
@@ -152,7 +189,7 @@ impl<'a> RequestHandler<'a> {
             new.removing.clear();
         }
         let new = self.compute_change(topic, old, new, options)?;
-        Ok(self.set_partition(topic, *index, new))
+        Ok(self.set_partition(topic, index, new))
     }
 
     fn check_isr(&self, sender: i32, old: &Partition, proposal: &IsrChange) -> Outcome<()> {
@@ -187,23 +224,42 @@ impl<'a> RequestHandler<'a> {
     }
 
     pub(super) fn alter_partition(&mut self, request: &AlterPartition) -> Outcome {
-        require(request.form == TopicAddressing::ById, NotModelled)?; // versions with topic names are not modelled
+        let line = self.exchange.config.release.rule_set().line();
+        let has_names = ClientFormats::of(line).alter_partition_topics == TopicNaming::ByName;
+        let is_by_name = request.form == TopicAddressing::ByName;
+        require(has_names || !is_by_name, ErrorCode::UnsupportedVersion)?;
         self.registration(request.broker, request.broker_epoch)?;
         let topics = request.topics.iter();
-        let proposals =
-            topics.flat_map(|topic| topic.partitions.iter().map(|proposal| (topic.id, proposal)));
+        let proposals = topics.flat_map(|topic| {
+            topic
+                .partitions
+                .iter()
+                .map(move |proposal| (topic, proposal))
+        });
         require_distinct(
             proposals
                 .clone()
-                .map(|(topic, proposal)| (topic, proposal.partition)),
+                .map(|(topic, proposal)| ((topic.id, &topic.name), proposal.partition)),
         )?;
-        for_each_partition(
-            proposals.map(|(topic, proposal)| self.alter_isr(request.broker, topic, proposal)),
-        )
+        combine(proposals.map(|(topic, proposal)| {
+            if !is_by_name {
+                return self.alter_isr(request.broker, self.topic_name(topic.id)?, proposal);
+            }
+            // The versions with names predate two error codes (KIP-841).
+            self.alter_isr(request.broker, &topic.name, proposal)
+                .map_err(|error| {
+                    if error == ErrorCode::IneligibleReplica.into() {
+                        ErrorCode::OperationNotAttempted.into()
+                    } else if error == ErrorCode::NewLeaderElected.into() {
+                        ErrorCode::FencedLeaderEpoch.into()
+                    } else {
+                        error
+                    }
+                })
+        }))
     }
 
-    fn alter_isr(&mut self, sender: i32, topic: Uuid, proposal: &IsrChange) -> Outcome {
-        let name = self.topic_name(topic)?;
+    fn alter_isr(&mut self, sender: i32, name: &str, proposal: &IsrChange) -> Outcome {
         let old = self.partition(name, proposal.partition)?;
         self.check_isr(sender, old, proposal)?;
         let isr = proposal.isr.iter().map(|(id, _)| *id).collect();
@@ -240,7 +296,7 @@ impl<'a> RequestHandler<'a> {
             })
         });
         require_distinct(assignments.clone().map(|(partition, _)| partition))?;
-        for_each_partition(
+        combine(
             assignments.map(|(partition, directory)| self.assign_replica(id, partition, directory)),
         )
     }

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::api_error::ErrorCode;
+use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{
     Acl as AclFields, ConfigSource, ControllerResponse, HeartbeatReply, PartitionState,
-    RequestError,
+    RequestError, TopicProperties,
 };
 use raft::message::Errors;
 use records::Uuid;
@@ -36,7 +36,7 @@ pub(super) enum Response {
     },
     Partition(PartitionState),
     DeletedAcls(BTreeSet<Acl>),
-    /// The result for each partition, if the request has several.
+    /// The result for each item, unless there is exactly one. Items that Kafka may reorder are sorted by their keys.
     Each(Vec<Outcome>),
 }
 
@@ -64,7 +64,7 @@ pub(super) fn require(condition: bool, error: impl Into<ModelError>) -> Outcome<
     if condition { Ok(()) } else { Err(error.into()) }
 }
 
-/// Returns the only item, or `NotModelled`: the model covers only requests with exactly one item.
+/// Returns the only item, or `NotModelled`.
 pub(super) fn single_item<T>(items: &[T]) -> Outcome<&T> {
     match items {
         [item] => Ok(item),
@@ -99,8 +99,8 @@ pub(super) fn compare(found: &Outcome, expected: &Outcome) -> Result<(), Objecti
     }
 }
 
-/// Combines the results for the partitions of a request. If the model cannot predict one, it cannot predict the request.
-pub(super) fn for_each_partition(outcomes: impl Iterator<Item = Outcome>) -> Outcome {
+/// Combines the results for the items of a request. If the model cannot predict one, it cannot predict the request.
+pub(super) fn combine(outcomes: impl Iterator<Item = Outcome>) -> Outcome {
     let mut outcomes: Vec<Outcome> = outcomes.collect();
     let is_unpredictable =
         |outcome: &Outcome| !matches!(outcome, Ok(_) | Err(ModelError::Refused(_)));
@@ -158,77 +158,93 @@ pub(super) fn describe(outcome: &Outcome) -> String {
     }
 }
 
+/// Combines results in the order of their keys.
+fn combine_by_key<K: Ord>(results: impl Iterator<Item = (K, Outcome)>) -> Outcome {
+    let mut results: Vec<(K, Outcome)> = results.collect();
+    results.sort_by(|(left, _), (right, _)| left.cmp(right));
+    combine(results.into_iter().map(|(_, outcome)| outcome))
+}
+
+fn convert<T>(result: &Result<T, ApiError>, on_success: impl FnOnce(&T) -> Response) -> Outcome {
+    result
+        .as_ref()
+        .map(on_success)
+        .map_err(|error| error.error.into())
+}
+
+fn status<T>(result: &Result<T, ApiError>) -> Outcome {
+    convert(result, |_| Response::Done)
+}
+
+fn statuses<K: Ord, T>(results: &[(K, Result<T, ApiError>)]) -> Outcome {
+    combine_by_key(results.iter().map(|(key, result)| (key, status(result))))
+}
+
 impl Response {
+    fn of_topic(topic: &TopicProperties) -> Self {
+        let overrides = topic
+            .configs
+            .iter()
+            .filter(|config| config.source == ConfigSource::Topic);
+        Response::Topic {
+            id: topic.id,
+            partitions: topic.partitions,
+            replication_factor: topic.replication_factor,
+            config_overrides: overrides
+                .filter_map(|config| Some((config.name.to_owned(), config.value.clone()?)))
+                .collect(),
+        }
+    }
+
     pub(super) fn from_result(outcome: &Result<ControllerResponse, RequestError>) -> Outcome {
+        use ControllerResponse as Actual;
         let response = outcome
             .as_ref()
             .map_err(|error| ModelError::Refused(node::error_code(error)))?;
         match response {
-            ControllerResponse::PartitionsAltered(topics) => {
-                let results = topics.iter().flat_map(|(_, partitions)| partitions);
-                return for_each_partition(results.map(|result| {
-                    Ok(Response::Partition(
-                        result.outcome.clone().map_err(|error| error.error)?,
-                    ))
-                }));
-            }
-            ControllerResponse::ReplicasAssigned(directories) => {
-                let topics = directories.iter().flat_map(|(_, topics)| topics);
-                let results = topics.flat_map(|(_, partitions)| partitions);
-                return for_each_partition(results.map(|result| match &result.outcome {
-                    Ok(()) => Ok(Response::Done),
-                    Err(error) => Err(error.error.into()),
-                }));
-            }
-            _ => {}
-        }
-        if let Some(error) = response.first_error() {
-            return Err(error.error.into());
-        }
-        Ok(match response {
-            ControllerResponse::BrokerRegistered { epoch } => {
-                Response::Registered { epoch: *epoch }
-            }
-            ControllerResponse::Heartbeat(heartbeat) => Response::Heartbeat(*heartbeat),
-            ControllerResponse::ProducerIds { first, count } => Response::ProducerIds {
+            Actual::BrokerRegistered { epoch } => Ok(Response::Registered { epoch: *epoch }),
+            Actual::Heartbeat(heartbeat) => Ok(Response::Heartbeat(*heartbeat)),
+            Actual::ProducerIds { first, count } => Ok(Response::ProducerIds {
                 first: *first,
                 count: *count,
-            },
-            ControllerResponse::TopicsCreated(topics) => {
-                let topic = single_item(topics)?
-                    .outcome
-                    .as_ref()
-                    .map_err(|error| error.error)?;
-                let overrides = topic
-                    .configs
-                    .iter()
-                    .filter(|config| config.source == ConfigSource::Topic);
-                Response::Topic {
-                    id: topic.id,
-                    partitions: topic.partitions,
-                    replication_factor: topic.replication_factor,
-                    config_overrides: overrides
-                        .filter_map(|config| Some((config.name.to_owned(), config.value.clone()?)))
-                        .collect(),
-                }
+            }),
+            Actual::PartitionsAltered(topics) => {
+                let results = topics.iter().flat_map(|(_, partitions)| partitions);
+                combine(results.map(|result| {
+                    convert(&result.outcome, |state| Response::Partition(state.clone()))
+                }))
             }
-            ControllerResponse::AclsDeleted(filters) => Response::DeletedAcls(
-                single_item(filters)?
+            Actual::ReplicasAssigned(directories) => {
+                let topics = directories.iter().flat_map(|(_, topics)| topics);
+                let results = topics.flat_map(|(_, partitions)| partitions);
+                combine(results.map(|result| status(&result.outcome)))
+            }
+            Actual::LeadersElected(topics) | Actual::Reassigned { topics, .. } => {
+                combine_by_key(topics.iter().flat_map(|(topic, results)| {
+                    results
+                        .iter()
+                        .map(move |result| ((topic, result.partition), status(&result.outcome)))
+                }))
+            }
+            Actual::TopicsCreated(topics) => combine_by_key(
+                topics
                     .iter()
-                    .flatten()
-                    .map(acl_fields)
-                    .collect(),
+                    .map(|topic| (&topic.name, convert(&topic.outcome, Response::of_topic))),
             ),
-            ControllerResponse::TopicsDeleted(results)
-            | ControllerResponse::PartitionsCreated(results)
-            | ControllerResponse::ScramCredentialsAltered(results) => {
-                single_item(results).map(|_| Response::Done)?
-            }
-            ControllerResponse::LeadersElected(topics)
-            | ControllerResponse::Reassigned { topics, .. } => {
-                single_item(&single_item(topics)?.1).map(|_| Response::Done)?
-            }
-            _ => Response::Done,
-        })
+            Actual::AclsCreated(results) => combine(results.iter().map(status)),
+            Actual::AclsDeleted(filters) => combine(filters.iter().map(|result| {
+                convert(result, |acls| {
+                    Response::DeletedAcls(acls.iter().map(acl_fields).collect())
+                })
+            })),
+            Actual::TopicsDeleted(results)
+            | Actual::PartitionsCreated(results)
+            | Actual::ScramCredentialsAltered(results) => statuses(results),
+            Actual::TopicsDeletedById(results) => statuses(results),
+            Actual::ConfigsAltered(results) => statuses(results),
+            Actual::ClientQuotasAltered(results) => statuses(results),
+            Actual::Configs { outcome, .. } => status(outcome),
+            Actual::Done | Actual::FeaturesUpdated | Actual::Features(_) => Ok(Response::Done),
+        }
     }
 }

@@ -5,15 +5,15 @@ use std::net::IpAddr;
 
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
-    AclBinding, AclFilter, AlterScramCredentials, QuotaChanges, QuotaEntity,
+    AclBinding, AclFilter, AlterScramCredentials, QuotaChanges, QuotaEntity, ScramUpsertion,
 };
 use records::feature::Capability;
 use releases::admin::AdminRules;
 
-use super::handler::RequestHandler;
+use super::handler::{RequestHandler, group_by};
 use super::metadata::{Acl, Credential};
 use super::response::ModelError::NotModelled;
-use super::response::{Outcome, Response, acl_fields, require, single_item};
+use super::response::{Outcome, Response, acl_fields, require};
 
 // Kafka's codes: `ANY` in every ACL filter field, `PatternType.MATCH`, `ResourceType.CLUSTER` and `PatternType.PREFIXED`.
 const ANY: i8 = 1;
@@ -106,63 +106,104 @@ impl RequestHandler<'_> {
         Ok(Response::DeletedAcls(deleted))
     }
 
-    pub(super) fn alter_credential(&mut self, request: &AlterScramCredentials) -> Outcome {
+    pub(super) fn alter_credentials(&mut self, request: &AlterScramCredentials) -> Outcome {
+        let deletions = request
+            .deletions
+            .iter()
+            .map(|(user, mechanism)| (user.clone(), *mechanism, None));
+        let upsertions = request
+            .upsertions
+            .iter()
+            .map(|new| (new.user.clone(), new.mechanism, Some(new)));
+        let changes: Vec<_> = deletions.chain(upsertions).collect();
+        self.for_each(
+            group_by(&changes, |(user, ..)| user).into_values(),
+            |this, changes| {
+                // Kafka validates a user's first change before it notices a second one (`4.4:metadata/…/ScramControlManager.java`).
+                let (user, mechanism, upsertion) = changes[0];
+                let key = (user.clone(), *mechanism);
+                let credential = this.new_credential(&key, *upsertion)?;
+                require(changes.len() == 1, ErrorCode::DuplicateResource)?;
+                match credential {
+                    Some(credential) => this.after.credentials.insert(key, credential),
+                    None => this.after.credentials.remove(&key),
+                };
+                Ok(Response::Done)
+            },
+        )
+    }
+
+    /// Validates a change of the credential with this user and mechanism. Without an upsertion, it is deleted.
+    fn new_credential(
+        &self,
+        key: &(String, i8),
+        upsertion: Option<&ScramUpsertion>,
+    ) -> Outcome<Option<Credential>> {
         require(
             self.supports(Capability::Scram),
             ErrorCode::UnsupportedVersion,
         )?;
-        if request.upsertions.is_empty() {
-            let entry_key = single_item(&request.deletions)?;
-            require(!entry_key.0.is_empty(), ErrorCode::UnacceptableCredential)?;
+        require(!key.0.is_empty(), ErrorCode::UnacceptableCredential)?;
+        let Some(upsertion) = upsertion else {
             return require(
-                self.after.credentials.remove(entry_key).is_some(),
+                self.before.credentials.contains_key(key),
                 ErrorCode::ResourceNotFound,
             )
-            .map(|()| Response::Done);
-        }
-        require(request.deletions.is_empty(), NotModelled)?;
-        let upsertion = single_item(&request.upsertions)?;
+            .map(|()| None);
+        };
         require(
-            !upsertion.user.is_empty() && (4096..=16_384).contains(&upsertion.iterations),
+            (4096..=16_384).contains(&upsertion.iterations),
             ErrorCode::UnacceptableCredential,
         )?;
         let key_length = if upsertion.mechanism == 1 { 32 } else { 64 }; // SCRAM-SHA-256 or SCRAM-SHA-512
-        let credential = Credential {
+        Ok(Some(Credential {
             iterations: upsertion.iterations,
             salt: upsertion.salt.to_vec(),
             key_lengths: [key_length; 2],
-        };
-        self.after
-            .credentials
-            .insert((upsertion.user.clone(), upsertion.mechanism), credential);
-        Ok(Response::Done)
+        }))
     }
 
-    pub(super) fn alter_quota(
-        &mut self,
-        (entity, changes): &(QuotaEntity, QuotaChanges),
-    ) -> Outcome {
-        let (key, value) = single_item(changes)?;
+    pub(super) fn alter_quotas(&mut self, entries: &[(QuotaEntity, QuotaChanges)]) -> Outcome {
+        self.for_each(
+            group_by(entries, |(entity, _)| entity).into_values(),
+            |this, entries| {
+                // A repeated entity is refused, but Kafka has applied its first entry by then (`4.4:metadata/…/ClientQuotaControlManager.java`).
+                let (entity, changes) = entries[0];
+                this.alter_quota(entity, changes)?;
+                require(entries.len() == 1, ErrorCode::InvalidRequest).map(|()| Response::Done)
+            },
+        )
+    }
+
+    fn alter_quota(&mut self, entity: &QuotaEntity, changes: &QuotaChanges) -> Outcome<()> {
         let is_address = |name: &String| name == "localhost" || name.parse::<IpAddr>().is_ok();
         let is_valid = entity.values().flatten().all(|name| !name.is_empty())
             && entity
                 .get("ip")
-                .is_none_or(|name| entity.len() == 1 && name.as_ref().is_none_or(is_address));
+                .is_none_or(|name| entity.len() == 1 && name.as_ref().is_none_or(is_address))
+            && group_by(changes, |(key, _)| key).len() == changes.len()
+            && changes.iter().all(|(key, value)| {
+                value.is_none_or(|value| is_valid_quota(entity, key, value.get()))
+            });
         require(is_valid, ErrorCode::InvalidRequest)?;
-        let entry_key = (entity.clone(), key.clone());
-        let Some(value) = value else {
-            self.after.quotas.remove(&entry_key);
-            return Ok(Response::Done);
-        };
-        let is_integer_up_to = |max: f64| value.get().fract() <= 1e-6 && value.get() <= max;
-        let is_in_range = match (key.as_str(), entity.contains_key("ip")) {
-            ("connection_creation_rate", true) => is_integer_up_to(i32::MAX.into()),
-            ("producer_byte_rate" | "consumer_byte_rate", false) => is_integer_up_to(LONG_MAX),
-            ("request_percentage" | "controller_mutation_rate", false) => true,
-            _ => false,
-        };
-        require(is_in_range && value.get() > 0.0, ErrorCode::InvalidRequest)?;
-        self.after.quotas.insert(entry_key, *value);
-        Ok(Response::Done)
+        for (key, value) in changes {
+            let entry_key = (entity.clone(), key.clone());
+            match value {
+                Some(value) => self.after.quotas.insert(entry_key, *value),
+                None => self.after.quotas.remove(&entry_key),
+            };
+        }
+        Ok(())
     }
+}
+
+fn is_valid_quota(entity: &QuotaEntity, key: &str, value: f64) -> bool {
+    let is_integer_up_to = |max: f64| value.fract() <= 1e-6 && value <= max;
+    let is_in_range = match (key, entity.contains_key("ip")) {
+        ("connection_creation_rate", true) => is_integer_up_to(i32::MAX.into()),
+        ("producer_byte_rate" | "consumer_byte_rate", false) => is_integer_up_to(LONG_MAX),
+        ("request_percentage" | "controller_mutation_rate", false) => true,
+        _ => false,
+    };
+    is_in_range && value > 0.0
 }

@@ -1,11 +1,14 @@
 use determinism::Time;
 use image::Dialect;
 use protocol::api_error::{ApiError, ErrorCode};
-use protocol::controller::{Acl, ControllerResponse, CreatedTopic, NewTopic, TopicProperties};
+use protocol::controller::{
+    Acl, AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ControllerResponse,
+    CreatedTopic, Execution, NewTopic, ResourceKind, TopicProperties,
+};
 use records::Uuid;
 use records::metadata::{
-    AccessControlEntryRecord, MetadataRecord, PartitionRecord, RegisterBrokerRecord, TopicRecord,
-    VersionedRecord,
+    AccessControlEntryRecord, ConfigRecord, MetadataRecord, PartitionRecord, RegisterBrokerRecord,
+    TopicRecord, VersionedRecord,
 };
 
 use releases::Release;
@@ -96,6 +99,62 @@ fn the_response_and_the_effect_must_both_match_the_model() {
             Vec::new()
         ),
         Some(Symptom::OtherResponse)
+    );
+}
+
+#[test]
+fn each_item_must_have_its_own_response_and_effect() {
+    let resource = |name: &str| ConfigResource {
+        kind: ResourceKind::Broker,
+        name: name.to_owned(),
+    };
+    let change = ConfigChange::new(
+        "log.retention.ms",
+        ConfigOperation::Set,
+        Some("v".to_owned()),
+    );
+    let resources = ["9", "2", "1", "2"].map(|name| (resource(name), vec![change.clone()]));
+    let request =
+        ControllerRequest::AlterConfigs(AlterConfigs::legacy(resources.to_vec(), Execution::Apply));
+    let symptom = |codes: [Option<ErrorCode>; 3], written: &[&str]| {
+        let outcomes = ["9", "1", "2"].iter().zip(codes).map(|(name, code)| {
+            (
+                resource(name),
+                code.map_or(Ok(()), |code| Err(ApiError::new(code, ""))),
+            )
+        });
+        let records = written.iter().map(|name| {
+            MetadataRecord::from(ConfigRecord {
+                resource_type: ResourceKind::Broker as i8,
+                resource_name: (*name).to_owned(),
+                name: "log.retention.ms".to_owned(),
+                value: Some("v".to_owned()),
+                ..Default::default()
+            })
+        });
+        let response = ControllerResponse::ConfigsAltered(outcomes.collect());
+        find_breach(&request, response, records.collect()).map(|(symptom, _)| symptom)
+    };
+    let (unknown, duplicate) = (
+        Some(ErrorCode::BrokerIdNotRegistered),
+        Some(ErrorCode::InvalidRequest),
+    );
+    assert_eq!(symptom([unknown, None, duplicate], &["1"]), None);
+    assert_eq!(
+        symptom([duplicate, None, unknown], &["1"]),
+        Some(Symptom::OtherResponse)
+    );
+    assert_eq!(
+        symptom([unknown, None, None], &["1", "2"]),
+        Some(Symptom::OtherResponse)
+    );
+    assert_eq!(
+        symptom([unknown, None, duplicate], &["1", "2"]),
+        Some(Symptom::OtherEffect)
+    );
+    assert_eq!(
+        symptom([unknown, None, duplicate], &[]),
+        Some(Symptom::OtherEffect)
     );
 }
 

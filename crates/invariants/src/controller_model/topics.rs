@@ -8,7 +8,7 @@ use protocol::controller::{ConfiguredTopic, NewPartitions};
 use records::Uuid;
 
 use super::allowed::MAX_NEW_PARTITIONS;
-use super::handler::RequestHandler;
+use super::handler::{RequestHandler, group_by};
 use super::metadata::Partition;
 use super::response::ModelError::{InvalidChoice, NotModelled};
 use super::response::{Outcome, Response, require};
@@ -172,7 +172,7 @@ impl RequestHandler<'_> {
             } else {
                 factor
             };
-            require(factor > 0, NotModelled)?;
+            require(factor > 0 && count <= MAX_MODELLED_PARTITIONS, NotModelled)?;
             self.validated_placement(name, 0..count, factor.unsigned_abs() as usize)?
         } else {
             require(
@@ -187,21 +187,43 @@ impl RequestHandler<'_> {
         })
     }
 
-    pub(super) fn create_topic(&mut self, request: &ConfiguredTopic) -> Outcome {
-        let name = &request.topic.name;
-        let count = match request.topic.partitions {
+    fn partition_count(&self, request: &ConfiguredTopic) -> Outcome<i32> {
+        match request.topic.partitions {
             _ if !request.assignments.is_empty() => {
-                i32::try_from(request.assignments.len()).unwrap_or(i32::MAX)
+                Ok(i32::try_from(request.assignments.len()).unwrap_or(i32::MAX))
             }
-            -1 => self.configured_default("num.partitions")?,
-            count => count,
-        };
-        let has_limit = self.rules().safeguards.new_topics_are_limited.is_present();
+            -1 => self.configured_default("num.partitions"),
+            count => Ok(count),
+        }
+    }
+
+    /// Returns `outcome` unless the request has added so many partitions that it may have hit the limit on records.
+    fn unless_too_large(&self, outcome: Outcome) -> Outcome {
+        let added = self.after.partitions.len() - self.before.partitions.len();
+        require(added <= MAX_MODELLED_PARTITIONS as usize, NotModelled).and(outcome)
+    }
+
+    pub(super) fn create_topics(&mut self, topics: &[ConfiguredTopic]) -> Outcome {
+        let mut sum = 0;
+        for group in group_by(topics, |new| &new.topic.name).values() {
+            if let [topic] = group[..] {
+                sum += i64::from(self.partition_count(topic)?.max(0));
+            }
+        }
+        let safeguards = &self.rules().safeguards;
+        if !safeguards.partition_sum_is_exact.is_present() {
+            sum = i64::from(sum as i32);
+        }
         require(
-            count <= MAX_NEW_PARTITIONS || !has_limit,
+            sum <= MAX_NEW_PARTITIONS.into() || !safeguards.new_topics_are_limited.is_present(),
             ErrorCode::PolicyViolation,
         )?;
-        require(count <= MAX_MODELLED_PARTITIONS, NotModelled)?;
+        let outcome = self.for_each_unique(topics, |new| &new.topic.name, Self::create_topic);
+        self.unless_too_large(outcome)
+    }
+
+    fn create_topic(&mut self, request: &ConfiguredTopic) -> Outcome {
+        let (name, count) = (&request.topic.name, self.partition_count(request)?);
         let config_overrides = self.before.check_new_topic(request)?;
         self.check_topic_configs(&config_overrides)?;
         let assignments = self.initial_assignments(request, count)?;
@@ -210,7 +232,7 @@ impl RequestHandler<'_> {
         } else {
             Uuid::ZERO
         };
-        let is_new = !id.is_reserved() && self.before.topics.values().all(|other| *other != id);
+        let is_new = !id.is_reserved() && self.after.topics.values().all(|other| *other != id);
         require(
             is_new || self.actual_response.is_err(),
             InvalidChoice("the id of the topic is reserved or taken"),
@@ -231,8 +253,13 @@ impl RequestHandler<'_> {
         })
     }
 
-    pub(super) fn create_partitions(&mut self, request: &NewPartitions) -> Outcome {
-        require(request.count <= MAX_MODELLED_PARTITIONS, NotModelled)?;
+    pub(super) fn create_partitions(&mut self, topics: &[NewPartitions]) -> Outcome {
+        let sum: i64 = topics.iter().map(|new| i64::from(new.count.max(0))).sum();
+        require(sum <= MAX_MODELLED_PARTITIONS.into(), NotModelled)?;
+        self.for_each_unique(topics, |new| &new.topic, Self::grow_topic)
+    }
+
+    fn grow_topic(&mut self, request: &NewPartitions) -> Outcome {
         let factors: Vec<usize> = self
             .before
             .partitions_of(&request.topic)
@@ -266,6 +293,17 @@ impl RequestHandler<'_> {
         };
         self.add_partitions(&request.topic, indexes.start, assignments);
         Ok(Response::Done)
+    }
+
+    pub(super) fn delete_topic_by_id(&mut self, id: Uuid) -> Outcome {
+        require(id != Uuid::ZERO, ErrorCode::InvalidRequest)?;
+        let committed = self.circumstances.committed.unwrap_or(self.image());
+        let topic = committed
+            .topics()
+            .by_id(id)
+            .ok_or(ErrorCode::UnknownTopicId)?;
+        let name = topic.name().to_owned();
+        self.delete_topic(&name)
     }
 
     pub(super) fn delete_topic(&mut self, name: &str) -> Outcome {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use image::parts::configs::BROKER;
-use protocol::controller::{ControllerRequest, ResourceKind};
+use protocol::controller::{ConfigForm, ControllerRequest, ResourceKind};
 use raft::message::Errors;
 use raft_log::batch::Batch;
 use records::NodeId;
@@ -33,6 +33,8 @@ pub(super) enum Origin {
 
 const ELR: &str = "eligible.leader.replicas.version";
 const MIN_ISR: &str = "min.insync.replicas";
+/// Stands for the keys that a legacy `AlterConfigs` deletes without naming them.
+const ANY_KEY: &str = "*";
 
 /// Broker configs by broker id and key. Cluster-wide defaults have an empty id.
 type BrokerConfigs = BTreeMap<(String, String), String>;
@@ -189,9 +191,12 @@ impl Responses {
                         .iter()
                         .filter(|(resource, _)| resource.kind == ResourceKind::Broker);
                     let keys = broker_resources.flat_map(|(resource, changes)| {
-                        changes
+                        let any_key = (request.form == ConfigForm::Legacy).then_some(ANY_KEY);
+                        let keys = changes
                             .iter()
-                            .map(|change| (resource.name.clone(), change.name.clone()))
+                            .map(|change| change.name.as_str())
+                            .chain(any_key);
+                        keys.map(|key| (resource.name.clone(), key.to_owned()))
                     });
                     self.concurrent_configs.extend(keys.clone());
                     self.pending_configs.insert(number, keys.collect());
@@ -483,7 +488,13 @@ impl Responses {
         expected.entry(cluster_key).or_insert(min_isr);
         let mut keys = expected.keys().chain(actual.keys());
         let differs = |key: &(String, String)| expected.get(key) != actual.get(key);
-        let mismatch = keys.find(|key| differs(key) && !self.concurrent_configs.contains(*key));
+        let is_concurrent = |(owner, key): &(String, String)| {
+            [key, ANY_KEY].iter().any(|key| {
+                self.concurrent_configs
+                    .contains(&(owner.clone(), (*key).to_owned()))
+            })
+        };
+        let mismatch = keys.find(|key| differs(key) && !is_concurrent(key));
         match mismatch.cloned() {
             Some((owner, key)) => Err(Breach::ElrConfig { owner, key }),
             None => Ok(()),

@@ -166,6 +166,8 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_18928).symptoms(&[&[KnownResourceRefused]]),
     bug(Bug::KAFKA_19130).symptoms(&[&[DeadSessionBlocks]]),
     bug(Bug::KAFKA_19522).symptoms(&[&[FencedLeaderElected]]),
+    bug(Bug::KAFKA_17870).symptoms(&[&[PartitionLimitBypassed]]),
+    bug(Bug::PARTITION_COUNT_OVERFLOW).symptoms(&[&[PartitionLimitBypassed]]),
     bug(Bug::KAFKA_19673).symptoms(&[&[PartitionsPartlyCreated]]),
     bug(Bug::KAFKA_19851).symptoms(&[&[RemovedConfigBlocks]]),
     bug(Bug::KAFKA_19975).symptoms(&[&[ReassignmentWaits]]),

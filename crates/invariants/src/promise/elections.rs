@@ -15,6 +15,8 @@ const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
 pub(crate) struct ElectionsAreSafe {
     /// The partitions for which an unclean election was requested.
     requested: BTreeSet<(String, i32)>,
+    /// The number of requests for an unclean election in all partitions that have not succeeded yet.
+    open_requests_for_all: usize,
 }
 
 impl Promise for ElectionsAreSafe {
@@ -36,6 +38,21 @@ impl Promise for ElectionsAreSafe {
                     self.requested
                         .extend(indexes.iter().map(|index| (topic.clone(), *index)));
                 }
+                Ok(())
+            }
+            Fact::RequestArrived {
+                request: ControllerRequest::ElectAllLeaders(ElectionKind::Unclean),
+                ..
+            } => {
+                self.open_requests_for_all += 1;
+                Ok(())
+            }
+            Fact::Exchange(exchange)
+                if *exchange.request
+                    == ControllerRequest::ElectAllLeaders(ElectionKind::Unclean)
+                    && exchange.outcome.is_ok() =>
+            {
+                self.open_requests_for_all = self.open_requests_for_all.saturating_sub(1);
                 Ok(())
             }
             Fact::Change(change) => match change.partition() {
@@ -87,7 +104,10 @@ impl ElectionsAreSafe {
                 .iter()
                 .chain(elr(old))
                 .all(|id| change.may_replace(*id));
-        if is_last_resort || self.allows_unclean_election(change, new) {
+        if is_last_resort
+            || self.open_requests_for_all > 0
+            || self.allows_unclean_election(change, new)
+        {
             Ok(())
         } else {
             Err(Breach::UncleanElectionNotAllowed { subject, offset })

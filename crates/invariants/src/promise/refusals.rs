@@ -1,9 +1,9 @@
-//! LIN-5: the reason for refusing a change of configs is true.
+//! LIN-5: the reason for refusing a change of configs is true, and so is the limit on new partitions.
 
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
     ConfigChange, ConfigOperation, ConfigResource, ControllerRequest, ControllerResponse,
-    ResourceKind,
+    CreateTopics, ResourceKind,
 };
 use records::NodeId;
 
@@ -12,20 +12,35 @@ use crate::documented_configs::{is_always_valid, was_removed};
 use crate::metadata_facts::Metadata;
 use crate::{Breach, Context};
 
+const MAX_NEW_PARTITIONS: i64 = 10_000;
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RefusalsAreTrue;
 
 impl Promise for RefusalsAreTrue {
     const ID: &str = "LIN-5";
     const STATEMENT: &str = "A change of configs is not refused as unknown for an existing topic or a registered node, nor as invalid only \
-        because the topic still has a config that Kafka has removed.";
-    const SOURCE: &str = "KIP-339; KIP-724; KIP-919";
-    const EXERCISED_BY: &str = "a change of configs that overlaps with no other request";
+        because the topic still has a config that Kafka has removed. A request for several topics with more than 10,000 partitions \
+        in total is refused as a whole.";
+    const SOURCE: &str = "KIP-339; KIP-724; KIP-919; KAFKA-17870";
+    const EXERCISED_BY: &str = "a change of configs that overlaps with no other request, or a request for too many partitions";
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Exchange(exchange) = *fact else {
             return Ok(());
         };
+        if let ControllerRequest::CreateConfiguredTopics(request) = exchange.request
+            && exceeds_partition_limit(request)
+        {
+            cx.coverage.mark();
+            return match exchange.outcome {
+                Ok(_) => Err(Breach::PartitionLimitBypassed {
+                    subject: format!("{} new topics", request.topics.len()),
+                    offset: exchange.offset,
+                }),
+                Err(_) => Ok(()),
+            };
+        }
         let (Some(state), Ok(response)) = (
             exchange.state.filter(|state| state.is_alone),
             exchange.outcome,
@@ -67,6 +82,18 @@ impl Promise for RefusalsAreTrue {
         }
         Ok(())
     }
+}
+
+/// A topic that is named twice is refused for that, and does not count. A single topic is limited by the size of a batch anyway.
+fn exceeds_partition_limit(request: &CreateTopics) -> bool {
+    let topics = || request.topics.iter().map(|new| &new.topic);
+    let unique =
+        topics().filter(|topic| topics().filter(|other| other.name == topic.name).count() == 1);
+    request.topics.len() > 1
+        && unique
+            .map(|topic| i64::from(topic.partitions.max(0)))
+            .sum::<i64>()
+            > MAX_NEW_PARTITIONS
 }
 
 fn exists(metadata: &Metadata, resource: &ConfigResource) -> bool {

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use image::MetadataImage;
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{
-    AclBinding, AlterClientQuotas, AlterConfigs, AlterScramCredentials, ConfigOperation,
-    ConfigResource, ControllerRequest, ControllerResponse, CreatePartitions, Execution, Outcomes,
-    QuotaEntity,
+    AclBinding, AlterClientQuotas, AlterConfigs, AlterScramCredentials, ConfigForm,
+    ConfigOperation, ConfigResource, ControllerRequest, ControllerResponse, CreatePartitions,
+    Execution, Outcomes, QuotaEntity,
 };
 
 use super::{Fact, Promise};
@@ -118,6 +118,15 @@ impl Images<'_> {
             (Request::AlterConfigs(request), Response::Configs { resource, outcome }) => {
                 self.configs(request, &vec![(resource.clone(), outcome.clone())])
             }
+            (Request::DeleteTopicsById(_), Response::TopicsDeletedById(outcomes)) => {
+                outcomes.iter().try_for_each(|(id, outcome)| {
+                    let [existed, exists] =
+                        [self.before, self.after].map(|image| image.topics().by_id(*id).is_some());
+                    judge(outcome.is_ok(), !exists, existed == exists, || {
+                        format!("topic {id}")
+                    })
+                })
+            }
             (Request::CreateAcls(bindings), Response::AclsCreated(outcomes)) => {
                 self.created_acls(bindings, outcomes)
             }
@@ -226,6 +235,18 @@ impl Images<'_> {
                 .iter()
                 .map(|change| (&change.name, change))
                 .collect();
+            if request.form == ConfigForm::Legacy {
+                let kind = resource.kind as i8;
+                let stored = self.before.configs().for_resource(kind, &resource.name);
+                for (key, old) in
+                    stored.filter(|(key, _)| changes.iter().all(|change| change.name != *key))
+                {
+                    let new = self.after.configs().get(kind, &resource.name, key);
+                    judge(is_confirmed, new.is_none(), new == Some(old), || {
+                        format!("{key} of {resource}")
+                    })?;
+                }
+            }
             for change in last_changes.into_values() {
                 let [old, new] = [self.before, self.after].map(|image| {
                     image

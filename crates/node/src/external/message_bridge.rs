@@ -15,7 +15,7 @@ use quorum_controller::{ControllerRegistration, ControllerRequest, RequestError}
 use raft::Address;
 use raft::message::{ApiKey, Errors, Request, Response};
 use records::NodeId;
-use releases::Rules;
+use releases::{Rules, controller_api_versions};
 
 use super::driver::{DriverError, Input};
 use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
@@ -244,10 +244,15 @@ impl MessageBridge {
                 controller_request.name()
             ))
         };
-        let api = ControllerApi::for_request(&controller_request)
+        let api: Api = ControllerApi::for_request(&controller_request)
             .ok_or_else(no_rpc_error)?
             .into();
-        Ok(newest_version(api).and_then(|version| {
+        let version = match ControllerApi::last_version_for(&controller_request) {
+            Some(last) => controller_api_versions(rules.release.rule_set().line(), api.code())
+                .and_then(|served| served.contains(&last).then_some(last)),
+            None => newest_version(api),
+        };
+        Ok(version.and_then(|version| {
             let mut message = ControllerMessage::from_request(&controller_request, version)
                 .or_else(|| {
                     let ControllerRequest::BrokerHeartbeat(mut heartbeat) = controller_request

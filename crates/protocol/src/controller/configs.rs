@@ -55,6 +55,17 @@ pub struct AlterConfigs {
     /// The changes for each resource. If a key appears several times, its last change applies.
     pub resources: Vec<(ConfigResource, Vec<ConfigChange>)>,
     pub execution: Execution,
+    pub form: ConfigForm,
+}
+
+/// Which of Kafka's two requests carries the changes of configs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ConfigForm {
+    /// `IncrementalAlterConfigs`: the other keys of a resource keep their values.
+    Incremental,
+    /// `AlterConfigs`: the other keys of a resource are deleted. Every change must be a [`ConfigOperation::Set`].
+    Legacy,
 }
 
 impl AlterConfigs {
@@ -63,6 +74,18 @@ impl AlterConfigs {
         Self {
             resources,
             execution,
+            form: ConfigForm::Incremental,
+        }
+    }
+
+    /// A request that replaces all configs of each resource.
+    pub fn legacy(
+        resources: Vec<(ConfigResource, Vec<ConfigChange>)>,
+        execution: Execution,
+    ) -> Self {
+        Self {
+            form: ConfigForm::Legacy,
+            ..Self::new(resources, execution)
         }
     }
 }

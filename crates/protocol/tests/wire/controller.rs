@@ -121,6 +121,7 @@ pub(crate) fn additional_requests() -> Vec<ControllerRequest> {
             ConfigOperation::Append,
             ConfigOperation::Subtract,
         ]),
+        legacy_alter_configs(),
         ControllerRequest::CreateAcls(vec![Acl::new(
             (2, text("a"), 4),                 // topic, name, prefixed
             (text("User:b"), text("*"), 5, 3), // principal, host, create, allow
@@ -152,6 +153,14 @@ fn alter_configs(operations: &[ConfigOperation]) -> ControllerRequest {
     ControllerRequest::AlterConfigs(AlterConfigs::new(resources, Execution::Apply))
 }
 
+fn legacy_alter_configs() -> ControllerRequest {
+    let mut request = alter_configs(&[ConfigOperation::Set]);
+    if let ControllerRequest::AlterConfigs(body) = &mut request {
+        body.form = protocol::controller::ConfigForm::Legacy;
+    }
+    request
+}
+
 #[test]
 fn debug_output_has_no_passwords() {
     let debug_output = format!("{:?}", additional_requests());
@@ -169,7 +178,12 @@ fn a_round_trip_preserves_the_request_variant() {
         .into_iter()
         .filter(|request| request.to_general_variant().is_some());
     for request in shorthand_variants
-        .chain([alter_configs(&[ConfigOperation::Set])])
+        .chain([
+            alter_configs(&[ConfigOperation::Set]),
+            legacy_alter_configs(),
+            ControllerRequest::DeleteTopicsById(vec![Uuid::from_bytes([7; 16])]),
+            ControllerRequest::ElectAllLeaders(ElectionKind::Unclean),
+        ])
         .map(Box::new)
     {
         let payload = protocol::payload::Payload::Controller { number: 1, request };

@@ -56,6 +56,7 @@ pub(crate) fn reference_codec(kind: Kind) -> Option<Reencode> {
         AlterClientQuotasRequest, AlterClientQuotasResponse,
         AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
         ElectLeadersRequest, ElectLeadersResponse,
+        AlterConfigsRequest, AlterConfigsResponse,
         IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse,
         AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse,
         AlterPartitionRequest, AlterPartitionResponse,

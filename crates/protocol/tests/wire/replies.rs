@@ -297,7 +297,7 @@ fn topics_are_in_the_order_of_the_request() {
     };
     check(delete(&[0, 1, 2]), deleted([2, 0, 1]), deleted([0, 1, 2]));
     check(create(&[0, 1, 2]), created([2, 0, 1]), created([0, 1, 2]));
-    // If a request repeats a topic name, Kafka returns one result for it; the simulated `DeleteTopics` returns one per occurrence.
+    // If a request repeats a topic name, Kafka returns one result for it.
     // Both forms decode. For `CreateTopics`, the repeated topic comes last in the decoded response.
     check(
         delete(&[0, 1, 0, 2]),

@@ -141,7 +141,7 @@ fn schemas_match_the_released_jars() {
             let kind = Kind { api, side };
             let expected = jar_fields.remove(&kind).unwrap_or_default();
             // `JAR_SCHEMAS` omits the fields of these admin APIs. The module `controller` checks them against kafka-protocol.
-            if [20, 30, 31, 37, 43, 44, 45, 49, 51].contains(&api.code()) {
+            if [20, 30, 31, 33, 37, 43, 44, 45, 49, 51].contains(&api.code()) {
                 continue;
             }
             let mut rows = Vec::new();

@@ -183,6 +183,11 @@ impl Controller {
     ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
         let view = self.view();
         let done = |result| (result, ControllerResponse::Done);
+        let stable_state = || {
+            self.offsets
+                .timeline()
+                .state_at(self.offsets.last_stable_offset())
+        };
         let (result, response) = match request {
             ControllerRequest::RegisterController(registration) => {
                 done(cluster_control::register_controller(view, registration)?)
@@ -208,10 +213,12 @@ impl Controller {
                 partition_control::create_partitions(view, active.heartbeats, active.rng, body)?
             }
             ControllerRequest::DeleteTopics(names) => {
-                let stable_offset = self.offsets.last_stable_offset();
-                let stable_state = self.offsets.timeline().state_at(stable_offset);
-                topic_control::delete_topics(view, stable_state, names)
+                topic_control::delete_topics(view, stable_state(), names)
             }
+            ControllerRequest::DeleteTopicsById(ids) => {
+                topic_control::delete_topics_by_id(view, stable_state(), ids)
+            }
+            ControllerRequest::ElectAllLeaders(kind) => election::elect_all_leaders(view, *kind)?,
             ControllerRequest::SetConfigs(change) => config_control::set_configs(view, change),
             ControllerRequest::AlterConfigs(body) => config_control::alter_configs(view, body)?,
             ControllerRequest::CreateAcls(acls) => self.create_acls(acls)?,

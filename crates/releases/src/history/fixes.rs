@@ -51,6 +51,7 @@ pub(super) const FIXES: &[HistoryEntry] = &[
     change("safeguards.new_topics_are_limited", V3_9_1, "Present", Some("18b8b992f9"), Bug::KAFKA_17870.id).fixes(Bug::KAFKA_17870),
     change("safeguards.offsets_come_from_raft", V3_9_0, "Present", Some("0f7cd4dcde"), Bug::KAFKA_17304.id).fixes(Bug::KAFKA_17304),
     change("safeguards.only_voters_stand", V3_9_0, "Present", Some("b4d5f163a9"), Bug::KAFKA_17067.id).fixes(Bug::KAFKA_17067),
+    change("safeguards.partition_sum_is_exact", V4_4_0, "Present", Some("e74637ae04"), "pull request 22722").fixes(Bug::PARTITION_COUNT_OVERFLOW),
     change("safeguards.principal_is_checked", V3_9_1, "Present", Some("cd36d64535"), Bug::KAFKA_18051.id).fixes(Bug::KAFKA_18051),
     change("safeguards.removed_configs_are_dropped", V4_2_1, "Present", Some("a35d6492fb"), Bug::KAFKA_19851.id).fixes(Bug::KAFKA_19851),
     change("safeguards.resigned_leader_is_silent", V3_9_0, "Present", Some("283b82d46a"), Bug::KAFKA_17333.id).fixes(Bug::KAFKA_17333),

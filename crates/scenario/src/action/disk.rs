@@ -87,7 +87,7 @@ pub struct Format {
     /// `--release-version`
     pub metadata_version: Option<String>,
     pub features: Vec<(String, i16)>,
-    /// `--add-scram` for these users.
+    /// `--add-scram` for these users. A text such as `SCRAM-SHA-512=[name=a,password=b]` is the option's whole value.
     pub scram: Vec<String>,
     /// The policy for a directory that is already formatted; `None` passes no option.
     pub formatted: Option<ReformatPolicy>,
@@ -111,6 +111,17 @@ impl Format {
             formatted: None,
         }
     }
+
+    /// The values of `--add-scram`.
+    pub fn scram_arguments(&self) -> impl Iterator<Item = String> {
+        self.scram.iter().map(|text| {
+            if text.starts_with("SCRAM-") && text.contains('=') {
+                text.clone()
+            } else {
+                format!("SCRAM-SHA-256=[name={text},password={text}-secret]")
+            }
+        })
+    }
 }
 
 /// The `kafka-storage format` options that set the initial voters of a dynamic quorum.
@@ -120,6 +131,43 @@ pub enum FormatVoters {
     /// `--initial-controllers` with the controllers of the scenario.
     InitialControllers,
     NoInitialControllers,
+    /// `initial-controllers with FLAW`: the list has a mistake, for which the tool must refuse it.
+    FlawedControllers(VoterListFlaw),
+}
+
+/// A mistake in the value of `--initial-controllers`, whose entries have the form `ID@HOST:PORT:DIRECTORY`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum VoterListFlaw {
+    NoVoters,
+    RepeatedId,
+    NoId,
+    BadId,
+    NegativeId,
+    NoHost,
+    /// The host begins like an IPv6 address, and lacks the closing bracket.
+    OpenBracket,
+    NoPort,
+    BadPort,
+    NoDirectory,
+    BadDirectory,
+}
+
+impl VoterListFlaw {
+    /// Each flaw with its word in a scenario.
+    pub const NAMES: &[(&str, Self)] = &[
+        ("no-voters", Self::NoVoters),
+        ("repeated-id", Self::RepeatedId),
+        ("no-id", Self::NoId),
+        ("bad-id", Self::BadId),
+        ("negative-id", Self::NegativeId),
+        ("no-host", Self::NoHost),
+        ("open-bracket", Self::OpenBracket),
+        ("no-port", Self::NoPort),
+        ("bad-port", Self::BadPort),
+        ("no-directory", Self::NoDirectory),
+        ("bad-directory", Self::BadDirectory),
+    ];
 }
 
 /// What happens if a directory is already formatted.

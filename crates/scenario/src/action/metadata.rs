@@ -6,6 +6,8 @@ use protocol::controller::{
 };
 use records::{Float64, NodeId};
 
+use super::CompoundRequest;
+
 /// A request that changes the cluster metadata (not the Metadata API). A broker id need not belong to a simulated node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -106,6 +108,23 @@ pub enum MetadataRequest {
     },
     /// `allocate-producer-ids BROKER`
     AllocateProducerIds(NodeId),
+    /// `delete-topic NAME by-id`
+    DeleteTopicById(String),
+    /// `replace-config RESOURCE [set KEY VALUE]… [dry-run]`: Kafka's legacy `AlterConfigs`.
+    ReplaceConfig {
+        resource: ConfigResource,
+        configs: Vec<(String, String)>,
+        execution: Execution,
+    },
+    /// `elect-all-leaders [unclean]`
+    ElectAllLeaders(ElectionKind),
+    /// `register-broker ID with FLAW`
+    RegisterFlawedBroker {
+        broker: NodeId,
+        flaw: RegistrationFlaw,
+    },
+    /// `ITEM [and ITEM]… [api-version N]`
+    Compound(CompoundRequest),
 }
 
 /// Whether a registering broker is a new process, and how its previous process exited.
@@ -132,4 +151,22 @@ pub enum WrongEpoch {
     OldBroker,
     /// The broker epoch of the last replica in the ISR.
     OldReplica,
+}
+
+/// What is unusual about a broker's registration.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RegistrationFlaw {
+    /// A log directory has an id that Kafka reserves.
+    ReservedDirectory,
+    /// A log directory is listed twice.
+    RepeatedDirectory,
+    /// A log directory is that of another registered broker, as after a disk was cloned.
+    ForeignDirectory,
+    /// The broker supports only levels of metadata.version below the finalized one.
+    OldMetadataVersion,
+    /// The broker lists no feature but metadata.version.
+    MissingFeatures,
+    /// The broker also lists a feature that no release has.
+    UnknownFeature,
 }

@@ -5,6 +5,7 @@
 //! written as text.
 
 mod client;
+mod compound;
 mod declaration;
 mod disk;
 mod file_ref;
@@ -15,11 +16,12 @@ mod nodes;
 mod process;
 
 pub use client::{ClientAction, RELEASE_VERSION, UpgradeType};
+pub use compound::{CompoundError, CompoundRequest};
 pub use declaration::{Declaration, QuorumKind};
-pub use disk::{DiskAction, Format, FormatVoters, ReformatPolicy, TruncateTo};
+pub use disk::{DiskAction, Format, FormatVoters, ReformatPolicy, TruncateTo, VoterListFlaw};
 pub use file_ref::FileRef;
 pub use machine::{ClockChange, MachineAction};
-pub use metadata::{Incarnation, MetadataRequest, WrongEpoch};
+pub use metadata::{Incarnation, MetadataRequest, RegistrationFlaw, WrongEpoch};
 pub use network::{LinkEnds, MessageKind, MessageRange, NetworkAction};
 pub use nodes::{NodeSelector, Nodes};
 pub use process::{DiskPoint, PowerLoss, ProcessAction};

@@ -7,15 +7,50 @@ use winnow::combinator::{alt, empty, opt};
 use winnow::prelude::*;
 
 use super::metadata::{execution, request};
-use crate::action::{ClientAction, UpgradeType};
+use crate::action::{ClientAction, CompoundError, CompoundRequest, MetadataRequest, UpgradeType};
 use crate::grammar::{
-    Input, ParseResult, after, after_either, keyword, node_number, release, text,
+    Input, ParseResult, abort, after, after_either, keyword, node_number, number, release, spanned,
+    text,
 };
 use crate::metadata_syntax::flag;
 use crate::nodes::node;
 use crate::token::{optional, word_or_quoted};
+use crate::{Problem, Span};
 
+/// Parses `ITEM [and ITEM]… [api-version N]`.
 pub(crate) fn client(input: &mut Input<'_>) -> ParseResult<ClientAction> {
+    let first = item(input)?;
+    // The error messages of a request without items do not offer `and`.
+    let Ok(mut request) = CompoundRequest::new(first.clone()) else {
+        return Ok(first);
+    };
+    while let Some(next) = opt(after("and", spanned(item))).parse_next(input)? {
+        if let Err(error) = request.push(next.value) {
+            return refuse(input, next.span, error);
+        }
+    }
+    if let Some(version) =
+        opt(after("api-version", spanned(number("a version")))).parse_next(input)?
+        && let Err(error) = request.set_api_version(version.value)
+    {
+        return refuse(input, version.span, error);
+    }
+    Ok(request.into())
+}
+
+fn refuse<T>(input: &mut Input<'_>, span: Span, error: CompoundError) -> ParseResult<T> {
+    let suggestion = match error {
+        CompoundError::OtherOptions => "give all items the same options, or write a line for each",
+        CompoundError::NoSuchVersion => "leave out `api-version`",
+        CompoundError::SingleItemApi | CompoundError::OtherApi => "write it on a line of its own",
+    };
+    abort(
+        input,
+        Problem::new(span, error.to_string()).with_suggestion(suggestion),
+    )
+}
+
+fn item(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     alt((
         after("add-voter", node).map(ClientAction::AddVoter),
         after(
@@ -65,7 +100,13 @@ fn other_request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
         after("start-broker", (node_number, opt(after("on", release))))
             .map(|(id, release)| ClientAction::StartBroker(id.value, release)),
         after("stop-broker", node_number).map(|id| ClientAction::StopBroker(id.value)),
-        after("delete-topic", topic()).map(ClientAction::DeleteTopic),
+        after("delete-topic", (topic(), flag("by-id"))).map(|(name, is_by_id)| {
+            if is_by_id {
+                ClientAction::Metadata(MetadataRequest::DeleteTopicById(name.value))
+            } else {
+                ClientAction::DeleteTopic(name)
+            }
+        }),
         after(
             "set-topic-config",
             (topic(), text("a key"), text("a value")),

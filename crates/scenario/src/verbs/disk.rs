@@ -5,9 +5,11 @@ use std::fmt;
 use winnow::combinator::{alt, opt, preceded, repeat};
 use winnow::prelude::*;
 
-use crate::action::{DiskAction, Format, FormatVoters, ReformatPolicy, TruncateTo};
+use super::metadata_text::keyword_for;
+use crate::action::{DiskAction, Format, FormatVoters, ReformatPolicy, TruncateTo, VoterListFlaw};
 use crate::condition_syntax::metadata_version;
 use crate::file_ref::file_ref;
+use crate::grammar::one_of;
 use crate::grammar::{
     Input, ParseResult, abort, after, feature_level, keyword, node_number, number, release,
     spanned, text,
@@ -88,9 +90,15 @@ enum FormatOption {
 }
 
 fn format(input: &mut Input<'_>) -> ParseResult<Format> {
+    let flaw = one_of("a mistake such as no-port", VoterListFlaw::NAMES);
     let voters = alt((
         keyword("standalone").value(FormatVoters::Standalone),
-        keyword("initial-controllers").value(FormatVoters::InitialControllers),
+        after("initial-controllers", opt(after("with", flaw))).map(|flaw| {
+            flaw.map_or(
+                FormatVoters::InitialControllers,
+                FormatVoters::FlawedControllers,
+            )
+        }),
         keyword("no-initial-controllers").value(FormatVoters::NoInitialControllers),
     ));
     let options = repeat(
@@ -192,6 +200,11 @@ impl fmt::Display for Format {
             Some(FormatVoters::Standalone) => f.write_str(" standalone")?,
             Some(FormatVoters::InitialControllers) => f.write_str(" initial-controllers")?,
             Some(FormatVoters::NoInitialControllers) => f.write_str(" no-initial-controllers")?,
+            Some(FormatVoters::FlawedControllers(flaw)) => write!(
+                f,
+                " initial-controllers with {}",
+                keyword_for(VoterListFlaw::NAMES, &flaw)
+            )?,
             None => {}
         }
         if let Some(id) = &self.cluster_id {

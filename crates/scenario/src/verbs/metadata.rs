@@ -8,7 +8,7 @@ use records::{Float64, NodeId};
 use winnow::combinator::{alt, cut_err, opt, repeat};
 use winnow::prelude::*;
 
-use crate::action::{ClientAction, Incarnation, MetadataRequest, WrongEpoch};
+use crate::action::{ClientAction, Incarnation, MetadataRequest, RegistrationFlaw, WrongEpoch};
 use crate::grammar::{
     Input, ParseResult, abort, after, keyword, number, one_of, ordinal, spanned, text, word_of_kind,
 };
@@ -25,6 +25,14 @@ pub(super) const WRONG_EPOCHS: &[(&str, WrongEpoch)] = &[
     ("new-partition-epoch", WrongEpoch::NewPartition),
     ("old-broker-epoch", WrongEpoch::OldBroker),
     ("old-replica-epoch", WrongEpoch::OldReplica),
+];
+pub(super) const REGISTRATION_FLAWS: &[(&str, RegistrationFlaw)] = &[
+    ("reserved-directory", RegistrationFlaw::ReservedDirectory),
+    ("repeated-directory", RegistrationFlaw::RepeatedDirectory),
+    ("foreign-directory", RegistrationFlaw::ForeignDirectory),
+    ("old-metadata-version", RegistrationFlaw::OldMetadataVersion),
+    ("missing-features", RegistrationFlaw::MissingFeatures),
+    ("unknown-feature", RegistrationFlaw::UnknownFeature),
 ];
 const DEFAULT_SCRAM_ITERATIONS: i32 = 4096;
 const MAX_DIRECTORIES: u32 = 1000;
@@ -116,11 +124,11 @@ fn topic_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
         after("to", (brokers, factor_change)).map(Some),
         keyword("cancel").value(None),
     ));
-    let kind = opt(keyword("unclean"))
-        .map(|unclean| unclean.map_or(ElectionKind::Preferred, |_| ElectionKind::Unclean));
     alt((
         after("create-partitions", create_partitions),
         after("alter-config", alter_config),
+        after("replace-config", replace_config),
+        after("elect-all-leaders", election_kind).map(MetadataRequest::ElectAllLeaders),
         after("reassign", (partition, target)).map(|((topic, partition), target)| {
             MetadataRequest::Reassign {
                 topic,
@@ -128,7 +136,7 @@ fn topic_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
                 target,
             }
         }),
-        after("elect-leader", (partition, kind)).map(|((topic, partition), kind)| {
+        after("elect-leader", (partition, election_kind)).map(|((topic, partition), kind)| {
             MetadataRequest::ElectLeader {
                 topic,
                 partition,
@@ -137,6 +145,19 @@ fn topic_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
         }),
     ))
     .parse_next(input)
+}
+
+fn election_kind(input: &mut Input<'_>) -> ParseResult<ElectionKind> {
+    let unclean = opt(keyword("unclean")).parse_next(input)?;
+    Ok(unclean.map_or(ElectionKind::Preferred, |_| ElectionKind::Unclean))
+}
+
+fn replace_config(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
+    Ok(MetadataRequest::ReplaceConfig {
+        resource: config_resource(input)?,
+        configs: repeat(0.., after("set", (word("a key"), word("a value")))).parse_next(input)?,
+        execution: execution(input)?,
+    })
 }
 
 fn create_partitions(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
@@ -296,23 +317,28 @@ fn assign_directory(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     })
 }
 
-fn broker_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
+fn registration(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
+    let broker = broker(input)?;
+    let flaw = one_of("a flaw such as foreign-directory", REGISTRATION_FLAWS);
+    if let Some(flaw) = opt(after("with", flaw)).parse_next(input)? {
+        return Ok(MetadataRequest::RegisterFlawedBroker { broker, flaw });
+    }
     let incarnation = opt(alt((
         keyword("clean").value(Incarnation::AfterShutdown),
         keyword("amend").value(Incarnation::Same),
     )));
+    let (directories, incarnation) =
+        (opt(after("directories", dir_count)), incarnation).parse_next(input)?;
+    Ok(MetadataRequest::RegisterBroker {
+        broker,
+        directories: directories.unwrap_or(1),
+        incarnation: incarnation.unwrap_or(Incarnation::AfterCrash),
+    })
+}
+
+fn broker_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     alt((
-        after(
-            "register-broker",
-            (broker, opt(after("directories", dir_count)), incarnation),
-        )
-        .map(
-            |(broker, directories, incarnation)| MetadataRequest::RegisterBroker {
-                broker,
-                directories: directories.unwrap_or(1),
-                incarnation: incarnation.unwrap_or(Incarnation::AfterCrash),
-            },
-        ),
+        after("register-broker", registration),
         after("unregister-broker", broker).map(MetadataRequest::UnregisterBroker),
         after("alter-partition", alter_partition),
         after("assign-directory", assign_directory),

@@ -8,7 +8,7 @@ use protocol::controller::{
 };
 use records::NodeId;
 
-use super::metadata::WRONG_EPOCHS;
+use super::metadata::{REGISTRATION_FLAWS, WRONG_EPOCHS};
 use crate::action::{Incarnation, MetadataRequest};
 use crate::condition::Entity;
 use crate::metadata_syntax::{
@@ -20,7 +20,7 @@ use crate::token::word_or_quoted;
 #[derive(Default)]
 struct LineBuilder(Vec<String>);
 
-fn keyword_for<T: PartialEq>(list: &[(&'static str, T)], value: &T) -> &'static str {
+pub(super) fn keyword_for<T: PartialEq>(list: &[(&'static str, T)], value: &T) -> &'static str {
     list.iter()
         .find(|(_, known)| known == value)
         .map_or("unknown", |(name, _)| name)
@@ -182,6 +182,29 @@ impl LineBuilder {
                 .text(topic)
                 .word(partition)
                 .flag("unclean", *kind == ElectionKind::Unclean),
+            MetadataRequest::ElectAllLeaders(kind) => self
+                .word("elect-all-leaders")
+                .flag("unclean", *kind == ElectionKind::Unclean),
+            MetadataRequest::DeleteTopicById(name) => {
+                self.word("delete-topic").text(name).word("by-id")
+            }
+            MetadataRequest::ReplaceConfig {
+                resource,
+                configs,
+                execution,
+            } => {
+                self.word("replace-config").resource(resource);
+                for (key, value) in configs {
+                    self.word("set").text(key).text(value);
+                }
+                self.execution(*execution)
+            }
+            MetadataRequest::Compound(request) => {
+                for (index, item) in request.items().iter().enumerate() {
+                    self.flag("and", index > 0).word(item);
+                }
+                self.option("api-version", request.api_version())
+            }
             _ => self.security_request(request),
         }
     }
@@ -232,6 +255,11 @@ impl LineBuilder {
                 .option("directories", (*directories != 1).then_some(directories))
                 .flag("clean", *incarnation == Incarnation::AfterShutdown)
                 .flag("amend", *incarnation == Incarnation::Same),
+            MetadataRequest::RegisterFlawedBroker { broker, flaw } => self
+                .word("register-broker")
+                .word(broker)
+                .word("with")
+                .word(keyword_for(REGISTRATION_FLAWS, flaw)),
             MetadataRequest::UnregisterBroker(broker) => {
                 self.word("unregister-broker").word(broker)
             }

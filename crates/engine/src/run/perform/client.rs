@@ -15,7 +15,7 @@ use records::feature::{
 use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, Uuid};
 use releases::Release;
-use scenario::action::{self, ClientAction, NodeSelector, RELEASE_VERSION};
+use scenario::action::{self, ClientAction, MetadataRequest, NodeSelector, RELEASE_VERSION};
 use scenario::{Problem, Span, Spanned, feature_level};
 use world::AdminRequest;
 
@@ -100,7 +100,25 @@ impl Run {
             self.warn_phrase(span, Phrase::NoLeaderForRequest);
             return Ok(());
         };
-        let admin_request = match action {
+        if let Some(admin_request) = self.admin_request(leader, action, span)? {
+            let text = if has_no_secret(action) {
+                action.to_string()
+            } else {
+                self.spec.echo(action)
+            };
+            self.send_request(leader, admin_request, text);
+        }
+        Ok(())
+    }
+
+    /// The request that a command sends to `leader`; `None` if it has sent its requests itself, or cannot send one.
+    pub(super) fn admin_request(
+        &mut self,
+        leader: NodeId,
+        action: &ClientAction,
+        span: &Span,
+    ) -> Result<Option<AdminRequest>, Problem> {
+        Ok(match action {
             ClientAction::AddVoter(node) => self.add_voter(node, span),
             ClientAction::RemoveVoter { node, directory } => {
                 self.remove_voter(leader, node, directory.as_ref(), span)?
@@ -118,6 +136,9 @@ impl Run {
                 None
             }
             ClientAction::DescribeQuorum => self.describe_quorum(leader),
+            ClientAction::Metadata(MetadataRequest::Compound(request)) => {
+                self.compound_request(leader, request, span)?
+            }
             ClientAction::Metadata(request) => {
                 self.first_admin_request.get_or_insert(span.clone());
                 self.metadata_request(leader, request)
@@ -142,16 +163,7 @@ impl Run {
                     requested_levels(self.tool_features(), &feature.value, level, *change)?;
                 Some(update_features(levels, *change, *execution))
             }
-        };
-        if let Some(admin_request) = admin_request {
-            let text = if has_no_secret(action) {
-                action.to_string()
-            } else {
-                self.spec.echo(action)
-            };
-            self.send_request(leader, admin_request, text);
-        }
-        Ok(())
+        })
     }
 
     /// The feature table that `kafka-features` uses: that of the newest custom Kafka build on any node, or else of the newest release.

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use determinism::Rng;
+use invariants::format_model::DirectoryState;
 use node::NodeConfig;
 use records::{NodeId, Uuid};
 use releases::Release;
-use scenario::action::{Format, FormatVoters, ReformatPolicy};
+use scenario::action::{Format, FormatVoters, ReformatPolicy, VoterListFlaw};
 use scenario::{Problem, Span};
 use storage_tool::{AlreadyFormatted, FormatRequest, QuorumFlag};
 use world::{Machine, SimDisk};
@@ -48,7 +49,11 @@ impl Run {
             let directory_id =
                 (format.voters == Some(FormatVoters::Standalone)).then(|| self.directory_id(id));
             let rules = self.spec.rules(release);
-            let was_unformatted = self.machine(id).and_then(meta_properties_of).is_none();
+            let directory = self.directory_state(id, &request.cluster_id);
+            let was_unformatted = matches!(
+                directory,
+                DirectoryState::Unformatted | DirectoryState::Unreadable
+            );
             let Some(disk) = self.world.disk_mut(id) else {
                 continue;
             };
@@ -62,6 +67,7 @@ impl Run {
             let before = disk.clone();
             let result = tool.run(disk);
             let (message, effect) = (result.to_string(), result.effect());
+            let was_skipped = matches!(result, ToolResult::AlreadyFormatted);
             let (formatted_version, result_to_check) = match result {
                 ToolResult::Formatted(version) => (Some(version.version), Some(Ok(()))),
                 ToolResult::Refused(why) => (None, Some(Err(why)).filter(|_| was_unformatted)),
@@ -79,7 +85,8 @@ impl Run {
                 self.report_formatted_disk(id, format, version, &rules);
             }
             if is_controller {
-                self.check_format(id, format, &rules, result_to_check);
+                let result = result_to_check.or(was_skipped.then_some(Ok(())));
+                self.check_format(id, (format, directory), &rules, result);
             }
             had_effect |= effect != Effect::None;
             if effect != Effect::None || self.selects_individually(&format.nodes, id) {
@@ -95,6 +102,27 @@ impl Run {
             self.effects.no_effect("no directory is formatted");
         }
         Ok(())
+    }
+
+    fn directory_state(&self, id: NodeId, cluster_id: &str) -> DirectoryState {
+        let has_only_this_file = |machine: &Machine| {
+            let file = disk::path::join(machine.metadata_dir(), config::meta_properties::FILE_NAME);
+            machine.disk().peek(&file).is_some()
+                && machine.config().server().all_directories().len() == 1
+        };
+        match self.machine(id).and_then(meta_properties_of) {
+            None if self.machine(id).is_some_and(has_only_this_file) => DirectoryState::Unreadable,
+            None => DirectoryState::Unformatted,
+            Some(meta)
+                if meta
+                    .cluster_id
+                    .as_ref()
+                    .is_some_and(|other| other != cluster_id) =>
+            {
+                DirectoryState::OfOtherCluster
+            }
+            Some(_) => DirectoryState::Formatted,
+        }
     }
 
     /// An observer has no `controller.quorum.voters` even in a static quorum, so a plain `format all` cannot format it.
@@ -120,6 +148,9 @@ impl Run {
                 None => QuorumFlag::None,
                 Some(FormatVoters::Standalone) => QuorumFlag::Standalone,
                 Some(FormatVoters::NoInitialControllers) => QuorumFlag::NoInitialControllers,
+                Some(FormatVoters::FlawedControllers(flaw)) => {
+                    QuorumFlag::InitialControllers(flawed_controllers(flaw))
+                }
                 Some(FormatVoters::InitialControllers) => {
                     QuorumFlag::InitialControllers(self.initial_controllers())
                 }
@@ -130,11 +161,7 @@ impl Run {
                 .iter()
                 .map(|(name, level)| format!("{name}={level}"))
                 .collect(),
-            scram: format
-                .scram
-                .iter()
-                .map(|user| scram_argument(user))
-                .collect(),
+            scram: format.scram_arguments().collect(),
             already_formatted: match format.formatted {
                 Some(ReformatPolicy::IgnoreFormatted) => AlreadyFormatted::Skipped,
                 Some(ReformatPolicy::Again) | None => AlreadyFormatted::Refused,
@@ -182,6 +209,20 @@ impl Run {
     }
 }
 
-fn scram_argument(user: &str) -> String {
-    format!("SCRAM-SHA-256=[name={user},password={user}-secret]")
+/// The value of `--initial-controllers` for one voter, with a mistake.
+fn flawed_controllers(flaw: VoterListFlaw) -> String {
+    let text = match flaw {
+        VoterListFlaw::RepeatedId => "1@a:9093:DIRECTORY,1@b:9093:DIRECTORY",
+        VoterListFlaw::NoId => "a:9093:DIRECTORY",
+        VoterListFlaw::BadId => "one@a:9093:DIRECTORY",
+        VoterListFlaw::NegativeId => "-1@a:9093:DIRECTORY",
+        VoterListFlaw::NoHost => "1@",
+        VoterListFlaw::OpenBracket => "1@[::1:9093:DIRECTORY",
+        VoterListFlaw::NoPort => "1@a",
+        VoterListFlaw::BadPort => "1@[::1]:65536:DIRECTORY",
+        VoterListFlaw::NoDirectory => "1@a:9093",
+        VoterListFlaw::BadDirectory => "1@a:9093:1",
+        _ => ",",
+    };
+    text.replace("DIRECTORY", "b3RoZXItZGlyZWN0b3J5MQ")
 }

@@ -1,14 +1,14 @@
 //! Reports the content of formatted disks to the invariants.
 
 use invariants::Observed;
-use invariants::format_model::{FormatOptions, QuorumOption};
+use invariants::format_model::{DirectoryState, FormatOptions, QuorumOption};
 use invariants::inspection::Inspection;
 use invariants::observation::FormattedDisk;
 use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 use records::NodeId;
-use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
+use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions};
 use releases::Rules;
-use scenario::action::{Format, FormatVoters};
+use scenario::action::{Format, FormatVoters, ReformatPolicy};
 
 use crate::observer::{checkpoint_content, legacy_records};
 use crate::run::Run;
@@ -18,7 +18,7 @@ impl Run {
     pub(super) fn check_format(
         &mut self,
         id: NodeId,
-        format: &Format,
+        (format, directory): (&Format, DirectoryState),
         rules: &Rules,
         result: Option<Result<(), String>>,
     ) {
@@ -34,13 +34,19 @@ impl Run {
         options.is_static = !machine.config().server().quorum_voters.is_empty();
         options.quorum = match format.voters {
             None => QuorumOption::Nothing,
+            Some(FormatVoters::FlawedControllers(_)) => QuorumOption::MalformedVoters,
             Some(FormatVoters::NoInitialControllers) => QuorumOption::NoVoters,
             Some(FormatVoters::Standalone | FormatVoters::InitialControllers) => {
                 QuorumOption::Voters
             }
         };
         options.release_version = format.metadata_version.as_deref();
-        (options.features, options.users) = (&format.features, &format.scram);
+        let scram_arguments: Vec<String> = format.scram_arguments().collect();
+        (options.features, options.scram_arguments) = (&format.features, &scram_arguments);
+        options.directory = directory;
+        options.ignores_formatted = format.formatted == Some(ReformatPolicy::IgnoreFormatted);
+        options.allows_unstable_versions =
+            machine.config().server().unstable_feature_versions == UnstableFeatureVersions::Enabled;
         let adds_records = !format.features.is_empty() || !format.scram.is_empty();
         let records = adds_records.then(|| {
             [
@@ -71,7 +77,8 @@ impl Run {
         let requested_voters = match format.voters {
             Some(FormatVoters::InitialControllers) => self.spec.controllers.clone(),
             Some(FormatVoters::Standalone) => vec![id],
-            Some(FormatVoters::NoInitialControllers) | None => Vec::new(),
+            Some(FormatVoters::NoInitialControllers | FormatVoters::FlawedControllers(_))
+            | None => Vec::new(),
         };
         // Prefer the version that the options imply, so that the check does not trust the tool's own report.
         let mut features = format.features.iter();

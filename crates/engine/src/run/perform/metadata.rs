@@ -6,13 +6,13 @@ use node::{NodeView, broker_features};
 use quorum_controller::ControllerRequest;
 use quorum_controller::request::{
     AlterClientQuotas, AlterConfigs, AlterPartition, AlterScramCredentials, AlteredTopic,
-    AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfiguredTopic, CreatePartitions,
-    CreateTopics, ElectLeaders, Endpoint, IsrChange, NewPartitions, NewTopic, Reassign,
-    ReplicationFactorChange, ScramUpsertion, TopicAddressing,
+    AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfigChange, ConfigOperation,
+    ConfiguredTopic, CreatePartitions, CreateTopics, ElectLeaders, Endpoint, IsrChange,
+    NewPartitions, NewTopic, Reassign, ReplicationFactorChange, ScramUpsertion, TopicAddressing,
 };
-use records::feature::UnstableFeatureVersions;
+use records::feature::{METADATA_VERSION, UnstableFeatureVersions, VersionRange};
 use records::{NodeId, Uuid};
-use scenario::action::{Incarnation, MetadataRequest, WrongEpoch};
+use scenario::action::{Incarnation, MetadataRequest, RegistrationFlaw, WrongEpoch};
 
 use crate::run::Run;
 
@@ -64,7 +64,22 @@ impl Run {
                 broker,
                 directories,
                 incarnation,
-            } => self.registration_request(node, image, (broker, directories, incarnation)),
+            } => ControllerRequest::RegisterBroker(self.registration(
+                node,
+                image,
+                (broker, directories, incarnation),
+            )),
+            MetadataRequest::RegisterFlawedBroker { broker, flaw } => {
+                let mut registration =
+                    self.registration(node, image, (broker, 1, Incarnation::AfterCrash));
+                add_flaw(&mut registration, flaw, image)?;
+                ControllerRequest::RegisterBroker(registration)
+            }
+            MetadataRequest::DeleteTopicById(ref name) => {
+                let known = Some(topic_id(image, name)).filter(|id| *id != Uuid::ZERO);
+                let id = known.unwrap_or_else(|| self.seeded_id(&format!("unknown topic {name}")));
+                ControllerRequest::DeleteTopicsById(vec![id])
+            }
             MetadataRequest::Heartbeat {
                 broker,
                 wish: requested_state,
@@ -110,12 +125,12 @@ impl Run {
         })
     }
 
-    fn registration_request(
+    fn registration(
         &self,
         node: NodeView<'_>,
         image: &MetadataImage,
         (broker, directories, incarnation): (NodeId, u32, Incarnation),
-    ) -> ControllerRequest {
+    ) -> BrokerRegistration {
         let record = image.cluster().broker(broker);
         let current_id = record
             .filter(|_| incarnation == Incarnation::Same)
@@ -124,7 +139,7 @@ impl Run {
             "broker {broker} after epoch {}",
             broker_epoch(image, broker)
         );
-        ControllerRequest::RegisterBroker(BrokerRegistration {
+        BrokerRegistration {
             broker_id: broker,
             incarnation_id: current_id.unwrap_or_else(|| self.seeded_id(&purpose)),
             endpoints: broker_endpoints(broker),
@@ -135,12 +150,49 @@ impl Run {
             previous_epoch: record
                 .filter(|_| incarnation == Incarnation::AfterShutdown)
                 .map(|record| record.broker_epoch),
-        })
+        }
     }
 
     pub(super) fn seeded_id(&self, purpose: &str) -> Uuid {
         Uuid::from_bytes(self.world.fork_rng(purpose).bytes16())
     }
+}
+
+/// `None` if the metadata lack what the flaw refers to: another broker's directory, or a metadata.version.
+fn add_flaw(
+    registration: &mut BrokerRegistration,
+    flaw: RegistrationFlaw,
+    image: &MetadataImage,
+) -> Option<()> {
+    let (directories, features) = (&mut registration.log_dirs, &mut registration.features);
+    match flaw {
+        RegistrationFlaw::ReservedDirectory => directories.push(Uuid::ZERO),
+        RegistrationFlaw::RepeatedDirectory => directories.extend_from_within(..),
+        RegistrationFlaw::ForeignDirectory => {
+            let others = image
+                .cluster()
+                .brokers()
+                .filter(|other| other.broker_id != registration.broker_id.0);
+            directories.push(*others.flat_map(|other| &other.log_dirs).next()?);
+        }
+        RegistrationFlaw::OldMetadataVersion => {
+            let max = image.features().metadata_version()?.0 - 1;
+            let (_, range) = features
+                .iter_mut()
+                .find(|(name, _)| name == METADATA_VERSION)?;
+            *range = VersionRange {
+                min: range.min.min(max),
+                max,
+            };
+        }
+        RegistrationFlaw::MissingFeatures => features.retain(|(name, _)| name == METADATA_VERSION),
+        RegistrationFlaw::UnknownFeature => features.push((
+            "unknown.version".to_owned(),
+            VersionRange { min: 0, max: 1 },
+        )),
+        _ => return None,
+    }
+    Some(())
 }
 
 fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<ControllerRequest> {
@@ -268,6 +320,20 @@ fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
             kind,
             partitions: vec![(topic, vec![partition])],
         }),
+        MetadataRequest::ElectAllLeaders(kind) => ControllerRequest::ElectAllLeaders(kind),
+        MetadataRequest::ReplaceConfig {
+            resource,
+            configs,
+            execution,
+        } => {
+            let changes = configs
+                .into_iter()
+                .map(|(key, value)| ConfigChange::new(key, ConfigOperation::Set, Some(value)));
+            ControllerRequest::AlterConfigs(AlterConfigs::legacy(
+                vec![(resource, changes.collect())],
+                execution,
+            ))
+        }
         MetadataRequest::UnregisterBroker(broker) => ControllerRequest::UnregisterBroker(broker),
         other => return security_request(other),
     })

@@ -1,6 +1,7 @@
 //! Performs scenario actions, with one module per group of commands.
 
 mod client;
+mod compound;
 mod disk;
 mod format;
 mod formatted;

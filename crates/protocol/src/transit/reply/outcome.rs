@@ -5,7 +5,7 @@ use super::partition_results::{
 };
 use super::resource_results::{
     altered_configs, altered_credentials, altered_quotas, created_acls, created_partitions,
-    created_topics, deleted_acls, deleted_topics, set_configs_result,
+    created_topics, deleted_acls, deleted_topics, deleted_topics_by_id, set_configs_result,
 };
 use super::status::{Failure, ResponseResult, Status, status};
 use super::validation::{DecodeResult, require_default, require_same_keys, unexpected};
@@ -97,10 +97,19 @@ fn convert_response(
             created_partitions(body, data)
         }
         (Req::SetConfigs(body), Wire::IncrementalAlterConfigsResponse(data)) => {
-            set_configs_result(body, data)
+            set_configs_result(body, &data.responses)
         }
         (Req::AlterConfigs(body), Wire::IncrementalAlterConfigsResponse(data)) => {
-            altered_configs(body, data)
+            altered_configs(body, &data.responses)
+        }
+        (Req::AlterConfigs(body), Wire::AlterConfigsResponse(data)) => {
+            altered_configs(body, &data.responses)
+        }
+        (Req::DeleteTopicsById(ids), Wire::DeleteTopicsResponse(data)) => {
+            deleted_topics_by_id(ids, data)
+        }
+        (Req::ElectAllLeaders(_), Wire::ElectLeadersResponse(data)) => {
+            elected_leaders(None, data, version)
         }
         (Req::CreateAcls(body), Wire::CreateAclsResponse(data)) => created_acls(body, data),
         (Req::DeleteAcls(body), Wire::DeleteAclsResponse(data)) => deleted_acls(body, data),
@@ -111,7 +120,7 @@ fn convert_response(
             altered_credentials(body, data)
         }
         (Req::ElectLeaders(body), Wire::ElectLeadersResponse(data)) => {
-            elected_leaders(body, data, version)
+            elected_leaders(Some(body), data, version)
         }
         (Req::Reassign(body), Wire::AlterPartitionReassignmentsResponse(data)) => {
             reassigned_partitions(body, data)

@@ -46,8 +46,9 @@ fn collect_topics<
     Ok(decoded)
 }
 
+/// `request` is `None` for an election in all partitions, whose response has only those that needed one.
 pub(super) fn elected_leaders(
-    request: &ElectLeaders,
+    request: Option<&ElectLeaders>,
     data: &ElectLeadersResponse,
     version: i16,
 ) -> ResponseResult {
@@ -63,16 +64,29 @@ pub(super) fn elected_leaders(
         let statuses: Vec<Status> = items.map(|result| status!(result)).collect();
         check_request_wide_error(&statuses, Some(Errors::POLICY_VIOLATION))?;
     }
-    let topics = request.partitions.iter();
-    let requested =
-        topics.flat_map(|(name, indexes)| indexes.iter().map(move |index| (name, *index)));
+    let requested: Vec<(&String, i32)> = match request {
+        Some(request) => request
+            .partitions
+            .iter()
+            .flat_map(|(name, indexes)| indexes.iter().map(move |index| (name, *index)))
+            .collect(),
+        None => results
+            .iter()
+            .flat_map(|topic| {
+                topic
+                    .partition_result
+                    .iter()
+                    .map(|result| (&topic.topic, result.partition_id))
+            })
+            .collect(),
+    };
     let response_items = results.iter().map(|topic| {
         let items = topic.partition_result.iter();
         let decoded =
             items.map(|result| partition_outcome(result.partition_id, status!(result), ()));
         (topic.topic.clone(), decoded)
     });
-    let decoded = collect_topics(requested, response_items)?;
+    let decoded = collect_topics(requested.into_iter(), response_items)?;
     Ok(ControllerResponse::LeadersElected(decoded))
 }
 

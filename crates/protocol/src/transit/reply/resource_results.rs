@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
 
+use records::Uuid;
 use records::feature::ReleaseLine;
 use releases::Release;
 use releases::admin::AdminRules;
@@ -18,10 +19,9 @@ use crate::controller::{
 };
 use crate::message::Errors;
 use crate::wire::controller_rpc::{
-    AlterClientQuotasResponse, AlterUserScramCredentialsResponse, CreateAclsResponse,
-    CreatePartitionsResponse, CreateTopicsResponse, CreatedConfig, CreatedTopicData,
-    DeleteAclsMatchingAcl, DeleteAclsResponse, DeleteTopicsResponse,
-    IncrementalAlterConfigsResponse,
+    AlterClientQuotasResponse, AlterUserScramCredentialsResponse, AlteredResource,
+    CreateAclsResponse, CreatePartitionsResponse, CreateTopicsResponse, CreatedConfig,
+    CreatedTopicData, DeleteAclsMatchingAcl, DeleteAclsResponse, DeleteTopicsResponse,
 };
 
 /// The request-level error for a request that would write too many records.
@@ -154,6 +154,30 @@ pub(super) fn deleted_topics(names: &[String], data: &DeleteTopicsResponse) -> R
     )?))
 }
 
+/// Sorts the results by id, because Kafka shuffles them.
+pub(super) fn deleted_topics_by_id(ids: &[Uuid], data: &DeleteTopicsResponse) -> ResponseResult {
+    let items = data
+        .responses
+        .iter()
+        .map(|topic| (topic.topic_id, status!(topic)));
+    let outcomes = to_outcomes(ids, items.collect(), None)?;
+    let mut results = Vec::new();
+    for ((id, outcome), topic) in outcomes.into_iter().zip(&data.responses) {
+        let name = || {
+            topic
+                .name
+                .clone()
+                .ok_or_else(|| unexpected("responses.name", "a name", &topic.name))
+        };
+        results.push(match outcome {
+            Ok(()) => (id, Ok(name()?)),
+            Err(error) => (id, Err(error)),
+        });
+    }
+    results.sort_by_key(|(id, _)| *id);
+    Ok(ControllerResponse::TopicsDeletedById(results))
+}
+
 pub(super) fn created_partitions(
     request: &CreatePartitions,
     data: &CreatePartitionsResponse,
@@ -168,10 +192,10 @@ pub(super) fn created_partitions(
 
 fn resource_outcomes(
     request: &[&ConfigResource],
-    data: &IncrementalAlterConfigsResponse,
+    responses: &[AlteredResource],
     request_wide_code: Option<Errors>,
 ) -> Result<Outcomes<ConfigResource>, Failure> {
-    let items = data.responses.iter().map(|result| {
+    let items = responses.iter().map(|result| {
         let mut kinds = request.iter().map(|resource| resource.kind);
         let kind = kinds.find(|kind| *kind as i8 == result.resource_type);
         let kind = kind.ok_or_else(|| {
@@ -190,9 +214,9 @@ fn resource_outcomes(
 
 pub(super) fn set_configs_result(
     request: &SetConfigs,
-    data: &IncrementalAlterConfigsResponse,
+    responses: &[AlteredResource],
 ) -> ResponseResult {
-    let results = resource_outcomes(&[&request.resource], data, None)?;
+    let results = resource_outcomes(&[&request.resource], responses, None)?;
     let [(resource, outcome)] = <[_; 1]>::try_from(results)
         .map_err(|entries| unexpected("responses", "one result", entries.len()))?;
     Ok(ControllerResponse::Configs { resource, outcome })
@@ -200,14 +224,15 @@ pub(super) fn set_configs_result(
 
 pub(super) fn altered_configs(
     request: &AlterConfigs,
-    data: &IncrementalAlterConfigsResponse,
+    responses: &[AlteredResource],
 ) -> ResponseResult {
     let resources: Vec<_> = request
         .resources
         .iter()
         .map(|(resource, _)| resource)
         .collect();
-    resource_outcomes(&resources, data, TOO_MANY_RECORDS).map(ControllerResponse::ConfigsAltered)
+    resource_outcomes(&resources, responses, TOO_MANY_RECORDS)
+        .map(ControllerResponse::ConfigsAltered)
 }
 
 /// Like [`to_outcomes`], for ACL results, which are matched to the request by index.

@@ -139,6 +139,35 @@ message! {
         resource_name: String = "resourceName", since 0;
     }
 
+    /// The request of `ALTER_CONFIGS`.
+    #[non_exhaustive]
+    pub struct AlterConfigsRequest {
+        resources: Vec<ReplaceableResource> = "resources", since 0;
+        validate_only: bool = "validateOnly", since 0;
+    }
+
+    /// An element of `resources` in [`AlterConfigsRequest`].
+    #[non_exhaustive]
+    pub struct ReplaceableResource {
+        resource_type: i8 = "resourceType", since 0;
+        resource_name: String = "resourceName", since 0;
+        configs: Vec<ReplacementConfig> = "configs", since 0;
+    }
+
+    /// An element of `configs` in [`ReplaceableResource`].
+    #[non_exhaustive]
+    pub struct ReplacementConfig {
+        name: String = "name", since 0;
+        value: Option<String> = secret "value", since 0;
+    }
+
+    /// The response of `ALTER_CONFIGS`.
+    #[non_exhaustive]
+    pub struct AlterConfigsResponse {
+        throttle_time_ms: i32 = "throttleTimeMs", since 0;
+        responses: Vec<AlteredResource> = "responses", since 0;
+    }
+
     /// The request of `ELECT_LEADERS`.
     #[non_exhaustive]
     pub struct ElectLeadersRequest {

@@ -4,11 +4,12 @@ use records::NodeId;
 use records::feature::VersionRange;
 
 use super::{
-    AlterClientQuotasRequest, AlterPartitionReassignmentsRequest, AlterPartitionRequest,
-    AlterUserScramCredentialsRequest, AlterableResource, AssignReplicasToDirsRequest,
-    BrokerHeartbeatRequest, BrokerRegistrationRequest, ControllerMessage, CreateAclsRequest,
-    CreatePartitionsRequest, CreateTopicsRequest, DeleteAclsRequest, DeleteTopicsRequest,
-    ElectLeadersRequest, IncrementalAlterConfigsRequest, IsrPartition, UpdateFeaturesRequest,
+    AlterClientQuotasRequest, AlterConfigsRequest, AlterPartitionReassignmentsRequest,
+    AlterPartitionRequest, AlterUserScramCredentialsRequest, AlterableResource,
+    AssignReplicasToDirsRequest, BrokerHeartbeatRequest, BrokerRegistrationRequest,
+    ControllerMessage, CreateAclsRequest, CreatePartitionsRequest, CreateTopicsRequest,
+    DeleteAclsRequest, DeleteTopicsRequest, ElectLeadersRequest, IncrementalAlterConfigsRequest,
+    IsrPartition, UpdateFeaturesRequest,
 };
 use crate::controller::{
     Acl, AclBinding, AclFilter, AlterClientQuotas, AlterConfigs, AlterPartition,
@@ -39,8 +40,9 @@ impl ControllerMessage {
             Self::AlterUserScramCredentialsRequest(data) => {
                 Req::AlterScramCredentials(alter_credentials(data))
             }
-            Self::DeleteTopicsRequest(data) => Req::DeleteTopics(delete_topics(data)?),
-            Self::ElectLeadersRequest(data) => Req::ElectLeaders(elect_leaders(data)?),
+            Self::DeleteTopicsRequest(data) => delete_topics(data)?,
+            Self::ElectLeadersRequest(data) => elect_leaders(data)?,
+            Self::AlterConfigsRequest(data) => Req::AlterConfigs(legacy_alter_configs(data)?),
             Self::IncrementalAlterConfigsRequest(data) => Req::AlterConfigs(alter_configs(data)?),
             Self::AlterPartitionReassignmentsRequest(data) => Req::Reassign(reassign(data)),
             Self::AlterPartitionRequest(data) => Req::AlterPartition(alter_partition(data)),
@@ -154,26 +156,53 @@ fn alter_credentials(data: AlterUserScramCredentialsRequest) -> AlterScramCreden
     AlterScramCredentials::new(deletions, upsertions)
 }
 
-fn delete_topics(data: DeleteTopicsRequest) -> Result<Vec<String>, Unmodelled> {
-    let names_since_v6 = data
-        .topics
-        .into_iter()
-        .map(|topic| topic.name.ok_or(Unmodelled("a topic id")));
+fn delete_topics(data: DeleteTopicsRequest) -> Result<ControllerRequest, Unmodelled> {
+    if !data.topics.is_empty() && data.topics.iter().all(|topic| topic.name.is_none()) {
+        let ids = map_vec(data.topics, |topic| topic.topic_id);
+        return Ok(ControllerRequest::DeleteTopicsById(ids));
+    }
+    let names_since_v6 = data.topics.into_iter().map(|topic| {
+        topic
+            .name
+            .ok_or(Unmodelled("topic ids together with names"))
+    });
     let names = data.topic_names.into_iter().map(Ok).chain(names_since_v6);
-    names.collect()
+    Ok(ControllerRequest::DeleteTopics(
+        names.collect::<Result<_, _>>()?,
+    ))
 }
 
-fn elect_leaders(data: ElectLeadersRequest) -> Result<ElectLeaders, Unmodelled> {
+fn elect_leaders(data: ElectLeadersRequest) -> Result<ControllerRequest, Unmodelled> {
     let kind = match data.election_type {
         0 => ElectionKind::Preferred,
         1 => ElectionKind::Unclean,
         _ => return Err(Unmodelled("an unknown election type")),
     };
-    let topics = data
-        .topic_partitions
-        .ok_or(Unmodelled("an election for all partitions"))?;
+    let Some(topics) = data.topic_partitions else {
+        return Ok(ControllerRequest::ElectAllLeaders(kind));
+    };
     let partitions = map_vec(topics, |topic| (topic.topic, topic.partitions));
-    Ok(ElectLeaders { kind, partitions })
+    Ok(ControllerRequest::ElectLeaders(ElectLeaders {
+        kind,
+        partitions,
+    }))
+}
+
+fn legacy_alter_configs(data: AlterConfigsRequest) -> Result<AlterConfigs, Unmodelled> {
+    let resources = data.resources.into_iter().map(|resource| {
+        let changes = map_vec(resource.configs, |config| {
+            ConfigChange::new(config.name, ConfigOperation::Set, config.value)
+        });
+        Ok((
+            config_resource(resource.resource_type, resource.resource_name)?,
+            changes,
+        ))
+    });
+    let resources = resources.collect::<Result<Vec<_>, _>>()?;
+    Ok(AlterConfigs::legacy(
+        resources,
+        execution(data.validate_only),
+    ))
 }
 
 fn alter_configs(data: IncrementalAlterConfigsRequest) -> Result<AlterConfigs, Unmodelled> {
@@ -182,9 +211,7 @@ fn alter_configs(data: IncrementalAlterConfigsRequest) -> Result<AlterConfigs, U
     Ok(AlterConfigs::new(resources, execution(data.validate_only)))
 }
 
-fn config_changes(
-    resource: AlterableResource,
-) -> Result<(ConfigResource, Vec<ConfigChange>), Unmodelled> {
+fn config_resource(resource_type: i8, name: String) -> Result<ConfigResource, Unmodelled> {
     let kinds = [
         ResourceKind::Unknown,
         ResourceKind::Topic,
@@ -193,8 +220,14 @@ fn config_changes(
     ];
     let kind = kinds
         .into_iter()
-        .find(|kind| *kind as i8 == resource.resource_type)
+        .find(|kind| *kind as i8 == resource_type)
         .ok_or(Unmodelled("another resource type"))?;
+    Ok(ConfigResource { kind, name })
+}
+
+fn config_changes(
+    resource: AlterableResource,
+) -> Result<(ConfigResource, Vec<ConfigChange>), Unmodelled> {
     let changes = resource.configs.into_iter().map(|config| {
         let operation = match config.config_operation {
             0 => ConfigOperation::Set,
@@ -205,9 +238,8 @@ fn config_changes(
         };
         Ok(ConfigChange::new(config.name, operation, config.value))
     });
-    let name = resource.resource_name;
     Ok((
-        ConfigResource { kind, name },
+        config_resource(resource.resource_type, resource.resource_name)?,
         changes.collect::<Result<_, _>>()?,
     ))
 }

@@ -13,14 +13,16 @@ mod responses;
 mod to_wire;
 
 pub use admin_schemas::{
-    AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, AlterableConfig,
-    AlterableResource, AlteredResource, CreatableAssignment, CreatableConfig, CreatableTopic,
-    CreateTopicsRequest, CreateTopicsResponse, CreatedConfig, CreatedTopicData, DeletableTopic,
-    DeleteTopicsRequest, DeleteTopicsResponse, DeletedTopic, ElectLeadersRequest,
-    ElectLeadersResponse, ElectedPartition, ElectedTopic, ElectionTopic, FeatureUpdateData,
+    AlterConfigsRequest, AlterConfigsResponse, AlterPartitionReassignmentsRequest,
+    AlterPartitionReassignmentsResponse, AlterableConfig, AlterableResource, AlteredResource,
+    CreatableAssignment, CreatableConfig, CreatableTopic, CreateTopicsRequest,
+    CreateTopicsResponse, CreatedConfig, CreatedTopicData, DeletableTopic, DeleteTopicsRequest,
+    DeleteTopicsResponse, DeletedTopic, ElectLeadersRequest, ElectLeadersResponse,
+    ElectedPartition, ElectedTopic, ElectionTopic, FeatureUpdateData,
     IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse, ReassignablePartition,
-    ReassignableTopic, ReassignedPartition, ReassignedTopic, UnregisterControllerRequest,
-    UnregisterControllerResponse, UpdateFeaturesRequest, UpdateFeaturesResponse, UpdatedFeature,
+    ReassignableTopic, ReassignedPartition, ReassignedTopic, ReplaceableResource,
+    ReplacementConfig, UnregisterControllerRequest, UnregisterControllerResponse,
+    UpdateFeaturesRequest, UpdateFeaturesResponse, UpdatedFeature,
 };
 pub use broker_schemas::{
     AllocateProducerIdsRequest, AllocateProducerIdsResponse, AlterPartitionRequest,
@@ -91,6 +93,7 @@ macro_rules! with_controller_apis {
             DeleteTopics = 20, flexible since 4: DeleteTopicsRequest, DeleteTopicsResponse;
             CreateAcls = 30, flexible since 2: CreateAclsRequest, CreateAclsResponse;
             DeleteAcls = 31, flexible since 2: DeleteAclsRequest, DeleteAclsResponse;
+            AlterConfigs = 33, flexible since 2: AlterConfigsRequest, AlterConfigsResponse;
             CreatePartitions = 37, flexible since 2: CreatePartitionsRequest, CreatePartitionsResponse;
             ElectLeaders = 43, flexible since 2: ElectLeadersRequest, ElectLeadersResponse;
             IncrementalAlterConfigs = 44, flexible since 1: IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse;

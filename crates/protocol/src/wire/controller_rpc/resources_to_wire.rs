@@ -1,14 +1,15 @@
 //! Converts the [`crate::controller`] requests about topics, configs, ACLs, quotas and credentials to their wire structs.
 
 use super::{
-    AclCreation, AlterClientQuotasRequest, AlterUserScramCredentialsRequest, AlterableConfig,
-    AlterableResource, ControllerMessage, CreatableAssignment, CreatableConfig, CreatableTopic,
-    CreateAclsRequest, CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic,
-    CreateTopicsRequest, DeleteAclsFilter, DeleteAclsRequest, IncrementalAlterConfigsRequest,
-    QuotaEntityPart, QuotaEntry, QuotaOp, ScramCredentialDeletion, ScramCredentialUpsertion,
+    AclCreation, AlterClientQuotasRequest, AlterConfigsRequest, AlterUserScramCredentialsRequest,
+    AlterableConfig, AlterableResource, ControllerMessage, CreatableAssignment, CreatableConfig,
+    CreatableTopic, CreateAclsRequest, CreatePartitionsAssignment, CreatePartitionsRequest,
+    CreatePartitionsTopic, CreateTopicsRequest, DeleteAclsFilter, DeleteAclsRequest,
+    IncrementalAlterConfigsRequest, QuotaEntityPart, QuotaEntry, QuotaOp, ReplaceableResource,
+    ReplacementConfig, ScramCredentialDeletion, ScramCredentialUpsertion,
 };
 use crate::controller::{
-    AclBinding, AclFilter, AlterClientQuotas, AlterConfigs, AlterScramCredentials,
+    AclBinding, AclFilter, AlterClientQuotas, AlterConfigs, AlterScramCredentials, ConfigForm,
     CreatePartitions, CreateTopics, Execution, QuotaEntity,
 };
 
@@ -79,7 +80,28 @@ pub(super) fn create_partitions(request: &CreatePartitions) -> ControllerMessage
     })
 }
 
+fn legacy_alter_configs(request: &AlterConfigs) -> ControllerMessage {
+    let resources = map_all(&request.resources, |(resource, changes)| {
+        data!(ReplaceableResource {
+            resource_type: resource.kind as i8,
+            resource_name: resource.name.clone(),
+            configs: map_all(changes, |change| data!(ReplacementConfig {
+                name: change.name.clone(),
+                value: change.value.clone()
+            })),
+        })
+    });
+    let validate_only = request.execution == Execution::ValidateOnly;
+    message!(AlterConfigsRequest {
+        resources,
+        validate_only
+    })
+}
+
 pub(super) fn alter_configs(request: &AlterConfigs) -> ControllerMessage {
+    if request.form == ConfigForm::Legacy {
+        return legacy_alter_configs(request);
+    }
     let resources = map_all(&request.resources, |(resource, changes)| {
         data!(AlterableResource {
             resource_type: resource.kind as i8,

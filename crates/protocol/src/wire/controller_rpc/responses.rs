@@ -67,11 +67,13 @@ impl ControllerMessage {
             Resp::Configs { resource, outcome } => message!(IncrementalAlterConfigsResponse {
                 responses: vec![altered_resource(resource, outcome)]
             }),
-            Resp::ConfigsAltered(items) => message!(IncrementalAlterConfigsResponse {
-                responses: map_all(items, |(resource, outcome)| altered_resource(
-                    resource, outcome
-                ))
+            Resp::TopicsDeletedById(topics) => message!(DeleteTopicsResponse {
+                responses: map_all(topics, deleted_topic)
             }),
+            Resp::ConfigsAltered(items) => self
+                .altered_configs(map_all(items, |(resource, outcome)| {
+                    altered_resource(resource, outcome)
+                })),
             Resp::LeadersElected(topics) => message!(ElectLeadersResponse {
                 replica_election_results: map_all(topics, elected_topic)
             }),
@@ -174,6 +176,17 @@ impl ControllerMessage {
                     ))
                 })
             }
+            Self::AlterConfigsRequest(request) => {
+                self.altered_configs(map_all(&request.resources, |resource| {
+                    item!(
+                        error(),
+                        AlteredResource {
+                            resource_type: resource.resource_type,
+                            resource_name: resource.resource_name.clone()
+                        }
+                    )
+                }))
+            }
             Self::AlterClientQuotasRequest(request) => message!(AlterClientQuotasResponse {
                 entries: map_all(&request.entries, |entry| item!(
                     error(),
@@ -261,6 +274,14 @@ impl ControllerMessage {
         })
     }
 
+    /// Builds the response of either API for configs.
+    fn altered_configs(&self, responses: Vec<AlteredResource>) -> Self {
+        match self {
+            Self::AlterConfigsRequest(_) => message!(AlterConfigsResponse { responses }),
+            _ => message!(IncrementalAlterConfigsResponse { responses }),
+        }
+    }
+
     /// Builds the `AlterPartition` response. Versions 0 and 1 need topic names, which are copied from the request.
     fn altered_partitions(&self, topics: &[(Uuid, Vec<PartitionOutcome<PartitionState>>)]) -> Self {
         let topic_name_at = |index: usize| match self {
@@ -326,6 +347,16 @@ fn created_topic(topic: &CreatedTopic) -> CreatedTopicData {
         configs: Some(configs),
         ..data
     }
+}
+
+fn deleted_topic((id, outcome): &(Uuid, Result<String, ApiError>)) -> DeletedTopic {
+    item!(
+        status(outcome),
+        DeletedTopic {
+            name: outcome.clone().ok(),
+            topic_id: *id
+        }
+    )
 }
 
 fn altered_resource(resource: &ConfigResource, outcome: &Result<(), ApiError>) -> AlteredResource {

@@ -15,9 +15,9 @@ use super::{
     UnregisterControllerRequest, UpdateFeaturesRequest,
 };
 use crate::controller::{
-    AlterPartition, AssignReplicas, BrokerHeartbeat, BrokerRegistration, ControllerRequest,
-    ElectionKind, Endpoint, Execution, Reassign, ReplicationFactorChange, TopicAddressing,
-    UpdateFeatures, UpgradeType,
+    AlterPartition, AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfigForm,
+    ControllerRequest, ElectionKind, Endpoint, Execution, Reassign, ReplicationFactorChange,
+    TopicAddressing, UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
@@ -37,11 +37,18 @@ impl ControllerApi {
             ControllerRequest::DeleteAcls(_) => Self::DeleteAcls,
             ControllerRequest::AlterClientQuotas(_) => Self::AlterClientQuotas,
             ControllerRequest::AlterScramCredentials(_) => Self::AlterUserScramCredentials,
-            ControllerRequest::DeleteTopics(_) => Self::DeleteTopics,
+            ControllerRequest::DeleteTopics(_) | ControllerRequest::DeleteTopicsById(_) => {
+                Self::DeleteTopics
+            }
+            ControllerRequest::AlterConfigs(body) if body.form == ConfigForm::Legacy => {
+                Self::AlterConfigs
+            }
             ControllerRequest::SetConfigs(_) | ControllerRequest::AlterConfigs(_) => {
                 Self::IncrementalAlterConfigs
             }
-            ControllerRequest::ElectLeaders(_) => Self::ElectLeaders,
+            ControllerRequest::ElectLeaders(_) | ControllerRequest::ElectAllLeaders(_) => {
+                Self::ElectLeaders
+            }
             ControllerRequest::AlterPartition(_) => Self::AlterPartition,
             ControllerRequest::Reassign(_) => Self::AlterPartitionReassignments,
             ControllerRequest::AssignReplicas(_) => Self::AssignReplicasToDirs,
@@ -51,6 +58,19 @@ impl ControllerApi {
             | ControllerRequest::WriteRecords(_)
             | &ControllerRequest::INJECT_EXCEPTION => return None,
         })
+    }
+
+    /// The last version of its RPC that has the form of `request`; `None` if it is the form of the newest version.
+    pub fn last_version_for(request: &ControllerRequest) -> Option<i16> {
+        let ControllerRequest::AlterPartition(alter) = request else {
+            return None;
+        };
+        let changes = alter.topics.iter().flat_map(|topic| &topic.partitions);
+        let mut members = changes.flat_map(|change| &change.isr);
+        match alter.form {
+            TopicAddressing::ByName => Some(1),
+            TopicAddressing::ById => members.all(|(_, epoch)| *epoch == -1).then_some(2),
+        }
     }
 }
 
@@ -83,6 +103,16 @@ impl ControllerMessage {
                 topics: map_all(names, |name| data!(DeletableTopic {
                     name: Some(name.clone())
                 })),
+            }),
+            ControllerRequest::DeleteTopicsById(ids) => message!(DeleteTopicsRequest {
+                topics: map_all(ids, |id| data!(DeletableTopic {
+                    name: None,
+                    topic_id: *id
+                })),
+            }),
+            ControllerRequest::ElectAllLeaders(kind) => message!(ElectLeadersRequest {
+                election_type: i8::from(*kind == ElectionKind::Unclean),
+                topic_partitions: None,
             }),
             ControllerRequest::ElectLeaders(body) => message!(ElectLeadersRequest {
                 election_type: i8::from(body.kind == ElectionKind::Unclean),
