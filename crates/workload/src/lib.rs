@@ -18,6 +18,7 @@ mod liveness;
 mod metadata_changes;
 mod metadata_requests;
 mod preamble;
+mod request_forms;
 mod requests;
 mod sequential;
 mod shape;
@@ -36,7 +37,7 @@ pub use frozen_seeds::keeps_frozen_run;
 pub use liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND};
 pub use metadata_requests::BROKERS as SCRIPTED_BROKERS;
 pub use metadata_requests::MetadataRequests;
-pub use requests::any_request;
+pub use requests::{any_request, any_request_in_any_form};
 pub use shape::has_segment_key;
 pub use shape::{ClusterShape, FIRST_BROKER};
 

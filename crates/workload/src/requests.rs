@@ -6,9 +6,11 @@ use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::Spanned;
-use scenario::action::{ClientAction, RELEASE_VERSION, UpgradeType};
+use scenario::action::{ClientAction, CompoundRequest, RELEASE_VERSION, UpgradeType};
 
 use crate::administration::{add_voter, remove_voter, supports};
+use crate::metadata_requests::MetadataRequests;
+use crate::request_forms::add_items;
 use crate::selector;
 
 /// A small set of topic names, so that requests interact. Two of the names collide in metrics, and two are illegal.
@@ -60,6 +62,29 @@ pub fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
         },
         _ => feature_update(rng, run)?,
     })
+}
+
+/// Like [`any_request`], but the request can have several items, or be any request about topics, configs or security.
+pub fn any_request_in_any_form(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
+    if rng.chance(1, 4) {
+        let image = run.leading_process()?.image();
+        let kind = *rng.pick(&MetadataRequests::KINDS_WITH_BROKER_PROCESSES)?;
+        return Some(MetadataRequests { rng, image }.generate_in_any_form(kind));
+    }
+    let first = any_request(rng, run)?;
+    let Ok(mut request) = CompoundRequest::new(first.clone()) else {
+        return Some(first);
+    };
+    if rng.chance(1, 2) {
+        let is_update = matches!(first, ClientAction::UpdateFeature { .. });
+        let draw = if is_update {
+            feature_update
+        } else {
+            any_request
+        };
+        add_items(&mut request, rng, |rng| draw(rng, run));
+    }
+    Some(request.into())
 }
 
 /// Requests a level that is adjacent to the current level or to a bound of the supported range.

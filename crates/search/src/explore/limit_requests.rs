@@ -70,6 +70,94 @@ pub(super) const BOUNDARY_REQUESTS: &[&str] = &[
     "{upgrade|downgrade}-feature {group.version|transaction.version} {0|1|2|3|32767}",
 ];
 
+/// Requests of the profile `latest` that run into a guard of the controller, at least in some states.
+pub(super) const GUARD_REQUESTS: &[&str] = &[
+    "register-broker 105 with {reserved-directory|repeated-directory|foreign-directory|old-metadata-version|missing-features|unknown-feature}",
+    "unregister-broker 105",
+    r#"{alter|replace}-config {broker 101|broker 101|cluster} set cordoned.log.dirs "{|/a|/a,/b}""#,
+    "alter-config {broker 101|cluster} {delete cordoned.log.dirs|delete min.insync.replicas|set ssl.key.password secret}",
+    "replace-config {cluster|broker 101|broker 1|topic a}{| set min.insync.replicas 2| set unclean.leader.election.enable true}{|| dry-run}",
+    "replace-config topic a set retention.ms 1 and replace-config topic {a|b|A} set {retention.ms|no.such.config} 2",
+    "alter-config cluster set log.retention.ms 1 and alter-config {cluster|broker 109|topic a|topic A} set min.insync.replicas 2",
+    "create-topic {a|c.d} and create-topic {a|b|c_d|..} and create-topic {a|b} on {101|109}",
+    "create-topic {a|b} partitions 1 on 101 and create-topic e replication-factor 1 on 101",
+    // With a valid replication factor, a controller that misses the overflow would run out of memory.
+    "create-topic x partitions {2147483647|9999} replication-factor 0 and create-topic y partitions {1|2} replication-factor 0",
+    "create-partitions a {3|7} and create-partitions {a|b|A} {1|7}",
+    "delete-topic {a|b} and delete-topic {a|b|A}",
+    "delete-topic {a|b} by-id and delete-topic {a|b|A} by-id",
+    "{set|delete}-credential alice SCRAM-SHA-256 and {set|delete}-credential {alice|bob} SCRAM-SHA-{256|512} \
+     and {set|delete}-credential {alice|bob|carol} SCRAM-SHA-512",
+    "set-quota producer_byte_rate {1|0} for user alice and {set-quota producer_byte_rate 2|delete-quota request_percentage} for user {alice|bob} \
+     and set-quota consumer_byte_rate 3 for {user alice|default-user|ip 10.0.0.1}",
+    "create-acl allow User:alice read topic a and create-acl allow {User:alice|alice} read topic a{| prefixed}",
+    "delete-acls{| principal User:alice} and delete-acls{| deny| name a match}",
+    "elect-all-leaders{| unclean}",
+    "{upgrade|downgrade}-feature group.version -1",
+    "alter-partition {a|b} 0 isr {101|102|101 102|101 102 103} and alter-partition {a|A} {1|9} isr {101|102} api-version {1|2|2}",
+    "upgrade-feature {group.version 1|eligible.leader.replicas.version 1|transaction.version 2} \
+     and upgrade-feature {metadata.version 4.0-IV1|metadata.version 3.9-IV0|no.such.version 1|group.version 0}",
+    "downgrade-feature {group.version|eligible.leader.replicas.version} 0 and downgrade-feature {transaction.version|kraft.version} 0",
+];
+
+/// Request sequences of the profile `latest` that lead to states which single random requests rarely give.
+pub(super) const SEQUENCES: &[&[&str]] = &[
+    // All replicas leave the ISR, so that the ELR and the last known leader matter.
+    &[
+        "create-topic s on 101 102 103 on 102 103 101 config min.insync.replicas {2|3}",
+        "broker-heartbeat 101 {fence|shutdown}",
+        "broker-heartbeat 102 fence",
+        "broker-heartbeat 103 fence",
+        "{unregister-broker 103|alter-config topic s set min.insync.replicas 1|alter-config cluster set min.insync.replicas 2|elect-all-leaders}",
+        "broker-heartbeat {101|102|103}",
+        "{elect-all-leaders unclean|elect-leader s 0 unclean and elect-leader s 1 unclean|delete-topic s by-id}",
+        "alter-partition s 0 isr {101|101 102|102}{| recovering}",
+    ],
+    // A replica that cannot join the ISR, and a preferred leader that returns.
+    &[
+        "create-topic s on 101 102 on 101 103",
+        "broker-heartbeat 101 {fence|shutdown}",
+        "alter-partition s 0 isr 102 {101|101|104} and alter-partition s 1 isr 103 101{| api-version 1| api-version 2}",
+        "elect-all-leaders",
+        "broker-heartbeat 101",
+        "alter-partition s 0 isr 102 101{| api-version 1| api-version 2}",
+        "{elect-all-leaders|elect-leader s 0 and elect-leader s 1 and elect-leader s 2}",
+    ],
+    // Reassignments that complete with another leader, are cancelled, or keep the replication factor.
+    &[
+        "create-topic s on 101 102 on 102 103",
+        "reassign s 0 to 103 104 and reassign s 1 to {104|102 103 104|109}",
+        "reassign s 0 to {101 104|104} same-factor and reassign s 1 to 101 102 same-factor",
+        "alter-partition s 0 isr 101 102 103 104{| api-version 1| api-version 2}",
+        "reassign s 0 cancel and reassign s 1 cancel",
+    ],
+    // With ELR, no node may have its own min.insync.replicas, and the cluster must have one.
+    &[
+        "downgrade-feature eligible.leader.replicas.version 0",
+        "replace-config broker 101 set min.insync.replicas 2 and replace-config broker 102 set log.retention.ms 1 and replace-config cluster",
+        "upgrade-feature eligible.leader.replicas.version 1",
+        "replace-config cluster and replace-config broker 101 set min.insync.replicas 2 and replace-config broker 102",
+    ],
+    // A registered broker lacks a feature, and keeps it from being enabled.
+    &[
+        "downgrade-feature group.version 0 and downgrade-feature transaction.version 0",
+        "register-broker 105 with {missing-features|unknown-feature}",
+        "upgrade-feature group.version 1",
+        "unregister-broker 105",
+    ],
+    // A log directory fails.
+    &[
+        "unregister-broker 105",
+        "register-broker 105 directories 2",
+        "broker-heartbeat 105",
+        "create-topic s on 105 101 on 101 105",
+        "assign-directory s 0 broker 105 directory 1 and assign-directory s 1 broker 105 directory {1|2|3} and assign-directory s 2 broker 105 directory 1",
+        "broker-heartbeat 105 {offline 1|cordon 1|cordon 1 2}",
+        "broker-heartbeat 105 offline {1|3}",
+        "unregister-broker 105",
+    ],
+];
+
 /// Request sequences that make the active controller resign, or are expensive to simulate. A run has at most one of them.
 pub(super) const DISRUPTIONS: &[&[&str]] = &[
     &[
@@ -121,8 +209,16 @@ mod tests {
     #[test]
     fn expanded_templates_round_trip_through_the_parser() {
         let mut rng = Rng::from_seed(1);
-        let groups = LIFE_CYCLES.iter().chain(DISRUPTIONS).copied();
-        for template in groups.flatten().chain(BOUNDARY_REQUESTS) {
+        let groups = LIFE_CYCLES
+            .iter()
+            .chain(DISRUPTIONS)
+            .chain(SEQUENCES)
+            .copied();
+        for template in groups
+            .flatten()
+            .chain(BOUNDARY_REQUESTS)
+            .chain(GUARD_REQUESTS)
+        {
             for _ in 0..60 {
                 let request = Command::Action(expand_template(template, &mut rng));
                 assert_eq!(parse_command(&request.to_string()), Ok(request));

@@ -6,7 +6,9 @@ use invariants::Symptom;
 use releases::Rules;
 use scenario::action::{ClientAction, NetworkAction, Nodes, ProcessAction};
 
-use super::limit_requests::{BOUNDARY_REQUESTS, DISRUPTIONS, LIFE_CYCLES, expand_template};
+use super::limit_requests::{
+    BOUNDARY_REQUESTS, DISRUPTIONS, GUARD_REQUESTS, LIFE_CYCLES, SEQUENCES, expand_template,
+};
 use super::liveness::{self, send_and_wait};
 use super::metadata::{CLEANING_INTERVAL, register_brokers};
 use super::outcome::SeedOutcome;
@@ -40,12 +42,18 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
         .collect();
     templates.extend(BOUNDARY_REQUESTS.iter().filter(|_| rng.chance(1, 3)));
     templates.push(LIFE_CYCLES[0][0]);
+    let mut sequences = Vec::new();
+    if shape.has_all_inputs {
+        templates.extend(GUARD_REQUESTS.iter().filter(|_| rng.chance(1, 2)));
+        sequences.extend(SEQUENCES.iter().filter(|_| rng.chance(1, 2)));
+    }
     let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::ZERO);
     let mut workload = Workload {
         cluster: &mut cluster,
         rng,
         templates,
+        sequences,
         has_short_logs,
     };
     let result = workload.run(disruption);
@@ -62,6 +70,8 @@ struct Workload<'a> {
     cluster: &'a mut Cluster,
     rng: Rng,
     templates: Vec<&'static str>,
+    /// The sequences that are still to be sent.
+    sequences: Vec<&'static [&'static str]>,
     has_short_logs: bool,
 }
 
@@ -98,6 +108,12 @@ impl Workload<'_> {
     }
 
     fn send_requests(&mut self) -> Option<()> {
+        if let Some(sequence) = self.sequences.pop() {
+            self.send("delete-topic s")?;
+            sequence
+                .iter()
+                .try_for_each(|template| self.send(template))?;
+        }
         for _ in 0..self.rng.range(5, 30) {
             let template = *self.rng.pick(&self.templates)?;
             self.send(template)?;

@@ -33,6 +33,7 @@ mod directories;
 mod disk_damage;
 mod effective_rules;
 mod exploration;
+mod format_mistakes;
 mod limit_requests;
 mod limits;
 mod liveness;

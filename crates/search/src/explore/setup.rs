@@ -11,6 +11,8 @@ use scenario::action::{
 };
 use scenario::condition::Fact;
 
+use super::format_mistakes::{OTHER_CLUSTER_ID, try_formatted_disks, try_wrong_options};
+use super::limit_requests::{GUARD_REQUESTS, expand_template};
 use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS};
 use super::outcome::SeedOutcome;
 use workload::{Cluster, ClusterShape, Supervision, selector, supports, upgrade_request};
@@ -25,6 +27,8 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
     let can_start_on_older_release =
         shape.quorum() == QuorumKind::Static && oldest >= Release::V3_9_0;
     let description = shape.to_string();
+    let has_all_inputs = shape.has_all_inputs;
+    let is_one_release = shape.releases().all(|(_, release)| release == oldest);
     let (mut cluster, variant) = match rng.below(12) {
         0 | 1 if can_start_on_older_release => (
             with_wildcard_listener(shape, bugs, &mut rng),
@@ -37,6 +41,26 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
             with_slow_links(shape, &mut rng),
             "short timeouts and slow links",
         ),
+        4 if has_all_inputs && is_one_release && oldest.base() >= Release::V3_9_0 => {
+            let shape = shape.with_settings(&[("unstable.feature.versions.enable", "true")]);
+            (
+                with_random_format(&shape, oldest, &mut rng),
+                "unstable versions are enabled",
+            )
+        }
+        5..9 if has_all_inputs && shape.releases().count() >= 3 => (
+            with_foreign_node(&shape, oldest),
+            "one node is first formatted for another cluster",
+        ),
+        9 if has_all_inputs && is_one_release && shape.quorum() == QuorumKind::Dynamic => {
+            let rules = bugs
+                .rules(oldest)
+                .expect("the exploration has checked the bugs");
+            (
+                with_random_format(&shape.with_observer(rules), oldest, &mut rng),
+                "an observer is formatted like the voters",
+            )
+        }
         _ => (
             with_random_format(&shape, oldest, &mut rng),
             "drawn options of the storage tool",
@@ -53,6 +77,14 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         for _ in 0..40 {
             let request = upgrade_request(KRAFT_VERSION, "0", Execution::ValidateOnly);
             cluster.act_at(now + Time::from_micros(rng.below(12_000)), request);
+        }
+        for template in GUARD_REQUESTS.iter().filter(|_| has_all_inputs) {
+            if rng.chance(1, 8) {
+                cluster.act_at(
+                    now + Time::from_micros(rng.below(12_000)),
+                    expand_template(template, &mut rng),
+                );
+            }
         }
         cluster.run_for(Time::from_millis(12));
     }
@@ -73,15 +105,46 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
 /// The time limit for an election. It is long because most elections on slow links end with split votes.
 const ELECTION_BOUND: Time = Time::from_secs(180);
 
+/// Empties and formats all disks with the options that the kind of quorum needs.
+fn default_format(cluster: &Cluster, shape: &ClusterShape, tool: Release) -> Format {
+    let voters =
+        (shape.quorum() == QuorumKind::Dynamic).then_some(FormatVoters::InitialControllers);
+    Format {
+        formatted: Some(ReformatPolicy::Again),
+        ..Format::new(cluster.ids(), Some(tool), voters)
+    }
+}
+
+/// A running cluster in which the last node had another cluster id. The operator has noticed that, and has formatted it again.
+fn with_foreign_node(shape: &ClusterShape, tool: Release) -> Cluster {
+    let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+    let id = *cluster.ids().last().expect("a cluster has nodes");
+    let correct = Format {
+        nodes: Nodes::single(id),
+        ..default_format(&cluster, shape, tool)
+    };
+    cluster.act(DiskAction::Format(Format {
+        cluster_id: Some(OTHER_CLUSTER_ID.to_owned()),
+        ..correct.clone()
+    }));
+    cluster.run_for(Time::ZERO);
+    cluster.start_all(|| Time::ZERO);
+    cluster.run_for(Time::from_secs(6));
+    cluster.crash_without_restart(id);
+    cluster.act(DiskAction::Format(correct));
+    cluster.allow_restart(id, Time::from_millis(100));
+    cluster.run_for(Time::from_secs(1));
+    cluster
+}
+
 /// Formats with random options for the `kafka-storage` of release `tool`. Uses the defaults if eight attempts give no usable quorum.
 fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
     let mut cluster = shape.cluster(Supervision::RESTART_ALL);
-    let default_voters =
-        (shape.quorum() == QuorumKind::Dynamic).then_some(FormatVoters::InitialControllers);
-    let default_format = Format {
-        formatted: Some(ReformatPolicy::Again),
-        ..Format::new(cluster.ids(), Some(tool), default_voters)
-    };
+    let default_format = default_format(&cluster, shape, tool);
+    let default_voters = default_format.voters;
+    if shape.has_all_inputs {
+        try_wrong_options(&mut cluster, &default_format, rng);
+    }
     for _ in 0..8 {
         let format = randomize_format(default_format.clone(), tool, rng);
         let is_usable = format.voters == default_voters
@@ -99,6 +162,9 @@ fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Clu
             files.next().is_some()
         };
         if is_usable && cluster.machines().all(has_files) {
+            if shape.has_all_inputs {
+                try_formatted_disks(&mut cluster, &default_format, rng);
+            }
             return cluster;
         }
     }

@@ -1,0 +1,120 @@
+//! Turns generated requests into the forms that only the profile `latest` sends: with several items, older, or with a flaw.
+
+use std::collections::BTreeSet;
+
+use determinism::Rng;
+use quorum_controller::request::ConfigOperation;
+use scenario::action::{ClientAction, CompoundRequest, MetadataRequest, RegistrationFlaw};
+
+use crate::metadata_requests::MetadataRequests;
+
+const FLAWS: [RegistrationFlaw; 6] = [
+    RegistrationFlaw::ReservedDirectory,
+    RegistrationFlaw::RepeatedDirectory,
+    RegistrationFlaw::ForeignDirectory,
+    RegistrationFlaw::OldMetadataVersion,
+    RegistrationFlaw::MissingFeatures,
+    RegistrationFlaw::UnknownFeature,
+];
+/// How many candidates are drawn for the further items of a request. Many belong to another API, or have other options.
+const CANDIDATES: usize = 12;
+
+impl MetadataRequests<'_> {
+    /// Like [`Self::generate`], but the request can also have several items, an older form or a flaw.
+    pub fn generate_in_any_form(&mut self, kind: u64) -> ClientAction {
+        let (is_older, image) = (self.rng.chance(1, 4), self.image);
+        let item = |rng: &mut Rng| {
+            let item = MetadataRequests { rng, image }.generate(kind);
+            if is_older {
+                other_form(rng, item)
+            } else {
+                item
+            }
+        };
+        let first = item(self.rng);
+        let Ok(mut request) = CompoundRequest::new(first.clone()) else {
+            return first;
+        };
+        if self.rng.chance(1, 2) {
+            add_items(&mut request, self.rng, |rng| Some(item(rng)));
+        }
+        if is_older {
+            // Most APIs have no version to choose.
+            request.set_api_version(self.rng.range(1, 2) as u32).ok();
+        }
+        request.into()
+    }
+}
+
+/// Adds up to three of the items that `draw` gives. They may repeat a topic, a resource, a user or a feature, but not a partition: Kafka
+/// would compute both changes from the old state, and none of its clients can send such a request.
+pub(crate) fn add_items(
+    request: &mut CompoundRequest,
+    rng: &mut Rng,
+    mut draw: impl FnMut(&mut Rng) -> Option<ClientAction>,
+) {
+    let count = rng.range(2, 4) as usize;
+    let mut partitions: BTreeSet<_> = request.items().iter().filter_map(partition_of).collect();
+    for _ in 0..CANDIDATES {
+        let Some(item) = draw(rng).filter(|_| request.items().len() < count) else {
+            return;
+        };
+        if partition_of(&item).is_none_or(|partition| partitions.insert(partition)) {
+            // An item that does not fit is dropped.
+            request.push(item).ok();
+        }
+    }
+}
+
+fn partition_of(item: &ClientAction) -> Option<(String, i32)> {
+    match item {
+        ClientAction::Metadata(
+            MetadataRequest::Reassign {
+                topic, partition, ..
+            }
+            | MetadataRequest::ElectLeader {
+                topic, partition, ..
+            }
+            | MetadataRequest::AlterPartition {
+                topic, partition, ..
+            }
+            | MetadataRequest::AssignDirectory {
+                topic, partition, ..
+            },
+        ) => Some((topic.clone(), *partition)),
+        _ => None,
+    }
+}
+
+/// The less common way to ask for nearly the same; `item` itself if there is none.
+fn other_form(rng: &mut Rng, item: ClientAction) -> ClientAction {
+    ClientAction::Metadata(match item {
+        ClientAction::DeleteTopic(name) => MetadataRequest::DeleteTopicById(name.value),
+        ClientAction::Metadata(MetadataRequest::ElectLeader { kind, .. }) => {
+            MetadataRequest::ElectAllLeaders(kind)
+        }
+        ClientAction::Metadata(MetadataRequest::AlterConfig {
+            resource,
+            changes,
+            execution,
+        }) => {
+            let sets = changes
+                .into_iter()
+                .filter(|change| change.operation == ConfigOperation::Set);
+            MetadataRequest::ReplaceConfig {
+                resource,
+                configs: sets
+                    .filter_map(|change| Some((change.name, change.value?)))
+                    .collect(),
+                execution,
+            }
+        }
+        ClientAction::Metadata(MetadataRequest::RegisterBroker { broker, .. }) => {
+            MetadataRequest::RegisterFlawedBroker {
+                broker,
+                flaw: *rng.pick(&FLAWS).expect("the list is not empty"),
+            }
+        }
+        other => return other,
+    })
+}
