@@ -302,7 +302,7 @@ mod tests {
             (DirectoryState::OfOtherCluster, true, accepted),
         ] {
             let symptom = if_accepted(|options| {
-                (options.directory, options.ignores_formatted) = (directory, ignores_formatted)
+                (options.directory, options.ignores_formatted) = (directory, ignores_formatted);
             });
             assert_eq!(symptom, expected);
         }

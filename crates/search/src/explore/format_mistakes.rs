@@ -52,7 +52,7 @@ pub(super) fn try_wrong_options(
             1 => {
                 format.voters = Some(FormatVoters::FlawedControllers(
                     rng.pick(VoterListFlaw::NAMES)?.1,
-                ))
+                ));
             }
             2 => {
                 let table = correct.release?.features();

@@ -59,7 +59,7 @@ fn reduce_to_version(request: &mut AlterPartition, item: &ClientAction, version:
 fn merge(mut request: AdminRequest, item: AdminRequest) -> AdminRequest {
     match (&mut request, item) {
         (AdminRequest::UpdateFeatures(all), AdminRequest::UpdateFeatures(next)) => {
-            all.updates.extend(next.updates)
+            all.updates.extend(next.updates);
         }
         (AdminRequest::Controller(all), AdminRequest::Controller(next)) => add_item(all, next),
         _ => unreachable!("the items of a compound request belong to one API"),
@@ -71,15 +71,15 @@ fn add_item(request: &mut ControllerRequest, item: ControllerRequest) {
     use ControllerRequest as Request;
     match (request, item) {
         (Request::CreateConfiguredTopics(all), Request::CreateConfiguredTopics(next)) => {
-            all.topics.extend(next.topics)
+            all.topics.extend(next.topics);
         }
         (Request::CreatePartitions(all), Request::CreatePartitions(next)) => {
-            all.topics.extend(next.topics)
+            all.topics.extend(next.topics);
         }
         (Request::DeleteTopics(all), Request::DeleteTopics(next)) => all.extend(next),
         (Request::DeleteTopicsById(all), Request::DeleteTopicsById(next)) => all.extend(next),
         (Request::AlterConfigs(all), Request::AlterConfigs(next)) => {
-            all.resources.extend(next.resources)
+            all.resources.extend(next.resources);
         }
         (Request::CreateAcls(all), Request::CreateAcls(next)) => all.extend(next),
         (Request::DeleteAcls(all), Request::DeleteAcls(next)) => all.extend(next),
@@ -88,22 +88,22 @@ fn add_item(request: &mut ControllerRequest, item: ControllerRequest) {
             all.upsertions.extend(next.upsertions);
         }
         (Request::AlterClientQuotas(all), Request::AlterClientQuotas(next)) => {
-            extend_groups(&mut all.entries, next.entries)
+            extend_groups(&mut all.entries, next.entries);
         }
         (Request::Reassign(all), Request::Reassign(next)) => {
-            extend_groups(&mut all.topics, next.topics)
+            extend_groups(&mut all.topics, next.topics);
         }
         (Request::ElectLeaders(all), Request::ElectLeaders(next)) => {
-            extend_groups(&mut all.partitions, next.partitions)
+            extend_groups(&mut all.partitions, next.partitions);
         }
         (Request::AssignReplicas(all), Request::AssignReplicas(next)) => {
-            extend_groups(&mut all.directories, next.directories)
+            extend_groups(&mut all.directories, next.directories);
         }
         (Request::AlterPartition(all), Request::AlterPartition(next)) => {
             for topic in next.topics {
                 match all.topics.last_mut() {
                     Some(last) if (last.id, &last.name) == (topic.id, &topic.name) => {
-                        last.partitions.extend(topic.partitions)
+                        last.partitions.extend(topic.partitions);
                     }
                     _ => all.topics.push(topic),
                 }
