@@ -19,6 +19,7 @@
 
 mod build_run;
 mod campaign;
+mod changed_lines;
 mod compared_failure;
 mod compat;
 mod consequences;
@@ -44,6 +45,7 @@ mod summary;
 mod tests;
 mod upgrades;
 
+pub use changed_lines::{ChangedLine, ChangedLines, Executed};
 pub use compared_failure::{Attempts, Change, ComparedFailure};
 #[doc(hidden)]
 pub use compat::{SeedKind, standard_description};

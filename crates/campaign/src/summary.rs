@@ -6,6 +6,7 @@ use files::limits::MAX_FAILURES_KEPT;
 use invariants::Skip;
 use serde::{Deserialize, Serialize};
 
+use crate::changed_lines::ChangedLines;
 use crate::compared_failure::ComparedFailure;
 use crate::counts::Counts;
 use crate::result::{
@@ -77,6 +78,9 @@ pub struct Summary {
     /// The Java classes that the patch changes, each mapped to whether any run has loaded it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub changed_classes: BTreeMap<String, bool>,
+    /// The lines that the patch changes, and which of them the seeds have executed.
+    #[serde(default, skip_serializing_if = "ChangedLines::is_empty")]
+    pub changed_lines: ChangedLines,
     /// The failures classified against the baseline. Like `shared` and `fixed`, they are computed after shards are merged.
     #[serde(skip)]
     pub compared: Vec<ComparedFailure>,
@@ -292,6 +296,7 @@ impl Summary {
         for (class, is_loaded) in other.changed_classes {
             *self.changed_classes.entry(class).or_default() |= is_loaded;
         }
+        self.changed_lines.merge(other.changed_lines);
         self.shared.merge(other.shared);
         self.fixed.merge(other.fixed);
         self.skipped.merge(other.skipped);

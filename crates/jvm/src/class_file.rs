@@ -2,8 +2,11 @@
 //!
 //! The hash therefore stays the same if an edit only shifts line numbers, or if `javac -g` renumbers the constants.
 
+mod members;
+
 use bytes::Buf as _;
 use determinism::Digest;
+pub(crate) use members::{Flow, Instruction, Local, Members, Method};
 
 /// The maximum nesting depth of constants and annotations. A file that exceeds it is treated as malformed.
 const MAX_DEPTH: u8 = 8;
@@ -18,14 +21,7 @@ pub(crate) struct ClassFile {
 
 impl ClassFile {
     pub(crate) fn parse(bytes: &[u8]) -> Option<Self> {
-        let rest = bytes.strip_prefix(b"\xca\xfe\xba\xbe")?.get(4..)?;
-        let mut parser = Parser {
-            rest,
-            constants: vec![(0, &[][..])],
-            digest: Digest::new(),
-            has_code: false,
-        };
-        parser.constant_pool()?;
+        let mut parser = Parser::after_constant_pool(bytes)?;
         parser.hash_bytes(2)?; // access_flags
         let this_class = parser.read_u16()?;
         let name_index = u16::from_be_bytes(parser.constants.get(this_class)?.1.try_into().ok()?);
@@ -55,6 +51,17 @@ struct Parser<'a> {
 }
 
 impl<'a> Parser<'a> {
+    fn after_constant_pool(bytes: &'a [u8]) -> Option<Self> {
+        let mut parser = Parser {
+            rest: bytes.strip_prefix(b"\xca\xfe\xba\xbe")?.get(4..)?,
+            constants: vec![(0, &[][..])],
+            digest: Digest::new(),
+            has_code: false,
+        };
+        parser.constant_pool()?;
+        Some(parser)
+    }
+
     fn read_u16(&mut self) -> Option<usize> {
         self.rest.try_get_u16().ok().map(usize::from)
     }

@@ -9,6 +9,7 @@ use releases::Release;
 
 use crate::class_file::ClassFile;
 use crate::entry::{Entry, has_extension, list_files_recursively, name_of, read_error};
+use crate::patch::Patch;
 use crate::{maven, version};
 
 /// The modules that a controller needs: the prefix of the jar name, and a class that identifies the module in any other jar or directory.
@@ -262,6 +263,27 @@ impl ClassPath {
             digest.write_u64(member.checksum);
         }
         digest.value()
+    }
+
+    /// Compares the changed classes with those of `baseline`, method by method.
+    pub(crate) fn patch(&self, baseline: &ClassPath) -> Result<Patch, DriverError> {
+        let (classes, old_classes) = (self.classes(), baseline.classes());
+        let (mut patch, mut libraries) = (Patch::default(), BTreeSet::new());
+        for name in self.changed_classes(baseline)? {
+            let (entry, file) = classes[&name];
+            // An instrumented copy could break a library's jar that is signed, sealed or has classes for several versions of Java.
+            let is_kafka = PACKAGES.iter().any(|package| file.starts_with(package));
+            if (is_kafka || entry.path.is_dir()) && !file.contains("/shaded/") {
+                let old = old_classes.get(&name).map(|(entry, file)| entry.read(file));
+                patch.add_class(file, old.transpose()?.as_deref(), entry.read(file)?);
+            } else {
+                libraries.insert(name_of(&entry.path));
+            }
+        }
+        for library in libraries {
+            patch.add_unmeasured(format!("the library classes in {library}"));
+        }
+        Ok(patch)
     }
 
     /// The classes that are new or differ from `baseline`. Classes without code are returned only if no other class differs.

@@ -12,6 +12,7 @@ use crate::command;
 use crate::launch::Launcher;
 use crate::levels::Levels;
 use crate::mirror::Tree;
+use crate::patch::PatchCoverage;
 use crate::process::{Process, SharedState, Slot, StartJvm, lock};
 
 /// A build of Kafka and its JVMs. It is leaked, because `Release` values refer to it; [`Self::shut_down`] kills its JVMs.
@@ -124,6 +125,23 @@ impl Jars {
     /// The classes of the class path that any JVM has initialized so far. No code of the other classes has run.
     pub fn loaded_classes(&self) -> Result<BTreeSet<String>, DriverError> {
         self.launcher()?.loaded_classes()
+    }
+
+    /// Makes the JVMs record which of the lines that differ from `baseline` they execute. Call it before the first run.
+    ///
+    /// The first use fetches the library ASM with Maven. If anything fails, the runs are not affected, and
+    /// [`Self::patch_coverage`] returns the error.
+    pub fn measure_patch(&self, baseline: &Jars) {
+        if let (Ok(launcher), Ok(baseline)) = (self.launcher(), baseline.launcher()) {
+            launcher.add_probes(&baseline.class_path);
+        }
+    }
+
+    /// What all JVMs have executed since [`Self::measure_patch`].
+    pub fn patch_coverage(&self) -> Result<PatchCoverage, DriverError> {
+        let probes = self.launcher()?.probes.get();
+        let probes = probes.ok_or_else(|| DriverError("these jars have no baseline".to_owned()))?;
+        probes.as_ref().map_err(Clone::clone)?.coverage()
     }
 
     /// Kills the JVMs, and waits for them to exit.

@@ -1,22 +1,23 @@
 //! Compiles the bridge, the Java code that drives Kafka's classes, and starts the JVMs of one build.
 
 use std::collections::BTreeSet;
-use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use determinism::Digest;
 use node::external::DriverError;
 use tempfile::TempDir;
 
 use crate::cache;
-use crate::class_log::ClassLogs;
 use crate::class_path::ClassPath;
 use crate::entry::is_logging_backend;
-use crate::jvm::{Jvm, NEEDS_JDK, failure_reason};
-use crate::options::{self, JAVA_VARIABLES, Options};
+use crate::jdk::{compile, jdk_release, jdk_tool, join_class_path};
+use crate::jvm::Jvm;
+use crate::jvm_logs::{JvmLogs, initialized_class};
+use crate::options::{self, Options};
+use crate::patch::Probes;
 use crate::process::lock;
 
 macro_rules! sources {
@@ -32,52 +33,12 @@ const SOURCES: &[(&str, &str)] = sources!(
     "TracedFileSystem" "TracedPath" "TracedProvider" "Undrivable" "Versions" "Watchdog" "Xoshiro"
 );
 
-fn jdk_tool(name: &str) -> PathBuf {
-    let home = std::env::var_os("JAVA_HOME").filter(|home| !home.is_empty());
-    home.map_or(name.into(), |home| Path::new(&home).join("bin").join(name))
-}
-
-/// Reads the JDK's `release` file, which contains its vendor and version; `None` if the file is not found.
-fn jdk_release() -> Option<Vec<u8>> {
-    let java = jdk_tool("java").with_extension(std::env::consts::EXE_EXTENSION);
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let java = std::env::split_paths(&path)
-        .find_map(|directory| directory.join(&java).canonicalize().ok())?;
-    std::fs::read(java.parent()?.with_file_name("release")).ok()
-}
-
 fn sources_digest() -> Digest {
     let mut digest = Digest::new();
     for (_, source) in SOURCES {
         digest.write_bytes(source.as_bytes());
     }
     digest
-}
-
-fn compile_bridge(directory: &Path) -> Result<(), DriverError> {
-    let mut javac = Command::new(jdk_tool("javac"));
-    javac.args(["-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"]);
-    javac.args(["--release", "17", "-encoding", "UTF-8", "-proc:none"]);
-    javac.args(["-d", "."]).current_dir(directory);
-    // The compiler must not wait for a debugger that is meant for Kafka.
-    for variable in JAVA_VARIABLES {
-        javac.env_remove(variable);
-    }
-    for (name, source) in SOURCES {
-        std::fs::write(directory.join(name), source).map_err(cache::write_error)?;
-        javac.arg(name);
-    }
-    let output = javac
-        .output()
-        .map_err(|error| DriverError(format!("javac does not start: {error}; {NEEDS_JDK}")))?;
-    if output.status.success() {
-        return Ok(());
-    }
-    let compiler_output = [output.stdout, output.stderr].concat();
-    Err(DriverError(format!(
-        "javac fails: {}; {NEEDS_JDK}",
-        failure_reason(&String::from_utf8_lossy(&compiler_output))
-    )))
 }
 
 /// Each running JVM with a debugger holds a clone of this `Arc`, so its reference count shows whether the debug port is in use.
@@ -88,7 +49,9 @@ pub(crate) struct Launcher {
     pub(crate) class_path: ClassPath,
     bridge_directory: PathBuf,
     options: Options,
-    class_logs: Mutex<ClassLogs>,
+    class_logs: Mutex<JvmLogs<String>>,
+    /// Unset unless the build is compared with a baseline.
+    pub(crate) probes: OnceLock<Result<Probes, DriverError>>,
 }
 
 impl Launcher {
@@ -98,10 +61,11 @@ impl Launcher {
             class_path: ClassPath::read(class_path)?,
             bridge_directory: cache::get_or_create(
                 &format!("bridge-{:016x}", sources_digest().value()),
-                compile_bridge,
+                |directory| compile(SOURCES, &[], directory),
             )?,
             options: Options::from_environment(),
-            class_logs: Mutex::default(),
+            class_logs: Mutex::new(JvmLogs::new(initialized_class)),
+            probes: OnceLock::new(),
         })
     }
 
@@ -117,32 +81,37 @@ impl Launcher {
     }
 
     pub(crate) fn loaded_classes(&self) -> Result<BTreeSet<String>, DriverError> {
-        let mut classes = lock(&self.class_logs).initialized_classes()?;
+        let log_error = |reason: &str| {
+            DriverError(format!(
+                "it is unknown which classes the JVM has loaded: {reason}"
+            ))
+        };
+        let classes = lock(&self.class_logs)
+            .entries()
+            .map_err(|error| log_error(&error.to_string()))?;
+        if classes.as_ref().is_some_and(BTreeSet::is_empty) {
+            return Err(log_error("it ignores -Xlog:class+init"));
+        }
+        let mut classes = classes.unwrap_or_default();
         let files = self.class_path.classes();
         classes.retain(|class| files.contains_key(class));
         Ok(classes)
     }
 
-    fn java_class_path(&self) -> Result<OsString, DriverError> {
+    /// Makes the JVMs that start from now on record which of the lines that differ from `baseline` they execute.
+    pub(crate) fn add_probes(&self, baseline: &ClassPath) {
+        self.probes
+            .get_or_init(|| Probes::new(self.class_path.patch(baseline)?, &self.bridge_directory));
+    }
+
+    /// The bridge and the build.
+    pub(crate) fn java_class_path(&self) -> impl Iterator<Item = &Path> {
         // Omit logging backends unless output is shown, because their startup takes longer than a simulation.
         let entries = self
             .class_path
             .paths()
             .filter(|entry| self.options.shows_output() || !is_logging_backend(entry));
-        std::env::join_paths(std::iter::once(self.bridge_directory.as_path()).chain(entries))
-            .map_err(|error| DriverError(format!("Java cannot use this class path: {error}")))
-    }
-
-    /// Builds the command that runs the helper class `main`. It omits the user's JVM options, which are meant for the nodes.
-    pub(crate) fn helper_command(&self, main: &str) -> Result<Command, DriverError> {
-        let mut java = Command::new(jdk_tool("java"));
-        java.args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"])
-            .arg(self.java_class_path()?)
-            .arg(main);
-        for variable in JAVA_VARIABLES {
-            java.env_remove(variable);
-        }
-        Ok(java)
+        std::iter::once(self.bridge_directory.as_path()).chain(entries)
     }
 
     pub(crate) fn start(&self) -> Result<Jvm, DriverError> {
@@ -160,10 +129,12 @@ impl Launcher {
         };
         let classes = self.class_path.kafka_class_files().join("\n");
         std::fs::write(directory.path().join("classes"), classes).map_err(write_error)?;
-        let (class_log_option, log_lease) = lock(&self.class_logs)
-            .add(directory.path())
-            .map_err(write_error)?;
-        let mut leases = vec![log_lease];
+        let class_log = directory.path().join("initialized");
+        let mut leases = vec![
+            lock(&self.class_logs)
+                .add(&class_log)
+                .map_err(write_error)?,
+        ];
         let mut arguments = self.options.arguments();
         if self.options.has_debugger() {
             let mut debugger_lease = lock(&DEBUGGER_LEASE);
@@ -176,10 +147,21 @@ impl Launcher {
         let mut java = Command::new(jdk_tool("java"));
         let error_file = std::env::temp_dir().join("kraftsim-hs_err_%p.log");
         java.arg(format!("-XX:ErrorFile={}", error_file.display()));
+        let mut class_path = Vec::new();
+        if let Some(Ok(probes)) = self.probes.get() {
+            let (options, lease) = probes.add_log(directory.path()).map_err(write_error)?;
+            java.args(options);
+            leases.push(lease);
+            class_path.extend(probes.directories.iter().map(PathBuf::as_path));
+        }
+        class_path.extend(self.java_class_path());
+        let class_log = class_log.display();
         java.args(arguments)
-            .arg(class_log_option)
+            .arg(format!(
+                "-Xlog:class+init=info:file=\"{class_log}\":none:filecount=0"
+            ))
             .arg("-cp")
-            .arg(self.java_class_path()?)
+            .arg(join_class_path(class_path)?)
             .arg("kraftsim.Bridge")
             .arg(directory.path());
         Jvm::start(java, &self.options, directory, leases)

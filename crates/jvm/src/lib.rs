@@ -4,25 +4,28 @@
 //!
 //! * [`Jars`] is a build of Kafka, and starts its nodes.
 //! * `class_path`, `entry`, `class_file` and `version` inspect the contents of a build. `maven` fetches a release into the `cache`.
-//! * `launch` compiles the Java sources in `java/`, and starts a `jvm` with its `options` and its `class_log`.
+//! * `launch` compiles the Java sources in `java/` with the `jdk`, and starts a `jvm` with its `options` and its `jvm_logs`.
+//! * `patch` finds the lines in which two builds differ, and measures which of them the JVMs execute.
 //! * `levels` queries a build for its feature levels and record versions.
 //! * `process` is one node in a JVM. `command` and `reply` are the frames on its pipes, `mirror` replays its file operations on the
 //!   simulated disk, and `logs` collects its log messages.
 
 mod cache;
 mod class_file;
-mod class_log;
 mod class_path;
 mod command;
 mod entry;
 mod jars;
+mod jdk;
 mod jvm;
+mod jvm_logs;
 mod launch;
 mod levels;
 mod logs;
 mod maven;
 mod mirror;
 mod options;
+mod patch;
 mod process;
 #[cfg(test)]
 mod recorded;
@@ -33,3 +36,4 @@ pub use cache::cache_directory;
 pub use class_path::releases_to_fetch;
 pub use jars::Jars;
 pub use logs::{LogEntry, Logs};
+pub use patch::{ChangedLine, PatchCoverage};

@@ -1,4 +1,4 @@
-//! Fetches a published release with the user's Maven, whose mirrors and proxies apply. Nothing else uses the network.
+//! Fetches published releases, and the library ASM, with the user's Maven, whose mirrors and proxies apply. Nothing else uses the network.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -6,6 +6,9 @@ use std::process::Command;
 use node::external::DriverError;
 
 use crate::{cache, version};
+
+/// The library that inserts probes into class files. `.ci/lint` names the same version.
+const ASM_VERSION: &str = "9.9.1";
 
 /// Interprets a class path entry as a version such as `4.4.0`; `None` if it is not a version, or a file with that name exists.
 pub(crate) fn as_version(entry: &Path) -> Option<&str> {
@@ -26,30 +29,55 @@ pub(crate) fn needs_download(version: &str) -> bool {
 /// Returns the directory with a release's server jars, and downloads them unless they are cached.
 pub(crate) fn fetch_release(version: &str) -> Result<PathBuf, DriverError> {
     version::base_release(version)?;
-    let folder = cache::get_or_create(&folder_name(version), |folder| run_maven(version, folder))?;
+    let folder = cache::get_or_create(&folder_name(version), |folder| {
+        let artifact = ["org.apache.kafka", "kafka_2.13", version];
+        run_maven(artifact, "kafka-raft", folder, |reason| {
+            DriverError(format!(
+                "Kafka {version} cannot be fetched: {reason}, or name the directory `libs` of a download"
+            ))
+        })
+    })?;
     Ok(folder.join("libs"))
 }
 
-fn run_maven(version: &str, folder: &Path) -> Result<(), DriverError> {
+/// Returns the directory with the jars of ASM, and downloads them unless they are cached.
+pub(crate) fn fetch_asm() -> Result<PathBuf, DriverError> {
+    let folder = cache::get_or_create(&format!("asm-{ASM_VERSION}"), |folder| {
+        run_maven(
+            ["org.ow2.asm", "asm-tree", ASM_VERSION],
+            "asm",
+            folder,
+            |reason| {
+                DriverError(format!(
+                    "the library ASM {ASM_VERSION} cannot be fetched: {reason}"
+                ))
+            },
+        )
+    })?;
+    Ok(folder.join("libs"))
+}
+
+/// Copies an artifact and its dependencies, which must include the module `expected`, to `libs` in `folder`.
+fn run_maven(
+    [group, artifact, version]: [&str; 3],
+    expected: &str,
+    folder: &Path,
+    fetch_error: impl Fn(&str) -> DriverError,
+) -> Result<(), DriverError> {
     let pom = format!(
         "<project><modelVersion>4.0.0</modelVersion><groupId>kraftsim</groupId><artifactId>jars</artifactId><version>1</version>\
-         <dependencies><dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>{version}</version>\
+         <dependencies><dependency><groupId>{group}</groupId><artifactId>{artifact}</artifactId><version>{version}</version>\
          </dependency></dependencies></project>\n"
     );
     std::fs::write(folder.join("pom.xml"), pom).map_err(cache::write_error)?;
-    let fetch_error = |reason: &str| {
-        DriverError(format!(
-            "Kafka {version} cannot be fetched: {reason}, or name the directory `libs` of a download"
-        ))
-    };
     let output = Command::new(if cfg!(windows) { "mvn.cmd" } else { "mvn" })
         .args(["--quiet", "--batch-mode", "--update-snapshots"])
         .args(["dependency:copy-dependencies", "-DoutputDirectory=libs"])
         .current_dir(folder)
         .output()
         .map_err(|error| fetch_error(&format!("mvn does not start: {error}; install Maven")))?;
-    let raft_jar = folder.join(format!("libs/kafka-raft-{version}.jar"));
-    if output.status.success() && raft_jar.is_file() {
+    let jar = folder.join(format!("libs/{expected}-{version}.jar"));
+    if output.status.success() && jar.is_file() {
         return Ok(());
     }
     let maven_log = [output.stdout, output.stderr].concat();

@@ -5,6 +5,7 @@ mod arguments;
 mod as_scenario;
 mod baseline;
 mod build_campaign;
+mod changed_lines;
 mod comparison;
 mod coverage;
 mod document;
@@ -12,6 +13,7 @@ mod failures;
 mod jars;
 mod latest;
 pub mod merge;
+mod patch;
 mod path_failures;
 mod profile_parser;
 mod release_set;
@@ -120,6 +122,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     }
     let releases = args.kafka_releases();
     let campaign = args.campaign(&releases, &args.selection())?;
+    args.measure_patch();
     runner.gate = args.gate()?;
     runner.controls = args.controls(&releases, &args.selection())?;
     for bug in args.redundant_bugs(&releases) {
@@ -185,7 +188,7 @@ fn explore(
     });
     progress.finish_and_clear();
     args.check_jars()?;
-    summary.changed_classes = args.changed_classes()?;
+    args.record_patch(&mut summary)?;
     let result = (summary, stop_reason, &failed_earlier[..]);
     report::conclude(args, campaign, runner, ledger, result, console)
 }

@@ -170,3 +170,17 @@ fn a_truncated_class_is_malformed() {
     assert_eq!(ClassFile::parse(&file).unwrap().name, "a/A");
     assert!((0..file.len()).all(|length| ClassFile::parse(&file[..length]).is_none()));
 }
+
+#[test]
+fn a_patch_has_the_methods_whose_constants_differ_and_survives_damaged_classes() {
+    let old = class_bytes("a/A", "old", 0);
+    let changes = |new: Vec<u8>| {
+        let mut patch = Patch::default();
+        patch.add_class("a/A.class", Some(&old), new);
+        let coverage = patch.coverage(&BTreeSet::new());
+        (coverage.lines.len(), coverage.unmeasured.len())
+    };
+    assert_eq!(changes(class_bytes("a/A", "old", 3)), (0, 0));
+    assert_eq!(changes(class_bytes("a/A", "new", 3)), (1, 0));
+    assert!((0..old.len()).all(|length| changes(old[..length].to_vec()) == (0, 1)));
+}

@@ -15,6 +15,7 @@ use records::build::Build;
 use records::feature::ReleaseLine;
 
 use crate::cache;
+use crate::jdk::helper_command;
 use crate::jvm::{NEEDS_JDK, failure_reason};
 use crate::launch::Launcher;
 
@@ -30,8 +31,7 @@ fn write_listing(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> 
     let classes = folder.join("classes");
     fs::write(&classes, launcher.class_path.kafka_class_files().join("\n"))
         .map_err(cache::write_error)?;
-    let output = launcher
-        .helper_command("kraftsim.Versions")?
+    let output = helper_command(launcher.java_class_path(), "kraftsim.Versions")?
         .arg(&classes)
         .arg(folder.join(FILE_NAME))
         .output();

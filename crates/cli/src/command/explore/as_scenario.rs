@@ -19,7 +19,7 @@ pub(super) const NOT_REPRODUCED_NOTE: &str = "# `explore` failed with a check th
 pub(super) fn run_and_write_outputs(
     args: &ExploreArgs,
     replay: &Replay,
-    exit: Exit,
+    (exit, remarks): (Exit, Vec<String>),
     command_line: &[String],
 ) -> Result<RunReport, Diagnosis> {
     let report = run_as_scenario(args, replay)?;
@@ -42,7 +42,9 @@ pub(super) fn run_and_write_outputs(
             command_line: Some(command_line),
             ..html::HtmlOptions::for_run(exit, details.map(str::to_owned).collect(), &report)
         };
-        html_options.save(path, std::slice::from_ref(&report))?;
+        html_options
+            .with_remarks(remarks)
+            .save(path, std::slice::from_ref(&report))?;
     }
     if let Some(dir) = &args.keep {
         keep::save_directories(std::slice::from_ref(&report), dir)?;

@@ -1,6 +1,5 @@
 //! Implements `--baseline`, which runs the same seeds on an unpatched Kafka build for comparison.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use campaign::{Gate, Replacement};
@@ -10,11 +9,11 @@ use releases::Release;
 use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
-use super::stored_options::{encode_options, jars_read_error};
+use super::stored_options::encode_options;
 
 impl ExploreArgs {
     /// The releases that the baseline replaces. `--from` is excluded, so that both builds are upgraded from the same release.
-    fn patched_releases(&mut self) -> impl Iterator<Item = &mut Release> {
+    pub(super) fn patched_releases(&mut self) -> impl Iterator<Item = &mut Release> {
         let targets = self.upgrade.to.iter_mut().flat_map(|list| &mut list.0);
         self.kafka
             .iter_mut()
@@ -52,27 +51,6 @@ impl ExploreArgs {
         let cache = cache_path(&encode_options(&baseline_args)?.to_string());
         let gate = Gate::new(campaign, replacements.collect(), cache.as_deref());
         Ok(Some(gate))
-    }
-
-    /// Maps each class that differs from the baseline to whether any run has loaded the class.
-    pub(super) fn changed_classes(&self) -> Result<BTreeMap<String, bool>, Diagnosis> {
-        let mut classes = BTreeMap::new();
-        let Some(baseline) = self.baseline.and_then(Jars::for_release) else {
-            return Ok(classes);
-        };
-        for jars in self
-            .clone()
-            .patched_releases()
-            .filter_map(|release| Jars::for_release(*release))
-        {
-            let read_error = |error| jars_read_error(jars, &error);
-            let loaded = jars.loaded_classes().map_err(read_error)?;
-            for class in jars.changed_classes(baseline).map_err(read_error)? {
-                let is_loaded = loaded.contains(&class);
-                *classes.entry(class).or_default() |= is_loaded;
-            }
-        }
-        Ok(classes)
     }
 }
 

@@ -1,12 +1,12 @@
 //! Formats the comparison between a patched Kafka build and its baseline.
 
 use campaign::{Change, ComparedFailure, Summary};
-use engine::describe::{counted, escape_unprintable};
+use engine::describe::counted;
 
 use super::accept::is_signature;
 use super::arguments::ExploreArgs;
-
-const MAX_LISTED_CLASSES: usize = 10;
+use super::changed_lines;
+use super::failures::FailureFolder;
 
 pub(super) fn describe_likely_causes(causes: &[String]) -> Option<String> {
     (!causes.is_empty()).then(|| format!("probably {}", causes.join(" or ")))
@@ -82,25 +82,39 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
     });
     lines.extend(unmatched_signatures.map(|name| format!("accepted, but in no seed: {name}")));
     if args.baseline.is_some() {
-        let (changed, unloaded) = (summary.changed_classes.len(), unloaded_classes(summary));
-        lines.push(format!(
-            "changed classes: {changed}, of which {} loaded; seeds that run differently on the baseline: {}",
-            changed - unloaded.len(),
-            summary.diverged
-        ));
-        let limit = if args.verbose {
-            unloaded.len()
-        } else {
-            MAX_LISTED_CLASSES
-        };
-        for class in unloaded.iter().take(limit) {
-            lines.push(format!("  not loaded: {}", escape_unprintable(class)));
-        }
-        if let more @ 1.. = unloaded.len().saturating_sub(limit) {
-            lines.push(format!("  and {more} more, which --verbose lists"));
+        lines.extend(changed_lines::lines(args, summary));
+        let unloaded = unloaded_classes(summary);
+        if summary.changed_lines.seeds == 0 && !unloaded.is_empty() {
+            lines.push("changed, and not loaded:".to_owned());
+            lines.extend(changed_lines::listed(
+                args,
+                unloaded.into_iter().map(str::to_owned).collect(),
+            ));
         }
     }
     lines
+}
+
+/// The comparison for the HTML report of a search with faults, which has no first line of its own. Empty without a baseline.
+pub(super) fn remarks(
+    args: &ExploreArgs,
+    summary: &Summary,
+    folders: &[FailureFolder],
+) -> Vec<String> {
+    let Some(headline) = changed_lines::headline(args, summary) else {
+        return Vec::new();
+    };
+    let methods = folders.iter().filter_map(|folder| {
+        Some(format!(
+            "{}: {}",
+            folder.id(),
+            folder.describe_changed_methods(args)?
+        ))
+    });
+    std::iter::once(headline)
+        .chain(methods)
+        .chain(lines(args, summary))
+        .collect()
 }
 
 fn failure_lines(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {

@@ -17,6 +17,7 @@ use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;
+use super::changed_lines::ExecutedMethods;
 use crate::command::run::html::{HtmlOptions, REPORT_FILE};
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
@@ -33,6 +34,8 @@ pub(super) struct FailureFolder {
     folder: Option<PathBuf>,
     /// The result of writing the folder; `None` if this invocation of `explore` did not write it.
     written: Option<WrittenFailure>,
+    /// What the scenario in the folder executes of the patch; `None` without a baseline, or if that is unknown.
+    changed_methods: Option<ExecutedMethods>,
 }
 
 struct WrittenFailure {
@@ -56,20 +59,23 @@ pub(super) fn write_all(
     let count = groups.len();
     for (at, group) in groups.into_iter().enumerate() {
         let failure = group.worst;
-        let (mut folder, mut written) = (None, None);
+        let (mut folder, mut written, mut changed_methods) = (None, None, None);
         // Check the deadline first, because writing a failure needs several reruns.
         let is_out_of_time = runner.deadline.is_some_and(|end| Instant::now() >= end)
             && folders.iter().any(|folder| folder.written.is_some());
         if args.writes_failures() && !is_out_of_time {
             let (name, exists) = folder_for(args, failure, &folders)?;
-            if !exists {
+            if exists {
+                changed_methods = args.executed_methods_in(&args.failures.join(&name));
+            } else {
                 let message = format!(
                     "failure {} of {count}, {}: looking for a shorter scenario",
                     at + 1,
                     failure.violation.id
                 );
                 let shrinker = shrinker_for(args, runner, failure, message, count - at);
-                written = Some(write(args, campaign, failure, &name, &shrinker)?);
+                let (result, methods) = write(args, campaign, failure, &name, &shrinker)?;
+                (written, changed_methods) = (Some(result), methods);
             }
             folder = Some(args.failures.join(name));
         }
@@ -86,6 +92,7 @@ pub(super) fn write_all(
             failures: group.failures.into_iter().cloned().collect(),
             folder,
             written,
+            changed_methods,
         });
     }
     Ok(folders)
@@ -258,25 +265,34 @@ fn write(
     failure: &DistinctFailure,
     name: &str,
     shrinker: &Shrinker<'_>,
-) -> Result<WrittenFailure, Diagnosis> {
+) -> Result<(WrittenFailure, Option<ExecutedMethods>), Diagnosis> {
     let (original, shrunk, mut report) = shrink_failure(args, campaign, failure, shrinker)?;
     SHRUNK_NAME.clone_into(&mut report.source.name);
     let is_interrupted = shrinker.should_stop();
-    let summary = document(args, failure, shrunk.as_ref(), &original);
-    write_folder(&args.failures, name, (&original, &report), &summary)?;
-    Ok(WrittenFailure {
+    let mut summary = document(args, failure, shrunk.as_ref(), &original);
+    summary.changed_methods = args.executed_methods(scenario_text(&report));
+    write_folder(args, name, (&original, &report), &summary)?;
+    let written = WrittenFailure {
         command_count: summary.commands as u64,
         is_interrupted,
         run: args.report.is_some().then_some(report),
-    })
+    };
+    Ok((written, summary.changed_methods))
 }
 
 pub(super) fn write_folder(
-    parent: &Path,
+    args: &ExploreArgs,
     name: &str,
     (original, shrunk): (&RunReport, &RunReport),
     summary: &FailureFile,
 ) -> Result<(), Diagnosis> {
+    let parent = &args.failures;
+    let details = Vec::from_iter(
+        summary
+            .changed_methods
+            .as_ref()
+            .map(|methods| methods.line(args)),
+    );
     let summary = serde_json::to_string_pretty(summary).expect("all keys are strings");
     let logs = KafkaLogs::capture(shrunk)?.files();
     let lines = shrunk.cause_lines().into_iter();
@@ -288,7 +304,7 @@ pub(super) fn write_folder(
         folder.file("original.scenario", scenario_text(original).as_bytes())?;
         folder.file(SHRUNK_NAME, scenario_text(shrunk).as_bytes())?;
         folder.file("events.txt", events.as_bytes())?;
-        let html_options = HtmlOptions::for_run(terminal::Exit::Failed, Vec::new(), shrunk);
+        let html_options = HtmlOptions::for_run(terminal::Exit::Failed, details, shrunk);
         folder.file(
             REPORT_FILE,
             &html_options.render(std::slice::from_ref(shrunk)),
@@ -304,7 +320,7 @@ pub(super) fn write_folder(
 }
 
 /// The text of a scenario file. With real jars, the expected output (the `|` lines) is omitted, because a fixed build would not match it.
-fn scenario_text(report: &RunReport) -> String {
+pub(super) fn scenario_text(report: &RunReport) -> String {
     let text = report.file_text();
     text.split_inclusive('\n')
         .filter(|line| report.jars.is_empty() || !line.starts_with('|'))
@@ -335,6 +351,8 @@ pub(super) struct FailureFile {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "probably")]
     pub(super) likely_causes: Option<Vec<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) changed_methods: Option<ExecutedMethods>,
 }
 
 fn document(
@@ -363,6 +381,7 @@ fn document(
         likely_causes: args
             .has_jars()
             .then(|| failure.violation.likely_causes.clone()),
+        changed_methods: None,
     }
 }
 
@@ -379,6 +398,8 @@ pub(super) struct Entry<'a> {
     commands: Option<u64>,
     known_bugs: &'a [String],
     grouped_with: Option<&'a String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changed_methods: Option<&'a ExecutedMethods>,
 }
 
 impl FailureFolder {
@@ -400,7 +421,17 @@ impl FailureFolder {
             commands: written.map(|written| written.command_count),
             known_bugs: &failure.violation.known_bugs,
             grouped_with: (position > 0).then(|| &self.failures[0].violation.id),
+            changed_methods: self.changed_methods.as_ref().filter(|_| earlier.is_none()),
         })
+    }
+
+    /// Names the changed methods that the folder's scenario executes; `None` if they are unknown.
+    pub(super) fn describe_changed_methods(&self, args: &ExploreArgs) -> Option<String> {
+        Some(self.changed_methods.as_ref()?.line(args))
+    }
+
+    pub(super) fn id(&self) -> &str {
+        &self.failures[0].violation.id
     }
 
     pub(super) fn has_folder(&self) -> bool {

@@ -14,7 +14,7 @@ use terminal::console::Tone;
 use terminal::{Console, Diagnosis};
 
 use super::arguments::ExploreArgs;
-use super::{accept, comparison, verdict};
+use super::{accept, changed_lines, comparison, verdict};
 use crate::command::run::kafka_logs::printable;
 use crate::jars_args;
 use crate::output::print_line;
@@ -217,6 +217,7 @@ struct BaselineResult<'a> {
     diverged: u64,
     changed_classes: usize,
     classes_not_loaded: Vec<&'a str>,
+    changed_lines: changed_lines::Document<'a>,
     fixed: BTreeMap<String, verdict::SeedCount>,
     shared: BTreeMap<String, verdict::SeedCount>,
 }
@@ -228,6 +229,7 @@ pub(super) fn document<'a>(args: &ExploreArgs, summary: &'a Summary) -> Option<D
         diverged: summary.diverged,
         changed_classes: summary.changed_classes.len(),
         classes_not_loaded: comparison::unloaded_classes(summary),
+        changed_lines: changed_lines::document(summary),
         fixed: verdict::document(&summary.fixed),
         shared: verdict::document(&summary.shared),
     });

@@ -12,8 +12,9 @@ use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario::{NOT_REPRODUCED_NOTE, run_as_scenario, run_without_causes};
+use super::changed_lines::ExecutedMethods;
 use super::comparison::describe_consequence;
-use super::failures::{FailureFile, SHRUNK_NAME, write_folder};
+use super::failures::{FailureFile, SHRUNK_NAME, scenario_text, write_folder};
 use crate::command::run::report::RunStatus;
 
 /// A group of upgrade paths with the same failure. The JSON keys match `failures::Entry`, but `normalized_message` is always empty.
@@ -41,6 +42,8 @@ pub(super) struct FailedPath {
     steps: Vec<String>,
     /// Whether Ctrl-C or `--for` ended the shrinking.
     cut_short: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changed_methods: Option<ExecutedMethods>,
     /// The run of the shrunk path.
     #[serde(skip)]
     pub(super) replay: Replay,
@@ -108,6 +111,7 @@ pub(super) fn shrink_all(
                 likely_causes: likely_causes.to_vec(),
                 steps: replay.steps.clone(),
                 cut_short: budget > 0 && should_stop(),
+                changed_methods: None,
                 replay,
             }
         },
@@ -127,13 +131,16 @@ impl FailedPath {
         let name = format!("{}-{:08x}", prefix.replace(' ', "-"), hash >> 32);
         let folder = args.failures.join(&name);
         self.existed = folder.join(SHRUNK_NAME).is_file();
-        if !self.existed {
+        if self.existed {
+            self.changed_methods = args.executed_methods_in(&folder);
+        } else {
             let original = campaign.replay(seed);
             let mut shrunk = run_as_scenario(&args.for_html(), &self.replay)?;
             SHRUNK_NAME.clone_into(&mut shrunk.source.name);
             if shrunk.status() != RunStatus::Failed && self.id != LoggedFault::ID {
                 shrunk.source.text.push_str(NOT_REPRODUCED_NOTE);
             }
+            self.changed_methods = args.executed_methods(scenario_text(&shrunk));
             let commands = self.replay.scenario.statements().count();
             self.commands = Some(commands);
             let violations = &self.replay.violations;
@@ -157,9 +164,10 @@ impl FailedPath {
                 repeat_commands: vec![args.repeat_command(seed)],
                 signature: None,
                 likely_causes: None,
+                changed_methods: self.changed_methods.clone(),
             };
             let original = run_without_causes(&args.for_html(), &original)?;
-            write_folder(&args.failures, &name, (&original, &shrunk), &summary)?;
+            write_folder(args, &name, (&original, &shrunk), &summary)?;
         }
         self.folder = Some(folder.display().to_string());
         Ok(())
@@ -189,6 +197,11 @@ impl FailedPath {
         for line in self.replay.description.lines() {
             lines.push(format!("  {line}"));
         }
+        lines.extend(
+            self.changed_methods
+                .iter()
+                .map(|methods| format!("  {}", methods.line(args))),
+        );
         if let Some(folder) = &self.folder {
             let file = shell::path(PathBuf::from(folder).join(SHRUNK_NAME));
             let flags = crate::jars_args::binding_flags(&args.jars());

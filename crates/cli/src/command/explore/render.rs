@@ -185,7 +185,7 @@ pub(super) fn print_verdict(
     };
     let seeds = describe_seed_count(args, summary, stop_reason, "seed");
     let (profile, releases) = (&args.profile, args.kafka_argument());
-    let unused = describe_unused(summary);
+    let unused = describe_unused(summary) + &super::changed_lines::suffix(args, summary);
     writeln!(
         console.out,
         "{profile}, {releases}: {seeds}: {verdict}{unused}"

@@ -9,7 +9,7 @@ use terminal::{CommandError, Console, Exit};
 use super::arguments::ExploreArgs;
 use super::failures::{self, FailureFolder};
 use super::path_failures::{self, FailedPath};
-use super::{as_scenario, coverage, document, jars, render, upgrade, verdict};
+use super::{as_scenario, comparison, coverage, document, jars, render, upgrade, verdict};
 use crate::command::run::document::Trace;
 use crate::command::run::html::HtmlOptions;
 use crate::command::{checks, run};
@@ -71,11 +71,10 @@ pub(super) fn conclude(
                 upgrade::html(args, campaign, (summary, stop_reason), &failed_paths)?;
             (HtmlOptions::with_verdict(Some(verdict)), runs)
         } else {
+            let remarks = comparison::remarks(args, summary, &folders);
             let runs = failures::runs_to_show(args, campaign, summary, folders, runner)?;
-            (
-                HtmlOptions::for_search(exit, Vec::new(), &summary.checks()),
-                runs,
-            )
+            let options = HtmlOptions::for_search(exit, Vec::new(), &summary.checks());
+            (options.with_remarks(remarks), runs)
         };
         if runs.is_empty() {
             writeln!(console.err, "no seed ran, so --report writes no page")?;
@@ -142,9 +141,9 @@ fn print(
         .map(|seed| campaign.replay(seed));
     let exit = exit_status(summary, stop_reason, earlier_failures);
     let report = single_run.as_ref().filter(|_| args.needs_one_seed());
-    let command_line = &console.typed;
+    let outcome = (exit, comparison::remarks(args, summary, failures));
     let report = report
-        .map(|replay| as_scenario::run_and_write_outputs(args, replay, exit, command_line))
+        .map(|replay| as_scenario::run_and_write_outputs(args, replay, outcome, &console.typed))
         .transpose()?;
     let traced_run = report.as_ref().filter(|_| args.trace.is_on());
     super::rule_sets::warn(args, summary, console)?;

@@ -65,7 +65,7 @@ pub(super) fn run(
         // Results after a JVM failure are invalid, so they are not saved.
         args.check_jars()?;
         let (mut file, mut new_results) = (initial_file.clone(), new_results.clone());
-        new_results.changed_classes = args.changed_classes()?;
+        args.record_patch(&mut new_results)?;
         file.summary
             .merge(new_results)
             .expect("only the rest of the seeds runs");

@@ -102,7 +102,8 @@ fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> S
         };
         format!("{outcomes}; {verdict}; hash {:016x}", summary.hash())
     };
-    let unused = super::render::describe_unused(summary);
+    let unused =
+        super::render::describe_unused(summary) + &super::changed_lines::suffix(args, summary);
     format!("{}: {paths}: {result}{unused}", args.title())
 }
 

@@ -48,6 +48,8 @@ fn group_lines(
     if worst != first {
         lines.push(format!("  at worst: {worst}"));
     }
+    let methods = folder.and_then(|folder| folder.describe_changed_methods(args));
+    lines.extend(methods.map(|line| format!("  {line}")));
     let rerun_command = folder
         .and_then(|folder| folder.repeat_command(args))
         .unwrap_or_else(|| args.repeat_command(group.worst.earliest));

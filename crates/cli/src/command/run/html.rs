@@ -140,6 +140,15 @@ impl HtmlOptions<'_> {
         }
     }
 
+    /// Adds lines to the banner, or to the notes if there is no banner.
+    pub(crate) fn with_remarks(mut self, remarks: Vec<String>) -> Self {
+        match self.verdict {
+            Some(banner) => self.verdict = Some(banner.details(remarks)),
+            None => self.notes = [remarks, self.notes].concat(),
+        }
+        self
+    }
+
     /// Writes the file of `--report`, and returns the permissions that its content needs.
     pub(crate) fn save(&self, path: &Path, reports: &[RunReport]) -> Result<Access, Diagnosis> {
         let access = match self.secrets {

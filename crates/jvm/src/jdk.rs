@@ -1,0 +1,81 @@
+//! Finds the JDK, and runs its compiler and kraftsim's helper programs.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use node::external::DriverError;
+
+use crate::cache;
+use crate::jvm::{NEEDS_JDK, failure_reason};
+use crate::options::JAVA_VARIABLES;
+
+pub(crate) fn jdk_tool(name: &str) -> PathBuf {
+    let home = std::env::var_os("JAVA_HOME").filter(|home| !home.is_empty());
+    home.map_or(name.into(), |home| Path::new(&home).join("bin").join(name))
+}
+
+/// Reads the JDK's `release` file, which contains its vendor and version; `None` if the file is not found.
+pub(crate) fn jdk_release() -> Option<Vec<u8>> {
+    let java = jdk_tool("java").with_extension(std::env::consts::EXE_EXTENSION);
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let java = std::env::split_paths(&path)
+        .find_map(|directory| directory.join(&java).canonicalize().ok())?;
+    std::fs::read(java.parent()?.with_file_name("release")).ok()
+}
+
+pub(crate) fn join_class_path<'a>(
+    entries: impl IntoIterator<Item = &'a Path>,
+) -> Result<OsString, DriverError> {
+    std::env::join_paths(entries)
+        .map_err(|error| DriverError(format!("Java cannot use this class path: {error}")))
+}
+
+/// Builds the command that runs the helper class `main`. It omits the user's JVM options, which are meant for the nodes.
+pub(crate) fn helper_command<'a>(
+    class_path: impl IntoIterator<Item = &'a Path>,
+    main: &str,
+) -> Result<Command, DriverError> {
+    let mut java = Command::new(jdk_tool("java"));
+    java.args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"])
+        .arg(join_class_path(class_path)?)
+        .arg(main);
+    for variable in JAVA_VARIABLES {
+        java.env_remove(variable);
+    }
+    Ok(java)
+}
+
+/// Compiles `sources`, which are the names and contents of files, into `directory`.
+pub(crate) fn compile(
+    sources: &[(&str, &str)],
+    class_path: &[&Path],
+    directory: &Path,
+) -> Result<(), DriverError> {
+    let mut javac = Command::new(jdk_tool("javac"));
+    javac.args(["-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"]);
+    javac.args(["--release", "17", "-encoding", "UTF-8", "-proc:none"]);
+    javac.args(["-d", "."]).current_dir(directory);
+    javac
+        .arg("-cp")
+        .arg(join_class_path([&[directory], class_path].concat())?);
+    // The compiler must not wait for a debugger that is meant for Kafka.
+    for variable in JAVA_VARIABLES {
+        javac.env_remove(variable);
+    }
+    for (name, source) in sources {
+        std::fs::write(directory.join(name), source).map_err(cache::write_error)?;
+        javac.arg(name);
+    }
+    let output = javac
+        .output()
+        .map_err(|error| DriverError(format!("javac does not start: {error}; {NEEDS_JDK}")))?;
+    if output.status.success() {
+        return Ok(());
+    }
+    let compiler_output = [output.stdout, output.stderr].concat();
+    Err(DriverError(format!(
+        "javac fails: {}; {NEEDS_JDK}",
+        failure_reason(&String::from_utf8_lossy(&compiler_output))
+    )))
+}

@@ -1,0 +1,253 @@
+//! [`Patch`]: compares the changed classes of a build with the baseline's, method by method.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::method_diff::{Line, MethodDiff, Position};
+use super::{ChangedLine, PatchCoverage};
+use crate::class_file::{Flow, Members, Method};
+
+/// A probe in a class file. The method and the instruction are indexes.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Probe {
+    pub(super) file: String,
+    pub(super) method: usize,
+    pub(super) instruction: usize,
+    pub(super) position: Position,
+}
+
+#[derive(Default)]
+pub(crate) struct Patch {
+    /// Each line, and for each of its places the indexes of the probes, any of which shows it.
+    lines: Vec<(ChangedLine, Vec<Vec<usize>>)>,
+    unmeasured: BTreeSet<String>,
+    pub(super) probes: Vec<Probe>,
+    /// The content of each class file that has a probe.
+    pub(super) files: BTreeMap<String, Vec<u8>>,
+}
+
+/// A method of the new class, its old version, and the name of the method that has its source.
+type Pair<'a> = (usize, Option<&'a Method>, &'a str);
+
+fn position_of(methods: &[Method], (name, descriptor): (&str, &str)) -> Option<usize> {
+    methods
+        .iter()
+        .position(|method| method.name == name && method.descriptor == descriptor)
+}
+
+/// The `methods` that `others` lack.
+fn missing<'a>(methods: &'a [Method], others: &[Method]) -> Vec<&'a Method> {
+    let is_missing = |method: &&Method| {
+        let other = position_of(others, (&method.name, &method.descriptor));
+        !method.code.is_empty()
+            && !method.is_lambda()
+            && !method.is_forwarder()
+            && other.is_none_or(|at| others[at].code.is_empty())
+    };
+    methods.iter().filter(is_missing).collect()
+}
+
+/// Pairs the methods other than lambdas. A method whose parameters have changed is paired by its name, if that is unambiguous.
+fn pair_methods<'a>(old: &'a [Method], new: &'a [Method]) -> Vec<Pair<'a>> {
+    let (removed, added) = (missing(old, new), missing(new, old));
+    let only = |methods: &[&'a Method], name: &str| {
+        let mut named = methods.iter().filter(|method| method.name == name);
+        named.next().copied().filter(|_| named.next().is_none())
+    };
+    let methods = new.iter().enumerate().filter(|(_, method)| {
+        !method.code.is_empty() && !method.is_lambda() && !method.is_forwarder()
+    });
+    let pair = |(index, method): (usize, &'a Method)| {
+        let same = position_of(old, (&method.name, &method.descriptor)).map(|at| &old[at]);
+        (
+            index,
+            same.or_else(|| only(&added, &method.name).and(only(&removed, &method.name))),
+            method.name.as_str(),
+        )
+    };
+    methods.map(pair).collect()
+}
+
+/// The entries of a switch map, whose order depends on the compiler. Each is the five instructions before a goto.
+fn switch_cases(class: &Members) -> BTreeSet<Vec<u64>> {
+    let code = class
+        .methods
+        .iter()
+        .flat_map(|method| method.code.windows(6));
+    let entries = code.filter(|entry| entry[5].flow == Flow::Goto);
+    entries
+        .map(|entry| {
+            entry
+                .iter()
+                .map(|instruction| instruction.operation)
+                .collect()
+        })
+        .collect()
+}
+
+impl Patch {
+    /// Adds the differences of one class. `old` is `None` if the baseline lacks it.
+    pub(crate) fn add_class(&mut self, file: &str, old: Option<&[u8]>, new: Vec<u8>) {
+        let class = file.trim_end_matches(".class").replace('/', ".");
+        // The name becomes a path in the cache, and a field of the plan.
+        if file.contains(|c: char| c.is_control() || c == '\\')
+            || file.starts_with('/')
+            || file.contains("..")
+        {
+            return self.add_unmeasured(format!("{class}, which is not a valid name"));
+        }
+        let old_members = old.map_or(Some(Members::default()), Members::parse);
+        let Some((old_members, members)) = old_members.zip(Members::parse(&new)) else {
+            return self.add_unmeasured(format!("{class}, whose class file kraftsim cannot read"));
+        };
+        let probes = self.probes.len();
+        self.add_members(file, &old_members, &members);
+        if self.probes.len() > probes {
+            self.files.insert(file.to_owned(), new);
+        }
+    }
+
+    pub(crate) fn add_unmeasured(&mut self, change: String) {
+        self.unmeasured.insert(change);
+    }
+
+    pub(super) fn add_members(&mut self, file: &str, old: &Members, new: &Members) {
+        let class = file.trim_end_matches(".class").replace('/', ".");
+        if new.is_switch_map() {
+            if switch_cases(old) != switch_cases(new) {
+                let outer = class.rsplit_once('$').map_or(&*class, |(outer, _)| outer);
+                self.add_unmeasured(format!("the cases of a switch over an enum in {outer}"));
+            }
+            return;
+        }
+        let counts = (self.lines.len(), self.unmeasured.len());
+        self.add_lines(file, &class, old, new);
+        self.add_removals_and_constants(&class, old, new);
+        // The code that uses an added or removed member shows it, unless there is no such code.
+        let is_unexplained = counts == (self.lines.len(), self.unmeasured.len());
+        let is_altered =
+            |(member, hash)| old.declarations.get(member).is_some_and(|old| old != hash);
+        if new.declarations.iter().any(is_altered)
+            || is_unexplained && old.declarations != new.declarations
+        {
+            self.add_unmeasured(format!("the declarations of {class}"));
+        }
+    }
+
+    fn add_removals_and_constants(&mut self, class: &str, old: &Members, new: &Members) {
+        for (name, value) in &new.constants {
+            if old.constants.get(name).is_some_and(|old| old != value) {
+                self.add_unmeasured(format!(
+                    "the constant {class}.{name}, in classes that were not recompiled"
+                ));
+            }
+        }
+        // Any other method matters only to its callers, which have changed too.
+        for method in missing(&old.methods, &new.methods) {
+            if method.name == "<clinit>"
+                || method.name != "<init>" && !method.is_private_or_static()
+            {
+                self.add_unmeasured(format!(
+                    "the removal of {class}.{}, or a change of its parameters",
+                    method.name
+                ));
+            }
+        }
+    }
+
+    fn add_lines(&mut self, file: &str, class: &str, old: &Members, new: &Members) {
+        for ((line, method), places) in changed_lines(file, old, new) {
+            let (measured, unmeasured): (Vec<_>, Vec<_>) =
+                places.into_iter().partition(|place| !place.is_empty());
+            if !unmeasured.is_empty() {
+                let number = line
+                    .number
+                    .map(|number| format!(" at line {number}"))
+                    .unwrap_or_default();
+                self.add_unmeasured(if line.is_removed {
+                    format!(
+                        "the branch or handler that {class}.{method} has{number} in the baseline"
+                    )
+                } else {
+                    format!("the cases of the switch in {class}.{method}{number}")
+                });
+            }
+            if !measured.is_empty() {
+                let changed = ChangedLine {
+                    class: class.to_owned(),
+                    method: method.to_owned(),
+                    file: new.source_file.clone(),
+                    line: line.number,
+                    is_removed: line.is_removed,
+                    places: measured.len(),
+                    reached: BTreeSet::new(),
+                };
+                let places = measured.into_iter().map(|place| {
+                    let first = self.probes.len();
+                    self.probes.extend(place);
+                    (first..self.probes.len()).collect()
+                });
+                let places = places.collect();
+                self.lines.push((changed, places));
+            }
+        }
+    }
+
+    /// `hits` has the indexes of the probes that were hit.
+    pub(crate) fn coverage(&self, hits: &BTreeSet<usize>) -> PatchCoverage {
+        let lines = self.lines.iter().map(|(line, places)| {
+            let is_reached =
+                |place: &usize| places[*place].iter().any(|probe| hits.contains(probe));
+            ChangedLine {
+                reached: (0..places.len()).filter(is_reached).collect(),
+                ..line.clone()
+            }
+        });
+        PatchCoverage {
+            lines: lines.collect(),
+            unmeasured: self.unmeasured.clone(),
+        }
+    }
+}
+
+/// The places of each changed line of a class, by line and method.
+///
+/// The compiler numbers lambdas, so they are paired by the instructions that create them.
+fn changed_lines<'a>(
+    file: &str,
+    old: &'a Members,
+    new: &'a Members,
+) -> BTreeMap<(Line, &'a str), BTreeSet<Vec<Probe>>> {
+    let mut lines: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+    let (mut pending, mut lambdas) = (pair_methods(&old.methods, &new.methods), BTreeSet::new());
+    let absent = Method::default();
+    while let Some((index, old_method, name)) = pending.pop() {
+        let (method, old_method) = (&new.methods[index], old_method.unwrap_or(&absent));
+        let diff = MethodDiff::new(old_method, method);
+        for (line, places) in diff.changes() {
+            let probe = |(instruction, position)| Probe {
+                file: file.to_owned(),
+                method: index,
+                instruction,
+                position,
+            };
+            let places = places
+                .into_iter()
+                .map(|place| place.into_iter().map(probe).collect());
+            lines.entry((line, name)).or_default().extend(places);
+        }
+        let lambda_at = |class: &Members, method: &Method, at: usize| {
+            let (name, descriptor) = method.code[at].lambda.as_ref()?;
+            position_of(&class.methods, (name, descriptor))
+                .filter(|at| !class.methods[*at].code.is_empty())
+        };
+        for (at, old_at) in diff.alignment.old_of.iter().enumerate() {
+            let old_lambda = old_at.and_then(|old_at| lambda_at(old, old_method, old_at));
+            if let Some(lambda) = lambda_at(new, method, at)
+                && lambdas.insert((lambda, old_lambda))
+            {
+                pending.push((lambda, old_lambda.map(|at| &old.methods[at]), name));
+            }
+        }
+    }
+    lines
+}
