@@ -46,27 +46,32 @@ impl MetadataRequests<'_> {
     }
 }
 
-/// Adds up to three of the items that `draw` gives. They may repeat a topic, a resource, a user or a feature, but not a partition: Kafka
-/// would compute both changes from the old state, and none of its clients can send such a request.
+/// Adds up to three of the items that `draw` gives. They may repeat a topic, a resource, a user or a feature, with two exceptions, which
+/// Kafka's own clients cannot send:
+///
+/// * For a repeated partition, Kafka computes both changes from the old state.
+/// * If a legacy `AlterConfigs` repeats a resource and fails as a whole, Kafka never responds, because `errors` in
+///   `4.4:clients/…/AlterConfigsResponse.java` throws.
 pub(crate) fn add_items(
     request: &mut CompoundRequest,
     rng: &mut Rng,
     mut draw: impl FnMut(&mut Rng) -> Option<ClientAction>,
 ) {
     let count = rng.range(2, 4) as usize;
-    let mut partitions: BTreeSet<_> = request.items().iter().filter_map(partition_of).collect();
+    let mut keys: BTreeSet<_> = request.items().iter().filter_map(unique_key).collect();
     for _ in 0..CANDIDATES {
         let Some(item) = draw(rng).filter(|_| request.items().len() < count) else {
             return;
         };
-        if partition_of(&item).is_none_or(|partition| partitions.insert(partition)) {
+        if unique_key(&item).is_none_or(|key| keys.insert(key)) {
             // An item that does not fit is dropped.
             request.push(item).ok();
         }
     }
 }
 
-fn partition_of(item: &ClientAction) -> Option<(String, i32)> {
+/// What no other item of the request may have: a topic with a partition, or a resource with its type.
+fn unique_key(item: &ClientAction) -> Option<(String, i32)> {
     match item {
         ClientAction::Metadata(
             MetadataRequest::Reassign {
@@ -82,6 +87,9 @@ fn partition_of(item: &ClientAction) -> Option<(String, i32)> {
                 topic, partition, ..
             },
         ) => Some((topic.clone(), *partition)),
+        ClientAction::Metadata(MetadataRequest::ReplaceConfig { resource, .. }) => {
+            Some((resource.name.clone(), resource.kind as i32))
+        }
         _ => None,
     }
 }

@@ -77,7 +77,7 @@ pub(super) const GUARD_REQUESTS: &[&str] = &[
     r#"{alter|replace}-config {broker 101|broker 101|cluster} set cordoned.log.dirs "{|/a|/a,/b}""#,
     "alter-config {broker 101|cluster} {delete cordoned.log.dirs|delete min.insync.replicas|set ssl.key.password secret}",
     "replace-config {cluster|broker 101|broker 1|topic a}{| set min.insync.replicas 2| set unclean.leader.election.enable true}{|| dry-run}",
-    "replace-config topic a set retention.ms 1 and replace-config topic {a|b|A} set {retention.ms|no.such.config} 2",
+    "replace-config topic a set retention.ms 1 and replace-config topic {b|A} set {retention.ms|no.such.config} 2",
     "alter-config cluster set log.retention.ms 1 and alter-config {cluster|broker 109|topic a|topic A} set min.insync.replicas 2",
     "create-topic {a|c.d} and create-topic {a|b|c_d|..} and create-topic {a|b} on {101|109}",
     "create-topic {a|b} partitions 1 on 101 and create-topic e replication-factor 1 on 101",
