@@ -76,21 +76,21 @@ pub(crate) fn probe_write(run: &Run) -> ClientAction {
 
 /// A random request, which may be refused; `None` while there is no leader.
 pub(crate) fn random_request(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
-    run.leading_process()?;
+    let image = run.leading_process()?.image();
     let kind = if run.spec().brokers.is_empty() {
         rng.below(MetadataRequests::KINDS)
     } else {
         *rng.pick(&MetadataRequests::KINDS_WITH_BROKER_PROCESSES)?
     };
-    request_of_kind(run, rng, kind)
+    Some(MetadataRequests { rng, image }.generate(kind))
 }
 
-/// A random request of this kind; `None` while there is no leader, or if only the cluster's own brokers may send it.
+/// A random request of this kind, in any form; `None` while there is no leader, or if only the cluster's own brokers may send it.
 pub(crate) fn request_of_kind(run: &Run, rng: &mut Rng, kind: u64) -> Option<ClientAction> {
     let image = run.leading_process()?.image();
     let is_allowed = run.spec().brokers.is_empty()
         || MetadataRequests::KINDS_WITH_BROKER_PROCESSES.contains(&kind);
-    is_allowed.then(|| MetadataRequests { rng, image }.generate(kind))
+    is_allowed.then(|| MetadataRequests { rng, image }.generate_in_any_form(kind))
 }
 
 /// The kinds of [`MetadataRequests`] that usually write this record. The steps themselves write the records of controllers.
