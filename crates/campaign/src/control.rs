@@ -16,6 +16,7 @@ pub struct Control {
 }
 
 impl Control {
+    /// `campaign` is the one without the bug or the rule change `id`.
     pub fn new(id: &'static str, campaign: Campaign) -> Self {
         Control {
             id,

@@ -47,8 +47,8 @@ impl Violation {
             id,
             at,
             node,
-            what,
             breach,
+            what,
             sentence,
             source,
         }

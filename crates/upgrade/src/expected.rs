@@ -18,10 +18,9 @@ use releases::raft::KRaftVersionUpgrade;
 use scenario::action::{QuorumKind, RELEASE_VERSION};
 
 use crate::format::EarlyUpgrade;
-use crate::mistake::Mistake;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::stage::Stage;
-use crate::step::{FeatureLevel, RollOrder, Step};
+use crate::step::{FeatureLevel, Mistake, RollOrder, Step};
 use crate::unsupported::{MAX_BROKERS, MAX_CONTROLLERS, Unsupported};
 use workload::supports;
 

@@ -8,7 +8,7 @@ use records::feature::KRAFT_VERSION;
 use releases::Release;
 use scenario::action::QuorumKind;
 
-use self::draft::Draft;
+use self::draft::{Draft, pick};
 use crate::error::Error;
 use crate::expected::ExpectedState;
 use crate::path::{Brokers, History, Setup, UpgradePath};
@@ -259,8 +259,4 @@ fn add_differences(path: &mut UpgradePath, to: Release, rng: &mut Rng) {
     if !path.steps().iter().any(formats_later) {
         path.setup.later_format = crate::FormatOptions::default();
     }
-}
-
-fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
-    *rng.pick(choices).expect("no list of choices is empty")
 }

@@ -13,9 +13,8 @@ use scenario::action::QuorumKind;
 use crate::builder::UpgradePathBuilder;
 use crate::error::Error;
 use crate::format::{EarlyUpgrade, FormatOptions};
-use crate::mistake::Mistake;
 use crate::path::{Brokers, History, Setup, UpgradePath};
-use crate::step::{Fault, FeatureLevel, RollOrder, Step};
+use crate::step::{Fault, FeatureLevel, Mistake, RollOrder, Step};
 use crate::stored_config::{Scope, StoredConfig};
 
 const ORDERS: &[RollOrder] = &[

@@ -150,16 +150,11 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     summary.rows = render::rows(&summary.results, &source.masked_text(), |commands| {
         outcomes::insert_command((&source, &scenario), &options, &[(expect_line, commands)])
     });
-    summary.unused_rules = unused_rules(
-        args,
-        (&search, &summary),
-        (
-            outcomes::scenario_rule_changes(&source.text, &options),
-            &options.bug_overrides().with,
-        ),
-        &jobs,
-        |id| search_with(&outcomes::revert_rule(&options, id))?.ok(),
-    );
+    let changes = outcomes::scenario_rule_changes(&source.text, &options);
+    let additions = (changes, &options.bug_overrides().with[..]);
+    let search_without = |id: &str| search_with(&outcomes::revert_rule(&options, id))?.ok();
+    summary.unused_rules =
+        unused_rules(args, (&search, &summary), additions, &jobs, search_without);
     outcomes::warn_unused_rules(console, &summary.unused_rules, "every path is")?;
     let counterexample = summary.results.counterexample.as_ref();
     let report = counterexample
@@ -185,9 +180,6 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         let file = engine::describe::shell::path(file);
         format!("kraftsim run {file}{}", outcomes::flags(&options))
     });
-    if args.output.format() == crate::output_args::OutputFormat::Text {
-        outcomes::print_unused(console, &summary.unused_rules)?;
-    }
     render::print(
         console,
         args.output.format(),

@@ -5,8 +5,7 @@ use scenario::action::RELEASE_VERSION;
 use workload::supports;
 
 use super::{ExpectedState, check_level};
-use crate::mistake::Mistake;
-use crate::step::FeatureLevel;
+use crate::step::{FeatureLevel, Mistake};
 use crate::unsupported::Unsupported;
 
 /// The error code of a refused feature update.

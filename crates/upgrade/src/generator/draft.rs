@@ -7,11 +7,13 @@ use releases::Release;
 use scenario::action::RELEASE_VERSION;
 use workload::supports;
 
-use super::pick;
 use crate::expected::{ExpectedState, finalization};
-use crate::mistake::Mistake;
 use crate::path::{Brokers, UpgradePath};
-use crate::step::{Fault, FeatureLevel, RollOrder, Step};
+use crate::step::{Fault, FeatureLevel, Mistake, RollOrder, Step};
+
+pub(super) fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
+    *rng.pick(choices).expect("no list of choices is empty")
+}
 
 /// An upgrade path under construction. A method that returns `bool` reports whether it added its steps, unless noted.
 pub(super) struct Draft<'a> {

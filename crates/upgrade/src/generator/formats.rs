@@ -6,7 +6,7 @@ use releases::Release;
 use releases::storage::BootstrapFile;
 use scenario::action::QuorumKind;
 
-use super::{Generator, pick};
+use super::draft::pick;
 use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::path::{History, Setup};
 use crate::step::FeatureLevel;
@@ -34,8 +34,8 @@ fn random_options(tool: Release, rng: &mut Rng) -> FormatOptions {
 
 pub(super) fn vary(setup: &mut Setup, to: Release, rng: &mut Rng) {
     let from = setup.release;
-    let mut older = Generator::all_releases();
-    older.retain(|release| *release < from.base());
+    let mut older = Release::ALL.to_vec();
+    older.retain(|release| release.published() == *release && *release < from.base());
     let mut tool = None;
     if rng.chance(2, 5) {
         let moment = pick(

@@ -7,8 +7,7 @@ use workload::{add_voter, remove_voter, supports};
 
 use super::Operator;
 use crate::expected::INVALID_UPDATE;
-use crate::mistake::Mistake;
-use crate::step::FeatureLevel;
+use crate::step::{FeatureLevel, Mistake};
 
 impl Operator<'_> {
     pub(super) fn make_mistake(&mut self, mistake: Mistake) -> Option<()> {

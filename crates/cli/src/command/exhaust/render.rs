@@ -251,6 +251,7 @@ pub(super) fn print(
     }
     let (states, paths) = (summary.results.states, summary.results.paths);
     let size = format!("{}, {}", counted(states, "state"), counted(paths, "path"));
+    outcomes::print_unused(console, &summary.unused_rules)?;
     print_line(console, Tone::Strong, &escape_unprintable(name))?;
     writeln!(console.out, "bounds: {}", bounds_text(bounds))?;
     for note in summary.changes.describe() {

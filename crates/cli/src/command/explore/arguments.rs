@@ -58,6 +58,14 @@ Where latest is the default, the known causes in the runs that only it has are a
 Exit status: 0 every seed passed; 1 a failure that is not accepted; 2 bad usage, or no verdict on jars; 130 interrupted, and the seeds \
 that ran passed. Ctrl-C stops with a summary of what ran; a second one exits at once.";
 
+/// Why a search uses the profile `latest`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Latest {
+    Requested,
+    /// `--for` is given without `--seeds` and `--profile`.
+    Default,
+}
+
 /// Options that track coverage and progress across seeds and invocations.
 #[derive(Clone, Debug, Args)]
 pub struct CoverageArgs {
@@ -90,7 +98,7 @@ pub struct ExploreArgs {
     pub(super) defaulted: crate::defaulted_args::DefaultedArgs,
     /// Set if the seeds are those of the profile `latest`. `profile` cannot say so for upgrade paths.
     #[arg(skip)]
-    pub(super) latest: Option<super::latest::Latest>,
+    pub(super) latest: Option<Latest>,
     /// One of the profiles below, or a .toml file. With --for, the default is latest, or all if --seeds is given too
     #[arg(
         long,
@@ -247,6 +255,16 @@ impl ExploreArgs {
             .filter(|_| !self.needs_one_seed() || self.upgrade.sources_and_targets().is_some())
     }
 
+    /// The revision that stored results record; `None` for a profile whose seeds never change.
+    pub(super) fn revision(&self) -> Option<u32> {
+        self.latest.map(|_| campaign::LATEST_REVISION)
+    }
+
+    /// The name of the profile in stored results.
+    pub(super) fn profile_name(&self) -> &str {
+        self.latest.map_or(self.profile.name(), |_| "latest")
+    }
+
     pub(super) fn writes_failures(&self) -> bool {
         !self.no_failures
             && !self.table
@@ -280,7 +298,7 @@ impl ExploreArgs {
     pub(super) fn resolve_releases(&self) -> Result<Self, terminal::Diagnosis> {
         let mut args = self.clone();
         if self.profile == ProfileKind::Latest {
-            args.latest.get_or_insert(super::latest::Latest::Requested);
+            args.latest.get_or_insert(Latest::Requested);
         }
         if let Some((_, mut to)) = self.upgrade.sources_and_targets() {
             for release in to.0.iter_mut().filter(|release| !release.runs_on_jars()) {

@@ -9,8 +9,7 @@ use terminal::Diagnosis;
 use upgrade::profile::Scope;
 use upgrade::{Brokers, Error, Generator};
 
-use super::arguments::ExploreArgs;
-use super::latest::Latest;
+use super::arguments::{ExploreArgs, Latest};
 
 impl ExploreArgs {
     pub(super) fn campaign(

@@ -1,17 +1,9 @@
 //! Decides whether a search uses the profile `latest`.
 
-use campaign::{LATEST_REVISION, ProfileKind, has_resumable_seeds};
+use campaign::{ProfileKind, has_resumable_seeds};
 use terminal::Diagnosis;
 
-use super::arguments::ExploreArgs;
-
-/// Why a search uses the profile `latest`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Latest {
-    Requested,
-    /// `--for` is given without `--seeds` and `--profile`.
-    Default,
-}
+use super::arguments::{ExploreArgs, Latest};
 
 impl ExploreArgs {
     /// Like [`Self::resolve_releases`], and applies the default profile of `--for`, unless the search resumes one with the earlier default.
@@ -41,15 +33,5 @@ impl ExploreArgs {
         let mut args = self.clone();
         (args.profile, args.latest) = (ProfileKind::Latest, Some(Latest::Default));
         args.resolve_releases()
-    }
-
-    /// The revision that stored results record; `None` for a profile whose seeds never change.
-    pub(super) fn revision(&self) -> Option<u32> {
-        self.latest.map(|_| LATEST_REVISION)
-    }
-
-    /// The name of the profile in stored results.
-    pub(super) fn profile_name(&self) -> &str {
-        self.latest.map_or(self.profile.name(), |_| "latest")
     }
 }

@@ -5,8 +5,7 @@ use releases::Release;
 use serde::Serialize;
 use upgrade::{ConfigFate, endangered_configs};
 
-use super::upgrade_table::wrap_with_label;
-use crate::output::join;
+use crate::output::{join, wrap_with_label};
 
 #[derive(PartialEq, Serialize)]
 pub(super) struct StoredConfigRow {

@@ -132,7 +132,7 @@ pub(super) fn decode_args(file: &ShardFile, builds: &[Release]) -> Result<Explor
         None => return Err(format!("the unknown profile `{name}`")),
     };
     if args.profile == ProfileKind::Latest {
-        args.latest = Some(super::latest::Latest::Requested);
+        args.latest = Some(super::arguments::Latest::Requested);
         if options["revision"] != campaign::LATEST_REVISION {
             return Err(format!(
                 "revision {} of the profile latest, and this kraftsim has revision {}",

@@ -9,8 +9,7 @@ use upgrade::{Hazard, Outcome, Stage};
 
 use super::arguments::ExploreArgs;
 use super::stored_configs::StoredConfigRow;
-
-const WRAP_WIDTH: usize = 110;
+use crate::output::wrap_with_label;
 
 #[derive(Serialize)]
 pub(super) struct UpgradeTable {
@@ -215,14 +214,4 @@ impl UpgradeTable {
         }
         lines
     }
-}
-
-pub(super) fn wrap_with_label(label: &str, text: &str) -> Vec<String> {
-    let indent = " ".repeat(label.len());
-    let options = textwrap::Options::new(WRAP_WIDTH)
-        .initial_indent(label)
-        .subsequent_indent(&indent)
-        .word_splitter(textwrap::WordSplitter::NoHyphenation);
-    let lines = textwrap::wrap(text, options);
-    lines.into_iter().map(String::from).collect()
 }
