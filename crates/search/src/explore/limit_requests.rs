@@ -141,7 +141,10 @@ pub(super) const SEQUENCES: &[&[&str]] = &[
     // A registered broker lacks a feature, and keeps it from being enabled.
     &[
         "downgrade-feature group.version 0 and downgrade-feature transaction.version 0",
-        "register-broker 105 with {missing-features|unknown-feature}",
+        "downgrade-feature eligible.leader.replicas.version 0",
+        "downgrade-feature share.version 0",
+        "downgrade-feature streams.version 0",
+        "register-broker 105 with missing-features",
         "upgrade-feature group.version 1",
         "unregister-broker 105",
     ],
