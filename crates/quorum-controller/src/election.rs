@@ -86,7 +86,8 @@ pub(crate) fn elect_all_leaders(
             partitions.map(|partition| partition.partition_id).collect(),
         )
     });
-    let partitions = topics.collect();
+    let mut partitions: Vec<(String, Vec<i32>)> = topics.collect();
+    partitions.sort_unstable();
     elect_leaders(view, &ElectLeaders { kind, partitions })
 }
 
