@@ -218,12 +218,7 @@ impl ExpectedState {
                     Unsupported::NotApplicable("Kafka need not refuse this update here"),
                 )?;
             }
-            Step::Mistake(mistake) => {
-                require(
-                    self.error_of(mistake).is_some(),
-                    Unsupported::NotApplicable("Kafka need not refuse this here"),
-                )?;
-            }
+            Step::Mistake(mistake) => self.check_is_refused(mistake)?,
             Step::UseBootstrapServers => {
                 self.require_level(KRAFT_VERSION, 1)?;
                 require(

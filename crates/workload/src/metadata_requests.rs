@@ -11,8 +11,8 @@ use records::metadata::PartitionRecord;
 use scenario::Spanned;
 use scenario::action::{ClientAction, Incarnation, MetadataRequest, WrongEpoch};
 
-use crate::requests::TOPICS;
-
+/// A small set of topic names, so that requests interact. Two of the names collide in metrics, and two are illegal.
+pub(crate) const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
 pub const BROKERS: [NodeId; 4] = [NodeId(101), NodeId(102), NodeId(103), NodeId(104)];
 const UNKNOWN_BROKER: NodeId = NodeId(109);
 /// Config keys with candidate values. The last value in each list is invalid, and the last key does not exist.

@@ -9,12 +9,10 @@ use scenario::Spanned;
 use scenario::action::{ClientAction, CompoundRequest, RELEASE_VERSION, UpgradeType};
 
 use crate::administration::{add_voter, remove_voter, supports};
-use crate::metadata_requests::MetadataRequests;
+use crate::metadata_requests::{MetadataRequests, TOPICS};
 use crate::request_forms::add_items;
 use crate::selector;
 
-/// A small set of topic names, so that requests interact. Two of the names collide in metrics, and two are illegal.
-pub(crate) const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
 const CONFIGS: [&str; 5] = [
     "min.insync.replicas",
     "max.message.bytes",

@@ -487,17 +487,14 @@ impl Responses {
         expected.retain(|(owner, key), _| owner.is_empty() || key != MIN_ISR);
         expected.entry(cluster_key).or_insert(min_isr);
         let mut keys = expected.keys().chain(actual.keys());
-        let differs = |key: &(String, String)| expected.get(key) != actual.get(key);
         let is_concurrent = |(owner, key): &(String, String)| {
             [key, ANY_KEY].iter().any(|key| {
                 self.concurrent_configs
                     .contains(&(owner.clone(), (*key).to_owned()))
             })
         };
-        let mismatch = keys.find(|key| differs(key) && !is_concurrent(key));
-        match mismatch.cloned() {
-            Some((owner, key)) => Err(Breach::ElrConfig { owner, key }),
-            None => Ok(()),
-        }
+        keys.find(|key| expected.get(*key) != actual.get(*key) && !is_concurrent(key))
+            .cloned()
+            .map_or(Ok(()), |(owner, key)| Err(Breach::ElrConfig { owner, key }))
     }
 }

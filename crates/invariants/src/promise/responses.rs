@@ -107,7 +107,6 @@ impl Images<'_> {
         response: &ControllerResponse,
     ) -> Option<Result<(), Mismatch>> {
         use {ControllerRequest as Request, ControllerResponse as Response};
-        let cluster = self.after.cluster();
         Some(match (request, response) {
             (Request::CreatePartitions(request), Response::PartitionsCreated(outcomes)) => {
                 self.partitions(request, outcomes)
@@ -140,6 +139,18 @@ impl Images<'_> {
             (Request::AlterClientQuotas(request), Response::ClientQuotasAltered(outcomes)) => {
                 self.quotas(request, outcomes)
             }
+            _ => return self.check_node_request(request, response),
+        })
+    }
+
+    fn check_node_request(
+        &self,
+        request: &ControllerRequest,
+        response: &ControllerResponse,
+    ) -> Option<Result<(), Mismatch>> {
+        use {ControllerRequest as Request, ControllerResponse as Response};
+        let cluster = self.after.cluster();
+        Some(match (request, response) {
             (Request::RegisterBroker(request), Response::BrokerRegistered { epoch }) => {
                 let registered = cluster
                     .broker(request.broker_id)

@@ -3,14 +3,7 @@
 use protocol::controller::{ElectionKind, Execution, ReplicationFactorChange};
 use records::NodeId;
 
-use super::{ClientAction, MetadataRequest, UpgradeType, WrongEpoch};
-
-/// One request with several items, or in an older version of its API. All items belong to the same API, and agree in its options.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct CompoundRequest {
-    items: Vec<ClientAction>,
-    api_version: Option<u32>,
-}
+use super::{ClientAction, CompoundRequest, MetadataRequest, UpgradeType, WrongEpoch};
 
 /// Why commands cannot form a [`CompoundRequest`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -160,6 +160,32 @@ impl LineBuilder {
                 .word("alter-config")
                 .changes(resource, changes)
                 .execution(*execution),
+            MetadataRequest::DeleteTopicById(name) => {
+                self.word("delete-topic").text(name).word("by-id")
+            }
+            MetadataRequest::ReplaceConfig {
+                resource,
+                configs,
+                execution,
+            } => {
+                self.word("replace-config").resource(resource);
+                for (key, value) in configs {
+                    self.word("set").text(key).text(value);
+                }
+                self.execution(*execution)
+            }
+            MetadataRequest::Compound(request) => {
+                for (index, item) in request.items().iter().enumerate() {
+                    self.flag("and", index > 0).word(item);
+                }
+                self.option("api-version", request.api_version())
+            }
+            _ => self.leader_request(request),
+        }
+    }
+
+    fn leader_request(&mut self, request: &MetadataRequest) -> &mut Self {
+        match request {
             MetadataRequest::Reassign {
                 topic,
                 partition,
@@ -185,26 +211,6 @@ impl LineBuilder {
             MetadataRequest::ElectAllLeaders(kind) => self
                 .word("elect-all-leaders")
                 .flag("unclean", *kind == ElectionKind::Unclean),
-            MetadataRequest::DeleteTopicById(name) => {
-                self.word("delete-topic").text(name).word("by-id")
-            }
-            MetadataRequest::ReplaceConfig {
-                resource,
-                configs,
-                execution,
-            } => {
-                self.word("replace-config").resource(resource);
-                for (key, value) in configs {
-                    self.word("set").text(key).text(value);
-                }
-                self.execution(*execution)
-            }
-            MetadataRequest::Compound(request) => {
-                for (index, item) in request.items().iter().enumerate() {
-                    self.flag("and", index > 0).word(item);
-                }
-                self.option("api-version", request.api_version())
-            }
             _ => self.security_request(request),
         }
     }

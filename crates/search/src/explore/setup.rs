@@ -72,21 +72,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         .is_some()
         && rng.chance(1, 2)
     {
-        // Race requests against the controller's activation, which must be processed first.
-        let now = cluster.run.now();
-        for _ in 0..40 {
-            let request = upgrade_request(KRAFT_VERSION, "0", Execution::ValidateOnly);
-            cluster.act_at(now + Time::from_micros(rng.below(12_000)), request);
-        }
-        for template in GUARD_REQUESTS.iter().filter(|_| has_all_inputs) {
-            if rng.chance(1, 8) {
-                cluster.act_at(
-                    now + Time::from_micros(rng.below(12_000)),
-                    expand_template(template, &mut rng),
-                );
-            }
-        }
-        cluster.run_for(Time::from_millis(12));
+        race_with_activation(&mut cluster, &mut rng, has_all_inputs);
     }
     let recovered_in = cluster
         .violations()
@@ -100,6 +86,24 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
     });
     let description = format!("{description}; {variant}");
     liveness::finish_run(cluster, seed, description, commit_time.and(recovered_in))
+}
+
+/// Races requests against the controller's activation, which must be processed first.
+fn race_with_activation(cluster: &mut Cluster, rng: &mut Rng, has_all_inputs: bool) {
+    let now = cluster.run.now();
+    for _ in 0..40 {
+        let request = upgrade_request(KRAFT_VERSION, "0", Execution::ValidateOnly);
+        cluster.act_at(now + Time::from_micros(rng.below(12_000)), request);
+    }
+    for template in GUARD_REQUESTS.iter().filter(|_| has_all_inputs) {
+        if rng.chance(1, 8) {
+            cluster.act_at(
+                now + Time::from_micros(rng.below(12_000)),
+                expand_template(template, rng),
+            );
+        }
+    }
+    cluster.run_for(Time::from_millis(12));
 }
 
 /// The time limit for an election. It is long because most elections on slow links end with split votes.

@@ -39,6 +39,11 @@ impl ExpectedState {
         is_invalid.then_some(INVALID_UPDATE)
     }
 
+    pub(super) fn check_is_refused(&self, mistake: Mistake) -> Result<(), Unsupported> {
+        let error = Unsupported::NotApplicable("Kafka need not refuse this here");
+        self.error_of(mistake).map(drop).ok_or(error)
+    }
+
     /// kraft.version is left out, because the releases before 4.1 accept updates of it that have no effect.
     fn is_invalid_update(&self, update: FeatureLevel, is_upgrade: bool) -> bool {
         ![RELEASE_VERSION, KRAFT_VERSION].contains(&update.feature)

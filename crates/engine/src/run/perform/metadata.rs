@@ -299,6 +299,26 @@ fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
         } => {
             ControllerRequest::AlterConfigs(AlterConfigs::new(vec![(resource, changes)], execution))
         }
+        MetadataRequest::ReplaceConfig {
+            resource,
+            configs,
+            execution,
+        } => {
+            let changes = configs
+                .into_iter()
+                .map(|(key, value)| ConfigChange::new(key, ConfigOperation::Set, Some(value)));
+            ControllerRequest::AlterConfigs(AlterConfigs::legacy(
+                vec![(resource, changes.collect())],
+                execution,
+            ))
+        }
+        MetadataRequest::UnregisterBroker(broker) => ControllerRequest::UnregisterBroker(broker),
+        other => return partition_request(other),
+    })
+}
+
+fn partition_request(request: MetadataRequest) -> Option<ControllerRequest> {
+    Some(match request {
         MetadataRequest::Reassign {
             topic,
             partition,
@@ -321,20 +341,6 @@ fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
             partitions: vec![(topic, vec![partition])],
         }),
         MetadataRequest::ElectAllLeaders(kind) => ControllerRequest::ElectAllLeaders(kind),
-        MetadataRequest::ReplaceConfig {
-            resource,
-            configs,
-            execution,
-        } => {
-            let changes = configs
-                .into_iter()
-                .map(|(key, value)| ConfigChange::new(key, ConfigOperation::Set, Some(value)));
-            ControllerRequest::AlterConfigs(AlterConfigs::legacy(
-                vec![(resource, changes.collect())],
-                execution,
-            ))
-        }
-        MetadataRequest::UnregisterBroker(broker) => ControllerRequest::UnregisterBroker(broker),
         other => return security_request(other),
     })
 }

@@ -64,9 +64,9 @@ impl ControllerMessage {
                     }
                 ))
             }),
-            Resp::Configs { resource, outcome } => message!(IncrementalAlterConfigsResponse {
-                responses: vec![altered_resource(resource, outcome)]
-            }),
+            Resp::Configs { resource, outcome } => {
+                self.altered_configs(vec![altered_resource(resource, outcome)])
+            }
             Resp::TopicsDeletedById(topics) => message!(DeleteTopicsResponse {
                 responses: map_all(topics, deleted_topic)
             }),
@@ -107,14 +107,12 @@ impl ControllerMessage {
             Resp::AclsDeleted(items) => message!(DeleteAclsResponse {
                 filter_results: map_all(items, deleted_acls)
             }),
-            Resp::ScramCredentialsAltered(items) => {
-                message!(AlterUserScramCredentialsResponse {
-                    results: map_all(items, |(user, outcome)| item!(
-                        status(outcome),
-                        ScramCredentialResult { user: user.clone() }
-                    ))
-                })
-            }
+            Resp::ScramCredentialsAltered(items) => message!(AlterUserScramCredentialsResponse {
+                results: map_all(items, |(user, outcome)| item!(
+                    status(outcome),
+                    ScramCredentialResult { user: user.clone() }
+                ))
+            }),
             Resp::ClientQuotasAltered(items) => message!(AlterClientQuotasResponse {
                 entries: map_all(items, altered_quota)
             }),
@@ -165,6 +163,14 @@ impl ControllerMessage {
                     }
                 ))
             }),
+            _ => return self.settings_error_response(error_code, message),
+        })
+    }
+
+    /// Like [`Self::error_response`], for the requests about configs, quotas and credentials.
+    fn settings_error_response(&self, error_code: Errors, message: Option<&str>) -> Option<Self> {
+        let error = || (error_code, message.map(str::to_owned));
+        Some(match self {
             Self::IncrementalAlterConfigsRequest(request) => {
                 message!(IncrementalAlterConfigsResponse {
                     responses: map_all(&request.resources, |resource| item!(
