@@ -40,6 +40,22 @@ fn known_bugs_are_not_reported_as_new() {
 }
 
 #[test]
+fn rare_states_of_correct_kafka_raise_no_alarm() {
+    for (profile, release, seed) in [
+        ("membership", "4.1.2", 1092),
+        ("all", "4.1.2", 7_101_883),
+        ("all", "4.4.0", 7_104_335),
+        ("all", "4.4.0", 7_106_247),
+        ("all", "4.4.0", 7_201_812),
+        ("all", "4.4.0", 7_204_898),
+        ("all", "4.4.0", 7_208_508),
+    ] {
+        let options = format!("--profile {profile} --seeds {seed} --kafka {release} --new-only");
+        assert_explore_exit(&options, 0);
+    }
+}
+
+#[test]
 fn a_rare_symptom_is_attributed_to_its_bug() {
     for (release, seed, bug) in [
         ("3.9.2", 1251, "KAFKA-19354"),

@@ -44,7 +44,9 @@ impl Promise for CheckQuorum {
             }
             Fact::ChangeAnswered { number, outcome } => {
                 let removal = self.removals.remove(&number);
-                let confirmed = removal.filter(|_| outcome == AdminOutcome::Confirmed);
+                // A deposed leader cannot know of a removal that its successor has confirmed.
+                let confirmed =
+                    removal.filter(|id| *id == cx.node && outcome == AdminOutcome::Confirmed);
                 self.removed_voters.extend(confirmed);
                 return Ok(());
             }
