@@ -103,7 +103,7 @@ impl UpgradePathBuilder {
     pub fn metadata_version(mut self, version: &str) -> Self {
         self.has_version = true;
         self.push_update(METADATA_VERSION, version, |path, parsed| {
-            path.setup.metadata_version = parsed.level
+            path.setup.metadata_version = parsed.level;
         })
     }
 

@@ -32,7 +32,7 @@ pub struct Generator {
     max_steps: usize,
     is_latest: bool,
     /// The only path, which each seed gives another timing.
-    fixed: Option<UpgradePath>,
+    fixed: Option<Box<UpgradePath>>,
 }
 
 impl Generator {
@@ -79,7 +79,7 @@ impl Generator {
     #[doc(hidden)]
     pub fn fixed(self, path: UpgradePath) -> Self {
         Generator {
-            fixed: Some(path),
+            fixed: Some(Box::new(path)),
             ..self
         }
     }
@@ -159,7 +159,7 @@ impl Generator {
         if let Some(path) = &self.fixed {
             return Ok(UpgradePath {
                 seed,
-                ..path.clone()
+                ..(**path).clone()
             });
         }
         let is_latest = self.is_latest && !keeps_frozen_run(seed);

@@ -28,7 +28,8 @@ const BUGS_OF_UPGRADES: [&KnownBug; 8] = [
 ];
 
 /// The preconditions that only such a change can make true.
-const PRECONDITIONS_OF_UPGRADES: [Precondition; 8] = [
+const PRECONDITIONS_OF_UPGRADES: [Precondition; 9] = [
+    Precondition::DisabledElr,
     Precondition::OldFirstLevel,
     Precondition::Downgrade,
     Precondition::OldVote,

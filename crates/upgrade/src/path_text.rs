@@ -217,11 +217,11 @@ impl UpgradePath {
             ["wildcard-listener"] => setup.has_wildcard_listener = true,
             ["touch-records"] => setup.touches_records = true,
             ["early-upgrade", release, moment] => {
-                setup.early_upgrade = Some((value(release)?, variant(EarlyUpgrade::ALL, moment)?))
+                setup.early_upgrade = Some((value(release)?, variant(EarlyUpgrade::ALL, moment)?));
             }
             ["format", option @ ..] => setup.format = parse_format(setup.format, option)?,
             ["later-format", option @ ..] => {
-                setup.later_format = parse_format(setup.later_format, option)?
+                setup.later_format = parse_format(setup.later_format, option)?;
             }
             ["config", scope, config] => {
                 let (key, value) = config.split_once('=')?;

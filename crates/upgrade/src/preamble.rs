@@ -173,6 +173,8 @@ pub(crate) fn cluster(
     let declarations = declarations.into_iter().map(Command::Declaration);
     let formats = formats.into_iter().map(Command::Action);
     let mut cluster = Cluster::from_preamble(declarations.chain(formats).collect());
-    edits.into_iter().for_each(|edit| cluster.perform(edit));
+    for edit in edits {
+        cluster.perform(edit);
+    }
     cluster
 }

@@ -123,7 +123,7 @@ pub(crate) fn differing_configs(from: Release, to: Release) -> Vec<StoredConfig>
                     );
                 }
                 (ConfigKind::OneOf(words) | ConfigKind::ListOf(words), _) => {
-                    values.extend(words.iter().map(|word| (*word).to_owned()))
+                    values.extend(words.iter().map(|word| (*word).to_owned()));
                 }
                 _ => {}
             }

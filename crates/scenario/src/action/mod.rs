@@ -14,9 +14,10 @@ mod network;
 mod nodes;
 mod process;
 
+pub use client::CompoundRequest;
 pub use client::{ClientAction, RELEASE_VERSION, UpgradeType};
 pub use client::{Incarnation, MetadataRequest, RegistrationFlaw, WrongEpoch};
-pub use compound::{CompoundError, CompoundRequest};
+pub use compound::CompoundError;
 pub use declaration::{Declaration, QuorumKind};
 pub use disk::{DiskAction, Format, FormatVoters, ReformatPolicy, TruncateTo, VoterListFlaw};
 pub use file_ref::FileRef;

@@ -202,19 +202,13 @@ impl Draft<'_> {
         let table = release.features();
         let mut features = Vec::from_iter(table.features);
         features.retain(|feature| feature.name != KRAFT_VERSION);
-        let (name, lowest, highest) =
-            match self.rng.pick(&features).filter(|_| self.rng.chance(1, 2)) {
-                Some(feature) => (feature.name, 0, feature.latest_production),
-                None => {
-                    let lowest =
-                        (self.state.level(METADATA_VERSION) - 3).max(table.minimum_bootstrap.0);
-                    (
-                        METADATA_VERSION,
-                        lowest.min(table.latest_production.0),
-                        table.latest_production.0,
-                    )
-                }
-            };
+        let newest = table.latest_production.0;
+        let near =
+            (self.state.level(METADATA_VERSION) - 3).clamp(table.minimum_bootstrap.0, newest);
+        let feature = self.rng.pick(&features).filter(|_| self.rng.chance(1, 2));
+        let (name, lowest, highest) = feature.map_or((METADATA_VERSION, near, newest), |feature| {
+            (feature.name, 0, feature.latest_production)
+        });
         FeatureLevel::new(
             name,
             self.rng.range(lowest as u64, highest as u64 + 1) as i16,

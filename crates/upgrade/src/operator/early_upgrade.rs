@@ -32,14 +32,16 @@ impl Operator<'_> {
 
     fn interrupt_activation(&mut self, old: Release) -> Option<()> {
         let nodes = self.goal.nodes();
-        nodes.iter().for_each(|id| self.cluster.start(*id, old));
+        for id in &nodes {
+            self.cluster.start(*id, old);
+        }
         self.wait_for([Fact::Leader(None)], Purpose::Quorum)?;
         // Half of the kills follow the election at once, before the controller has written anything.
         let delay = self.rng.below(MAX_KILL_DELAY_US) * self.rng.below(2);
         self.cluster.run_for(Time::from_micros(delay));
-        nodes
-            .iter()
-            .for_each(|id| self.cluster.director.disable_restart(*id));
+        for id in &nodes {
+            self.cluster.director.disable_restart(*id);
+        }
         self.cluster
             .perform(ProcessAction::Crash(Nodes::from_ids(nodes)));
         Some(())

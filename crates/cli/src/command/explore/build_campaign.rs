@@ -98,8 +98,16 @@ impl ExploreArgs {
             kind @ (ProfileKind::All | ProfileKind::Full | ProfileKind::Latest) => {
                 // Fail if even `bootstrap` cannot run with these releases and options. Other unsupported profiles are skipped.
                 exploration(&ProfileKind::Faults(Profile::Bootstrap))?;
-                let needs_model = |profile: &ProfileKind| {
-                    self.has_jars() && *profile == ProfileKind::Faults(Profile::Combined)
+                // Releases before 3.9 cannot read the directories that the tools of `directories` format. `full` keeps its seeds.
+                let has_old_release = releases
+                    .iter()
+                    .any(|release| release.base() < Release::V3_9_0);
+                let is_unusable = |profile: &ProfileKind| match profile {
+                    ProfileKind::Faults(Profile::Combined) => self.has_jars(),
+                    ProfileKind::Faults(Profile::Directories) => {
+                        has_old_release && *kind == ProfileKind::Latest
+                    }
+                    _ => false,
                 };
                 let (all, full, latest) = (
                     ProfileKind::mix(),
@@ -107,7 +115,7 @@ impl ExploreArgs {
                     ProfileKind::latest_mix(),
                 );
                 let [all, full, latest] = [&all, &full, &latest].map(|mix| {
-                    let usable = mix.iter().filter(|(profile, _)| !needs_model(profile));
+                    let usable = mix.iter().filter(|(profile, _)| !is_unusable(profile));
                     usable.filter_map(|(profile, weight)| {
                         Some((profile.name(), exploration(profile).ok()?, *weight))
                     })
