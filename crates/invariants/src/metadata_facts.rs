@@ -225,14 +225,18 @@ impl<'a> Change<'a> {
             .any(|old| elr(old).contains(&id))
     }
 
-    /// The partition before the record, if the record moves one of its replicas to another directory.
+    /// The partition before the record, if the record looks like that of a directory assignment. It moves a replica, or, if that is in the
+    /// directory already, only empties the ELR.
     pub(crate) fn assigned_partition(&self) -> Option<&'a PartitionRecord> {
         let (old, new) = self.partition()?;
         let is_moved = |id: &i32| {
             directory_of(new, *id)
                 .is_some_and(|directory| Some(directory) != directory_of(old, *id))
         };
-        old.replicas.iter().any(is_moved).then_some(old)
+        let only_clears_elr = !elr(old).is_empty()
+            && elr(new).is_empty()
+            && (&old.isr, &old.replicas) == (&new.isr, &new.replicas);
+        (only_clears_elr || old.replicas.iter().any(is_moved)).then_some(old)
     }
 
     /// Whether the record may be a part of an operation after which the broker cannot lead. Its own record comes last.

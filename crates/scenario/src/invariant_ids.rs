@@ -19,6 +19,7 @@ pub(crate) const LIVENESS: &[&str] = &["LDR-3", "LIVE-1", "LIVE-2", "LIVE-3", "L
 pub(crate) const BUGS: &[&str] = &[
     "KAFKA-14155",
     KnownBug::KAFKA_15489.id,
+    KnownBug::KAFKA_17870.id,
     KnownBug::KAFKA_19964.id,
     KnownBug::KAFKA_20839.id,
 ];

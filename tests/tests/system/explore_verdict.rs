@@ -44,11 +44,13 @@ fn rare_states_of_correct_kafka_raise_no_alarm() {
     for (profile, release, seed) in [
         ("membership", "4.1.2", 1092),
         ("all", "4.1.2", 7_101_883),
+        ("all", "4.1.2", 7_405_304),
         ("all", "4.4.0", 7_104_335),
         ("all", "4.4.0", 7_106_247),
         ("all", "4.4.0", 7_201_812),
         ("all", "4.4.0", 7_204_898),
         ("all", "4.4.0", 7_208_508),
+        ("all", "4.4.0", 7_402_022),
     ] {
         let options = format!("--profile {profile} --seeds {seed} --kafka {release} --new-only");
         assert_explore_exit(&options, 0);

@@ -42,6 +42,11 @@ impl Replacements {
             MetadataRecord::FenceBroker(broker) => self.set_fenced(broker.id, true),
             MetadataRecord::UnfenceBroker(broker) => self.set_fenced(broker.id, false),
             MetadataRecord::UnregisterBroker(broker) => self.set_fenced(broker.broker_id, true),
+            // A cancellation can put any replica into an empty ISR, which PART-3 judges.
+            MetadataRecord::PartitionChange(change)
+                if change.isr.as_ref().is_some_and(|isr| isr.len() == 1)
+                    && [&change.adding_replicas, &change.removing_replicas]
+                        .contains(&&Some(Vec::new())) => {}
             MetadataRecord::PartitionChange(change) => {
                 // An election of the broker is judged by the image.
                 let mut members = change
