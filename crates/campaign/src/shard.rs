@@ -173,6 +173,11 @@ impl ShardFile {
         (rest.from < rest.to).then_some(rest)
     }
 
+    /// Whether another release of kraftsim has begun this shard.
+    pub fn is_of_other_release(&self) -> bool {
+        self.kraftsim != env!("CARGO_PKG_VERSION")
+    }
+
     /// Describes how the campaign of this shard differs from that of `other`, if it does.
     pub fn difference(&self, other: &ShardFile) -> Option<String> {
         let options = |file: &ShardFile| file.options.as_object().cloned().unwrap_or_default();

@@ -11,6 +11,7 @@ use scenario::action::QuorumKind;
 use self::draft::{Draft, pick};
 use crate::error::Error;
 use crate::expected::ExpectedState;
+use crate::format::FormatOptions;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::{Fault, Step};
 use crate::stored_config::{Scope, differing_configs, differing_properties};
@@ -257,6 +258,6 @@ fn add_differences(path: &mut UpgradePath, to: Release, rng: &mut Rng) {
     let formats_later =
         |step: &Step| matches!(step, Step::AddController | Step::ReplaceController(_));
     if !path.steps().iter().any(formats_later) {
-        path.setup.later_format = crate::FormatOptions::default();
+        path.setup.later_format = FormatOptions::default();
     }
 }

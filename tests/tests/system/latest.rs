@@ -153,3 +153,19 @@ fn the_first_line_of_every_search_names_an_injected_bug_that_changed_no_run() {
     let effective = report("--seeds 1..4 --with MUTANT-ZERO-CHECKPOINT-IGNORED");
     assert_eq!(effective["rules_not_consulted"], json!([]));
 }
+
+#[test]
+fn a_change_of_the_seeds_comes_with_a_new_revision() {
+    let hashes = ["--seeds 1..31 --new-only", "--seeds 1..7 --from 3.9.2"].map(|options| {
+        let report = report(&format!("--profile latest {options}"));
+        json!([report["revision"], report["hash"]])
+    });
+    let expected = [
+        json!([1, "6a5fe7ff29154b76"]),
+        json!([1, "204cbf92e591d440"]),
+    ];
+    assert_eq!(
+        hashes, expected,
+        "after a release, raise LATEST_REVISION with these hashes"
+    );
+}

@@ -27,7 +27,7 @@ const EXPLORE: [Section; 5] = [
             ("from", "Test upgrades from these releases, or from `any`"),
             ("to", "Test upgrades to these releases, or to `any`"),
         ],
-        advanced: "brokers unsupported",
+        advanced: "brokers steps unsupported",
     },
     Section {
         heading: "Failures",

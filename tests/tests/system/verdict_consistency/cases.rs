@@ -91,7 +91,11 @@ fn a_refusal_that_kafka_documents_fails_with_its_reason() {
             let printed = output.out + &output.err;
             assert_eq!(output.code, code, "{printed}");
             assert!(
-                printed.contains("by design") && !printed.contains("no known bug"),
+                printed.contains(if lines == small_segments {
+                    "stored-config-rejected"
+                } else {
+                    "by design"
+                }) && !printed.contains("no known bug"),
                 "{printed}"
             );
         }

@@ -95,50 +95,55 @@ impl ExploreArgs {
                     campaign
                 })
             }
-            kind @ (ProfileKind::All | ProfileKind::Full | ProfileKind::Latest) => {
-                // Fail if even `bootstrap` cannot run with these releases and options. Other unsupported profiles are skipped.
-                exploration(&ProfileKind::Faults(Profile::Bootstrap))?;
-                // Releases before 3.9 cannot read the directories that the tools of `directories` format. `full` keeps its seeds.
-                let has_old_release = releases
-                    .iter()
-                    .any(|release| release.base() < Release::V3_9_0);
-                let is_unusable = |profile: &ProfileKind| match profile {
-                    ProfileKind::Faults(Profile::Combined) => self.has_jars(),
-                    ProfileKind::Faults(Profile::Directories) => {
-                        has_old_release && *kind == ProfileKind::Latest
-                    }
-                    _ => false,
-                };
-                let (all, full, latest) = (
-                    ProfileKind::mix(),
-                    ProfileKind::full_mix(),
-                    ProfileKind::latest_mix(),
-                );
-                let [all, full, latest] = [&all, &full, &latest].map(|mix| {
-                    let usable = mix.iter().filter(|(profile, _)| !is_unusable(profile));
-                    usable.filter_map(|(profile, weight)| {
-                        Some((profile.name(), exploration(profile).ok()?, *weight))
-                    })
-                });
-                Ok(match kind {
-                    ProfileKind::All => Campaign::from_profiles(all.collect(), self.new_only),
-                    ProfileKind::Full => Campaign::from_profiles(full.collect(), self.new_only),
-                    _ => {
-                        let latest =
-                            latest.map(|(name, runs, weight)| (name, runs.latest(), weight));
-                        Campaign::from_latest_profiles(
-                            latest.collect(),
-                            all.collect(),
-                            self.new_only,
-                        )
-                    }
-                })
+            ProfileKind::All | ProfileKind::Full | ProfileKind::Latest => {
+                self.mixed_campaign(releases, &exploration)
             }
             profile => Ok(Campaign::from_exploration(
                 exploration(profile)?,
                 self.new_only,
             )),
         }
+    }
+
+    /// The campaign of a profile that mixes others.
+    fn mixed_campaign(
+        &self,
+        releases: &[Release],
+        exploration: &dyn Fn(&ProfileKind) -> Result<Exploration, Diagnosis>,
+    ) -> Result<Campaign, Diagnosis> {
+        let kind = &self.profile;
+        // Fail if even `bootstrap` cannot run with these releases and options. Other unsupported profiles are skipped.
+        exploration(&ProfileKind::Faults(Profile::Bootstrap))?;
+        // Releases before 3.9 cannot read the directories that the tools of `directories` format. `full` keeps its seeds.
+        let has_old_release = releases
+            .iter()
+            .any(|release| release.base() < Release::V3_9_0);
+        let is_unusable = |profile: &ProfileKind| match profile {
+            ProfileKind::Faults(Profile::Combined) => self.has_jars(),
+            ProfileKind::Faults(Profile::Directories) => {
+                has_old_release && *kind == ProfileKind::Latest
+            }
+            _ => false,
+        };
+        let (all, full, latest) = (
+            ProfileKind::mix(),
+            ProfileKind::full_mix(),
+            ProfileKind::latest_mix(),
+        );
+        let [all, full, latest] = [&all, &full, &latest].map(|mix| {
+            let usable = mix.iter().filter(|(profile, _)| !is_unusable(profile));
+            usable.filter_map(|(profile, weight)| {
+                Some((profile.name(), exploration(profile).ok()?, *weight))
+            })
+        });
+        Ok(match kind {
+            ProfileKind::All => Campaign::from_profiles(all.collect(), self.new_only),
+            ProfileKind::Full => Campaign::from_profiles(full.collect(), self.new_only),
+            _ => {
+                let latest = latest.map(|(name, runs, weight)| (name, runs.latest(), weight));
+                Campaign::from_latest_profiles(latest.collect(), all.collect(), self.new_only)
+            }
+        })
     }
 
     fn path_campaign(&self, from: Vec<Release>, to: Vec<Release>) -> Result<Campaign, Diagnosis> {

@@ -58,6 +58,9 @@ pub struct MergeArgs {
     pub output: OutputArgs,
 }
 
+/// Shards of earlier releases do not say which rules had no effect, so this many of their seeds are run again with the controls.
+const MAX_COMPARED_SEEDS: u64 = 200;
+
 fn report_problems(problems: &[ShardProblem], console: &mut Console) -> Result<Exit, CommandError> {
     for problem in problems {
         writeln!(console.err, "{}", escape_unprintable(&problem.to_string()))?;
@@ -77,7 +80,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         .iter()
         .map(|path| Ok((path.clone(), ShardFile::read(path)?)));
     let files: Vec<(PathBuf, ShardFile)> = files.collect::<Result<_, Diagnosis>>()?;
-    let combined = match campaign::shard::merge(&files) {
+    let mut combined = match campaign::shard::merge(&files) {
         Ok(combined) => combined,
         Err(problems) => return report_problems(&problems, console),
     };
@@ -106,6 +109,14 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     let releases = args.kafka_releases();
     let campaign = args.campaign(&releases, &args.selection())?;
     let mut runner = Runner::new(merge.jobs, None)?;
+    runner.controls = args.controls(&releases, &args.selection())?;
+    let has_old_shard = files.iter().any(|(_, file)| file.is_of_other_release());
+    if has_old_shard && !runner.controls.is_empty() {
+        let mut first = args.seeds;
+        first.to = first.to.min(first.from.saturating_add(MAX_COMPARED_SEEDS));
+        let (summary, _) = runner.run(&campaign, &[first], |_, _| ());
+        combined.summary.without_effect = summary.without_effect;
+    }
     runner.gate = args.gate()?;
     let build_matches = runner.jobs.map(files.iter().collect(), |(_, file)| {
         file.matches_current_build(&campaign)

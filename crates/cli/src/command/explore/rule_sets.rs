@@ -26,9 +26,12 @@ pub(super) fn warn(
             point.what
         )?;
     }
+    // The first line of the result names injected bugs too.
+    let mut rules = summary.without_effect.clone();
+    rules.retain(|id| id.parse::<releases::RuleChange>().is_ok());
     Ok(outcomes::warn_unused_rules(
         console,
-        &summary.without_effect,
+        &rules,
         "every seed is",
     )?)
 }
