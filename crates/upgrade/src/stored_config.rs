@@ -26,7 +26,7 @@ pub(crate) enum Scope {
 
 impl StoredConfig {
     /// Whether a node of each release starts with this config. A later release can exclude the default of an earlier one, and that of
-    /// `broker.id` contradicts the node's id.
+    /// `broker.id` contradicts the node's id. A run also reads its configuration with the default release.
     pub(crate) fn lets_start(&self, releases: &[Release]) -> bool {
         let definition = |release: &Release| Some(Definitions::of(*release).get(&self.key)?.1);
         let is_in_range = |known: &Definition| match known.valid {
@@ -37,7 +37,12 @@ impl StoredConfig {
             _ => true,
         };
         self.scope != Scope::Server
-            || self.key != "broker.id" && releases.iter().filter_map(definition).all(is_in_range)
+            || self.key != "broker.id"
+                && releases
+                    .iter()
+                    .chain(&[Release::V4_4_0])
+                    .filter_map(definition)
+                    .all(is_in_range)
     }
 }
 

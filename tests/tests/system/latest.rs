@@ -161,7 +161,7 @@ fn a_change_of_the_seeds_comes_with_a_new_revision() {
         json!([report["revision"], report["hash"]])
     });
     let expected = [
-        json!([1, "6a5fe7ff29154b76"]),
+        json!([1, "3e219610cb9f926f"]),
         json!([1, "204cbf92e591d440"]),
     ];
     assert_eq!(

@@ -95,7 +95,9 @@ fn race_with_activation(cluster: &mut Cluster, rng: &mut Rng, has_all_inputs: bo
         let request = upgrade_request(KRAFT_VERSION, "0", Execution::ValidateOnly);
         cluster.act_at(now + Time::from_micros(rng.below(12_000)), request);
     }
-    for template in GUARD_REQUESTS.iter().filter(|_| has_all_inputs) {
+    // The bootstrap records can create a user, which LIN-4 would take for the effect of a refused request.
+    let is_usable = |template: &&&str| has_all_inputs && !template.contains("credential");
+    for template in GUARD_REQUESTS.iter().filter(is_usable) {
         if rng.chance(1, 8) {
             cluster.act_at(
                 now + Time::from_micros(rng.below(12_000)),

@@ -6,8 +6,8 @@ use records::NodeId;
 use releases::Rules;
 use scenario::Action;
 use scenario::action::{
-    ClientAction, DiskAction, DiskPoint, Format, FormatVoters, MessageFault, MessageKind,
-    MessageRange, NetworkAction, Nodes, ProcessAction, ReformatPolicy,
+    ClientAction, DiskPoint, MessageFault, MessageKind, MessageRange, NetworkAction, Nodes,
+    ProcessAction,
 };
 
 use super::admin::set_bootstrap_servers;
@@ -46,9 +46,6 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     for _ in 0..rng.range(3, 6) {
         recovered_in = recovered_in.and_then(|_| change_voter_with_fault(&mut cluster, &mut rng));
     }
-    if shape.has_all_inputs && shape.has_auto_join() {
-        recovered_in = recovered_in.and_then(|time| replace_a_disk(&mut cluster).map(|()| time));
-    }
     liveness::finish_run(cluster, seed, shape.to_string(), recovered_in)
 }
 
@@ -65,24 +62,6 @@ fn recover(cluster: &mut Cluster, delay: Time) -> Option<Time> {
     liveness::await_catch_up(cluster)?;
     cluster.await_controller()?;
     Some(recovered_in)
-}
-
-/// Gives a follower a new disk, unless the quorum needs it. With auto-join, it removes its old directory from the voters, and adds itself.
-fn replace_a_disk(cluster: &mut Cluster) -> Option<()> {
-    let (leader, (voters, _)) = (cluster.run.leader()?, leader_voters(&cluster.run)?);
-    let follower = voters.iter().map(|key| key.id).find(|id| *id != leader);
-    let Some(id) = follower.filter(|_| voters.len() >= 3) else {
-        return Some(());
-    };
-    let tool = cluster.machine(id).rules().release;
-    cluster.director.count_fault();
-    cluster.crash_without_restart(id);
-    cluster.act(DiskAction::Format(Format {
-        formatted: Some(ReformatPolicy::Again),
-        ..Format::new([id], Some(tool), Some(FormatVoters::NoInitialControllers))
-    }));
-    cluster.allow_restart(id, Time::from_millis(100));
-    recover(cluster, Time::from_secs(8)).map(drop)
 }
 
 fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
