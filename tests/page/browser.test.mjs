@@ -88,7 +88,7 @@ test("the times of many seeds are drawn", async (t) => {
 });
 
 test("a hazard opens its run", async (t) => {
-  const page = await opened(t, "hazards.html"), link = page.locator("#result a").last();
+  const page = await opened(t, "hazards.html"), link = page.locator("#result a").first();
   const [name] = (await link.innerText()).split(":");
   assert.ok(!(await page.innerText("#title")).includes(name));
   await link.click();
