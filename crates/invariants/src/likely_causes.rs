@@ -11,12 +11,16 @@ use crate::signature::general_signature;
 use crate::violation::Violation;
 
 /// Kafka's throwing methods, each with the model's matching assertion (`4.4:raft/src/main/java/org/apache/kafka/raft`, also 3.9).
-const THROWING_METHODS: [(&str, Assertion); 7] = [
+const THROWING_METHODS: [(&str, Assertion); 8] = [
     ("QuorumState.followerStateOrThrow", Assertion::IsFollower),
     ("QuorumState.transitionToCandidate", Assertion::IsNotLeader),
     ("CandidateState.<init>", Assertion::IsVoter),
     (
         "QuorumState.transitionToFollower",
+        Assertion::LeaderHasEndpoints,
+    ),
+    (
+        "KafkaRaftClient.transitionToFollower",
         Assertion::LeaderHasEndpoints,
     ),
     (

@@ -398,10 +398,10 @@ rules! {
         update_voter: UpdateVoter = WhenOutOfDate, since V3_9 AlsoToEveryLeader;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// From which node does a follower fetch if a voter update is due, but there is nothing to update?
-        update_voter_idle: UpdateVoterIdle = FetchesFromLeader, since V4_1 FetchesFromBestNode;
+        update_voter_idle: UpdateVoterIdle = FetchesFromLeader, since V3_9 FetchesFromBestNode;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Does a follower wake up when its `UPDATE_RAFT_VOTER` timer expires?
-        voter_update_wakeup: VoterUpdateWakeup = NotCounted, since V3_9 Counted, since V4_2 NotCounted;
+        voter_update_wakeup: VoterUpdateWakeup = NotCounted, since V3_9 Counted, since V4_1 NotCounted;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Where does a replica continue to look for voters after its log was truncated?
         voters_after_truncation: VotersAfterTruncation = ReadFromTheCut;

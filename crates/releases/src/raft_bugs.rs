@@ -5,7 +5,7 @@ use crate::Release;
 use crate::bug_declaration::known_bugs;
 use crate::raft::{
     FetchSnapshotError, LostFetchSnapshot, MissingSnapshot, SingleVoterStart, SnapshotAlignment,
-    UpdateVoter, UpdateVoterLeaderAddress,
+    UpdateVoter, UpdateVoterIdle, UpdateVoterLeaderAddress, VoterUpdateWakeup,
 };
 use crate::release::between;
 
@@ -18,6 +18,15 @@ known_bugs! {
         source: "fixed in 4.0.0: core/src/main/scala/kafka/raft/KafkaMetadataLog.scala",
         scenario: None,
         properties: [FormerRule],
+    }
+    /// Every three fetch timeouts, a voter fetches from the leader even if a fetch to a bootstrap server is in flight. If that server is
+    /// the leader too, the voter gets the same records twice, and exits.
+    DUPLICATE_FETCH = "DUPLICATE-FETCH" {
+        sets: raft.update_voter_idle = UpdateVoterIdle::FetchesFromLeader,
+        affects: between(Release::V3_9_0, Release::V4_0_2),
+        source: "fixed in 4.1.0 (pull request 19416): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
+        properties: [FormerRule],
+        workaround: "Start the process again.",
     }
     /// A replica reads a response to FETCH_SNAPSHOT with an unexpected error as if it had data, and exits over its snapshot id.
     IGNORED_SNAPSHOT_ERROR = "IGNORED-SNAPSHOT-ERROR" {
@@ -70,5 +79,12 @@ known_bugs! {
         source: "fixed in 4.1.0 (pull request 19416): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
         properties: [FormerRule, Pedantic, OnlyDelays],
         workaround: "Remove the voter, and add it again with its new address.",
+    }
+    /// A voter whose UPDATE_RAFT_VOTER request is due polls without waiting for as long as another request to the leader is in flight.
+    VOTER_UPDATE_SPINS = "VOTER-UPDATE-SPINS" {
+        sets: raft.voter_update_wakeup = VoterUpdateWakeup::Counted,
+        affects: between(Release::V4_1_0, Release::V4_1_2),
+        source: "fixed in 4.2.0 (KAFKA-19605): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
+        properties: [FormerRule, Pedantic],
     }
 }

@@ -91,7 +91,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::VOTERS_AFTER_TRUNCATION).symptoms(&[WRONG_VOTERS, LOST_RECORDS, &[NodeBehind, NoActiveController]])
         .exits(&[Exit::Raft]).signatures(&[Prefix("DUR-3/voters-not-stored"), Prefix("SNAP-4/snapshot-voters")]),
     bug(Bug::VOTERS_AFTER_CHECKPOINT).symptoms(&[WRONG_VOTERS, &[NoActiveController]])
-        .signatures(&[Prefix("DUR-3/voters-not-stored"), Prefix("SNAP-4/snapshot-voters")]),
+        .signatures(&[Prefix("DUR-3/voters-not-stored"), Prefix("SNAP-4/snapshot-voters"), Prefix("SNAP-4/snapshot-without-voters")]),
     bug(Bug::KAFKA_17973).symptoms(&[WRONG_VOTERS]).exits(&[Exit::Raft]),
     bug(Bug::KAFKA_3968).symptoms(&[&[NotDurable], LOST_RECORDS, DIVERGED_METADATA]),
     bug(Bug::KAFKA_17332).symptoms(&[&[NotDurable], LOST_RECORDS, DIVERGED_METADATA]),
@@ -151,6 +151,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_20895).symptoms(&[&[SlowHandover]]).signatures(&[Prefix("LIVE-4/slow-handover")]),
     bug(Bug::KAFKA_20914).symptoms(&[&[FetchWaits]]).signatures(&[Prefix("LIVE-4/fetch-waits")]),
     bug(Bug::KAFKA_21252).symptoms(&[&[ReplicationFactorMismatch]]).signatures(&[Prefix("LIN-3/other-replication-factor")]),
+    bug(Bug::VOTER_UPDATE_SPINS).symptoms(&[&[RaftSpins]]).signatures(&[Prefix("LIVE-5/raft-spins")]),
     bug(Bug::KAFKA_21657).symptoms(&[&[RaftSpins]]).signatures(&[Prefix("LIVE-5/raft-spins")]),
     bug(Bug::KAFKA_19964).symptoms(&[&[FeaturesGuessed]]).signatures(&[Prefix("FEAT-1/features-guessed")]),
     bug(Bug::ELR_CLEARED_BY_ASSIGNMENT).symptoms(&[&[ElrMemberDropped, ElrMemberNotAdded]]),
@@ -176,5 +177,6 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::STALE_VOTER_ADDRESS).symptoms(&[&[AddressNotReported]]),
     bug(Bug::SOLE_CANDIDATE_RESTART).exits(&[Exit::Assertion(Assertion::IsNotLeader)]),
     bug(Bug::KAFKA_19411).symptoms(&[&[UnexpectedError]]),
+    bug(Bug::DUPLICATE_FETCH).exits(&[Exit::Raft]),
     bug(Bug::IGNORED_LEADER_ADDRESS).exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]),
 ];

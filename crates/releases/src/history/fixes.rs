@@ -26,7 +26,9 @@ pub(super) const FIXES: &[HistoryEntry] = &[
         .fixes(Bug::SOLE_CANDIDATE_RESTART),
     change("raft.snapshot_alignment", V4_0_0, "BatchBoundary", Some("3a9777a667"), Bug::KAFKA_14619.id).fixes(Bug::KAFKA_14619),
     change("raft.update_voter", V4_1_0, "AlsoToEveryLeader", Some("b97a130c08"), "KAFKA-16538").fixes(Bug::STALE_VOTER_ADDRESS),
+    change("raft.update_voter_idle", V4_1_0, "FetchesFromBestNode", Some("b97a130c08"), "KAFKA-16538").fixes(Bug::DUPLICATE_FETCH),
     change("raft.update_voter_leader_address", V4_1_0, "WhenPresent", Some("b97a130c08"), "KAFKA-16538").fixes(Bug::IGNORED_LEADER_ADDRESS),
+    change("raft.voter_update_wakeup", V4_2_0, "NotCounted", Some("833e25f015"), "KAFKA-19605").fixes(Bug::VOTER_UPDATE_SPINS),
     change("replication.broker_registration", V3_9_0, "FinalizedFeatures", Some("2fd00ce536"), Bug::KAFKA_16952.id).fixes(Bug::KAFKA_16952),
     change("replication.configurable_nodes", V4_3_0, "RegisteredControllersToo", Some("45a51fe19e"), Bug::KAFKA_18928.id)
         .fixes(Bug::KAFKA_18928),

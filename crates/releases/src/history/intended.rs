@@ -147,8 +147,6 @@ pub(super) const INTENDED: &[HistoryEntry] = &[
             the old result wrong."),
     change("raft.update_voter", V4_1_0, "AlsoToEveryLeader", Some("b97a130c08"), "KAFKA-16538")
         .because("The online upgrade needs the details of every voter at kraft.version 0."),
-    change("raft.update_voter_idle", V4_1_0, "FetchesFromBestNode", Some("b97a130c08"), "KAFKA-16538")
-        .because("The rewritten branch chooses its target like every other poll; no test or comment calls the old choice wrong."),
     change("raft.vote_memory", V4_0_0, "KeptForEpoch", Some("3a71d593b1"), "KIP-996")
         .because("A follower can now turn prospective within its epoch, so it must keep both its vote and its leader."),
     change("raft.voter_keys_order", V4_4_0, "OfImmutableSet", Some("e0f32977ca"), "pull request 22198")
@@ -157,9 +155,6 @@ pub(super) const INTENDED: &[HistoryEntry] = &[
         .because("Leaders begin to write voter sets (KAFKA-16532); the reader came in 3.8 with bfe81d6229."),
     change("raft.voter_update_wakeup", V3_9_0, "Counted", Some("682299a7df"), "KAFKA-16534")
         .because("The timer came with UpdateRaftVoter (KIP-853)."),
-    change("raft.voter_update_wakeup", V4_2_0, "NotCounted", Some("833e25f015"), "KAFKA-19605")
-        .because("For voters a side effect: the commit repairs a busy loop of observers that came with 92d8cb562a and was never \
-            released."),
     change("raft.zero_checkpoint_offer", V3_9_0, "Withheld", Some("7495e70365"), "KAFKA-16532")
         .because("The zero checkpoint is new in KIP-853, and is replicated through the log instead."),
     change("replication.broker_registration", V3_8_1, "NamedFeatures", Some("5e3df22095"), "KIP-1022")
