@@ -299,12 +299,20 @@ pub struct Exchange<'a> {
     pub(crate) state: Option<ExchangeState<'a>>,
 }
 
+impl<'a> Exchange<'a> {
+    /// The metadata around a request that nothing else has interfered with, and its response, unless it failed as a whole.
+    pub(crate) fn in_isolation(&self) -> Option<(ExchangeState<'a>, &'a ControllerResponse)> {
+        let state = self.state.filter(|state| state.is_alone);
+        state.zip(self.outcome.as_ref().ok())
+    }
+}
+
 /// The committed metadata around a request to the current leader.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ExchangeState<'a> {
     pub(crate) leader: &'a Leader,
     pub(crate) before: &'a Metadata,
     pub(crate) after: &'a Metadata,
-    /// Whether the controller had no other request about the same kind of metadata in the meantime.
+    /// Whether the controller had no other request about the same kind of metadata in the meantime, and no bootstrap records to commit.
     pub(crate) is_alone: bool,
 }

@@ -157,7 +157,8 @@ impl MetadataHistory {
         if let ControllerRequest::WriteRecords(records) = &**request {
             self.injected.extend_from_slice(records);
         }
-        let mut is_alone = true;
+        // The bootstrap records can change any kind of metadata.
+        let mut is_alone = self.current.version != 0;
         for (_, other) in self
             .pending
             .iter_mut()

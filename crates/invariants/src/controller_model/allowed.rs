@@ -29,7 +29,7 @@ const SUCCESS: Codes = &[Errors::NONE];
 const MAX_TOPIC_NAME_LENGTH: usize = 249;
 pub(super) const MAX_NEW_PARTITIONS: i32 = 10_000;
 
-fn supports(supported: &SupportedFeatures, feature: &str, level: i16) -> bool {
+pub(crate) fn supports(supported: &SupportedFeatures, feature: &str, level: i16) -> bool {
     supported
         .get(feature)
         .map_or(level == 0, |range| (range.min..=range.max).contains(&level))

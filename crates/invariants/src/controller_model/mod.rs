@@ -25,6 +25,7 @@ mod topics;
 
 use std::collections::BTreeMap;
 
+pub(crate) use self::allowed::supports;
 pub(crate) use exchange::Circumstances;
 pub use exchange::{ControllerState, Exchange};
 use handler::{RequestHandler, Session};

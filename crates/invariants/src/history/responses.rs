@@ -13,7 +13,7 @@ use records::metadata::MetadataRecord;
 use crate::admin_model::{Request, Response, Server};
 use crate::checkpoint_voters::voter_sets;
 use crate::content::CommittedBatch;
-use crate::controller_model::{Replay, State};
+use crate::controller_model::{Replay, State, supports};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::{AdminChange, AdminOutcome};
@@ -86,6 +86,8 @@ struct PendingRequest {
     allowed_codes: Option<Vec<Errors>>,
     was_fulfilled: bool,
     depends_on_unknown_state: bool,
+    /// Whether no metadata.version was committed at the time of the request.
+    precedes_bootstrap: bool,
     /// The committed end offset and [`Responses::voters_offset`] at the time of the request.
     offsets_at_request: (i64, Option<i64>),
     /// The last epoch that the receiver had led at the time of the request.
@@ -265,6 +267,7 @@ impl Responses {
             allowed_codes: Some(Vec::new()),
             was_fulfilled: false,
             depends_on_unknown_state: false,
+            precedes_bootstrap: model.stable().level(METADATA_VERSION) == 0,
             offsets_at_request,
         };
         pending.depends_on_unknown_state = match self.origin {
@@ -299,7 +302,7 @@ impl Responses {
             Response::Missing => return Ok(()),
             Response::Code(code)
                 if AdminOutcome::from_code(*code) == AdminOutcome::INCONCLUSIVE
-                    || self.may_reflect_uncommitted_state(&pending.request, *code) =>
+                    || self.may_reflect_uncommitted_state(&pending, *code) =>
             {
                 return Ok(());
             }
@@ -376,14 +379,21 @@ impl Responses {
             .is_some_and(|epoch| self.last_led_epochs.values().any(|other| *other > epoch))
     }
 
-    /// Whether Kafka can return `code` based on an uncommitted record of another request.
-    fn may_reflect_uncommitted_state(&self, request: &Request, code: Errors) -> bool {
+    /// Whether Kafka can return `code` based on an uncommitted record of the bootstrap, or of another request.
+    fn may_reflect_uncommitted_state(&self, pending: &PendingRequest, code: Errors) -> bool {
         let is_repeated = |id| {
             self.registration_counts
                 .get(id)
                 .is_some_and(|count| *count > 1)
         };
-        match (request, code) {
+        match (&pending.request, code) {
+            (Request::RegisterBroker { features, .. }, Errors::UNSUPPORTED_VERSION) => {
+                let sets_unsupported_level = |other: &PendingRequest| {
+                    matches!(&other.request, Request::UpdateFeatures { levels, is_dry_run: false, .. }
+                        if levels.iter().any(|(name, level)| !supports(features, name, *level)))
+                };
+                pending.precedes_bootstrap || self.pending.values().any(sets_unsupported_level)
+            }
             (Request::UnregisterController(id), Errors::CONTROLLER_ID_NOT_REGISTERED) => {
                 let is_update = |pending: &PendingRequest| {
                     matches!(pending.request, Request::UpdateFeatures { .. })

@@ -27,10 +27,7 @@ impl Promise for ResponsesAreTrue {
         let Fact::Exchange(exchange) = *fact else {
             return Ok(());
         };
-        let (Some(state), Ok(response)) = (
-            exchange.state.filter(|state| state.is_alone),
-            exchange.outcome,
-        ) else {
+        let Some((state, response)) = exchange.in_isolation() else {
             return Ok(());
         };
         let general = exchange.request.to_general_variant();
