@@ -37,8 +37,10 @@ pub enum DirectoryState {
     /// There is no `meta.properties`.
     #[default]
     Unformatted,
-    /// It cannot be parsed, and the node has no other directory.
+    /// It cannot be parsed, and the node has no other directory that can.
     Unreadable,
+    /// It cannot be parsed, so the tool goes on with the node's other directories.
+    Skipped,
     /// It has the cluster id that is passed to the tool.
     Formatted,
     /// It has another cluster id.

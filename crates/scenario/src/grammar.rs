@@ -342,13 +342,27 @@ pub(crate) fn release(input: &mut Input<'_>) -> ParseResult<Release> {
 }
 
 pub(crate) fn feature_level(input: &mut Input<'_>) -> ParseResult<(String, i16)> {
+    checked_feature_level(input, |_| true)
+}
+
+/// A feature for the storage tool, which refuses an unknown one itself. Only a name that looks like a typo is an error here.
+pub(crate) fn formatted_feature_level(input: &mut Input<'_>) -> ParseResult<(String, i16)> {
+    checked_feature_level(input, |name| {
+        crate::nearest::nearest(name, names::features()).is_some()
+    })
+}
+
+fn checked_feature_level(
+    input: &mut Input<'_>,
+    must_exist: fn(&str) -> bool,
+) -> ParseResult<(String, i16)> {
     let Spanned { value, span } =
         word_of_kind(input, "a feature such as group.version=1", |word| {
             let (name, level) = word.split_once('=')?;
             (!name.is_empty()).then_some((name.to_owned(), level.parse().ok()?))
         })?;
     match names::check_feature(&value.0, &(span.start..span.start + value.0.len())) {
-        Ok(()) => Ok(value),
-        Err(problem) => abort(input, problem),
+        Err(problem) if must_exist(&value.0) => abort(input, problem),
+        _ => Ok(value),
     }
 }

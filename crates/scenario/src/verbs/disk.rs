@@ -11,8 +11,8 @@ use crate::condition_syntax::metadata_version;
 use crate::file_ref::file_ref;
 use crate::grammar::one_of;
 use crate::grammar::{
-    Input, ParseResult, abort, after, feature_level, keyword, node_number, number, release,
-    spanned, text,
+    Input, ParseResult, abort, after, formatted_feature_level, keyword, node_number, number,
+    release, spanned, text,
 };
 use crate::metadata_syntax::word;
 use crate::nodes::nodes;
@@ -106,7 +106,7 @@ fn format(input: &mut Input<'_>) -> ParseResult<Format> {
         alt((
             after("cluster-id", text("a cluster id")).map(FormatOption::ClusterId),
             after("metadata-version", spanned(metadata_version)).map(FormatOption::MetadataVersion),
-            after("feature", feature_level).map(FormatOption::Feature),
+            after("feature", formatted_feature_level).map(FormatOption::Feature),
             after("scram", text("a user")).map(|user| FormatOption::Scram(user.value)),
         )),
     );

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use config::meta_properties::{FILE_NAME, MetaProperties};
 use determinism::Rng;
 use invariants::format_model::DirectoryState;
 use node::NodeConfig;
@@ -49,11 +50,8 @@ impl Run {
             let directory_id =
                 (format.voters == Some(FormatVoters::Standalone)).then(|| self.directory_id(id));
             let rules = self.spec.rules(release);
-            let directory = self.directory_state(id, &request.cluster_id);
-            let was_unformatted = matches!(
-                directory,
-                DirectoryState::Unformatted | DirectoryState::Unreadable
-            );
+            let directory = self.directory_state(id, &request);
+            let was_unformatted = self.machine(id).and_then(meta_properties_of).is_none();
             let Some(disk) = self.world.disk_mut(id) else {
                 continue;
             };
@@ -104,24 +102,33 @@ impl Run {
         Ok(())
     }
 
-    fn directory_state(&self, id: NodeId, cluster_id: &str) -> DirectoryState {
-        let has_only_this_file = |machine: &Machine| {
-            let file = disk::path::join(machine.metadata_dir(), config::meta_properties::FILE_NAME);
-            machine.disk().peek(&file).is_some()
-                && machine.config().server().all_directories().len() == 1
+    /// The state of the metadata log directory, unless that of another directory decides what the tool does.
+    fn directory_state(&self, id: NodeId, request: &FormatRequest) -> DirectoryState {
+        let Some(machine) = self.machine(id) else {
+            return DirectoryState::Unformatted;
         };
-        match self.machine(id).and_then(meta_properties_of) {
-            None if self.machine(id).is_some_and(has_only_this_file) => DirectoryState::Unreadable,
-            None => DirectoryState::Unformatted,
-            Some(meta)
-                if meta
-                    .cluster_id
-                    .as_ref()
-                    .is_some_and(|other| other != cluster_id) =>
-            {
-                DirectoryState::OfOtherCluster
+        let state = |directory: &str| {
+            let Some(file) = machine.disk().peek(&disk::path::join(directory, FILE_NAME)) else {
+                return DirectoryState::Unformatted;
+            };
+            match MetaProperties::parse(FILE_NAME, &file).map(|meta| meta.cluster_id) {
+                Err(_) => DirectoryState::Unreadable,
+                Ok(Some(other)) if other != request.cluster_id => DirectoryState::OfOtherCluster,
+                Ok(_) => DirectoryState::Formatted,
             }
-            Some(_) => DirectoryState::Formatted,
+        };
+        let directories = machine.config().server().all_directories();
+        let states: Vec<_> = directories.iter().map(|path| state(path)).collect();
+        let stops_at_formatted = request.already_formatted == AlreadyFormatted::Refused;
+        match state(machine.metadata_dir()) {
+            _ if states.contains(&DirectoryState::OfOtherCluster) => DirectoryState::OfOtherCluster,
+            _ if stops_at_formatted && states.contains(&DirectoryState::Formatted) => {
+                DirectoryState::Formatted
+            }
+            own @ DirectoryState::Unreadable if states.iter().any(|other| *other != own) => {
+                DirectoryState::Skipped
+            }
+            own => own,
         }
     }
 
