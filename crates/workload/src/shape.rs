@@ -225,6 +225,11 @@ impl ClusterShape {
         self.quorum
     }
 
+    /// Whether controllers outside the voter set add themselves, if their release can.
+    pub fn has_auto_join(&self) -> bool {
+        self.auto_join == AutoJoin::Enabled
+    }
+
     pub fn releases(&self) -> impl Iterator<Item = (NodeId, Release)> {
         self.nodes.iter().map(|(id, rules)| (*id, rules.release))
     }

@@ -19,6 +19,7 @@ mod explore;
 mod explore_verdict;
 mod explored_paths;
 mod failover;
+mod false_alarms;
 mod file_round_trip;
 mod first_use;
 mod format_accepted;

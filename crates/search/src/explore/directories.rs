@@ -68,7 +68,10 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
         .skip(is_dynamic.into())
         .filter(is_supported)
         .collect();
-    let formats = [Release::V4_3_1, new_tool].map(|tool| Format {
+    // A release before 3.9 cannot start from a zero checkpoint, nor from the feature levels that newer tools write.
+    let oldest = shape.releases().map(|(_, release)| release.base()).min();
+    let old_tool = oldest.filter(|oldest| shape.has_all_inputs && *oldest < Release::V3_9_0);
+    let formats = [old_tool.unwrap_or(Release::V4_3_1), new_tool].map(|tool| Format {
         metadata_version: rng.pick(&versions).map(|name| (*name).to_owned()),
         scram: ["alice", "bob"]
             .into_iter()
@@ -83,7 +86,10 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
         )
     });
     // Without a zero checkpoint, no node of a dynamic quorum knows the voters.
-    let state = rng.range(if is_dynamic { 2 } else { 0 }, 5);
+    let state = rng.range(
+        if is_dynamic { 2 } else { 0 },
+        if old_tool.is_some() { 2 } else { 5 },
+    );
     Directory { state, formats }
 }
 

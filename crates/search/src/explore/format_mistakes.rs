@@ -3,7 +3,7 @@
 use determinism::{Rng, Time};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::action::{DiskAction, Format, FormatVoters, Nodes, ReformatPolicy, VoterListFlaw};
-use workload::{Cluster, parse_action};
+use workload::{Cluster, parse_action, set_config};
 
 pub(super) const OTHER_CLUSTER_ID: &str = "b3RoZXItY2x1c3Rlci1pZA";
 
@@ -47,7 +47,7 @@ pub(super) fn try_wrong_options(
 ) -> Option<()> {
     for _ in 0..rng.below(12) {
         let mut format = on_one_node(cluster, correct, rng)?;
-        match rng.below(4) {
+        match rng.below(5) {
             0 => format.scram.push((*rng.pick(&SCRAM_ARGUMENTS)?).to_owned()),
             1 => {
                 format.voters = Some(FormatVoters::FlawedControllers(
@@ -65,6 +65,7 @@ pub(super) fn try_wrong_options(
                 }
                 format.scram.push("alice".to_owned());
             }
+            3 if rng.chance(1, 3) => format.features.push(("unknown-feature".to_owned(), 1)),
             _ => {
                 format
                     .features
@@ -87,7 +88,7 @@ pub(super) fn try_wrong_options(
     Some(())
 }
 
-/// Damages the version number in a `meta.properties`, and runs the tool on that disk.
+/// Damages the version number in a `meta.properties`, in some seeds adds a log directory, and runs the tool on that disk.
 fn try_unreadable_directory(cluster: &mut Cluster, correct: &Format, rng: &mut Rng) -> Option<()> {
     const KEY: &[u8] = b"version=";
     let id = *rng.pick(&cluster.ids())?;
@@ -104,6 +105,11 @@ fn try_unreadable_directory(cluster: &mut Cluster, correct: &Format, rng: &mut R
     cluster.act(parse_action(&format!(
         "corrupt {id}:meta.properties at byte {byte}"
     )));
+    if rng.chance(1, 2) {
+        let directories = &cluster.machine(id).config().server().log_dirs;
+        let directories = format!("{},/added", directories.join(","));
+        cluster.declare(set_config(Some(id), "log.dirs", &directories));
+    }
     let formatted = rng.chance(1, 2).then_some(ReformatPolicy::IgnoreFormatted);
     run_tool(
         cluster,

@@ -30,8 +30,7 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
     } else if rng.chance(1, 3) {
         shape = shape.with_settings(&[("metadata.log.max.record.bytes.between.snapshots", "4000")]);
     }
-    // `latest` is a default, and so must not fail for a defect that loses nothing.
-    if rng.chance(1, 4) && !shape.has_all_inputs {
+    if rng.chance(1, 4) {
         shape = shape.pedantic().with_observers(1, rules);
     }
     // A real controller would fence the scripted brokers, which send no periodic heartbeats, between two requests.

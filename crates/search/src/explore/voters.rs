@@ -9,10 +9,12 @@ use scenario::action::{
     ClientAction, DiskPoint, MessageFault, MessageKind, MessageRange, NetworkAction, Nodes,
     ProcessAction,
 };
+use scenario::condition::Fact;
 
 use super::admin::set_bootstrap_servers;
 use super::liveness;
 use super::outcome::SeedOutcome;
+use super::situation_runner::lose_disk;
 use workload::{
     Cluster, ClusterShape, Supervision, add_voter, leader_voters, non_voters, remove_voter,
 };
@@ -46,6 +48,9 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     for _ in 0..rng.range(3, 6) {
         recovered_in = recovered_in.and_then(|_| change_voter_with_fault(&mut cluster, &mut rng));
     }
+    if shape.has_all_inputs && shape.has_auto_join() {
+        recovered_in = recovered_in.and_then(|time| replace_a_disk(&mut cluster).map(|()| time));
+    }
     liveness::finish_run(cluster, seed, shape.to_string(), recovered_in)
 }
 
@@ -62,6 +67,23 @@ fn recover(cluster: &mut Cluster, delay: Time) -> Option<Time> {
     liveness::await_catch_up(cluster)?;
     cluster.await_controller()?;
     Some(recovered_in)
+}
+
+/// Gives a follower a new disk, unless the quorum needs it. With auto-join, it removes its old directory from the voters, and adds itself.
+fn replace_a_disk(cluster: &mut Cluster) -> Option<()> {
+    let (leader, (voters, _)) = (cluster.run.leader()?, leader_voters(&cluster.run)?);
+    let follower = voters.iter().map(|key| key.id).find(|id| *id != leader);
+    let Some(id) = follower.filter(|_| voters.len() >= 3) else {
+        return Some(());
+    };
+    // The fault model lets a voter lose its disk only while the others have all its records.
+    if !cluster.try_wait(Fact::CONVERGED, Time::from_secs(5)) {
+        return Some(());
+    }
+    cluster.director.count_fault();
+    lose_disk(cluster, id);
+    cluster.allow_restart(id, Time::from_millis(100));
+    recover(cluster, Time::from_secs(8)).map(drop)
 }
 
 fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {

@@ -96,7 +96,7 @@ impl ExploreArgs {
                 })
             }
             ProfileKind::All | ProfileKind::Full | ProfileKind::Latest => {
-                self.mixed_campaign(releases, &exploration)
+                self.mixed_campaign(&exploration)
             }
             profile => Ok(Campaign::from_exploration(
                 exploration(profile)?,
@@ -108,22 +108,13 @@ impl ExploreArgs {
     /// The campaign of a profile that mixes others.
     fn mixed_campaign(
         &self,
-        releases: &[Release],
         exploration: &dyn Fn(&ProfileKind) -> Result<Exploration, Diagnosis>,
     ) -> Result<Campaign, Diagnosis> {
         let kind = &self.profile;
         // Fail if even `bootstrap` cannot run with these releases and options. Other unsupported profiles are skipped.
         exploration(&ProfileKind::Faults(Profile::Bootstrap))?;
-        // Releases before 3.9 cannot read the directories that the tools of `directories` format. `full` keeps its seeds.
-        let has_old_release = releases
-            .iter()
-            .any(|release| release.base() < Release::V3_9_0);
-        let is_unusable = |profile: &ProfileKind| match profile {
-            ProfileKind::Faults(Profile::Combined) => self.has_jars(),
-            ProfileKind::Faults(Profile::Directories) => {
-                has_old_release && *kind == ProfileKind::Latest
-            }
-            _ => false,
+        let is_unusable = |profile: &ProfileKind| {
+            *profile == ProfileKind::Faults(Profile::Combined) && self.has_jars()
         };
         let (all, full, latest) = (
             ProfileKind::mix(),
