@@ -17,7 +17,8 @@ use crate::{Breach, Context, Coverage};
 /// A change that was confirmed must be committed, and a change that was refused must never be committed.
 ///
 /// After an inconclusive response, such as a timeout, the change may or may not be committed. A refused change may still
-/// be committed if another request contained the same change.
+/// be committed if another request contained the same change. A controller confirms a change that is in effect already without a
+/// write, so a deposed one does so by the metadata at the end of its epoch.
 #[derive(Clone, Debug, Default)]
 pub struct ResponsesMatchLog {
     pending: BTreeMap<u32, PendingRequest>,
@@ -32,6 +33,10 @@ pub struct ResponsesMatchLog {
     pre_transaction: Option<CommittedMetadata>,
     /// The newest image and its offset, for looking up topics that exist only in a snapshot. `None` if the log begins at offset 0.
     latest_image: Option<(i64, MetadataImage)>,
+    /// The epoch of the last committed batch.
+    epoch: i32,
+    /// The last epoch that each process has led, and the metadata at its end once a later epoch has committed a batch.
+    leaders: BTreeMap<NodeId, (i32, Option<CommittedMetadata>)>,
 }
 
 /// The part of the committed metadata that an [`AdminChange`] can change.
@@ -61,16 +66,23 @@ impl Promise for ResponsesMatchLog {
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
             Fact::ChangeRequested { number, change } => {
+                let deposed = self
+                    .leaders
+                    .get(&cx.node)
+                    .and_then(|(_, last)| last.as_ref());
+                let mut states = deposed.into_iter().chain([&self.metadata]);
                 let pending = PendingRequest {
                     change: change.clone(),
                     commits_at_request: self.committed.len(),
-                    was_in_effect: self.is_in_effect(change),
+                    was_in_effect: states.any(|metadata| self.is_in_effect(change, metadata)),
                 };
                 self.pending.insert(number, pending);
             }
             Fact::ChangeAnswered { number, outcome } => {
                 return self.on_response(number, outcome, cx.coverage);
             }
+            Fact::Started => _ = self.leaders.remove(&cx.node),
+            Fact::Leads(epoch) => _ = self.leaders.insert(cx.node, (epoch, None)),
             Fact::Committed(batch) => return self.on_commit(batch),
             Fact::Image { offset, image, .. }
                 if !cx.logs.begins_at_zero()
@@ -89,8 +101,8 @@ impl Promise for ResponsesMatchLog {
 
 impl ResponsesMatchLog {
     /// Whether the committed state already reflects the change. Without a committed voter set, this is true for every voter change.
-    fn is_in_effect(&self, change: &AdminChange) -> bool {
-        let (voters, metadata) = (self.voters.as_ref(), &self.metadata);
+    fn is_in_effect(&self, change: &AdminChange, metadata: &CommittedMetadata) -> bool {
+        let voters = self.voters.as_ref();
         match change {
             AdminChange::AddVoter(key) => voters.is_none_or(|voters| voters.contains(key)),
             AdminChange::RemoveVoter(key) => voters.is_none_or(|voters| !voters.contains(key)),
@@ -126,6 +138,15 @@ impl ResponsesMatchLog {
     }
 
     fn on_commit(&mut self, batch: &CommittedBatch) -> Result<(), Breach> {
+        if std::mem::replace(&mut self.epoch, batch.leader_epoch()) != self.epoch {
+            for (_, last) in self
+                .leaders
+                .values_mut()
+                .filter(|(epoch, _)| *epoch < self.epoch)
+            {
+                last.get_or_insert_with(|| self.metadata.clone());
+            }
+        }
         let mut changes = Vec::new();
         if batch.is_control() {
             for record in batch.shared_control_records().unwrap_or_default().iter() {
@@ -232,8 +253,10 @@ impl ResponsesMatchLog {
                 Ok(())
             };
         }
-        let is_valid =
-            is_inconclusive || pending.was_in_effect || was_committed || self.is_in_effect(&change);
+        let is_valid = is_inconclusive
+            || pending.was_in_effect
+            || was_committed
+            || self.is_in_effect(&change, &self.metadata);
         self.permitted.insert(change.clone());
         if is_valid {
             Ok(())
@@ -279,11 +302,12 @@ impl ResponsesMatchLog {
 
 #[cfg(test)]
 mod tests {
+    use records::metadata::{FeatureLevelRecord, VersionedRecord};
     use records::{NodeId, ReplicaKey, Uuid};
 
     use super::ResponsesMatchLog;
     use crate::observation::{AdminChange, AdminOutcome, Observed};
-    use crate::testing::{Harness, voters};
+    use crate::testing::{Harness, data, voters};
 
     fn key(id: i32) -> ReplicaKey {
         ReplicaKey::new(NodeId(id), Uuid::ZERO)
@@ -311,6 +335,32 @@ mod tests {
         for is_committed in [false, true] {
             assert!(add_voter(AdminOutcome::Refused, is_committed).is_err());
             assert_eq!(add_voter(AdminOutcome::INCONCLUSIVE, is_committed), Ok(()));
+        }
+    }
+
+    #[test]
+    fn only_a_deposed_leader_may_confirm_by_the_metadata_of_its_epoch() {
+        let level = |feature_level| {
+            let name = "group.version".to_owned();
+            let record = FeatureLevelRecord {
+                name,
+                feature_level,
+                ..FeatureLevelRecord::default()
+            };
+            VersionedRecord::new(0, record)
+        };
+        for (responder, is_allowed) in [(1, true), (2, false)] {
+            let mut harness = Harness::<ResponsesMatchLog>::default();
+            for (node, feature_level) in [(1, 1), (2, 0)] {
+                harness.accept(node, Observed::Leads(node));
+                harness.append(1, &data(i64::from(node) - 1, node, &[level(feature_level)]));
+                harness.accept(1, Observed::HighWatermark(node.into()));
+            }
+            let (number, answer) = (1, AdminOutcome::Confirmed);
+            let change = AdminChange::SetFeature("group.version".to_owned(), 1);
+            harness.accept(responder, Observed::change_requested(number, &change));
+            let result = harness.observe(responder, Observed::Answered { number, answer });
+            assert_eq!(result.is_ok(), is_allowed);
         }
     }
 
