@@ -34,52 +34,14 @@ impl Promise for ResponsesAreTrue {
         let images = Images {
             before: &state.before.image,
             after: &state.after.image,
+            offset: exchange.offset,
         };
         let Some(result) = images.check(general.as_ref().unwrap_or(exchange.request), response)
         else {
             return Ok(());
         };
         cx.coverage.mark();
-        result.map_err(|mismatch| match mismatch {
-            Mismatch::NoEffect(subject) => Breach::ConfirmedWithoutEffect {
-                subject,
-                offset: exchange.offset,
-            },
-            Mismatch::SomePartitions(subject) => Breach::PartitionsPartlyCreated {
-                subject,
-                offset: exchange.offset,
-            },
-            Mismatch::SomePlacements(subject) => Breach::PartitionsPartlyPlaced {
-                subject,
-                offset: exchange.offset,
-            },
-            Mismatch::Effect(subject) => Breach::RefusedWithEffect {
-                subject,
-                offset: exchange.offset,
-            },
-        })
-    }
-}
-
-/// Names the item whose state contradicts the response.
-enum Mismatch {
-    NoEffect(String),
-    Effect(String),
-    SomePartitions(String),
-    SomePlacements(String),
-}
-
-/// Judges one item, which the response reports as made or as not made.
-fn judge(
-    is_confirmed: bool,
-    is_as_requested: bool,
-    is_unchanged: bool,
-    subject: impl Fn() -> String,
-) -> Result<(), Mismatch> {
-    match (is_confirmed, is_as_requested, is_unchanged) {
-        (true, false, _) => Err(Mismatch::NoEffect(subject())),
-        (false, _, false) => Err(Mismatch::Effect(subject())),
-        _ => Ok(()),
+        result
     }
 }
 
@@ -94,15 +56,39 @@ fn is_confirmed<K: PartialEq>(outcomes: &Outcomes<K>, key: &K, execution: Execut
 struct Images<'a> {
     before: &'a MetadataImage,
     after: &'a MetadataImage,
+    /// The offset of the last record in `after`.
+    offset: i64,
 }
 
 impl Images<'_> {
+    /// Judges one item, which the response reports as made or as not made.
+    fn judge(
+        &self,
+        is_confirmed: bool,
+        is_as_requested: bool,
+        is_unchanged: bool,
+        subject: impl Fn() -> String,
+    ) -> Result<(), Breach> {
+        let offset = self.offset;
+        match (is_confirmed, is_as_requested, is_unchanged) {
+            (true, false, _) => Err(Breach::ConfirmedWithoutEffect {
+                subject: subject(),
+                offset,
+            }),
+            (false, _, false) => Err(Breach::RefusedWithEffect {
+                subject: subject(),
+                offset,
+            }),
+            _ => Ok(()),
+        }
+    }
+
     /// `None` for a request that this promise does not cover.
     fn check(
         &self,
         request: &ControllerRequest,
         response: &ControllerResponse,
-    ) -> Option<Result<(), Mismatch>> {
+    ) -> Option<Result<(), Breach>> {
         use {ControllerRequest as Request, ControllerResponse as Response};
         Some(match (request, response) {
             (Request::CreatePartitions(request), Response::PartitionsCreated(outcomes)) => {
@@ -118,7 +104,7 @@ impl Images<'_> {
                 outcomes.iter().try_for_each(|(id, outcome)| {
                     let [existed, exists] =
                         [self.before, self.after].map(|image| image.topics().by_id(*id).is_some());
-                    judge(outcome.is_ok(), !exists, existed == exists, || {
+                    self.judge(outcome.is_ok(), !exists, existed == exists, || {
                         format!("topic {id}")
                     })
                 })
@@ -144,7 +130,7 @@ impl Images<'_> {
         &self,
         request: &ControllerRequest,
         response: &ControllerResponse,
-    ) -> Option<Result<(), Mismatch>> {
+    ) -> Option<Result<(), Breach>> {
         use {ControllerRequest as Request, ControllerResponse as Response};
         let cluster = self.after.cluster();
         Some(match (request, response) {
@@ -152,7 +138,7 @@ impl Images<'_> {
                 let registered = cluster
                     .broker(request.broker_id)
                     .map(|broker| (broker.incarnation_id, broker.broker_epoch));
-                judge(
+                self.judge(
                     true,
                     registered == Some((request.incarnation_id, *epoch)),
                     false,
@@ -163,7 +149,7 @@ impl Images<'_> {
                 let registered = cluster
                     .controller(request.controller_id)
                     .map(|controller| controller.incarnation_id);
-                judge(
+                self.judge(
                     true,
                     registered == Some(request.incarnation_id),
                     false,
@@ -171,12 +157,12 @@ impl Images<'_> {
                 )
             }
             (Request::UnregisterBroker(id), _) => {
-                judge(true, cluster.broker(*id).is_none(), false, || {
+                self.judge(true, cluster.broker(*id).is_none(), false, || {
                     format!("broker {id}")
                 })
             }
             (Request::UnregisterController(id), _) => {
-                judge(true, cluster.controller(*id).is_none(), false, || {
+                self.judge(true, cluster.controller(*id).is_none(), false, || {
                     format!("controller {id}")
                 })
             }
@@ -186,7 +172,7 @@ impl Images<'_> {
             ) => {
                 let [old, new] = [self.before, self.after]
                     .map(|image| image.producer_ids().next_producer_id().unwrap_or(0));
-                judge(
+                self.judge(
                     true,
                     (old, new) == (*first, first + i64::from(*count)),
                     false,
@@ -201,7 +187,7 @@ impl Images<'_> {
         &self,
         request: &CreatePartitions,
         outcomes: &Outcomes<String>,
-    ) -> Result<(), Mismatch> {
+    ) -> Result<(), Breach> {
         request.topics.iter().try_for_each(|item| {
             let [old, new] = [self.before, self.after].map(|image| {
                 image
@@ -211,18 +197,18 @@ impl Images<'_> {
             });
             let is_confirmed = is_confirmed(outcomes, &item.topic, request.execution);
             if !is_confirmed && old < new && new < usize::try_from(item.count).ok() {
-                let subject = format!("topic {}", item.topic);
+                let (subject, offset) = (format!("topic {}", item.topic), self.offset);
                 let lacks_brokers = outcomes.iter().any(|(topic, outcome)| {
                     let error = outcome.as_ref().err().map(|refusal| refusal.error);
                     *topic == item.topic && error == Some(ErrorCode::InvalidReplicationFactor)
                 });
                 return Err(if lacks_brokers {
-                    Mismatch::SomePlacements(subject)
+                    Breach::PartitionsPartlyPlaced { subject, offset }
                 } else {
-                    Mismatch::SomePartitions(subject)
+                    Breach::PartitionsPartlyCreated { subject, offset }
                 });
             }
-            judge(
+            self.judge(
                 is_confirmed,
                 new == usize::try_from(item.count).ok(),
                 old == new,
@@ -235,7 +221,7 @@ impl Images<'_> {
         &self,
         request: &AlterConfigs,
         outcomes: &Outcomes<ConfigResource>,
-    ) -> Result<(), Mismatch> {
+    ) -> Result<(), Breach> {
         for (resource, changes) in &request.resources {
             let is_confirmed = is_confirmed(outcomes, resource, request.execution);
             // Of several changes of one key, the last one applies.
@@ -250,7 +236,7 @@ impl Images<'_> {
                     stored.filter(|(key, _)| changes.iter().all(|change| change.name != *key))
                 {
                     let new = self.after.configs().get(kind, &resource.name, key);
-                    judge(is_confirmed, new.is_none(), new == Some(old), || {
+                    self.judge(is_confirmed, new.is_none(), new == Some(old), || {
                         format!("{key} of {resource}")
                     })?;
                 }
@@ -279,7 +265,7 @@ impl Images<'_> {
                     // A subtraction removes only one of several equal items.
                     _ => true,
                 };
-                judge(is_confirmed, is_as_requested, old == new, || {
+                self.judge(is_confirmed, is_as_requested, old == new, || {
                     format!("{} of {resource}", change.name)
                 })?;
             }
@@ -291,7 +277,7 @@ impl Images<'_> {
         &self,
         bindings: &[AclBinding],
         outcomes: &[Result<(), ApiError>],
-    ) -> Result<(), Mismatch> {
+    ) -> Result<(), Breach> {
         let [old, new] = [self.before, self.after].map(acls);
         bindings
             .iter()
@@ -301,7 +287,7 @@ impl Images<'_> {
                     acls.partition_point(|acl| *acl <= key(binding))
                         - acls.partition_point(|acl| *acl < key(binding))
                 };
-                judge(
+                self.judge(
                     outcome.is_ok(),
                     count(&new) > 0,
                     count(&old) == count(&new),
@@ -310,14 +296,14 @@ impl Images<'_> {
             })
     }
 
-    fn deleted_acls(&self, outcomes: &[Result<Vec<AclBinding>, ApiError>]) -> Result<(), Mismatch> {
+    fn deleted_acls(&self, outcomes: &[Result<Vec<AclBinding>, ApiError>]) -> Result<(), Breach> {
         let mut reported: Vec<AclKey<'_>> = outcomes.iter().flatten().flatten().map(key).collect();
         reported.sort_unstable();
         let [old, new] = [self.before, self.after].map(acls);
         old.iter().chain(&reported).try_for_each(|acl| {
             let [is_reported, existed, exists] =
                 [&reported, &old, &new].map(|acls| acls.binary_search(acl).is_ok());
-            judge(is_reported, existed && !exists, exists, || {
+            self.judge(is_reported, existed && !exists, exists, || {
                 describe_acl(*acl)
             })
         })
@@ -327,7 +313,7 @@ impl Images<'_> {
         &self,
         request: &AlterScramCredentials,
         outcomes: &Outcomes<String>,
-    ) -> Result<(), Mismatch> {
+    ) -> Result<(), Breach> {
         let deletions = request
             .deletions
             .iter()
@@ -349,7 +335,7 @@ impl Images<'_> {
                         .find(|stored| stored.name == *user && stored.mechanism == mechanism);
                     stored.map(|stored| (stored.iterations, &stored.salt[..]))
                 });
-                judge(
+                self.judge(
                     is_confirmed(outcomes, user, Execution::Apply),
                     new == requested,
                     old == new,
@@ -362,7 +348,7 @@ impl Images<'_> {
         &self,
         request: &AlterClientQuotas,
         outcomes: &Outcomes<QuotaEntity>,
-    ) -> Result<(), Mismatch> {
+    ) -> Result<(), Breach> {
         // The response does not say which of two entries for one entity it is about.
         let is_unique = |entity: &QuotaEntity| {
             request
@@ -385,7 +371,7 @@ impl Images<'_> {
                     });
                     quota.map(|(.., value)| value)
                 });
-                judge(
+                self.judge(
                     is_confirmed(outcomes, entity, request.execution),
                     new == *requested,
                     old == new,
