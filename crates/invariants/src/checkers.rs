@@ -17,7 +17,8 @@ use super::image_replays::InitialSnapshot;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::known_failures::{
-    Precondition, clears_elr_after_deletion, disables_elr, is_ineffective_kraft_upgrade,
+    Precondition, clears_elr_after_deletion, disables_elr, has_two_phase_commit_acl,
+    is_ineffective_kraft_upgrade,
 };
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
@@ -337,14 +338,23 @@ impl Invariants {
             let what = Observed::Committed(batch);
             notify(&Observation { node, what });
         }
-        if new_batches.iter().any(disables_elr) {
-            self.begin_precondition(now, Precondition::DisabledElr);
-        }
-        if clears_elr_after_deletion(self.logs.committed(), first_new_batch) {
-            self.begin_precondition(now, Precondition::ClearedElrAfterDeletion);
-        }
-        if has_ineffective_upgrade {
-            self.begin_precondition(now, Precondition::KRaftVersionTooEarly);
+        let preconditions = [
+            (
+                Precondition::DisabledElr,
+                new_batches.iter().any(disables_elr),
+            ),
+            (
+                Precondition::TwoPhaseCommitAcl,
+                new_batches.iter().any(has_two_phase_commit_acl),
+            ),
+            (
+                Precondition::ClearedElrAfterDeletion,
+                clears_elr_after_deletion(self.logs.committed(), first_new_batch),
+            ),
+            (Precondition::KRaftVersionTooEarly, has_ineffective_upgrade),
+        ];
+        for (precondition, _) in preconditions.into_iter().filter(|(_, holds)| *holds) {
+            self.begin_precondition(now, precondition);
         }
         self.record_skips(now, observation, first_new_batch);
         self.reports.violations.len() - initial_count

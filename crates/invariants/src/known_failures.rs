@@ -13,6 +13,7 @@ use node::ExitReason;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::KnownBug;
+use releases::admin::TWO_PHASE_COMMIT;
 
 use self::bugs::BUG_ROWS;
 use self::findings::FINDING_ROWS;
@@ -84,6 +85,12 @@ pub(crate) fn disables_elr(batch: &CommittedBatch) -> bool {
     batch.metadata().iter().any(|record| {
         matches!(&record.record, MetadataRecord::FeatureLevel(level)
             if level.feature_level == 0 && level.name == ELIGIBLE_LEADER_REPLICAS_VERSION)
+    })
+}
+
+pub(crate) fn has_two_phase_commit_acl(batch: &CommittedBatch) -> bool {
+    batch.metadata().iter().any(|record| {
+        matches!(&record.record, MetadataRecord::AccessControlEntry(acl) if acl.operation == TWO_PHASE_COMMIT)
     })
 }
 

@@ -6,6 +6,9 @@ pub use crate::rpc::controller_api_versions;
 use crate::rule::value_at;
 use crate::{KnownBug, Release};
 
+/// The code of the ACL operation of KIP-939.
+pub const TWO_PHASE_COMMIT: i8 = 15;
+
 /// How a release creates partitions and ACLs, and deletes ACLs (`metadata/…/controller/AclControlManager.java` and
 /// `ReplicationControlManager.java` of each Kafka branch).
 #[expect(
@@ -39,7 +42,7 @@ impl AdminRules {
     pub fn of(release: Release) -> Self {
         let (release, line) = (release.base(), release.rule_set().line());
         AdminRules {
-            highest_operation: value_at(line, 14, &[(ReleaseLine::V4_1, 15)]),
+            highest_operation: value_at(line, 14, &[(ReleaseLine::V4_1, TWO_PHASE_COMMIT)]),
             checks_principal: !KnownBug::KAFKA_18051.is_in(release),
             checks_host: line >= ReleaseLine::V4_4,
             inserts_before_replay: KnownBug::KAFKA_19347.is_in(release),

@@ -109,3 +109,12 @@ fn exhaust_names_a_lost_bootstrap_record_and_goes_on_to_the_outcome() {
     result.assert_out(0, "formatted-by-4.4-for-an-older-server");
     result.assert_out(0, "lost: SCRAM user alice");
 }
+
+#[test]
+fn an_acl_that_an_older_release_cannot_read_is_named() {
+    let text = "version 3\nrelease 4.4.0\ncontrollers 1\nstrict\nformat all with 4.0.2\nstart all\n\
+        admin create-acl allow User:a two-phase-commit topic b\ncrash all\nstart 1 on 4.0.2\nrun until stable\nadmin delete-acls allow\n";
+    run_text(text, &[]).assert_out(1, "acl-operation-unknown");
+    run_text(&text.replace("two-phase-commit", "read"), &[]).assert_code(0);
+    run_text(&text.replace("on 4.0.2", "on 4.1.2"), &[]).assert_code(0);
+}

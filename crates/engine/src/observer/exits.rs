@@ -13,6 +13,7 @@ use records::feature::{METADATA_VERSION, UnstableFeatureVersions};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
+use releases::admin::{AdminRules, TWO_PHASE_COMMIT};
 use releases::raft::PreVote;
 use world::{DownReason, FaultEffect};
 
@@ -252,6 +253,10 @@ impl MachineObserver<'_> {
         let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
         if self.machine.has_lost_unsynced_tail() {
             invariants.begin_precondition(self.now, Precondition::LostUnsyncedTail);
+        }
+        if AdminRules::of(self.machine.started_rules().release).highest_operation < TWO_PHASE_COMMIT
+        {
+            invariants.begin_precondition(self.now, Precondition::NoTwoPhaseCommit);
         }
         let line = self.machine.started_rules().features.line;
         if *history.first_line.get_or_insert(line) != line {

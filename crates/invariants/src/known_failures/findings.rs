@@ -54,7 +54,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.3 treats the bootstrap records in the zero checkpoint as committed, and never writes them to \
                    the log.")
         .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers,
-            FeaturesDiffer, FormattedRecordLost]])
+            FeaturesDiffer, FormattedRecordLost, NoVersionCommitted]])
         .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool]).with_page(),
     finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
                    differently.")
@@ -89,6 +89,11 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    starts on the new release.")
         .exits(&[Exit::TopicConfig]).needs(&[MixedReleases])
         .workaround("Before the roll, delete the config or give it a value that the new release accepts."),
+    finding("acl-operation-unknown", "No metadata.version guards an ACL for TWO_PHASE_COMMIT. A release before 4.1 replaces the \
+                   operation with UNKNOWN, also in its snapshots, and reports an error when it deletes the ACL.")
+        .symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers, OtherResponse, RefusedWithEffect]])
+        .needs(&[TwoPhaseCommitAcl, NoTwoPhaseCommit])
+        .workaround("Create such an ACL only after the upgrade is final, and delete it before a rollback."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")

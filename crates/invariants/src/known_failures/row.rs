@@ -55,6 +55,10 @@ pub enum Precondition {
     ClearedElrAfterDeletion,
     /// A removed voter without pre-vote still campaigns, and only non-voters are in a later epoch than the active controller.
     RemovedCandidate,
+    /// The committed log has an ACL for the operation `TWO_PHASE_COMMIT`.
+    TwoPhaseCommitAcl,
+    /// A process has run a release that does not know the operation `TWO_PHASE_COMMIT`.
+    NoTwoPhaseCommit,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. On real nodes, where no rerun can confirm a cause, the
