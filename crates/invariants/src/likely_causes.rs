@@ -114,9 +114,13 @@ pub fn likely_causes(
     let throw_site = THROWING_METHODS
         .iter()
         .find(|(method, _)| exit == Some(ExitReason::Thrown(method)));
-    let exit = throw_site
-        .map(|(_, assertion)| ExitReason::Assertion(*assertion))
-        .or(exit);
+    let exit = match (throw_site, exit) {
+        (Some((_, assertion)), _) => Some(ExitReason::Assertion(*assertion)),
+        (_, Some(ExitReason::Thrown("RecordBatchTooLargeException"))) => {
+            Some(ExitReason::BatchTooLarge)
+        }
+        _ => exit,
+    };
     // Kafka throws from the same method whether a level is too old or too new.
     let is_too_old = exit == Some(ExitReason::LevelTooNew)
         && preconditions.contains(&Precondition::OldFirstLevel);

@@ -6,7 +6,7 @@ use determinism::Time;
 use invariants::inspection::{Damage, Exit};
 use invariants::known_failures::Precondition;
 use invariants::logs::Logs;
-use node::ExitReason;
+use node::{ExitReason, NodeView};
 use raft::Role;
 use raft_log::batch::{Batch, MAX_BATCH_SIZE_BYTES};
 use records::feature::{METADATA_VERSION, UnstableFeatureVersions};
@@ -32,6 +32,14 @@ const MAX_RECOVERY_TIME: Time = Time::from_secs(20);
 const MAX_EXIT_DELAY: Time = Time::from_secs(5);
 
 type Levels = Vec<(String, i16)>; // Feature levels, oldest first.
+
+/// A real node does not show its batches, but its leader epochs.
+fn last_batch_epoch(node: NodeView<'_>) -> Option<i32> {
+    match node.model() {
+        Some(model) => Some(model.replica().log().batches().next_back()?.leader_epoch()),
+        None => node.log_end().map(|end| end.epoch),
+    }
+}
 
 fn level_in(record: &VersionedRecord) -> Option<(String, i16)> {
     match &record.record {
@@ -182,11 +190,7 @@ impl MachineObserver<'_> {
             || replica.is_some_and(|node| node.voters().voter_keys().next().is_none())
             || last_committed_voters(self.results.invariants.logs()).is_some();
         let is_candidate_in_last_batch_epoch = replica.is_some_and(|node| {
-            let last = node
-                .model()
-                .and_then(|node| node.replica().log().batches().next_back());
-            node.role() == Role::Candidate
-                && last.is_some_and(|last| last.leader_epoch() == node.epoch())
+            node.role() == Role::Candidate && last_batch_epoch(node) == Some(node.epoch())
         });
         let voters = state.voters.current(machine);
         let is_voter = |id: &NodeId| voters.iter().any(|key| key.id == *id);
