@@ -246,14 +246,11 @@ fn assign_replica(
             "the broker has no replica of it",
         )),
         Some(partition) => {
-            // The election looks at the directory that the replica had before.
-            let is_excluded = view
-                .rules
-                .safeguards
-                .offline_replica_is_not_elected
-                .is_present()
-                && partition.leader != broker
-                && !view.has_online_directory(broker, directory);
+            // In Kafka, this record and the one that takes the replica out of the ISR both start from the state before the request.
+            let safeguard = view.rules.safeguards.offline_replica_is_not_elected;
+            let goes_offline =
+                safeguard.is_present() && !view.has_online_directory(broker, directory);
+            let is_excluded = goes_offline && partition.leader != broker;
             let can_be_leader = |id| view.is_broker_active(id) && !(is_excluded && id == broker);
             let record = change_partition(view, tp, &can_be_leader, |change| {
                 match view.rules.replication.eligible_leaders_at_assignment {
@@ -261,6 +258,7 @@ fn assign_replica(
                     EligibleLeadersAtAssignment::Kept => {}
                 }
                 change.set_directory(broker, directory);
+                change.may_end_reassignment = !goes_offline;
             })?;
             records.extend(record);
             Ok(Ok(()))

@@ -61,6 +61,8 @@ pub(crate) struct PartitionChange<'a> {
     pub(crate) recovery_state: i8,
     /// A replica that shut down uncleanly, and may have lost data.
     pub(crate) unclean_shutdown: Option<i32>,
+    /// Whether the record may end a reassignment.
+    pub(crate) may_end_reassignment: bool,
     directories: Vec<(i32, Uuid)>,
     elr: Vec<i32>,
 }
@@ -89,6 +91,7 @@ impl<'a> PartitionChange<'a> {
             adding: partition.adding_replicas.clone(),
             recovery_state: partition.leader_recovery_state,
             unclean_shutdown: None,
+            may_end_reassignment: true,
             directories: replicas
                 .zip(partition.directories.iter().copied())
                 .collect(),
@@ -115,7 +118,9 @@ impl<'a> PartitionChange<'a> {
             leader_recovery_state: NO_RECOVERY_STATE_CHANGE,
             ..Default::default()
         };
-        self.complete_reassignment();
+        if self.may_end_reassignment {
+            self.complete_reassignment();
+        }
         self.populate_elr();
         self.elect(&mut record);
         // Writing the current leader into the record bumps the leader epoch.

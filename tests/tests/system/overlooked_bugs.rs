@@ -75,6 +75,12 @@ fn a_heartbeat_elects_a_replica_whose_directory_it_reports_as_offline() {
 }
 
 #[test]
+fn an_assignment_that_ends_a_reassignment_elects_the_removed_replica() {
+    let explore = "explore --profile all --kafka 3.9.2 --new-only --seeds 7603148 --no-failures";
+    run_line(explore).assert_out(0, "OFFLINE-REPLICA-ELECTED");
+}
+
+#[test]
 fn an_expected_violation_does_not_cover_a_later_symptom() {
     let path = root().join("simulations/findings/partial-new-partitions.scenario");
     let text = std::fs::read_to_string(path).unwrap();
