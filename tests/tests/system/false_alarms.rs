@@ -45,12 +45,6 @@ fn the_storage_tool_itself_refuses_an_unknown_feature_that_is_no_typo() {
 }
 
 #[test]
-fn votes_on_slow_links_may_split_for_minutes_without_pre_vote() {
-    run_line("explore --profile all --kafka 3.9.2 --new-only --seeds 7505111 --no-failures")
-        .assert_code(0);
-}
-
-#[test]
 fn a_deposed_leader_confirms_a_config_that_was_in_effect() {
     run_line("explore --profile all --kafka 4.4.0 --new-only --seeds 7500532 --no-failures")
         .assert_code(0);

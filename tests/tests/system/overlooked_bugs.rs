@@ -124,3 +124,15 @@ fn an_acl_that_an_older_release_cannot_read_is_named() {
     run_text(&text.replace("two-phase-commit", "read"), &[]).assert_code(0);
     run_text(&text.replace("on 4.0.2", "on 4.1.2"), &[]).assert_code(0);
 }
+
+#[test]
+fn a_split_vote_is_named_only_if_it_ends() {
+    for seed in [7_505_111, 7_608_317] {
+        let options = "--profile all --kafka 3.9.2 --new-only --no-failures";
+        run_line(&format!("explore {options} --seeds {seed}")).assert_out(0, "long-split-vote");
+    }
+    let lasting = "version 3\nrelease 3.9.2\ncontrollers 1 2\nformat all\ncut 1 2\nstart all\nrun until ready within 1min else LIVE-1\n";
+    let failed = run_text(lasting, &[]);
+    failed.assert_out(1, "LIVE-1");
+    assert!(!failed.out.contains("long-split-vote"), "{}", failed.out);
+}

@@ -3,15 +3,20 @@
 use determinism::Time;
 use invariants::Breach;
 use invariants::known_failures::Precondition;
-use node::ExitReason;
+use node::{ExitReason, NodeView};
+use raft::Role;
 use records::NodeId;
 use records::metadata::MetadataRecord;
+use releases::raft::{ElectionBackoff, PreVote};
 use scenario::condition::{Clause, Condition, Fact, Polarity};
 use scenario::{Problem, duration};
 use world::Machine;
 
 use super::{Agent, Phrase, Run, Wording};
 use crate::observer::EventData;
+
+/// On the slowest links of random runs, about one split vote in 100 lasts for three minutes.
+const MAX_SPLIT_VOTE: Time = Time::from_secs(900);
 
 /// How far back to look for an exit when detecting a crash loop. The window exceeds the delay before an automatic restart.
 const CRASH_LOOP_WINDOW: Time = Time::from_secs(5);
@@ -196,7 +201,25 @@ impl Run {
         let candidate = self
             .has_removed_candidate()
             .then_some(Precondition::RemovedCandidate);
-        preconditions.chain(candidate).collect()
+        let split_vote = self
+            .has_passing_split_vote()
+            .then_some(Precondition::PassingSplitVote);
+        preconditions.chain(candidate).chain(split_vote).collect()
+    }
+
+    /// See [`Precondition::PassingSplitVote`]. A copy of the run shows that the stall ends, so that one which lasts stays unexplained.
+    fn has_passing_split_vote(&self) -> bool {
+        let is_candidate = |node: NodeView<'_>| {
+            let rules = &node.rules().raft;
+            node.role() == Role::Candidate
+                && (rules.pre_vote, rules.election_backoff)
+                    == (PreVote::Absent, ElectionBackoff::Jittered)
+        };
+        let is_active = |run: &Run| run.active_process().is_some();
+        !self.has_real_node()
+            && !is_active(self)
+            && self.processes().any(is_candidate)
+            && self.clone().run_until(MAX_SPLIT_VOTE, is_active)
     }
 
     /// See [`Precondition::RemovedCandidate`].
@@ -210,7 +233,7 @@ impl Run {
         };
         ahead().all(|node| active.voters().voter(node.id()).is_none())
             && ahead().any(|node| {
-                node.rules().raft.pre_vote == releases::raft::PreVote::Absent
+                node.rules().raft.pre_vote == PreVote::Absent
                     && node.voters().voter(node.id()).is_some()
                     && active
                         .voters()

@@ -81,6 +81,10 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    epoch of other removed controllers, which then cannot follow the leader.")
         .symptoms(&[&[NodeBehind]]).needs(&[RemovedCandidate])
         .workaround("Stop a controller after its removal."),
+    finding("long-split-vote", "Before 4.0, two candidates can split the vote for minutes, because their longest backoff varies by \
+                   only 50 ms.")
+        .symptoms(&[&[NoActiveController]]).needs(&[PassingSplitVote])
+        .workaround("None is needed: the quorum recovers by itself."),
     finding("elr-disabled-while-in-use", "Disabling ELR leaves the ELRs of partitions in place, and stops maintaining them. A replica \
                    that has lost messages can then be elected, and an offline partition can stay without a leader.")
         .symptoms(&[&[StaleElrWhileDisabled, CandidatesLostWhileDisabled]]).needs(&[DisabledElr])

@@ -5,7 +5,6 @@ use engine::run::BugOverrides;
 use quorum_controller::request::Execution;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
-use releases::raft::{ElectionBackoff, PreVote};
 use scenario::action::{
     DiskAction, Format, FormatVoters, LinkEnds, NetworkAction, Nodes, ProcessAction, QuorumKind,
     ReformatPolicy,
@@ -67,10 +66,9 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
             "drawn options of the storage tool",
         ),
     };
-    let bound = election_bound(&cluster);
     cluster.start_all(|| Time::ZERO);
     if cluster
-        .wait(Fact::Leader(None), bound, Some(CLUSTER_RECOVERS))
+        .wait(Fact::Leader(None), ELECTION_BOUND, Some(CLUSTER_RECOVERS))
         .is_some()
         && rng.chance(1, 2)
     {
@@ -79,7 +77,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
     let recovered_in = cluster
         .violations()
         .is_empty()
-        .then(|| cluster.wait(Fact::READY, bound, Some(CLUSTER_RECOVERS)))
+        .then(|| cluster.wait(Fact::READY, ELECTION_BOUND, Some(CLUSTER_RECOVERS)))
         .flatten();
     let commit_time = recovered_in.and_then(|_| {
         cluster.director.end_faults(&cluster.run);
@@ -108,15 +106,8 @@ fn race_with_activation(cluster: &mut Cluster, rng: &mut Rng, has_all_inputs: bo
     cluster.run_for(Time::from_millis(12));
 }
 
-/// The time limit for an election. It is long because most elections on slow links end with split votes. Without pre-vote, they
-/// continue for over three minutes in one of 100 runs on the slowest links. Without a random backoff, waiting does not help.
-fn election_bound(cluster: &Cluster) -> Time {
-    let splits_by_chance = cluster.machines().any(|machine| {
-        let raft = &machine.rules().raft;
-        raft.pre_vote == PreVote::Absent && raft.election_backoff == ElectionBackoff::Jittered
-    });
-    Time::from_secs(if splits_by_chance { 1_800 } else { 180 })
-}
+/// The time limit for an election. It is long because most elections on slow links end with split votes.
+const ELECTION_BOUND: Time = Time::from_secs(180);
 
 /// Empties and formats all disks with the options that the kind of quorum needs.
 fn default_format(cluster: &Cluster, shape: &ClusterShape, tool: Release) -> Format {
