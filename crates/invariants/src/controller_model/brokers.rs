@@ -374,8 +374,10 @@ impl<'a> RequestHandler<'a> {
             _ => self.update_partitions(removal, |partition| partition.isr.contains(&id))?,
         }
         broker.is_fenced = matches!(next, State::Fenced | State::Stopped);
-        broker.in_controlled_shutdown |=
-            next == State::ControlledShutdown && self.supports(Capability::InControlledShutdown);
+        // Only the transition is recorded, so a shutdown that began at an older metadata.version never is.
+        broker.in_controlled_shutdown |= next == State::ControlledShutdown
+            && next != current
+            && self.supports(Capability::InControlledShutdown);
         for offline_dir in &request.offline_log_dirs {
             if broker.directories.contains(offline_dir) {
                 // Not modelled: Kafka would write two changes for one partition, both computed from its old state.
