@@ -282,6 +282,7 @@ breaches! {
     CreatedTwice "created-twice" "it creates what exists already";
     InvalidRecord "invalid-record" "its content is not valid";
     NeedlessChange "needless-change" "a record changes only its epochs";
+    VoteForgotten "vote-forgotten" "it was durable, and is gone after a restart in the same epoch";
     LevelNotSupported "level-not-supported" "the level is finalized, and the node is registered without supporting it";
     DependencyUnmet "dependency-unmet" "the first level is finalized without the second, which it depends on";
     LossyDowngrade "lossy-downgrade" "it changed the format of the metadata, and is undone";
@@ -323,6 +324,7 @@ breaches! {
     ReassignmentWaits "reassignment-waits" "the added replicas are in sync, and the reassignment goes on";
     ConfirmedWithoutEffect "confirmed-without-effect" "its change is confirmed, but the committed state is not as requested";
     RefusedWithEffect "refused-with-effect" "its change is refused or only validated, but the committed state has changed";
+    UpdateWithSideEffect "update-with-side-effect" "it changes with a feature update, which has no such effect";
     PartitionsPartlyCreated "partitions-partly-created" "a request for more partitions is refused, and has created some of them";
     PartitionsPartlyPlaced "partitions-partly-placed" "a request for more partitions is refused for lack of brokers, and has created some of them";
     KnownResourceRefused "known-resource-refused" "a change of its configs is refused as if it did not exist";

@@ -314,9 +314,9 @@ fn subjects(request: &ControllerRequest) -> &'static [Subject] {
         | Request::DeleteTopics(_)
         | Request::DeleteTopicsById(_)
         | Request::CreatePartitions(_)
-        | Request::UpdateFeatures(_)
         | Request::SetConfigs(_)
         | Request::AlterConfigs(_) => &[Topics],
+        Request::UpdateFeatures(_) => &[Topics, Acls, Credentials, Quotas],
         Request::RegisterBroker(_) | Request::RegisterController(_) => &[Nodes],
         // A node's configs can be changed only while it is registered.
         Request::UnregisterBroker(_) | Request::UnregisterController(_) => &[Nodes, Topics],

@@ -49,3 +49,22 @@ fn a_deposed_leader_confirms_a_config_that_was_in_effect() {
     run_line("explore --profile all --kafka 4.4.0 --new-only --seeds 7500532 --no-failures")
         .assert_code(0);
 }
+
+#[test]
+fn a_legacy_request_need_not_delete_a_config_that_the_release_has_dropped() {
+    run_strict(
+        "format all with 3.9.2\nstart 1 on 3.9.2\nadmin register-broker 11\nadmin broker-heartbeat 11\n\
+         admin create-topic t config message.format.version 3.0-IV1\nroll to 4.4.0\nadmin replace-config topic t set retention.ms 1",
+    )
+    .assert_code(0);
+}
+
+#[test]
+fn a_shutdown_that_began_at_an_old_metadata_version_is_not_recorded_later() {
+    run_strict(
+        "format all with 3.9.2 metadata-version 3.3-IV0\nstart 1 on 3.9.2\nadmin register-broker 11\nadmin broker-heartbeat 11\n\
+         admin register-broker 12\nadmin broker-heartbeat 12\nadmin create-topic t on 11 12\nadmin broker-heartbeat 11 shutdown\n\
+         admin upgrade-feature metadata.version 3.9-IV0\nadmin broker-heartbeat 11 shutdown",
+    )
+    .assert_code(0);
+}

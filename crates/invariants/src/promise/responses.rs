@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 
 use image::MetadataImage;
+use image::parts::configs::BROKER;
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{
     AclBinding, AlterClientQuotas, AlterConfigs, AlterScramCredentials, ConfigForm,
     ConfigOperation, ConfigResource, ControllerRequest, ControllerResponse, CreatePartitions,
     Execution, Outcomes, QuotaEntity,
 };
+use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 
 use super::{Fact, Promise};
 use crate::{Breach, Context};
@@ -19,8 +21,9 @@ pub(crate) struct ResponsesAreTrue;
 impl Promise for ResponsesAreTrue {
     const ID: &str = "LIN-4";
     const STATEMENT: &str = "Each item of a request about partitions, configs, ACLs, credentials, quotas or registrations has its whole \
-        effect if it is confirmed, and none if it is refused or only validated.";
-    const SOURCE: &str = "KIP-140; KIP-195; KIP-339; KIP-546; KIP-554; KIP-631";
+        effect if it is confirmed, and none if it is refused or only validated. A feature update leaves configs, ACLs, \
+        credentials and quotas as they are, except that enabling ELR moves min.insync.replicas to the cluster.";
+    const SOURCE: &str = "KIP-140; KIP-195; KIP-339; KIP-546; KIP-554; KIP-584; KIP-631; KIP-966";
     const EXERCISED_BY: &str = "such a request that overlaps with no other";
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
@@ -50,6 +53,11 @@ fn is_confirmed<K: PartialEq>(outcomes: &Outcomes<K>, key: &K, execution: Execut
         && outcomes
             .iter()
             .any(|(other, outcome)| other == key && outcome.is_ok())
+}
+
+/// A controller that has dropped a config writes no record to delete it. LIN-3 knows which releases do.
+fn is_deleted(key: &str, value: Option<&str>) -> bool {
+    value.is_none() || crate::documented_configs::is_in_some_releases(key)
 }
 
 /// The committed metadata at the arrival of the request, and at its response.
@@ -122,8 +130,38 @@ impl Images<'_> {
             (Request::AlterClientQuotas(request), Response::ClientQuotasAltered(outcomes)) => {
                 self.quotas(request, outcomes)
             }
+            (Request::UpdateFeatures(_), _) => self.side_effects(),
             _ => return self.check_node_request(request, response),
         })
+    }
+
+    fn side_effects(&self) -> Result<(), Breach> {
+        let (before, after) = (self.before, self.after);
+        let [had_elr, has_elr] = [before, after]
+            .map(|image| image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0);
+        let mut resources = before.configs().changed_resources(after.configs());
+        let config = resources.find_map(|(kind, name)| {
+            let [old, new] = [before, after].map(|image| image.configs().for_resource(*kind, name));
+            let differs = |key: &&str| {
+                before.configs().get(*kind, name, key) != after.configs().get(*kind, name, key)
+                    && !(has_elr && !had_elr && *kind == BROKER && *key == "min.insync.replicas")
+            };
+            let key = old.chain(new).map(|(key, _)| key).find(differs)?;
+            Some(format!("the config {key}"))
+        });
+        let others = [
+            (before.acls() != after.acls(), "an ACL"),
+            (before.scram() != after.scram(), "a credential"),
+            (before.client_quotas() != after.client_quotas(), "a quota"),
+        ];
+        let other = others.into_iter().find(|(differs, _)| *differs);
+        match config.or(other.map(|(_, subject)| subject.to_owned())) {
+            Some(subject) => Err(Breach::UpdateWithSideEffect {
+                subject,
+                offset: self.offset,
+            }),
+            None => Ok(()),
+        }
     }
 
     fn check_node_request(
@@ -236,7 +274,7 @@ impl Images<'_> {
                     stored.filter(|(key, _)| changes.iter().all(|change| change.name != *key))
                 {
                     let new = self.after.configs().get(kind, &resource.name, key);
-                    self.judge(is_confirmed, new.is_none(), new == Some(old), || {
+                    self.judge(is_confirmed, is_deleted(key, new), new == Some(old), || {
                         format!("{key} of {resource}")
                     })?;
                 }
@@ -256,11 +294,7 @@ impl Images<'_> {
                     .filter(|item| !item.is_empty());
                 let is_as_requested = match change.operation {
                     ConfigOperation::Set => new == change.value.as_deref(),
-                    // A controller that has dropped a config writes no record to delete it. LIN-3 knows which releases do.
-                    ConfigOperation::Delete => {
-                        new.is_none()
-                            || crate::documented_configs::is_in_some_releases(&change.name)
-                    }
+                    ConfigOperation::Delete => is_deleted(&change.name, new),
                     ConfigOperation::Append => operands.all(has_item),
                     // A subtraction removes only one of several equal items.
                     _ => true,

@@ -6,6 +6,7 @@ use node::HandledRequest;
 use records::NodeId;
 
 use super::{Fact, Promise};
+use crate::replica_log::ReplicaLog;
 use crate::{Breach, Context};
 
 /// There must be at most one leader in each epoch, and each node must have at most one durable vote in each epoch.
@@ -14,11 +15,14 @@ pub struct SingleLeader {
     leaders: BTreeMap<i32, NodeId>,
     /// The latest durable vote of each node: the epoch and the candidate.
     votes: BTreeMap<NodeId, (i32, NodeId)>,
+    /// The nodes whose file still has that vote, and whether each has just started. A running node may drop it once it knows the leader.
+    stored: BTreeMap<NodeId, bool>,
 }
 
 impl Promise for SingleLeader {
     const ID: &str = "LDR-1";
-    const STATEMENT: &str = "Each epoch has at most one leader, and each replica has at most one durable vote per epoch.";
+    const STATEMENT: &str = "Each epoch has at most one leader, and each replica has at most one durable vote per epoch, which \
+        survives a restart.";
     const SOURCE: &str =
         "Raft §5.2 (election safety); KIP-595; Kafka's raft simulation: SingleLeader";
     const EXERCISED_BY: &str = "a leader or a vote";
@@ -29,6 +33,17 @@ impl Promise for SingleLeader {
         match *fact {
             Fact::DiskReplaced => {
                 self.votes.remove(&node);
+                self.stored.remove(&node);
+            }
+            Fact::Started => _ = self.stored.entry(node).and_modify(|is_new| *is_new = true),
+            Fact::Election { epoch, voted: None } => {
+                let is_new = self.stored.remove(&node) == Some(true);
+                if is_new && self.votes.get(&node).is_some_and(|vote| vote.0 == epoch) {
+                    return Err(Breach::VoteForgotten {
+                        subject: format!("the vote of epoch {epoch}"),
+                        offset: cx.logs.replica(node).map_or(0, ReplicaLog::end_offset),
+                    });
+                }
             }
             Fact::Leads(epoch) => {
                 cx.coverage.mark();
@@ -46,6 +61,7 @@ impl Promise for SingleLeader {
                 voted: Some(voted),
             } => {
                 cx.coverage.mark();
+                self.stored.insert(node, false);
                 let previous_vote = self.votes.insert(node, (epoch, voted));
                 if let Some((previous_epoch, previous_candidate)) = previous_vote
                     && previous_epoch == epoch
@@ -101,6 +117,29 @@ mod tests {
     use super::{Breach, HandledRequest, NodeId, SingleLeader, check_grant};
     use crate::Observed;
     use crate::testing::Harness;
+
+    #[test]
+    fn a_vote_may_be_dropped_by_a_running_process_but_not_by_a_restart() {
+        let election = |epoch, voted: Option<i32>| Observed::Election {
+            epoch,
+            voted: voted.map(NodeId),
+        };
+        for (between, epoch, is_valid) in [
+            (vec![], 3, true),
+            (vec![Observed::Started], 3, false),
+            (vec![Observed::Started], 4, true),
+            (vec![Observed::Started, election(3, Some(2))], 3, true),
+            (vec![election(3, None), Observed::Started], 3, true),
+            (vec![Observed::DiskReplaced, Observed::Started], 3, true),
+        ] {
+            let mut harness = Harness::<SingleLeader>::default();
+            harness.accept(1, election(3, Some(2)));
+            for event in between {
+                harness.accept(1, event);
+            }
+            assert_eq!(harness.observe(1, election(epoch, None)).is_ok(), is_valid);
+        }
+    }
 
     #[test]
     fn granting_a_second_vote_without_storing_it_is_a_violation() {
