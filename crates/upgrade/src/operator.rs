@@ -50,14 +50,19 @@ impl Operator<'_> {
                 self.operator().reformat(id, format).ok()?;
             }
             Step::Upgrade(_) | Step::Downgrade(_) | Step::RefusedUpdate(_) | Step::Mistake(_) => {
-                for registration in workload::broker_reregistrations(&self.cluster.run) {
-                    self.cluster.perform(registration);
-                }
-                self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)?;
+                self.reregister_brokers()?;
             }
             _ => {}
         }
         Some(())
+    }
+
+    /// Lets the scripted brokers support the features of the leader's release.
+    fn reregister_brokers(&mut self) -> Option<()> {
+        for registration in workload::broker_reregistrations(&self.cluster.run) {
+            self.cluster.perform(registration);
+        }
+        self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)
     }
 
     pub(crate) fn execute(&mut self, step: Step) -> Option<()> {

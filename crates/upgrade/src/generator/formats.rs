@@ -1,7 +1,7 @@
 //! Draws how the nodes of a path are formatted, and when the upgrade comes. The caller rejects what Kafka does not support.
 
 use determinism::Rng;
-use records::feature::KRAFT_VERSION;
+use records::feature::{Capability, KRAFT_VERSION, MetadataVersion};
 use releases::Release;
 use releases::storage::BootstrapFile;
 use scenario::action::QuorumKind;
@@ -71,8 +71,20 @@ pub(super) fn vary(setup: &mut Setup, to: Release, rng: &mut Rng) {
     );
     if setup.format.has_default_version {
         setup.metadata_version = latest;
-    } else if tool.is_some() || rng.chance(1, 3) {
-        setup.metadata_version = rng.range(oldest as u64, latest as u64 + 1) as i16;
+    } else if tool.is_some() || rng.chance(2, 3) {
+        // A comparison with the wrong level shows first at the last level without a capability.
+        let table = to.features();
+        let has = |level, capability| table.supports(MetadataVersion(level), capability);
+        let is_last_without = |level: &i16| {
+            Capability::ALL
+                .into_iter()
+                .any(|capability| !has(*level, capability) && has(level + 1, capability))
+        };
+        let mut levels: Vec<i16> = (oldest..=latest).collect();
+        if rng.chance(1, 2) {
+            levels.retain(is_last_without);
+        }
+        setup.metadata_version = rng.pick(&levels).copied().unwrap_or(latest);
     }
     setup.format.is_standalone =
         setup.voters == 1 && setup.quorum == QuorumKind::Dynamic && rng.chance(2, 3);

@@ -34,8 +34,24 @@ impl Operator<'_> {
             .map(drop)
     }
 
+    /// Restarts leaders until one supports the level, so that the refusal has to come from the registrations of the others.
+    fn elect_new_node(&mut self, update: FeatureLevel) -> Option<()> {
+        for _ in 0..if self.goal.voters.len() >= 3 { 3 } else { 0 } {
+            let leader = self.cluster.run.leader();
+            let old = leader.and_then(|id| Some((id, self.cluster.director.release_of(id)?)));
+            let Some((id, release)) = old.filter(|(_, release)| {
+                !supports(*release, update.deciding_feature(), update.level)
+            }) else {
+                break;
+            };
+            self.operator().roll(vec![id], Some(release), None).ok()?;
+        }
+        self.reregister_brokers()
+    }
+
     /// If the quorum needs every old node, none is stopped.
     fn upgrade_without_old_node(&mut self, update: FeatureLevel) -> Option<()> {
+        self.elect_new_node(update)?;
         let stoppable = |id: NodeId| {
             let release = self.cluster.director.release_of(id)?;
             let is_spare = self.goal.voters.len() >= 3

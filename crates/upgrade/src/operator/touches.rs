@@ -15,6 +15,9 @@ use super::Operator;
 use crate::expected::ExpectedState;
 use crate::stored_config::{Scope, StoredConfig};
 use crate::workload;
+use ::workload::MetadataRequests;
+
+const OTHER_REQUESTS: usize = 12;
 
 /// The topic of [`workload::initial_requests`] that gets the stored configs.
 const TOPIC: &str = "orders";
@@ -25,7 +28,8 @@ fn record_version(state: &ExpectedState, kind: RecordKind) -> Option<i16> {
 }
 
 impl Operator<'_> {
-    /// Writes each kind of record that has another version in one of the `others` than in the step's goal.
+    /// Writes each kind of record that has another version in one of the `others` than in the step's goal, and sends some
+    /// requests of any kind if one has another release or other levels.
     pub(crate) fn touch_records(&mut self, others: &[ExpectedState]) -> Option<()> {
         let goal = self.goal;
         let differs = |kind: &&RecordKind| {
@@ -33,14 +37,23 @@ impl Operator<'_> {
                 .iter()
                 .any(|other| record_version(other, **kind) != record_version(goal, **kind))
         };
-        for kind in RecordKind::ALL.iter().filter(differs) {
-            for request_kind in workload::kinds_that_write(*kind) {
-                self.wait_for([Fact::Writable], Purpose::Quorum)?;
-                if let Some(request) =
-                    workload::request_of_kind(&self.cluster.run, &mut self.rng, *request_kind)
-                {
-                    self.send_alone(request)?;
-                }
+        let kinds = RecordKind::ALL.iter().filter(differs);
+        let mut requests: Vec<u64> = kinds
+            .flat_map(|kind| workload::kinds_that_write(*kind))
+            .copied()
+            .collect();
+        // Code that depends on a level can also write the same records differently.
+        if others
+            .iter()
+            .any(|other| other.release != goal.release || other.levels != goal.levels)
+        {
+            requests.extend((0..OTHER_REQUESTS).map(|_| self.rng.below(MetadataRequests::KINDS)));
+        }
+        for kind in requests {
+            self.wait_for([Fact::Writable], Purpose::Quorum)?;
+            if let Some(request) = workload::request_of_kind(&self.cluster.run, &mut self.rng, kind)
+            {
+                self.send_alone(request)?;
             }
         }
         Some(())
