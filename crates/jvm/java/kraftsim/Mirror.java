@@ -132,6 +132,8 @@ final class Mirror {
             Map<String, Long> real = new TreeMap<>();
             sizes.keySet().forEach(name -> real.put(name, -1L));
             list("/", real);
+            // A disk error can end the copy of such a file early, and the process goes on.
+            real.keySet().removeIf(Mirror::isStreamed);
             Bridge.PIPE.item(Pipe.Item.LISTING).number(real.size());
             real.forEach((name, size) -> Bridge.PIPE.string(name).number(size));
         }
@@ -151,6 +153,11 @@ final class Mirror {
                 }
             }
         }
+    }
+
+    /** Whether this is one of the temporary files of an election, which reach the simulated disk only when they are renamed. */
+    private static boolean isStreamed(String name) {
+        return name.endsWith("/quorum-state.tmp") || name.endsWith("/leader-epoch-checkpoint.tmp");
     }
 
     private static boolean isDerived(String name) {
@@ -203,8 +210,7 @@ final class Mirror {
         if (operation != Operation.APPEND && operation != Operation.SYNC) {
             hasChangedNames = true;
             // A listing is slow, and every election replaces these two files.
-            needsListing |= operation != Operation.SYNC_DIRECTORY && !name.endsWith("/quorum-state.tmp")
-                && !name.endsWith("/leader-epoch-checkpoint.tmp");
+            needsListing |= operation != Operation.SYNC_DIRECTORY && !isStreamed(name);
         }
         Bridge.PIPE.item(Pipe.Item.DISK).number(operation.ordinal()).string(name).blob(argument).number(size);
         if (confirms) {
