@@ -8,7 +8,7 @@ use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{
     AclBinding, AlterClientQuotas, AlterConfigs, AlterScramCredentials, ConfigForm,
     ConfigOperation, ConfigResource, ControllerRequest, ControllerResponse, CreatePartitions,
-    Execution, Outcomes, QuotaEntity,
+    Execution, Outcomes, QuotaEntity, RequestError,
 };
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 
@@ -30,6 +30,17 @@ impl Promise for ResponsesAreTrue {
         let Fact::Exchange(exchange) = *fact else {
             return Ok(());
         };
+        // An unexpected error says nothing about the change, but a controller that has committed it has no reason to report one.
+        if let (ControllerRequest::UpdateFeatures(_), Err(RequestError::Unknown(_))) =
+            (exchange.request, exchange.outcome)
+            && let Some(state) = exchange.state.filter(|state| state.is_alone)
+            && state.before.image.features() != state.after.image.features()
+        {
+            return Err(Breach::RefusedWithEffect {
+                subject: "a feature level".to_owned(),
+                offset: exchange.offset,
+            });
+        }
         let Some((state, response)) = exchange.in_isolation() else {
             return Ok(());
         };

@@ -1,7 +1,8 @@
 use image::parts::configs::TOPIC;
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{
-    ConfigResource, ControllerRequest, ControllerResponse, RequestError, ResourceKind, SetConfigs,
+    ConfigResource, ControllerRequest, ControllerResponse, Execution, RequestError, ResourceKind,
+    SetConfigs, UpdateFeatures,
 };
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, METADATA_VERSION};
 use records::metadata::{AccessControlEntryRecord, VersionedRecord, feature_record};
@@ -139,6 +140,31 @@ fn a_response_says_what_has_changed() {
             if wrong { &written } else { &[] },
             Some(ErrorCode::InvalidConfig),
         )
+    });
+}
+
+#[test]
+fn a_feature_update_changes_only_its_levels_and_says_so() {
+    let update = ControllerRequest::UpdateFeatures(UpdateFeatures {
+        updates: Vec::new(),
+        execution: Execution::Apply,
+    });
+    let records = [
+        feature_record(METADATA_VERSION, 24),
+        config(TOPIC, "t", "retention.ms", Some("5")),
+    ];
+    assert_only_if_wrong(Symptom::UpdateWithSideEffect, |cluster, wrong| {
+        cluster
+            .receive(update.clone())
+            .commit(&records[..=usize::from(wrong)])
+            .respond(&Ok(ControllerResponse::FeaturesUpdated))
+    });
+    assert_only_if_wrong(Symptom::RefusedWithEffect, |cluster, wrong| {
+        cluster.receive(update.clone());
+        if wrong {
+            cluster.commit(&records[..1]);
+        }
+        cluster.respond(&Err(RequestError::Unknown(String::new())))
     });
 }
 
