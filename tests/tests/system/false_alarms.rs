@@ -68,3 +68,9 @@ fn a_shutdown_that_began_at_an_old_metadata_version_is_not_recorded_later() {
     )
     .assert_code(0);
 }
+
+#[test]
+fn a_vote_may_be_gone_after_a_crash_between_the_next_write_and_its_sync() {
+    run_line("explore --profile all --kafka 3.9.2 --new-only --seeds 7700350 --no-failures")
+        .assert_code(0);
+}

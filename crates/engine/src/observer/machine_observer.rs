@@ -125,6 +125,7 @@ impl MachineObserver<'_> {
         {
             self.record_exit(JournalEvent::Ended(down.to_string()));
             state.claim_epoch = None;
+            self.observe_unsynced_drop_of_vote(state);
             self.on_exit(state);
         }
         if !up && std::mem::take(&mut state.is_real) {
@@ -267,6 +268,24 @@ impl MachineObserver<'_> {
             state.quorum_state = Some(parsed);
         }
         state.quorum_state_bytes = file;
+    }
+
+    /// A process that ends before a sync leaves a newer file than the durable one, and its successor starts from that.
+    fn observe_unsynced_drop_of_vote(&mut self, state: &MachineState) {
+        let path = path::join(self.machine.partition_dir(), quorum_state::FILE_NAME);
+        let file = self.machine.disk().peek(&path);
+        let newest =
+            file.and_then(|file| QuorumStateFile::parse(quorum_state::FILE_NAME, &file).ok());
+        if let Some((durable, newest)) = state.quorum_state.as_ref().zip(newest)
+            && durable.leader_epoch == newest.leader_epoch
+            && durable.voted_id.is_some()
+            && newest.voted_id.is_none()
+        {
+            self.check(Observed::Election {
+                epoch: newest.leader_epoch,
+                voted: None,
+            });
+        }
     }
 
     fn observe_log(&mut self, state: &mut MachineState) {
