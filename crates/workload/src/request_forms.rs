@@ -40,7 +40,7 @@ impl MetadataRequests<'_> {
         }
         if is_older {
             // Most APIs have no version to choose.
-            request.set_api_version(self.rng.range(1, 2) as u32).ok();
+            request.set_api_version(self.rng.range(1, 3) as u32).ok();
         }
         request.into()
     }

@@ -6,7 +6,7 @@ use engine::operator::Purpose;
 use quorum_controller::request::{
     ConfigChange, ConfigOperation, ConfigResource, Execution, ResourceKind,
 };
-use records::feature::{METADATA_VERSION, MetadataVersion};
+use records::feature::{Capability, METADATA_VERSION, MetadataVersion};
 use records::metadata::{RecordKind, record_version_for};
 use scenario::action::{ClientAction, MetadataRequest};
 use scenario::condition::Fact;
@@ -15,7 +15,7 @@ use super::Operator;
 use crate::expected::ExpectedState;
 use crate::stored_config::{Scope, StoredConfig};
 use crate::workload;
-use ::workload::MetadataRequests;
+use ::workload::{MetadataRequests, selector};
 
 const OTHER_REQUESTS: usize = 12;
 
@@ -48,6 +48,15 @@ impl Operator<'_> {
             .any(|other| other.release != goal.release || other.levels != goal.levels)
         {
             requests.extend((0..OTHER_REQUESTS).map(|_| self.rng.below(MetadataRequests::KINDS)));
+        }
+        // Where this request is allowed, only a retirement may send it.
+        let is_too_early = !goal.has(Capability::ControllerUnregistration);
+        if let Some(voter) = goal
+            .voters
+            .last()
+            .filter(|_| is_too_early && !requests.is_empty())
+        {
+            self.send_alone(ClientAction::UnregisterController(selector(*voter)))?;
         }
         for kind in requests {
             self.wait_for([Fact::Writable], Purpose::Quorum)?;
