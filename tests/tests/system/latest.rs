@@ -161,8 +161,8 @@ fn a_change_of_the_seeds_comes_with_a_new_revision() {
         json!([report["revision"], report["hash"]])
     });
     let expected = [
-        json!([1, "3e219610cb9f926f"]),
-        json!([1, "204cbf92e591d440"]),
+        json!([2, "8f9fb59994c51960"]),
+        json!([2, "10ec786b9eb9bd2a"]),
     ];
     assert_eq!(
         hashes, expected,
