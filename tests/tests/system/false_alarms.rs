@@ -74,3 +74,9 @@ fn a_vote_may_be_gone_after_a_crash_between_the_next_write_and_its_sync() {
     run_line("explore --profile all --kafka 3.9.2 --new-only --seeds 7700350 --no-failures")
         .assert_code(0);
 }
+
+#[test]
+fn the_fix_of_leader_without_address_covers_a_leader_that_cannot_read_its_log() {
+    run_line("explore --profile all --kafka 4.1.2 --new-only --seeds 7807657 --no-failures")
+        .assert_code(0);
+}

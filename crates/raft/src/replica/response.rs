@@ -103,7 +103,7 @@ impl Replica {
         let learns_leader_address = self.shared.rules.safeguards.responding_leader_is_followed
             == releases::Safeguard::Present
             && matches!(self.role, State::Unattached(_))
-            && error == Errors::NONE
+            && [Errors::NONE, Errors::UNKNOWN_SERVER_ERROR].contains(&error)
             && !endpoints.is_empty();
         if let Some(leader) = hint
             .leader
