@@ -205,6 +205,9 @@ impl MetadataHistory {
         if previous_end != batch.base_offset() {
             self.forget_until(batch.base_offset() - 1);
         }
+        if batch.is_control() {
+            emit(&Fact::Committed(batch));
+        }
         if previous_epoch != epoch {
             // The new leader does not finish an operation of the old one.
             (self.before_operations, self.was_last_batch_full) = (None, false);

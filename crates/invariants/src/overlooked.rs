@@ -1,6 +1,6 @@
 //! Names the cause of a violation that kraftsim 0.1.3 overlooked, where a rerun without the bug is impossible or too slow.
 
-use releases::{BugProperty, KnownBug, Rules};
+use releases::{KnownBug, Rules};
 
 use crate::known_failures::KNOWN_FAILURES;
 use crate::reports::DISK_INVARIANTS;
@@ -13,13 +13,13 @@ impl Violation {
         self.breach.is_hashed() && DISK_INVARIANTS.contains(&self.id)
     }
 
-    /// The [former rule](BugProperty::FormerRule) that has this violation as its symptom. No two share a symptom that is not hashed.
+    /// The [overlooked bug](KnownBug::was_overlooked) that has this violation as its symptom. No two share a symptom that is not hashed.
     pub fn former_rule(&self) -> Option<&'static KnownBug> {
         let rows = KNOWN_FAILURES
             .iter()
             .filter(|row| !self.breach.is_hashed() && row.matches(self.breach.symptom(), None));
         rows.filter_map(|row| row.bug)
-            .find(|bug| bug.has(BugProperty::FormerRule))
+            .find(|bug| bug.was_overlooked())
     }
 }
 

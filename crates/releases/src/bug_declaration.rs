@@ -19,6 +19,8 @@ pub enum BugProperty {
     /// Up to kraftsim 0.1.3, the bug counted as ordinary behaviour. So that seeds keep their events and searches their exit
     /// status, a search for new failures does not remove it, but accepts it. A rule change that selects its behaviour adds it.
     FormerRule,
+    /// Up to kraftsim 0.1.3, only the bug's later consequences were reported. Its first symptom counts like that of a former rule.
+    SymptomOverlooked,
 }
 
 /// Declares a constant of [`KnownBug`](crate::KnownBug) for each bug, and a list of them all. The doc comment is the bug's summary.

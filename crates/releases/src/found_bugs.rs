@@ -125,6 +125,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java (updateFeatures); \
             docs/findings/refused-upgrade.md",
         scenario: Some("simulations/findings/refused-upgrade.scenario"),
+        properties: [SymptomOverlooked],
         workaround: "Run the update with --dry-run first.",
     }
     /// If a topic is deleted after its ELRs were cleared, the controller resigns whenever a broker of these ELRs registers after an

@@ -141,6 +141,11 @@ impl KnownBug {
                 .any(|change| self.is_added_by(*change, release))
     }
 
+    /// Whether kraftsim 0.1.3 passed runs that show this bug.
+    pub fn was_overlooked(&self) -> bool {
+        self.has(BugProperty::FormerRule) || self.has(BugProperty::SymptomOverlooked)
+    }
+
     /// Whether `change` selects the behaviour that this [former rule](BugProperty::FormerRule) has in `release`.
     fn is_added_by(&self, change: RuleChange, release: Release) -> bool {
         self.has(BugProperty::FormerRule) && change.targets(self.field) && {

@@ -125,10 +125,10 @@ impl Rules {
         self.active_bugs.values().copied()
     }
 
-    /// The active [former rules](BugProperty::FormerRule) that were not injected. None count if a mutant could imitate them.
+    /// The active [overlooked bugs](KnownBug::was_overlooked) that were not injected. None count if a mutant could imitate them.
     pub fn former_rules(&self) -> impl Iterator<Item = &'static KnownBug> + '_ {
         self.active_bugs().filter(|bug| {
-            bug.has(BugProperty::FormerRule)
+            bug.was_overlooked()
                 && !self.injected_bugs.contains(bug)
                 && self.mutants == Mutants::default()
         })

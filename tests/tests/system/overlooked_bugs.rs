@@ -136,3 +136,16 @@ fn a_split_vote_is_named_only_if_it_ends() {
     failed.assert_out(1, "LIVE-1");
     assert!(!failed.out.contains("long-split-vote"), "{}", failed.out);
 }
+
+#[test]
+fn a_refused_update_must_not_raise_kraft_version() {
+    let text = "version 3\nrelease 4.4.0\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nrun 5s\n\
+        refused admin upgrade-feature kraft.version 1 and upgrade-feature metadata.version 99\nrun 5s\n";
+    run_text(text, &[]).assert_out(1, "this is REFUSED-UPGRADE");
+    run_text(text, &["--without", "REFUSED-UPGRADE"]).assert_code(0);
+    let overlapping = text.replace(
+        "refused admin",
+        "upgrade-feature kraft.version 1\nrefused admin",
+    );
+    run_text(&overlapping, &[]).assert_code(0);
+}

@@ -81,7 +81,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::LATE_REGISTRATION).symptoms(&[&[NoProgress]]),
     bug(Bug::STALE_ELR_INDEX).symptoms(&[&[UnexpectedError, OtherEffect]])
         .signatures(&[Prefix("EXIT-2/unexpected-error/RuntimeException-in-ReplicationControlManager.generateLeaderAndIsrUpdates")]),
-    bug(Bug::REFUSED_UPGRADE).symptoms(&[&[WrongResponse, WrongResult, FeatureChangePending]])
+    bug(Bug::REFUSED_UPGRADE).symptoms(&[&[WrongResponse, WrongResult, FeatureChangePending, UpgradedThoughRefused]])
         .signatures(&[Prefix("LIVE-1/feature-change-pending/kraft.version/1")]),
     // A rerun alone cannot confirm this bug, because its fix adds a sync at startup and so changes every run.
     bug(Bug::UNSYNCED_TAIL).symptoms(&[LOST_RECORDS, DIVERGED_METADATA]).needs(&[LostUnsyncedTail]),

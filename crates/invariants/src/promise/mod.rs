@@ -15,6 +15,7 @@ pub(crate) mod eligible_leaders;
 pub(crate) mod exits;
 pub(crate) mod feature_levels;
 pub(crate) mod inactive_brokers;
+mod kraft_upgrade;
 pub mod log_matching;
 pub(crate) mod log_start;
 pub mod majority_holds;

@@ -12,21 +12,28 @@ use protocol::controller::{
 };
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 
+use super::kraft_upgrade::KRaftUpgrade;
 use super::{Fact, Promise};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ResponsesAreTrue;
+pub(crate) struct ResponsesAreTrue {
+    kraft_upgrade: KRaftUpgrade,
+}
 
 impl Promise for ResponsesAreTrue {
     const ID: &str = "LIN-4";
     const STATEMENT: &str = "Each item of a request about partitions, configs, ACLs, credentials, quotas or registrations has its whole \
         effect if it is confirmed, and none if it is refused or only validated. A feature update leaves configs, ACLs, \
-        credentials and quotas as they are, except that enabling ELR moves min.insync.replicas to the cluster.";
+        credentials and quotas as they are, except that enabling ELR moves min.insync.replicas to the cluster. A refused \
+        one does not raise kraft.version.";
     const SOURCE: &str = "KIP-140; KIP-195; KIP-339; KIP-546; KIP-554; KIP-584; KIP-631; KIP-966";
     const EXERCISED_BY: &str = "such a request that overlaps with no other";
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        self.kraft_upgrade
+            .check(fact)
+            .inspect_err(|_| cx.coverage.mark())?;
         let Fact::Exchange(exchange) = *fact else {
             return Ok(());
         };

@@ -61,7 +61,6 @@ fn mismatches(scenario: &Scenario, printed: &[Vec<String>]) -> Vec<Mismatch> {
 fn a_difference_caused_by_a_bug_fix_is_reported() {
     for (name, bug) in [
         ("findings/old-address-of-a-leader", "OLD-LEADER-ADDRESS"),
-        ("findings/refused-upgrade", "REFUSED-UPGRADE"),
         ("museum/KAFKA-18979", "KAFKA-18979"),
         ("museum/KAFKA-20380", "KAFKA-20380"),
     ] {

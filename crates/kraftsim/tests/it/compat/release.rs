@@ -95,7 +95,7 @@ pub(crate) static RELEASES: [Release; 4] = [
             "c74f8a573d4bc50434c5879212dfecbb2584046a6c2cf18374cfdd39b039d06f",
             "7ab9b611cd9cd4949c9a721049eb96fb2dd5ec294e7dcd899942bde86a6101b9",
         ],
-        corrected_scenarios: &[RECORDS_FROM_A_LOCAL_FILE, FENCED_LEADER],
+        corrected_scenarios: &[RECORDS_FROM_A_LOCAL_FILE, FENCED_LEADER, REFUSED_UPGRADE],
         // 0.1.2 listed only the first process exit of each run, although the transcripts show more. The run hashes below are unchanged.
         corrected_commands: &[
             (
@@ -122,6 +122,7 @@ pub(crate) static RELEASES: [Release; 4] = [
             RECORDS_FROM_A_LOCAL_FILE,
             EARLIER_EPOCH_COMMITTED,
             FENCED_LEADER,
+            REFUSED_UPGRADE,
             // The cluster starts without what `format` was given. Real Kafka does the same: `tests/golden/g-zero-scram-4.3.1`.
             (
                 "simulations/activation/format-4.4-start-4.3.scenario",
@@ -227,6 +228,11 @@ const EARLIER_EPOCH_COMMITTED: (&str, &str) = (
 );
 /// The recorded cluster has KAFKA-19522: its own log elects a fenced broker. The check made an exception for that bug.
 const FENCED_LEADER: (&str, &str) = ("simulations/lived/l1-rich-4.0.2.scenario", "BRK-3 violated");
+/// No check objected to what the scenario shows. Real Kafka does the same: `tests/reproduced/refused-upgrade@4.4.0.json`.
+const REFUSED_UPGRADE: (&str, &str) = (
+    "simulations/findings/refused-upgrade.scenario",
+    "LIN-4 violated",
+);
 const TRANSCRIPT_DIFFERS: &str = "only the transcript differs";
 
 /// Library behaviour that changed after 0.1.0, as pairs of the old test program and its replacement. The changelog has an upgrade
