@@ -161,7 +161,7 @@ fn a_change_of_the_seeds_comes_with_a_new_revision() {
         json!([report["revision"], report["hash"]])
     });
     let expected = [
-        json!([2, "8f9fb59994c51960"]),
+        json!([2, "0c499d4b4c2d8963"]),
         json!([2, "10ec786b9eb9bd2a"]),
     ];
     assert_eq!(

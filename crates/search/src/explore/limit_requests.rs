@@ -123,6 +123,17 @@ pub(super) const SEQUENCES: &[&[&str]] = &[
         "alter-partition s 0 isr 102 101{| api-version 1| api-version 2}",
         "{elect-all-leaders|elect-leader s 0 and elect-leader s 1 and elect-leader s 2}",
     ],
+    // A controlled shutdown that takes several heartbeats, while the log grows and the other brokers catch up one by one.
+    &[
+        "create-topic s on 101 102 on 101 103",
+        "broker-heartbeat 101 shutdown",
+        "broker-heartbeat {102|102|102 behind}",
+        "broker-heartbeat 103",
+        "create-partitions s 5",
+        "broker-heartbeat 101 shutdown",
+        "broker-heartbeat 104",
+        "broker-heartbeat 101 shutdown",
+    ],
     // Reassignments that complete with another leader, are cancelled, or keep the replication factor.
     &[
         "create-topic s on 101 102 on 102 103",
