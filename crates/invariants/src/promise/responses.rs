@@ -155,14 +155,15 @@ impl Images<'_> {
 
     fn side_effects(&self) -> Result<(), Breach> {
         let (before, after) = (self.before, self.after);
-        let [had_elr, has_elr] = [before, after]
-            .map(|image| image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0);
+        let has_elr =
+            |image: &MetadataImage| image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0;
+        let enables_elr = has_elr(after) && !has_elr(before);
         let mut resources = before.configs().changed_resources(after.configs());
         let config = resources.find_map(|(kind, name)| {
             let [old, new] = [before, after].map(|image| image.configs().for_resource(*kind, name));
             let differs = |key: &&str| {
                 before.configs().get(*kind, name, key) != after.configs().get(*kind, name, key)
-                    && !(has_elr && !had_elr && *kind == BROKER && *key == "min.insync.replicas")
+                    && !(enables_elr && *kind == BROKER && *key == "min.insync.replicas")
             };
             let key = old.chain(new).map(|(key, _)| key).find(differs)?;
             Some(format!("the config {key}"))
