@@ -95,7 +95,7 @@ pub(crate) static RELEASES: [Release; 4] = [
             "c74f8a573d4bc50434c5879212dfecbb2584046a6c2cf18374cfdd39b039d06f",
             "7ab9b611cd9cd4949c9a721049eb96fb2dd5ec294e7dcd899942bde86a6101b9",
         ],
-        corrected_scenarios: &[RECORDS_FROM_A_LOCAL_FILE, FENCED_LEADER, REFUSED_UPGRADE],
+        corrected_scenarios: &[RECORDS_FROM_A_LOCAL_FILE, FENCED_LEADER],
         // 0.1.2 listed only the first process exit of each run, although the transcripts show more. The run hashes below are unchanged.
         corrected_commands: &[
             (
