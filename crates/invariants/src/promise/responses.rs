@@ -41,7 +41,8 @@ impl Promise for ResponsesAreTrue {
         if let (ControllerRequest::UpdateFeatures(_), Err(RequestError::Unknown(_))) =
             (exchange.request, exchange.outcome)
             && let Some(state) = exchange.state.filter(|state| state.is_alone)
-            && state.before.image.features() != state.after.image.features()
+            && (state.before.version != state.after.version
+                || state.before.image.features() != state.after.image.features())
         {
             return Err(Breach::RefusedWithEffect {
                 subject: "a feature level".to_owned(),
