@@ -1,5 +1,7 @@
 //! LIN-2: the reference model allows every admin response, and every committed change was requested.
 
+mod elr_configs;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use image::parts::configs::BROKER;
@@ -32,7 +34,6 @@ pub(super) enum Origin {
 }
 
 const ELR: &str = "eligible.leader.replicas.version";
-const MIN_ISR: &str = "min.insync.replicas";
 /// Stands for the keys that a legacy `AlterConfigs` deletes without naming them.
 const ANY_KEY: &str = "*";
 
@@ -478,33 +479,5 @@ impl Responses {
             _ => return Ok(()),
         };
         Err(Breach::UnrequestedChange { change })
-    }
-
-    /// Checks the broker configs after a batch that enables ELR. The upgrade must set a cluster-wide `min.insync.replicas` if none
-    /// exists, remove the per-broker values, and change nothing else (KIP-966).
-    pub(super) fn end_batch(&mut self, state: &State) -> Result<(), Breach> {
-        let Some(mut expected) = self.configs_before_elr.take() else {
-            return Ok(());
-        };
-        let actual = state.configs_of(BROKER);
-        let cluster_key = (String::new(), MIN_ISR.to_owned());
-        let min_isr = actual.get(&cluster_key).filter(|value| {
-            value
-                .parse()
-                .is_ok_and(|value| self.static_min_isr.contains(&value))
-        });
-        let min_isr = min_isr.cloned().unwrap_or_default();
-        expected.retain(|(owner, key), _| owner.is_empty() || key != MIN_ISR);
-        expected.entry(cluster_key).or_insert(min_isr);
-        let mut keys = expected.keys().chain(actual.keys());
-        let is_concurrent = |(owner, key): &(String, String)| {
-            [key, ANY_KEY].iter().any(|key| {
-                self.concurrent_configs
-                    .contains(&(owner.clone(), (*key).to_owned()))
-            })
-        };
-        keys.find(|key| expected.get(*key) != actual.get(*key) && !is_concurrent(key))
-            .cloned()
-            .map_or(Ok(()), |(owner, key)| Err(Breach::ElrConfig { owner, key }))
     }
 }
