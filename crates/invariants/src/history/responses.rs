@@ -12,6 +12,7 @@ use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::MetadataRecord;
 
+use self::elr_configs::{ANY_KEY, BrokerConfigs};
 use crate::admin_model::{Request, Response, Server};
 use crate::checkpoint_voters::voter_sets;
 use crate::content::CommittedBatch;
@@ -34,11 +35,6 @@ pub(super) enum Origin {
 }
 
 const ELR: &str = "eligible.leader.replicas.version";
-/// Stands for the keys that a legacy `AlterConfigs` deletes without naming them.
-const ANY_KEY: &str = "*";
-
-/// Broker configs by broker id and key. Cluster-wide defaults have an empty id.
-type BrokerConfigs = BTreeMap<(String, String), String>;
 
 /// Compares each response with the model in every committed state between the request and the response.
 #[derive(Clone, Debug, Default)]
@@ -479,5 +475,18 @@ impl Responses {
             _ => return Ok(()),
         };
         Err(Breach::UnrequestedChange { change })
+    }
+
+    /// Checks the broker configs after a batch that enables ELR.
+    pub(super) fn end_batch(&mut self, state: &State) -> Result<(), Breach> {
+        let Some(before) = self.configs_before_elr.take() else {
+            return Ok(());
+        };
+        elr_configs::check(
+            before,
+            &state.configs_of(BROKER),
+            &self.static_min_isr,
+            &self.concurrent_configs,
+        )
     }
 }
