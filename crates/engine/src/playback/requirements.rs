@@ -34,7 +34,10 @@ impl IneffectiveCommand {
     /// Whether the storage tool has left a node unformatted.
     #[doc(hidden)]
     pub fn is_refused_format(&self) -> bool {
-        self.effect == Effect::Refused(Refusal::Format)
+        matches!(
+            self.effect,
+            Effect::Refused(Refusal::Format) | Effect::Undecided(Refusal::Format)
+        )
     }
 
     /// The scenario failure for this command, with a suggested fix.
@@ -49,7 +52,7 @@ impl IneffectiveCommand {
             // `try` is not suggested: in a `strict` scenario, the exit of the process would still be a failure.
             Effect::Refused(Refusal::Start(_)) => "write `refused` before it to expect this",
             Effect::Refused(_) => "write `refused` before it to expect this, or `try` to allow it",
-            Effect::Undecided(_) => {
+            Effect::Undecided(Refusal::Request(_)) => {
                 "add `expect response CODE`, or write `try` before it to allow this"
             }
             _ => "write `try` before it to allow this",

@@ -26,7 +26,7 @@ pub(crate) enum Effect {
     /// A format, a start or a request has succeeded.
     Succeeded,
     Refused(Refusal),
-    /// The request failed with an error after which its change may still be committed.
+    /// The command failed with an error after which its change may still take effect.
     Undecided(Refusal),
     /// A request was sent and got no response, so its change may be committed.
     Unanswered,

@@ -150,7 +150,8 @@ impl ToolResult {
         match self {
             ToolResult::Formatted(_) => Effect::Succeeded,
             ToolResult::AlreadyFormatted => Effect::None,
-            ToolResult::Refused(_) | ToolResult::Failed(_) => Effect::Refused(Refusal::Format),
+            ToolResult::Refused(_) => Effect::Refused(Refusal::Format),
+            ToolResult::Failed(_) => Effect::Undecided(Refusal::Format),
         }
     }
 }
