@@ -283,6 +283,7 @@ breaches! {
     InvalidRecord "invalid-record" "its content is not valid";
     NeedlessChange "needless-change" "a record changes only its epochs";
     VoteForgotten "vote-forgotten" "it was durable, and is gone after a restart in the same epoch";
+    VersionWithoutVoters "version-without-voters" "it is committed without the voter set that it requires";
     LevelNotSupported "level-not-supported" "the level is finalized, and the node is registered without supporting it";
     DependencyUnmet "dependency-unmet" "the first level is finalized without the second, which it depends on";
     LossyDowngrade "lossy-downgrade" "it changed the format of the metadata, and is undone";
@@ -300,6 +301,7 @@ breaches! {
     InactiveReplicaJoins "inactive-replica-joins" "it joins the ISR, although its broker is fenced or shutting down";
     LeadsInShutdown "leads-in-shutdown" "it leads, although its broker is in a controlled shutdown";
     DirectoryShared "directory-shared" "both are registered with the same log directory";
+    DirectoriesNotRegistered "directories-not-registered" "it knows that metadata.version supports log directories, and keeps a registration without them";
     DirectoryNotRequested "directory-not-requested" "it is assigned to a directory that its broker has not named for it";
     LeadsWhileOffline "leads-while-offline" "it leads, although its directory is offline";
     ElectedWhileGoingOffline "elected-while-going-offline" "it is elected by the request that puts it in an offline directory";

@@ -113,6 +113,8 @@ pub enum Fact<'a> {
         offset: i64,
         bootstrap: Bootstrap<'a>,
     },
+    /// A broker process has started with this incarnation id. Other registrations come from a scenario's own requests.
+    BrokerStarted(Uuid),
     Change(&'a Change<'a>),
     Operations(&'a Operations<'a>),
     RequestArrived {

@@ -166,11 +166,11 @@ impl LeaderSettings {
     }
 }
 
-/// The records of an activation that bootstraps, and those on the controller's disk.
+/// The records of an activation that bootstraps, and those that the controller was given.
 #[derive(Clone, Copy, Debug)]
 pub struct Bootstrap<'a> {
     pub written: &'a [VersionedRecord],
-    /// The metadata records of the zero checkpoint and of `bootstrap.checkpoint`.
+    /// The metadata records of the zero checkpoint and of `bootstrap.checkpoint`, even if the server has deleted a file since.
     pub files: [&'a [VersionedRecord]; 2],
 }
 

@@ -63,6 +63,7 @@ impl MetadataHistory {
         match *event {
             Observed::Started => self.pending.retain(|(receiver, _), _| *receiver != node),
             Observed::Leads(epoch) => _ = self.elected_at.entry(epoch).or_insert(now),
+            Observed::BrokerStarted { incarnation, .. } => emit(&Fact::BrokerStarted(incarnation)),
             Observed::Committed(batch) => self.on_commit(now, batch, emit),
             Observed::RecordsFromZeroCheckpoint => self.forget_until(self.end.0),
             Observed::Image(view)

@@ -16,8 +16,9 @@ use raft_log::legacy;
 use raft_log::log::{LogConfig, METADATA_LOG_DIR_NAME};
 use records::Uuid;
 use records::control::ControlRecord;
-use releases::Rules;
 use releases::bootstrap::LegacyControlRecords;
+use releases::storage::BootstrapFile;
+use releases::{Rules, mutant};
 
 use crate::components::{Components, Listeners};
 use crate::config::endpoint_of;
@@ -264,6 +265,11 @@ pub fn bootstrap_metadata(
             {
                 let reason = format!("it holds a control record {}", record.type_name());
                 return Err(unreadable(reason).into());
+            }
+            if mutant!(rules, LegacyFileDeletedAtStart)
+                && rules.storage.bootstrap_file != BootstrapFile::LegacyFile
+            {
+                disk.remove(&path)?;
             }
             Some(LegacyBootstrap {
                 records: file.records().cloned().collect(),

@@ -320,6 +320,10 @@ mutants! {
             "A controller that registers again keeps the supported features of its previous registration.";
         NewerBrokerRefused "NEWER-BROKER-REFUSED" in "quorum-controller/src/broker_control.rs":
             "A controller refuses a broker that supports a feature which the controller does not know.";
+        LegacyFileDeletedAtStart "LEGACY-FILE-DELETED-AT-START" in "node/src/start.rs":
+            "A release that bootstraps from the zero checkpoint deletes bootstrap.checkpoint as soon as it has read it.";
+        DirectoriesNeverRegistered "DIRECTORIES-NEVER-REGISTERED" in "node/src/broker/broker.rs":
+            "A broker does not register again when metadata.version begins to support log directories.";
     }
 }
 

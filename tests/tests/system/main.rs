@@ -20,6 +20,7 @@ mod explore_verdict;
 mod explored_paths;
 mod failover;
 mod false_alarms;
+mod false_passes;
 mod file_round_trip;
 mod first_use;
 mod format_accepted;

@@ -64,6 +64,16 @@ pub fn legacy_records(machine: &Machine) -> Vec<VersionedRecord> {
     parsed.map_or_else(Vec::new, |file| file.records().cloned().collect())
 }
 
+/// The zero checkpoint and `bootstrap.checkpoint`. A missing file is empty.
+pub(super) fn bootstrap_files(machine: &Machine) -> [Bytes; 2] {
+    let zero_checkpoint = checkpoint::snapshot_file_name(checkpoint::BOOTSTRAP_SNAPSHOT_ID);
+    [
+        path::join(machine.partition_dir(), &zero_checkpoint),
+        path::join(machine.metadata_dir(), legacy::FILE_NAME),
+    ]
+    .map(|path| machine.disk().peek(&path).unwrap_or_default())
+}
+
 /// The voter set, if any, and the metadata records of a snapshot on disk.
 pub fn checkpoint_content(
     machine: &Machine,

@@ -2,11 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
 use config::meta_properties;
 use invariants::inspection::Damage;
 use raft_log::quorum_state;
 use records::NodeId;
 use world::SimDisk;
+
+use super::activation::bootstrap_files;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DiskChange {
@@ -35,6 +38,8 @@ pub(super) struct DiskChanges {
     first_states: BTreeMap<NodeId, FileState>,
     /// The nodes with changed files besides segments and snapshots, which Kafka never replaces.
     other_files: BTreeSet<NodeId>,
+    /// Each node's bootstrap files after the last command that touched its disk.
+    pub(super) bootstrap_files: BTreeMap<NodeId, [Bytes; 2]>,
 }
 
 /// The highest epoch and the end offset that changed files can have affected.
@@ -83,6 +88,7 @@ impl DiskChanges {
     /// Records a command's change to the disk of `machine`. `before` is the disk before the command.
     pub(super) fn record(&mut self, machine: &world::Machine, before: SimDisk, change: DiskChange) {
         let (node, disk) = (machine.id(), machine.disk());
+        self.bootstrap_files.insert(node, bootstrap_files(machine));
         let damage = self.damage.entry(node).or_default();
         let (original, earlier_damage) = self
             .originals
@@ -119,6 +125,7 @@ impl DiskChanges {
     /// Records an unspecified change, which may have damaged any file.
     pub(super) fn record_unknown(&mut self, node: NodeId) {
         self.originals.remove(&node);
+        self.bootstrap_files.remove(&node);
         self.first_states.remove(&node);
         self.other_files.insert(node);
         self.damage.insert(

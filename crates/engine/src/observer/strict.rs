@@ -6,10 +6,9 @@ use invariants::inspection::{Bootstrap, Inspection, LeaderSettings, LogFiles, PE
 use invariants::{Comparison, Observed, ObservedActivation, Skip, SourceKind, Subject};
 use node::NodeView;
 use raft::Role;
-use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 use records::feature::METADATA_VERSION;
 
-use super::activation::{checkpoint_content, legacy_records};
+use super::activation::{bootstrap_files, data_records};
 use super::disk_changes::FileState;
 use super::listing::Listing;
 use super::machine_observer::MachineObserver;
@@ -63,10 +62,10 @@ impl MachineObserver<'_> {
     /// Reports an activation to the promises about metadata.
     pub(super) fn check_activation(&mut self, activation: &ObservedActivation, node: NodeView<'_>) {
         let files = (activation.source != SourceKind::None).then(|| {
-            [
-                checkpoint_content(self.machine, BOOTSTRAP_SNAPSHOT_ID).1,
-                legacy_records(self.machine),
-            ]
+            let given = self.results.disks.bootstrap_files.get(&self.id).cloned();
+            given
+                .unwrap_or_else(|| bootstrap_files(self.machine))
+                .map(|file| Vec::from_iter(data_records(&file)))
         });
         self.inspect(&Inspection::Activated {
             epoch: activation.epoch,

@@ -10,8 +10,8 @@ pub(crate) struct FormattedRecordsAreWritten;
 
 impl Promise for FormattedRecordsAreWritten {
     const ID: &str = "BOOT-4";
-    const STATEMENT: &str = "A controller that bootstraps the cluster writes all records of one of its bootstrap files, if either file has \
-        any.";
+    const STATEMENT: &str = "A controller that bootstraps the cluster writes all records of one of the bootstrap files that it was given, \
+        if either file had any.";
     const SOURCE: &str = "KIP-778; KIP-900; KIP-1170";
     const EXERCISED_BY: &str = "a bootstrap by a formatted controller";
 

@@ -1,13 +1,15 @@
 //! DIR-1 and DIR-2: the log directories of brokers, and of their replicas.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::controller::ControllerRequest;
 use records::Uuid;
+use records::feature::{Capability, MetadataVersion};
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
+use super::feature_levels::newest_table;
 use super::{Fact, Promise};
-use crate::metadata_facts::{Change, Operations, directory_of};
+use crate::metadata_facts::{Change, Exchange, Metadata, Operations, directory_of};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
@@ -16,12 +18,19 @@ pub(crate) struct DirectoriesAreTracked {
     requested: BTreeSet<(Uuid, i32, i32, Uuid)>,
     /// The brokers that have registered in the current operations.
     registered: Vec<i32>,
+    /// The offset at which metadata.version began to support directories.
+    supported_from: Option<i64>,
+    /// For each broker process, its heartbeats that knew this offset while its registration had no directories.
+    heartbeats_without_directories: BTreeMap<Uuid, u32>,
 }
+
+/// A broker may send a heartbeat or two before its new registration is committed.
+const MAX_HEARTBEATS_WITHOUT_DIRECTORIES: u32 = 2;
 
 impl Promise for DirectoriesAreTracked {
     const ID: &str = "DIR-1";
-    const STATEMENT: &str = "A log directory belongs to one broker. A replica moves to another directory only at its broker's request, and \
-        does not lead from an offline one.";
+    const STATEMENT: &str = "A broker registers its log directories once metadata.version supports them, and each belongs to one broker. \
+        A replica moves to another directory only at its broker's request, and does not lead from an offline one.";
     const SOURCE: &str = "KIP-858";
     const EXERCISED_BY: &str = "a broker with log directories";
 
@@ -52,7 +61,21 @@ impl Promise for DirectoriesAreTracked {
                 (_, Some((old, new))) => self.check_replicas(change, Some(old), new),
                 _ => Ok(()),
             },
+            Fact::BrokerStarted(incarnation) => {
+                self.heartbeats_without_directories.insert(incarnation, 0);
+                Ok(())
+            }
+            Fact::Exchange(exchange) => self.check_heartbeat(exchange),
             Fact::Operations(operations) => {
+                let supports = |metadata: &Metadata| {
+                    newest_table().supports(
+                        MetadataVersion(metadata.version),
+                        Capability::DirectoryAssignment,
+                    )
+                };
+                if supports(operations.after) && !supports(operations.before) {
+                    self.supported_from = Some(operations.offset);
+                }
                 check_leaders(operations, &std::mem::take(&mut self.registered))
             }
             _ => Ok(()),
@@ -61,6 +84,31 @@ impl Promise for DirectoriesAreTracked {
 }
 
 impl DirectoriesAreTracked {
+    fn check_heartbeat(&mut self, exchange: &Exchange<'_>) -> Result<(), Breach> {
+        if let ControllerRequest::BrokerHeartbeat(heartbeat) = exchange.request
+            && exchange.outcome.is_ok()
+            && self
+                .supported_from
+                .is_some_and(|offset| offset <= heartbeat.metadata_offset)
+            && let Some(broker) = exchange
+                .state
+                .and_then(|state| state.after.broker(heartbeat.broker_id.0))
+            && broker.log_dirs.is_empty()
+            && let Some(count) = self
+                .heartbeats_without_directories
+                .get_mut(&broker.incarnation_id)
+        {
+            *count += 1;
+            if *count > MAX_HEARTBEATS_WITHOUT_DIRECTORIES {
+                return Err(Breach::DirectoriesNotRegistered {
+                    subject: format!("broker {}", broker.broker_id),
+                    offset: exchange.offset,
+                });
+            }
+        }
+        Ok(())
+    }
+
     fn check_replicas(
         &self,
         change: &Change<'_>,

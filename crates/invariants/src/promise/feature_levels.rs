@@ -132,7 +132,7 @@ impl Promise for LevelsFitTogether {
 }
 
 /// A published level never changes its meaning, so the newest description holds for every release.
-fn newest_table() -> &'static FeatureTable {
+pub(super) fn newest_table() -> &'static FeatureTable {
     FeatureTable::for_line(ReleaseLine::ALL[ReleaseLine::ALL.len() - 1])
 }
 

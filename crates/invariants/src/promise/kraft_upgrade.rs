@@ -1,12 +1,14 @@
 //! The part of LIN-4 about kraft.version, which is in a control record and so in no image.
 
 use protocol::controller::{ControllerRequest, ControllerResponse, Execution, RequestError};
+use protocol::payload::error_code;
 use records::control::ControlRecord;
 use records::feature::KRAFT_VERSION;
 
 use super::Fact;
 use crate::Breach;
 use crate::content::CommittedBatch;
+use crate::observation::AdminOutcome;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct KRaftUpgrade {
@@ -59,11 +61,8 @@ fn is_refusal(outcome: &Result<ControllerResponse, RequestError>) -> bool {
         Ok(ControllerResponse::Features(results)) => {
             results.get(KRAFT_VERSION).is_some_and(Result::is_err)
         }
-        Ok(_)
-        | Err(
-            RequestError::NotController { .. } | RequestError::TimedOut | RequestError::Unknown(_),
-        ) => false,
-        Err(_) => true,
+        Ok(_) => false,
+        Err(error) => AdminOutcome::from_code(error_code(error)) == AdminOutcome::Refused,
     }
 }
 

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use raft_log::batch::Batch;
 use records::NodeId;
+use records::control::ControlRecord;
+use records::feature::KRAFT_VERSION;
 
 use super::checkpoint_voters::{Members, voter_sets};
 use super::{Fact, Promise};
@@ -20,7 +23,8 @@ pub struct OneVoterChange {
 
 impl Promise for OneVoterChange {
     const ID: &str = "Q-1";
-    const STATEMENT: &str = "A change adds or removes one voter, and a leader starts it only after the previous voter set is committed.";
+    const STATEMENT: &str = "A change adds or removes one voter, and a leader starts it only after the previous voter set is committed. \
+        kraft.version 1 is committed together with a voter set.";
     const SOURCE: &str = "KIP-853; Raft dissertation §4.1; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java";
     const EXERCISED_BY: &str = "a change of the voter set";
 
@@ -57,9 +61,26 @@ impl Promise for OneVoterChange {
                     return result;
                 }
             }
+            Fact::Committed(batch) if batch.is_control() => return check_first_voters(batch),
             _ => {}
         }
         Ok(())
+    }
+}
+
+/// From kraft.version 1 on, replicas no longer take the voters from their configuration.
+fn check_first_voters(batch: &Batch) -> Result<(), Breach> {
+    let records = batch.shared_control_records().unwrap_or_default();
+    let version = records.iter().find_map(|record| match record {
+        ControlRecord::KRaftVersion(record) => Some(record.kraft_version),
+        _ => None,
+    });
+    match version {
+        Some(version @ 1..) if voter_sets(batch).is_empty() => Err(Breach::VersionWithoutVoters {
+            subject: format!("{KRAFT_VERSION} {version}"),
+            offset: batch.last_offset(),
+        }),
+        _ => Ok(()),
     }
 }
 

@@ -202,7 +202,11 @@ impl Broker {
         // Register again once metadata.version supports directory ids (`4.4:metadata/…/publisher/BrokerRegistrationTracker.java`).
         let lacks_dirs = self
             .registration()
-            .is_some_and(|record| record.log_dirs.is_empty());
+            .is_some_and(|record| record.log_dirs.is_empty())
+            && !self
+                .rules
+                .as_ref()
+                .is_some_and(|rules| mutant!(rules, DirectoriesNeverRegistered));
         if lacks_dirs && !had_jbod_support && self.supports(Capability::DirectoryAssignment) {
             self.lifecycle.register_again(now);
         }

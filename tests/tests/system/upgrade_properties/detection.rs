@@ -50,7 +50,12 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
     let mutants = Mutant::ALL.iter().filter(|mutant| needs_upgrade(**mutant));
     for mutant in mutants.step_by(tier::sample_or_full(3, 1)) {
         let checker = baseline_checker.clone().with_bug(mutant.name());
-        let mut paths = (1..=MAX_PATHS).map(|seed| any_release_generator().generate(seed).unwrap());
+        let generator = match mutant {
+            // Only `latest` lets the new release bootstrap.
+            Mutant::LegacyFileDeletedAtStart => Generator::new([V4_3_1], [V4_4_0]).latest(),
+            _ => any_release_generator(),
+        };
+        let mut paths = (1..=MAX_PATHS).map(|seed| generator.generate(seed).unwrap());
         let path = paths
             .find(|path| checker.check(path).is_err())
             .unwrap_or_else(|| panic!("{mutant:?}"));

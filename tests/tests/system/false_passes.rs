@@ -1,0 +1,74 @@
+//! Runs in which nothing exits and every wait ends, and which must fail nevertheless.
+
+use simulator::invariants::Symptom;
+
+use crate::support::outcome_of;
+
+#[track_caller]
+fn assert_found_only_with(mutant: &str, symptom: Symptom, commands: &str) {
+    let symptoms = |header: &str| -> Vec<Symptom> {
+        let outcome = outcome_of(&format!("version 3\n{header}{commands}\n"));
+        let violations = outcome.unexpected_violations();
+        violations
+            .map(|violation| violation.breach.symptom())
+            .collect()
+    };
+    assert_eq!(symptoms(""), []);
+    assert_eq!(symptoms(&format!("with {mutant}\n")), [symptom]);
+}
+
+#[test]
+fn kraft_version_1_needs_a_voter_set() {
+    assert_found_only_with(
+        "MUTANT-VERSION-WITHOUT-VOTERS",
+        Symptom::VersionWithoutVoters,
+        "controllers 1 2 3
+format all
+start all
+run until stable
+admin upgrade-feature kraft.version 1
+run 1s",
+    );
+}
+
+#[test]
+fn a_bootstrap_file_counts_after_the_server_has_deleted_it() {
+    assert_found_only_with(
+        "MUTANT-LEGACY-FILE-DELETED-AT-START",
+        Symptom::FormattedRecordLost,
+        "controllers 1 2 3
+format all with 4.3.1 scram alice
+start all on 4.4.0
+run 10ms
+crash all
+start all
+run until stable",
+    );
+}
+
+#[test]
+fn a_broker_registers_its_directories_after_the_upgrade() {
+    assert_found_only_with(
+        "MUTANT-DIRECTORIES-NEVER-REGISTERED",
+        Symptom::DirectoriesNotRegistered,
+        "controllers 1
+brokers 11
+format all metadata-version 3.6-IV2
+start all
+run until stable
+admin upgrade-feature metadata.version 4.4-IV2
+run 10s",
+    );
+}
+
+#[test]
+fn a_crash_of_the_storage_tool_is_no_refusal() {
+    let holds = |prefix: &str| {
+        outcome_of(&format!(
+            "version 3\ncontrollers 1\ncrash 1 at operation 3\n{prefix} format 1\n"
+        ))
+        .expectations_hold()
+    };
+    assert!(holds("try"));
+    assert!(!holds("refused"));
+}
