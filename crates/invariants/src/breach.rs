@@ -326,6 +326,7 @@ breaches! {
     ReassignmentWaits "reassignment-waits" "the added replicas are in sync, and the reassignment goes on";
     ConfirmedWithoutEffect "confirmed-without-effect" "its change is confirmed, but the committed state is not as requested";
     RefusedWithEffect "refused-with-effect" "its change is refused or only validated, but the committed state has changed";
+    RepeatedEntityWritten "repeated-entity-written" "its entity is refused because the request names it twice, and it has changed";
     UpgradedThoughRefused "upgraded-though-refused" "it is raised, although every request for that was refused or only validated";
     UpdateWithSideEffect "update-with-side-effect" "it changes with a feature update, which has no such effect";
     PartitionsPartlyCreated "partitions-partly-created" "a request for more partitions is refused, and has created some of them";

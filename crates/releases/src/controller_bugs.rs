@@ -101,6 +101,7 @@ known_bugs! {
     }
     /// A new broker process that registers before the old one was fenced keeps its leaderships and its places in the ISRs. It is fenced
     /// meanwhile, and may have lost messages.
+    /// If it is injected into a cluster with metadata.version 4.0-IV1 or later, every restart counts as unclean instead, which violates ELR-1.
     KAFKA_18106 = "KAFKA-18106" {
         sets: replication.new_incarnation = NewIncarnation::UncleanWithElrRecords,
         affects: between(Release::V3_7_2, Release::V3_9_2),

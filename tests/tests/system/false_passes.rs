@@ -72,3 +72,20 @@ fn a_crash_of_the_storage_tool_is_no_refusal() {
     assert!(holds("try"));
     assert!(!holds("refused"));
 }
+
+/// Kafka 4.4.0's own classes write the same record.
+#[test]
+fn a_quota_that_is_refused_as_a_duplicate_must_not_be_written() {
+    let symptoms = |last_user: &str| -> Vec<Symptom> {
+        let outcome = outcome_of(&format!(
+            "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable
+try admin set-quota producer_byte_rate 5 for user a and set-quota consumer_byte_rate 7 for user {last_user}\n"
+        ));
+        let violations = outcome.unexpected_violations();
+        violations
+            .map(|violation| violation.breach.symptom())
+            .collect()
+    };
+    assert_eq!(symptoms("b"), []);
+    assert_eq!(symptoms("a"), [Symptom::RepeatedEntityWritten]);
+}

@@ -403,20 +403,9 @@ impl Images<'_> {
         request: &AlterClientQuotas,
         outcomes: &Outcomes<QuotaEntity>,
     ) -> Result<(), Breach> {
-        // The response does not say which of two entries for one entity it is about.
-        let is_unique = |entity: &QuotaEntity| {
-            request
-                .entries
-                .iter()
-                .filter(|(other, _)| other == entity)
-                .count()
-                == 1
-        };
-        for (entity, changes) in request
-            .entries
-            .iter()
-            .filter(|(entity, _)| is_unique(entity))
-        {
+        for (entity, changes) in &request.entries {
+            let entries = request.entries.iter();
+            let is_repeated = entries.filter(|(other, _)| other == entity).count() > 1;
             for (key, requested) in changes {
                 let [old, new] = [self.before, self.after].map(|image| {
                     let mut quotas = image.client_quotas().iter();
@@ -425,12 +414,17 @@ impl Images<'_> {
                     });
                     quota.map(|(.., value)| value)
                 });
-                self.judge(
-                    is_confirmed(outcomes, entity, request.execution),
-                    new == *requested,
-                    old == new,
-                    || format!("the quota {key}"),
-                )?;
+                let is_confirmed = is_confirmed(outcomes, entity, request.execution);
+                let subject = || format!("the quota {key}");
+                if is_repeated
+                    && !is_confirmed
+                    && request.execution == Execution::Apply
+                    && old != new
+                {
+                    let (subject, offset) = (subject(), self.offset);
+                    return Err(Breach::RepeatedEntityWritten { subject, offset });
+                }
+                self.judge(is_confirmed, new == *requested, old == new, subject)?;
             }
         }
         Ok(())
