@@ -48,7 +48,9 @@ impl ClusterShape {
             run.stop_at_endless_loop();
         }
         let releases = self.releases().chain(self.brokers.iter().copied());
-        Cluster::from_run(run, preamble, releases.collect(), supervision)
+        let mut cluster = Cluster::from_run(run, preamble, releases.collect(), supervision);
+        cluster.ends_at_start = self.ends_at_start;
+        cluster
     }
 
     pub(crate) fn preamble(&self) -> Vec<Command> {

@@ -50,6 +50,8 @@ pub struct ClusterShape {
     pub horizon: Time,
     /// Whether the generators use the inputs that only the profile `latest` has.
     pub has_all_inputs: bool,
+    /// Whether the caller wants only the cluster before its first start, so that the rest of the run can be skipped.
+    pub ends_at_start: bool,
 }
 
 /// Settings for small and frequent snapshots with a short retention. With them, snapshots and log deletion occur within seconds.
@@ -193,6 +195,7 @@ impl ClusterShape {
             world_seed: seed,
             horizon: Time::MAX,
             has_all_inputs: false,
+            ends_at_start: false,
         }
     }
 

@@ -11,8 +11,8 @@ use scenario::action::{ClientAction, FileRef, NodeSelector, Nodes, ProcessAction
 use scenario::condition::{Clause, Count, Fact, PartitionState, Polarity};
 use scenario::{Condition, Spanned};
 
+use super::generated_run::GeneratedRun;
 use super::liveness::{self, CLUSTER_RECOVERS, PROMPTNESS};
-use super::outcome::SeedOutcome;
 use workload::{
     Cluster, ClusterShape, FaultTiming, Faults, Supervision, has_segment_key, upgrade_request,
 };
@@ -46,7 +46,7 @@ pub(super) fn run_seed(
     mut shape: ClusterShape,
     rules: &[Rules],
     is_combined: bool,
-) -> SeedOutcome {
+) -> GeneratedRun {
     let mut rng = Rng::from_seed(seed).fork("brokers");
     let releases: Vec<Release> = rules.iter().map(|rules| rules.release).collect();
     let count = if is_combined {
@@ -102,7 +102,7 @@ pub(super) fn run_seed(
             check_sessions(&mut cluster, &mut rng);
         }
     }
-    liveness::finish_run(cluster, seed, description, recovered_in)
+    GeneratedRun::new(cluster, description, recovered_in)
 }
 
 fn await_brokers(cluster: &mut Cluster) -> Option<Time> {
