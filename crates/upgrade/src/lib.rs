@@ -15,6 +15,7 @@ mod expected;
 mod fault;
 mod format;
 mod generator;
+mod guided;
 mod hazard;
 pub mod matrix;
 mod operator;
@@ -32,7 +33,7 @@ mod workload;
 
 pub use builder::UpgradePathBuilder;
 pub use checker::Checker;
-pub use error::Error;
+pub use error::{Error, FailedContinuation};
 pub use fault::InjectedFault;
 pub use format::{EarlyUpgrade, FormatOptions};
 pub use generator::Generator;

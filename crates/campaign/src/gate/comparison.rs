@@ -17,6 +17,7 @@ use crate::build_run::distinct_violations;
 use crate::campaign::Campaign;
 use crate::compared_failure::{BASELINE, Change, ComparedFailure};
 use crate::jobs::Jobs;
+use crate::lineages::Lineages;
 use crate::result::{BuildRun, SeedResult, ViolationRecord};
 use crate::summary::Summary;
 
@@ -62,6 +63,12 @@ impl Gate {
             replacements,
             cache: cache.map(Cache::open).unwrap_or_default(),
         }
+    }
+
+    /// Lets the baseline continue the same states as the patched build. The cache does not know them, so it is not used.
+    pub fn continue_from(&mut self, lineages: Lineages) {
+        self.baseline = self.baseline.clone().continuing(lineages);
+        self.cache = Cache::default();
     }
 
     /// Runs the seed of `result` on the baseline, unless the run is cached, and attaches the run for [`Self::conclude`].
