@@ -42,10 +42,18 @@ fn subject(violation: &Violation) -> Option<String> {
 }
 
 /// Whether the signature `accepted` covers `actual`. One that ends before `/in/` covers every record or key that can follow.
+/// A method may have the name that the compiler gave it, which earlier releases printed.
 pub fn signature_covers(accepted: &str, actual: &str) -> bool {
-    actual
-        .strip_prefix(accepted)
+    demangle(actual)
+        .strip_prefix(&demangle(accepted))
         .is_some_and(|rest| rest.is_empty() || rest.starts_with(SUBJECT_SEPARATOR))
+}
+
+/// Removes what compilers add to the names of Scala objects, anonymous classes and lambdas, once each `$` is a hyphen.
+fn demangle(text: &str) -> String {
+    ["-.", ".-anonfun-", ".lambda-"]
+        .into_iter()
+        .fold(text.to_owned(), |text, mark| text.replace(mark, "."))
 }
 
 /// The [`signature`] without the record or key that differs.
@@ -170,17 +178,31 @@ fn difference_kind(difference: &str) -> String {
     words.collect::<Vec<_>>().join("-")
 }
 
+/// Joins the words of `text` with hyphens. A method gets the name that it has in its source, where a lambda is a part of its method.
 pub(crate) fn hyphenate(text: &str) -> String {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"._".contains(c));
-    words
-        .filter(|word| !word.is_empty())
-        .collect::<Vec<_>>()
-        .join("-")
+    let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
+    demangle(&words.join("-"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_lambda_is_named_after_its_method_and_its_mangled_name_is_still_accepted() {
+        for (frame, mangled, expected) in [
+            ("A$.$anonfun$run$", "A-.-anonfun-run", "A.run"),
+            ("A.$anonfun$run$", "A.-anonfun-run", "A.run"),
+            ("A$.run", "A-.run", "A.run"),
+            ("A$B.lambda$run$", "A-B.lambda-run", "A-B.run"),
+        ] {
+            assert_eq!(hyphenate(frame), expected);
+            let exit = |method| format!("EXIT-1/process-exits/{method}");
+            assert!(signature_covers(&exit(mangled), &exit(expected)));
+            assert!(!signature_covers(&exit(mangled), &exit("A.stop")));
+        }
+    }
 
     #[test]
     fn a_wrong_bootstrap_record_is_identified_by_its_type_and_name() {
