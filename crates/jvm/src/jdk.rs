@@ -24,6 +24,20 @@ pub(crate) fn jdk_release() -> Option<Vec<u8>> {
     std::fs::read(java.parent()?.with_file_name("release")).ok()
 }
 
+/// Selects a UTF-8 locale if the arguments or the directory of `java` need one. On Linux, a JVM decodes paths in the encoding of
+/// its locale, which is ASCII if the locale is `C`, unset or not installed.
+pub(crate) fn allow_non_ascii_paths(java: &mut Command) -> &mut Command {
+    let directory = java.get_current_dir().map(Path::as_os_str);
+    let needs_utf8 = java
+        .get_args()
+        .chain(directory)
+        .any(|text| text.to_str().is_some_and(|text| !text.is_ascii()));
+    if needs_utf8 && cfg!(target_os = "linux") {
+        java.env("LC_ALL", "C.UTF-8");
+    }
+    java
+}
+
 pub(crate) fn join_class_path<'a>(
     entries: impl IntoIterator<Item = &'a Path>,
 ) -> Result<OsString, DriverError> {
@@ -43,6 +57,7 @@ pub(crate) fn helper_command<'a>(
     for variable in JAVA_VARIABLES {
         java.env_remove(variable);
     }
+    allow_non_ascii_paths(&mut java);
     Ok(java)
 }
 
@@ -67,7 +82,7 @@ pub(crate) fn compile(
         std::fs::write(directory.join(name), source).map_err(cache::write_error)?;
         javac.arg(name);
     }
-    let output = javac
+    let output = allow_non_ascii_paths(&mut javac)
         .output()
         .map_err(|error| DriverError(format!("javac does not start: {error}; {NEEDS_JDK}")))?;
     if output.status.success() {
@@ -78,4 +93,21 @@ pub(crate) fn compile(
         "javac fails: {}; {NEEDS_JDK}",
         failure_reason(&String::from_utf8_lossy(&compiler_output))
     )))
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_non_ascii_path_changes_the_locale() {
+        let sets_locale = |argument: &str, directory: &str| {
+            let mut java = Command::new("java");
+            allow_non_ascii_paths(java.arg(argument).current_dir(directory));
+            java.get_envs().any(|(name, _)| name == "LC_ALL")
+        };
+        assert!(!sets_locale("/cache", "/work"));
+        assert!(sets_locale("/cäche", "/work"));
+        assert!(sets_locale("/cache", "/wörk"));
+    }
 }

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 use crate::cache;
 use crate::class_path::ClassPath;
 use crate::entry::is_logging_backend;
-use crate::jdk::{compile, jdk_release, jdk_tool, join_class_path};
+use crate::jdk::{allow_non_ascii_paths, compile, jdk_release, jdk_tool, join_class_path};
 use crate::jvm::Jvm;
 use crate::jvm_logs::{JvmLogs, initialized_class};
 use crate::options::{self, Options};
@@ -164,6 +164,7 @@ impl Launcher {
             .arg(join_class_path(class_path)?)
             .arg("kraftsim.Bridge")
             .arg(directory.path());
+        allow_non_ascii_paths(&mut java);
         Jvm::start(java, &self.options, directory, leases)
     }
 }

@@ -70,10 +70,12 @@ fn run_maven(
          </dependency></dependencies></project>\n"
     );
     std::fs::write(folder.join("pom.xml"), pom).map_err(cache::write_error)?;
-    let output = Command::new(if cfg!(windows) { "mvn.cmd" } else { "mvn" })
+    let mut maven = Command::new(if cfg!(windows) { "mvn.cmd" } else { "mvn" });
+    maven
         .args(["--quiet", "--batch-mode", "--update-snapshots"])
         .args(["dependency:copy-dependencies", "-DoutputDirectory=libs"])
-        .current_dir(folder)
+        .current_dir(folder);
+    let output = crate::jdk::allow_non_ascii_paths(&mut maven)
         .output()
         .map_err(|error| fetch_error(&format!("mvn does not start: {error}; install Maven")))?;
     let jar = folder.join(format!("libs/{expected}-{version}.jar"));

@@ -1,8 +1,11 @@
 //! [`Options`]: combines kraftsim's default JVM options with the user's.
 
-const DEFAULT_OPTIONS: &[&str] = &[
+/// The options that only tune the JVM. The user's choice replaces them.
+const TUNING_OPTIONS: &[&str] = &[
     // Disable the optimizing JIT compiler, which costs more time than it saves in runs of up to a minute.
     "-XX:TieredStopAtLevel=1",
+    // One compiler thread keeps up with the one thread that runs Kafka, and further ones add a tenth to the start.
+    "-XX:CICompilerCount=1",
     // Compile early: the code that starts a node runs only a few times per simulation, and would stay interpreted for a minute.
     "-XX:Tier0InvokeNotifyFreqLog=6",
     "-XX:Tier3InvocationThreshold=60",
@@ -10,15 +13,20 @@ const DEFAULT_OPTIONS: &[&str] = &[
     "-XX:Tier3BackEdgeThreshold=5000",
     // Reflection generates a class for a method after this many calls, which pays off only for methods used in every simulation step.
     "-Dsun.reflect.inflationThreshold=500",
+    "-XX:+UseSerialGC",
     // Nearly all objects die within a simulation step, and a small young generation touches less memory.
     "-Xmn32m",
     "-XX:+UseTransparentHugePages",
+    "-Xms512m",
     "-Xmx2g",
     // The default metaspace size causes full garbage collections while the classes are loaded.
     "-XX:MetaspaceSize=128m",
+    "-XX:-UsePerfData",
+];
+/// The options on which the runs depend. They follow those of `JAVA_TOOL_OPTIONS`, and so override them.
+const REQUIRED_OPTIONS: &[&str] = &[
     // Kafka would catch an `OutOfMemoryError`, and turn it into a fault or a response.
     "-XX:+ExitOnOutOfMemoryError",
-    "-XX:-UsePerfData",
     // Kafka iterates over maps whose keys have identity hashes, such as its listeners. This makes all of those hashes equal.
     "-XX:+UnlockExperimentalVMOptions",
     "-XX:hashCode=2",
@@ -45,6 +53,24 @@ pub(crate) struct Options(Vec<(&'static str, String)>);
 
 fn is_debugger(option: &str) -> bool {
     option.starts_with("-agentlib:jdwp=") || option.starts_with("-Xrunjdwp:")
+}
+
+/// The name of what an option sets. Options that can contradict each other have the same name.
+fn setting(option: &str) -> &str {
+    let name = option.split_once('=').map_or(option, |(name, _)| name);
+    let name = name
+        .trim_start_matches("-XX:")
+        .trim_start_matches(['+', '-']);
+    match name {
+        "MaxHeapSize" | "InitialHeapSize" | "MaxRAMPercentage" | "InitialRAMPercentage" => "heap",
+        _ if name.starts_with("Xmx") || name.starts_with("Xms") => "heap",
+        "TieredStopAtLevel" | "TieredCompilation" | "CICompilerCount" => "compilers",
+        "NewSize" | "MaxNewSize" => "young generation",
+        _ if name.starts_with("Xmn") => "young generation",
+        "UseSerialGC" | "UseParallelGC" | "UseG1GC" | "UseZGC" | "UseShenandoahGC"
+        | "UseEpsilonGC" => "collector",
+        _ => name,
+    }
 }
 
 impl Options {
@@ -74,17 +100,12 @@ impl Options {
 
     /// Returns the JVM arguments, without the defaults that conflict with the user's options.
     pub(crate) fn arguments(&self) -> Vec<&str> {
-        let collectors = ["Serial", "Parallel", "G1", "Z", "Shenandoah", "Epsilon"]
-            .map(|name| format!("-XX:+Use{name}GC"));
-        let has_option =
-            |prefix: &str| self.user_options().any(|option| option.starts_with(prefix));
-        let mut arguments = DEFAULT_OPTIONS.to_vec();
-        if !collectors.iter().any(|collector| has_option(collector)) {
-            arguments.push("-XX:+UseSerialGC");
-        }
-        if !has_option("-Xmx") && !has_option("-XX:MaxHeapSize=") {
-            arguments.push("-Xms512m");
-        }
+        let mut arguments = TUNING_OPTIONS.to_vec();
+        arguments.retain(|default| {
+            self.user_options()
+                .all(|option| setting(option) != setting(default))
+        });
+        arguments.extend(REQUIRED_OPTIONS);
         if !self.shows_output() {
             // Log4j's warning that it has no backend could be mistaken for the cause of a failure.
             arguments.push("-Dlog4j2.statusLoggerLevel=OFF");
@@ -111,15 +132,27 @@ mod tests {
     #[test]
     fn user_options_override_conflicting_defaults() {
         for variable in JAVA_VARIABLES.into_iter().chain([KRAFTSIM_VARIABLE]) {
-            let kept_defaults = |user_options: &str| {
+            let dropped_defaults = |user_options: &str| {
                 let options = Options(vec![(variable, user_options.to_owned())]);
-                let arguments = options.arguments();
-                ["-XX:+UseSerialGC", "-Xms"]
-                    .map(|prefix| arguments.iter().any(|option| option.starts_with(prefix)))
+                let mut defaults = [TUNING_OPTIONS, REQUIRED_OPTIONS].concat();
+                defaults.retain(|default| !options.arguments().contains(default));
+                defaults.join(" ")
             };
-            assert_eq!(kept_defaults("-ea"), [true, true]);
-            assert_eq!(kept_defaults("-ea -XX:+UseG1GC"), [false, true]);
-            assert_eq!(kept_defaults("-Xmx256m"), [true, false]);
+            for (user_options, expected) in [
+                ("-ea -Duser.language=de", ""),
+                ("-ea -XX:+UseG1GC", "-XX:+UseSerialGC"),
+                ("-Xmx4g", "-Xms512m -Xmx2g"),
+                ("-Xms4g", "-Xms512m -Xmx2g"),
+                ("-XX:MaxRAMPercentage=50", "-Xms512m -Xmx2g"),
+                ("-Xmn1g", "-Xmn32m"),
+                (
+                    "-XX:TieredStopAtLevel=4",
+                    "-XX:TieredStopAtLevel=1 -XX:CICompilerCount=1",
+                ),
+                ("-XX:+UsePerfData", "-XX:-UsePerfData"),
+            ] {
+                assert_eq!(dropped_defaults(user_options), expected);
+            }
         }
     }
 }
