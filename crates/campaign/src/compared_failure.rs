@@ -43,6 +43,7 @@ pub struct ComparedFailure {
     pub result: Change,
     /// The number of seeds with this failure on the patched build.
     pub seeds: u64,
+    /// The number of [compared](crate::Summary::compared_seed_count) seeds with this failure on the baseline.
     pub baseline_seeds: u64,
     /// The seed that is used to reproduce the failure.
     pub example_seed: u64,
@@ -50,6 +51,15 @@ pub struct ComparedFailure {
     pub violation: ViolationRecord,
     /// The signature of the failure that precedes this one in `example_seed`; `None` if this one can occur on its own.
     pub follows: Option<String>,
+    /// For a failure of the baseline alone, the signature of a failure that the patched build has in its place. It is then not fixed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hidden_by: Option<String>,
+    /// The number of `baseline_seeds` in which the patched build fails in another way.
+    #[serde(skip)]
+    pub(crate) hidden_seeds: u64,
+    /// Whether the failure seems more frequent on the patched build, and time was up before enough seeds had run on the baseline.
+    #[serde(skip)]
+    pub needs_baseline_seeds: bool,
     /// The attempts to reproduce the failure.
     pub search: Attempts,
     /// The number of seeds with this failure on both builds.
@@ -70,7 +80,9 @@ impl ComparedFailure {
             self.search.failed > 1 || self.inherits_causes && self.follows.is_none();
         self.result == Change::Undecided
             && self.seeds > 0
-            && (self.violation.likely_causes.is_empty() || is_cause_doubtful && !is_on_baseline)
+            && (self.needs_baseline_seeds
+                || self.violation.likely_causes.is_empty()
+                || is_cause_doubtful && !is_on_baseline)
     }
 
     /// Whether only the patched build has shown this failure, and only after an introduced one among `all`. The order proves no cause:

@@ -44,6 +44,9 @@ pub struct SeedResult {
     /// The run of this seed on the baseline; `None` without a baseline, and after the comparison.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) baseline: Option<BuildRun>,
+    /// Whether the gate has left out the baseline's run of this seed, which passed on the patched build.
+    #[serde(skip)]
+    pub(crate) is_uncompared: bool,
     /// The ids of the [controls](crate::Control) that have agreed with this seed and with all that ended before it.
     #[serde(skip)]
     pub(crate) without_effect: Vec<String>,

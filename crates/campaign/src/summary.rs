@@ -70,7 +70,10 @@ pub struct Summary {
     /// The seeds whose verdict [awaits](SeedResult::is_pending) the comparison with the baseline (unpatched) build of Kafka, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) pending: Vec<SeedResult>,
-    /// Number of seeds whose run has a different hash on the baseline.
+    /// The seeds that passed on the patched build, and have not run on the baseline.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) uncompared: BTreeSet<u64>,
+    /// Number of [compared](Self::compared_seed_count) seeds whose run has a different hash on the baseline.
     #[serde(default)]
     pub diverged: u64,
     /// The injected bugs and changed rules that made no difference to any seed.
@@ -150,6 +153,11 @@ impl Summary {
             .iter()
             .any(|build_run| build_run.hash != result.hash)
             .into();
+        summary.uncompared = result
+            .is_uncompared
+            .then_some(result.seed)
+            .into_iter()
+            .collect();
         summary
     }
 
@@ -324,6 +332,7 @@ impl Summary {
         self.excused.merge(other.excused);
         self.checks.merge(other.checks);
         self.diverged += other.diverged;
+        self.uncompared.extend(other.uncompared);
         for result in other.pending {
             let index = self
                 .pending

@@ -12,6 +12,8 @@ const ALPHA_NEW: f64 = 0.02;
 const ALPHA_KNOWN: f64 = 0.0005;
 /// If the p-value of the seed counts exceeds this limit, a known failure of both builds is not worth reproducing.
 const MAX_P_TO_SEARCH: f64 = 0.13;
+/// If time is up before all seeds have run on the baseline, a p-value of the seed counts below this limit prevents a pass.
+const MAX_P_TO_DOUBT: f64 = 0.01;
 /// The number of rounds (one run on each build) before a search can conclude that the other build lacks a failure.
 const MIN_ROUNDS: u64 = 4;
 const MAX_ROUNDS: u64 = 200;
@@ -23,11 +25,34 @@ pub(super) struct Evidence {
     pub(super) failure_counts: [u64; 3],
     /// The share of all seeds whose runs differ between the builds.
     pub(super) diverged_share: f64,
+    /// The share of the suspected build's passing seeds that have run on the other build. The failing ones all have.
+    pub(super) compared_share: f64,
     /// Whether the failure resembles a known bug, or the suspected build is the baseline.
     pub(super) is_known: bool,
 }
 
 impl Evidence {
+    /// Whether the seeds alone show that the suspected build has the failure more often.
+    pub(super) fn are_seeds_significant(self) -> bool {
+        self.p_seeds() <= ALPHA_KNOWN
+    }
+
+    /// Whether the compared seeds suggest a higher failure rate, which the remaining ones could make significant.
+    pub(super) fn needs_more_seeds(self) -> bool {
+        let worst_case = Evidence {
+            compared_share: 1.0,
+            ..self
+        };
+        self.compared_share < 1.0
+            && self.p_seeds() <= MAX_P_TO_DOUBT
+            && worst_case.are_seeds_significant()
+    }
+
+    fn p_seeds(self) -> f64 {
+        let [suspected, other, _] = self.failure_counts;
+        sign_test(suspected, other, self.compared_share)
+    }
+
     /// Returns [`Change::Introduced`] if the failure is specific to the suspected build. `round(schedule, is_mandatory)` runs both
     /// builds and returns whether each failed, or `None` if it cannot run. A mandatory round ignores the time limit.
     pub(super) fn decide(
@@ -37,7 +62,7 @@ impl Evidence {
         let [suspected, other, both] = self.failure_counts;
         let mut attempts = Attempts::default();
         let is_on_both = other + both > 0;
-        let p_seeds = sign_test(suspected, other);
+        let p_seeds = self.p_seeds();
         // If few runs diverge, a failure common to both builds is unlikely to occur only in a diverged run.
         let p_divergence = if other == 0 && suspected > 0 {
             self.diverged_share
@@ -106,11 +131,13 @@ fn ln_choose(n: u64, k: u64) -> f64 {
     (1..=k).map(|i| ratio(n + 1 - i, i).ln()).sum()
 }
 
-/// The probability that a fair coin gives at most `fewer` tails in `more + fewer` throws.
-fn sign_test(more: u64, fewer: u64) -> f64 {
-    let ln_outcomes = ratio(more + fewer, 1) * std::f64::consts::LN_2;
+/// The probability that a fair coin gives at most `fewer` tails in `more + fewer` observed throws. All heads are observed, and
+/// the share `observed_share` of the tails.
+fn sign_test(more: u64, fewer: u64, observed_share: f64) -> f64 {
+    let ln_outcomes = ratio(more + fewer, 1) * observed_share.ln_1p();
+    let ln_weight = |k| ratio(k, 1) * observed_share.max(f64::MIN_POSITIVE).ln();
     (0..=fewer)
-        .map(|k| (ln_choose(more + fewer, k) - ln_outcomes).exp())
+        .map(|k| (ln_choose(more + fewer, k) + ln_weight(k) - ln_outcomes).exp())
         .sum()
 }
 

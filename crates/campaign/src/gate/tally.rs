@@ -15,10 +15,15 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
                 let is_common = builds[1 - build]
                     .iter()
                     .any(|other| other.signature == violation.signature);
-                // Prefer an example that is on the patched build, is on one build only, is first in its run, has no known cause, is early.
+                let hidden_by = result
+                    .failures_not_on_baseline()
+                    .find(|other| build == BASELINE && !is_common && !other.is_logged_fault());
+                // Prefer an example that is on the patched build, is on one build only, is not hidden, is first in its run, has no
+                // known cause, is early.
                 let rank = (
                     build,
                     is_common,
+                    hidden_by.map(|other| &other.signature),
                     position > 0,
                     !violation.likely_causes.is_empty(),
                     violation.at_us,
@@ -33,7 +38,7 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
         }
     }
     let failures = occurrences.into_iter().filter_map(|(signature, examples)| {
-        let &((.., example_seed), violation, earlier) =
+        let &((_, _, hidden_by, .., example_seed), violation, earlier) =
             examples.iter().min_by_key(|(rank, ..)| *rank)?;
         let first = earlier.first().unwrap_or(violation);
         let failing_seed_ranks = |selected_build| {
@@ -59,7 +64,7 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
             violation: violation.clone(),
             follows: failing_seed_ranks(PATCHED)
                 .chain(failing_seed_ranks(BASELINE))
-                .all(|(_, _, is_later, ..)| is_later)
+                .all(|(_, _, _, is_later, ..)| is_later)
                 .then(|| first.signature.clone())
                 // A failure with its own known cause is not a consequence of the first one. Faults are not listed in time order.
                 .filter(|_| {
@@ -69,6 +74,11 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
                             .iter()
                             .all(|cause| first.likely_causes.contains(cause))
                 }),
+            hidden_by: hidden_by.cloned(),
+            hidden_seeds: failing_seed_ranks(BASELINE)
+                .filter(|(_, _, hidden_by, ..)| hidden_by.is_some())
+                .count() as u64,
+            needs_baseline_seeds: false,
             search: Attempts::default(),
         })
     });

@@ -2,9 +2,9 @@ use determinism::Rng;
 use engine::judge::AcceptedBugs;
 
 use super::cache::Cache;
-use super::comparison::apply_verdicts;
 use super::decision::Evidence;
 use super::tally::tally;
+use super::verdicts::apply_verdicts;
 use crate::result::BuildRun;
 use crate::{Change, SeedResult, Summary, ViolationRecord};
 
@@ -21,6 +21,7 @@ fn count_regressions(campaign_rates: [u64; 2], rerun_rates: [u64; 2], is_known: 
         let evidence = Evidence {
             failure_counts,
             diverged_share: 1.0,
+            compared_share: 1.0,
             is_known,
         };
         failure_counts[0] > 0
@@ -37,6 +38,7 @@ fn decide_new(failure_counts: [u64; 3], diverged_share: f64, round: Option<[bool
     let evidence = Evidence {
         failure_counts,
         diverged_share,
+        compared_share: 1.0,
         is_known: false,
     };
     evidence.decide(|_, _| round).0

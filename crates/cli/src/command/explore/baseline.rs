@@ -49,7 +49,10 @@ impl ExploreArgs {
         let releases = baseline_args.kafka_releases();
         let campaign = baseline_args.campaign(&releases, &baseline_args.selection())?;
         let cache = cache_path(&encode_options(&baseline_args)?.to_string());
-        let gate = Gate::new(campaign, replacements.collect(), cache.as_deref());
+        let mut gate = Gate::new(campaign, replacements.collect(), cache.as_deref());
+        if self.shard.is_some() {
+            gate.compare_every_seed();
+        }
         Ok(Some(gate))
     }
 }

@@ -35,11 +35,16 @@ pub(super) fn headline(args: &ExploreArgs, summary: &Summary) -> Option<String> 
     if let count @ 1.. = changes.unmeasured.len() as u64 {
         parts.push(format!("{} not measured", counted(count, "other change")));
     }
-    let diverged = match summary.diverged {
-        0 => "no seed".to_owned(),
-        count => counted(count, "seed"),
+    let diverged = match (summary.diverged, summary.compared_seed_count()) {
+        (_, 0) => "no seed was compared".to_owned(),
+        (count, compared) if compared < summary.seed_count() => {
+            let compared = counted(compared, "compared seed");
+            format!("{count} of {compared} ran differently")
+        }
+        (0, _) => "no seed ran differently".to_owned(),
+        (count, _) => format!("{} ran differently", counted(count, "seed")),
     };
-    Some(format!("{}; {diverged} ran differently", parts.join(", ")))
+    Some(format!("{}; {diverged}", parts.join(", ")))
 }
 
 /// Indents the entries of a list, and shortens it unless `--verbose` is given.

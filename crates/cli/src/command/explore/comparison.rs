@@ -139,6 +139,11 @@ fn failure_lines(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
     if let (Change::Consequence, Some(first)) = (failure.result, &failure.follows) {
         lines.push(format!("  after {first}, which need not be its cause"));
     }
+    if let Some(other) = &failure.hidden_by {
+        lines.push(format!(
+            "  hidden by {other}, which this build has in its place"
+        ));
+    }
     if reruns.runs > 0 && (args.verbose || failure.result != Change::Shared) {
         let mut failed_counts = [reruns.failed, reruns.failed_on_other_build];
         // Order the counts as `[patched, baseline]`. If only the baseline has the failure, `reruns.failed` is the baseline's count.
@@ -150,7 +155,9 @@ fn failure_lines(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
             failed_counts[1]
         ));
     }
-    if failure.is_possible_regression() {
+    if failure.needs_baseline_seeds {
+        lines.push("  it seems more frequent, but too few seeds ran on the baseline; repeat these seeds without --for".to_owned());
+    } else if failure.is_possible_regression() {
         lines.push(format!("  {}", failure.violation));
         lines.push(format!(
             "  to search without a time limit: {}",

@@ -214,6 +214,7 @@ pub(super) struct Document<'a> {
 struct BaselineResult<'a> {
     introduced: u64,
     comparison: &'a [ComparedFailure],
+    compared_seeds: u64,
     diverged: u64,
     changed_classes: usize,
     classes_not_loaded: Vec<&'a str>,
@@ -226,6 +227,7 @@ pub(super) fn document<'a>(args: &ExploreArgs, summary: &'a Summary) -> Option<D
     let baseline = args.baseline.map(|_| BaselineResult {
         introduced: summary.failed,
         comparison: &summary.compared,
+        compared_seeds: summary.compared_seed_count(),
         diverged: summary.diverged,
         changed_classes: summary.changed_classes.len(),
         classes_not_loaded: comparison::unloaded_classes(summary),

@@ -66,10 +66,20 @@ pub(super) fn warn_slow_seed(seed: u64, elapsed: std::time::Duration) {
 
 /// Formats a line for each failure and each cause that no earlier seed had.
 fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summary) -> Vec<String> {
-    if args.seeds.count() == 1 || result.is_pending() {
+    if args.seeds.count() == 1 {
         return Vec::new();
     }
     let prefix = format!("found with seed {}", result.seed);
+    if result.is_pending() {
+        let mut failures = summary_so_far.new_unconfirmed_failures(result);
+        failures.retain(|failure| args.verbose || result.predecessor_of(failure).is_none());
+        let describe = |failure: &ViolationRecord| {
+            let cause = super::comparison::describe_likely_causes(&failure.likely_causes);
+            let cause = cause.map(|cause| format!(", {cause}")).unwrap_or_default();
+            format!("{prefix}, not on the baseline (unconfirmed{cause}): {failure}")
+        };
+        return failures.into_iter().map(describe).collect();
+    }
     let is_first_occurrence = |violation: &&ViolationRecord| {
         result.path.is_none()
             && !summary_so_far.contains_failure(violation)
