@@ -80,3 +80,9 @@ fn the_fix_of_leader_without_address_covers_a_leader_that_cannot_read_its_log() 
     run_line("explore --profile all --kafka 4.1.2 --new-only --seeds 7807657 --no-failures")
         .assert_code(0);
 }
+
+#[test]
+fn a_request_is_judged_by_the_state_before_all_of_its_records() {
+    // It reassigns partition 0, whose former replicas still cap min.insync.replicas of partition 1.
+    run_line("explore --profile latest --seeds 1002178 --no-failures").assert_code(0);
+}

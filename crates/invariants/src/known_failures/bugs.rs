@@ -76,7 +76,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     // A broker whose replay fails before its own registration stays fenced.
     bug(Bug::KAFKA_19497).symptoms(&[&[BrokerImageDiffers, NoProgress]]).exits(&[Exit::Replay])
         .signatures(&[Prefix("EXIT-1/process-exits/TopicDelta.replay"), PrefixIf("EXIT-1/process-exits/replay", ClearedElrAfterDeletion)]),
-    bug(Bug::TIMED_OUT_REMOVAL).symptoms(&[&[NodeBehind]]).exits(&[Exit::BrokerRegistration])
+    bug(Bug::TIMED_OUT_REMOVAL).symptoms(&[&[NodeBehind, NoProgress]]).exits(&[Exit::BrokerRegistration])
         .signatures(&[PrefixIf("LIVE-3/node-behind", RemovedLeader)]),
     bug(Bug::LATE_REGISTRATION).symptoms(&[&[NoProgress]]),
     bug(Bug::STALE_ELR_INDEX).symptoms(&[&[UnexpectedError, OtherEffect]])

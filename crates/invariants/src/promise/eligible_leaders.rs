@@ -120,7 +120,7 @@ impl ElrIsKept {
         old: &PartitionRecord,
         new: &PartitionRecord,
     ) -> Result<(), Breach> {
-        let Some(min_isr) = min_isr(change.before, old, new) else {
+        let Some(min_isr) = min_isr(change, old, new) else {
             return Ok(());
         };
         let (offset, describe) = (change.offset, |id| change.after.describe_replica(new, id));
@@ -191,17 +191,29 @@ impl ElrIsKept {
 
 /// The effective minimum of the ISR. It is capped by the replication factor, which is ambiguous while replicas are reassigned.
 fn min_isr(
-    metadata: &Metadata,
+    change: &Change<'_>,
     old: &PartitionRecord,
     new: &PartitionRecord,
 ) -> Option<RangeInclusive<usize>> {
+    let metadata = change.before;
     let configured: usize = metadata
         .topic_config(metadata.topic_name(old.topic_id), None, MIN_ISR)?
         .parse()
         .ok()?;
     let factors = [metadata.partition(old.topic_id, 0)?, old, new]
         .map(|partition| partition.replicas.len().min(configured));
-    Some(*factors.iter().min()?..=*factors.iter().max()?)
+    // Kafka takes the factor of partition 0 from before the request, which may have reassigned it in an earlier record.
+    let is_first_reassigned = old.partition_id != 0
+        && change.batch.iter().any(|other| {
+            matches!(&other.record, MetadataRecord::PartitionChange(first)
+                if (first.topic_id, first.partition_id) == (old.topic_id, 0) && first.replicas.is_some())
+        });
+    let least = if is_first_reassigned {
+        1
+    } else {
+        *factors.iter().min()?
+    };
+    Some(least..=*factors.iter().max()?)
 }
 
 #[derive(Clone, Debug, Default)]

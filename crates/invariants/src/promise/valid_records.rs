@@ -166,12 +166,12 @@ impl Promise for ChangesAreNeeded {
             partition_epoch: old.partition_epoch,
             ..new.clone()
         };
-        // One operation can decide the same change twice, because it does not see its own records.
+        // One operation can change a partition twice in the same way, because it does not see its own records.
         let is_repeated = change.may_be_split
             || change
                 .batch
                 .iter()
-                .filter(|other| other.record == *change.record)
+                .filter(|other| matches!(&other.record, MetadataRecord::PartitionChange(other) if (other.topic_id, other.partition_id) == (old.topic_id, old.partition_id)))
                 .count()
                 > 1;
         if same_epochs == *old && !is_repeated {
