@@ -79,13 +79,14 @@ fn a_quota_that_is_refused_as_a_duplicate_must_not_be_written() {
     let symptoms = |last_user: &str| -> Vec<Symptom> {
         let outcome = outcome_of(&format!(
             "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable
-try admin set-quota producer_byte_rate 5 for user a and set-quota consumer_byte_rate 7 for user {last_user}\n"
+try admin set-quota producer_byte_rate 5 for user a and set-quota producer_byte_rate 5 for user b \
+    and set-quota consumer_byte_rate 7 for user {last_user}\n"
         ));
         let violations = outcome.unexpected_violations();
         violations
             .map(|violation| violation.breach.symptom())
             .collect()
     };
-    assert_eq!(symptoms("b"), []);
+    assert_eq!(symptoms("c"), []);
     assert_eq!(symptoms("a"), [Symptom::RepeatedEntityWritten]);
 }

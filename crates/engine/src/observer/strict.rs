@@ -65,7 +65,7 @@ impl MachineObserver<'_> {
             let given = self.results.disks.bootstrap_files.get(&self.id).cloned();
             given
                 .unwrap_or_else(|| bootstrap_files(self.machine))
-                .map(|file| Vec::from_iter(data_records(&file)))
+                .map(|file| data_records(&file).collect::<Vec<_>>())
         });
         self.inspect(&Inspection::Activated {
             epoch: activation.epoch,
