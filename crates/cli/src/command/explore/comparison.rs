@@ -48,30 +48,49 @@ pub(super) fn unloaded_classes(summary: &Summary) -> Vec<&str> {
         .collect()
 }
 
-pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
-    let mut lines = Vec::new();
-    let failures = || summary.compared.iter();
+/// The evidence that the failure with this signature was introduced; empty if it was not.
+pub(super) fn evidence_lines(
+    args: &ExploreArgs,
+    summary: &Summary,
+    signature: &str,
+) -> Vec<String> {
+    let mut failures = summary.compared.iter();
+    let failure = failures
+        .find(|failure| failure.signature == signature && failure.result == Change::Introduced);
+    failure.map_or_else(Vec::new, |failure| entry_lines(args, summary, failure))
+}
+
+fn is_listed_under_cause(summary: &Summary, failure: &ComparedFailure) -> bool {
     let has_own_entry = |name: &String| {
-        failures()
-            .any(|failure| failure.signature == *name && failure.result != Change::Consequence)
+        let mut failures = summary.compared.iter();
+        failures.any(|failure| failure.signature == *name && failure.result != Change::Consequence)
     };
-    let is_listed_under_cause = |failure: &ComparedFailure| {
-        failure.result == Change::Consequence
-            && failure.follows.as_ref().is_some_and(has_own_entry)
-            && !failure.follows_introduced(&summary.compared)
-    };
-    for failure in failures().filter(|failure| !is_listed_under_cause(failure)) {
-        lines.extend(failure_lines(args, failure));
-        let consequences = failures().filter(|other| {
-            is_listed_under_cause(other) && other.follows.as_ref() == Some(&failure.signature)
-        });
-        let with_seed =
-            |other: &ComparedFailure| format!("{} (seed {})", other.signature, other.example_seed);
-        let consequences: Vec<String> = consequences.map(with_seed).collect();
-        lines.extend(
-            (!consequences.is_empty())
-                .then(|| format!("  followed by {}", consequences.join(", "))),
-        );
+    failure.result == Change::Consequence
+        && failure.follows.as_ref().is_some_and(has_own_entry)
+        && !failure.follows_introduced(&summary.compared)
+}
+
+fn entry_lines(args: &ExploreArgs, summary: &Summary, failure: &ComparedFailure) -> Vec<String> {
+    let mut lines = failure_lines(args, failure);
+    let consequences = summary.compared.iter().filter(|other| {
+        is_listed_under_cause(summary, other) && other.follows.as_ref() == Some(&failure.signature)
+    });
+    let with_seed =
+        |other: &ComparedFailure| format!("{} (seed {})", other.signature, other.example_seed);
+    let consequences: Vec<String> = consequences.map(with_seed).collect();
+    lines.extend(
+        (!consequences.is_empty()).then(|| format!("  followed by {}", consequences.join(", "))),
+    );
+    lines
+}
+
+/// The comparison, without the failures whose signatures are in `printed`.
+pub(super) fn lines(args: &ExploreArgs, summary: &Summary, printed: &[&str]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for failure in &summary.compared {
+        if !is_listed_under_cause(summary, failure) && !printed.contains(&&*failure.signature) {
+            lines.extend(entry_lines(args, summary, failure));
+        }
     }
     let unmatched_signatures = args.accept.iter().filter(|name| {
         is_signature(name)
@@ -113,7 +132,7 @@ pub(super) fn remarks(
     });
     std::iter::once(headline)
         .chain(methods)
-        .chain(lines(args, summary))
+        .chain(lines(args, summary, &[]))
         .collect()
 }
 

@@ -109,6 +109,11 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
             "--profile combined",
             "combined nodes need the model",
         ),
+        (
+            args.guidance.guided,
+            "--guided",
+            "a real node cannot be cloned; run the scenarios that it finds on the model with jars",
+        ),
         (args.table, "--table", "it compares modelled releases"),
         (
             args.counting.rules,
@@ -145,13 +150,14 @@ pub(super) fn check_jars_ran(args: &ExploreArgs, summary: &Summary) -> Result<()
     Ok(())
 }
 
-/// Prints the comparison with the baseline, and the checks and faults that do not apply to real nodes.
+/// Prints the comparison with the baseline except for the signatures in `printed`, and the checks and faults that do not apply to real nodes.
 pub(super) fn print(
     console: &mut Console,
     args: &ExploreArgs,
     summary: &Summary,
+    printed: &[&str],
 ) -> io::Result<()> {
-    for line in comparison::lines(args, summary) {
+    for line in comparison::lines(args, summary, printed) {
         writeln!(console.out, "{line}")?;
     }
     print_logged_faults(console, args, summary)?;

@@ -210,8 +210,8 @@ fn print(
     } else {
         render::print_verdict(console, args, summary, stop_reason)?;
     }
-    verdict::print(console, args, summary, failures)?;
-    jars::print(console, args, summary)?;
+    let printed = verdict::print(console, args, summary, failures)?;
+    jars::print(console, args, summary, &printed)?;
     let is_detailed = args.verbose || single_run.is_some();
     if is_detailed {
         writeln!(console.out)?;

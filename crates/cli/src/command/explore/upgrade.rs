@@ -257,7 +257,7 @@ pub(super) fn html(
         };
     }
     let verdict = verdict
-        .details(super::comparison::lines(args, summary))
+        .details(super::comparison::lines(args, summary, &[]))
         .not_checked(checks::skip_notes(&summary.checks(), "--json"));
     Ok((verdict, runs))
 }

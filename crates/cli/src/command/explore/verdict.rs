@@ -57,18 +57,29 @@ fn group_lines(
     lines
 }
 
-pub(super) fn print(
+/// Returns the signatures whose comparison with the baseline it has printed too.
+pub(super) fn print<'a>(
     console: &mut Console,
     args: &ExploreArgs,
-    summary: &Summary,
+    summary: &'a Summary,
     folders: &[FailureFolder],
-) -> io::Result<()> {
+) -> io::Result<Vec<&'a str>> {
+    let mut compared = Vec::new();
     let mut groups = summary.groups().into_iter().enumerate();
     let mut printed_lines = 0;
     while (args.verbose || printed_lines < MAX_LINES)
         && let Some((at, group)) = groups.next()
     {
-        for line in group_lines(console, (args, summary), &group, folders.get(at)) {
+        let mut lines = group_lines(console, (args, summary), &group, folders.get(at));
+        for failure in &group.failures {
+            let signature = &*failure.violation.signature;
+            let evidence = super::comparison::evidence_lines(args, summary, signature);
+            if !evidence.is_empty() && !compared.contains(&signature) {
+                compared.push(signature);
+                lines.extend(evidence);
+            }
+        }
+        for line in lines {
             writeln!(console.out, "{line}")?;
             printed_lines += 1;
         }
@@ -89,7 +100,8 @@ pub(super) fn print(
     }
     caveats(args, summary)
         .iter()
-        .try_for_each(|line| print_line(console, Tone::Faint, line))
+        .try_for_each(|line| print_line(console, Tone::Faint, line))?;
+    Ok(compared)
 }
 
 fn caveats(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
