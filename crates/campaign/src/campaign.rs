@@ -143,12 +143,7 @@ impl Campaign {
                 .filter(|_| matches!(self.kind, Kind::Faults(_)))
                 .cloned();
         };
-        let Slot { label, exploration } = self.root_slot(lineage.root())?;
-        let exploration = Exploration::clone(exploration).continuing(lineage.clone());
-        Some(Slot {
-            label: label.clone(),
-            exploration: Arc::new(exploration),
-        })
+        Some(self.root_slot(lineage.root())?.continuing(lineage))
     }
 
     pub(crate) fn exploration(&self, seed: u64) -> Option<Arc<Exploration>> {
@@ -258,10 +253,11 @@ impl Campaign {
             plan.add_events(result.events);
             return result;
         };
-        let mut slot = slot.clone();
-        if run.has_new_violation {
-            slot.exploration = Arc::new(run.exploration(&slot.exploration));
-        } else {
+        let slot = run
+            .lineage
+            .as_ref()
+            .map_or_else(|| slot.clone(), |lineage| slot.continuing(lineage));
+        if !run.has_new_violation {
             run.outcome.violations.clear();
             run.outcome.remarks.exits.clear();
         }
@@ -272,10 +268,15 @@ impl Campaign {
     }
 
     fn judge(&self, exploration: &Exploration, outcome: &SeedOutcome) -> Judgement {
+        let accepted = self.accepted_in(outcome.seed);
+        // The continuation of an upgrade path accepts what the path does.
+        let accepted = self.upgrades().map_or(accepted.clone(), |paths| {
+            paths.checker(&accepted).policy().accepted
+        });
         let mut judgement = Judgement::of(
             &outcome.violations,
             outcome.check_summary().clone(),
-            Policy::for_random_runs(self.accepted_in(outcome.seed)),
+            Policy::for_random_runs(accepted),
         );
         // A random run expects no violations, so `causes` returns one entry for each failed violation, in the same order.
         judgement.attribute(Status::Failed, &exploration.bug_overrides().with, |_| {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use search::explore::{Exploration, keeps_frozen_run};
+use search::explore::{Exploration, Lineage, keeps_frozen_run};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Slot {
@@ -12,6 +12,15 @@ pub(crate) struct Slot {
 }
 
 impl Slot {
+    pub(crate) fn continuing(&self, lineage: &Lineage) -> Self {
+        let mut slot =
+            Slot::unlabelled(Exploration::clone(&self.exploration).continuing(lineage.clone()));
+        if lineage.begins_with_seed() {
+            slot.label.clone_from(&self.label);
+        }
+        slot
+    }
+
     pub(crate) fn unlabelled(exploration: Exploration) -> Self {
         Slot {
             label: String::new(),

@@ -21,9 +21,6 @@ pub struct Cluster {
     pub run: Run,
     pub director: Director,
     preamble: Vec<Command>,
-    /// Whether [`Self::start_all`] interrupts the run, after it has saved a copy in `initial`.
-    pub(crate) ends_at_start: bool,
-    initial: Option<Box<Cluster>>,
 }
 
 impl Cluster {
@@ -39,8 +36,6 @@ impl Cluster {
             director: Director::new(releases, supervision, restart_rng),
             run,
             preamble,
-            ends_at_start: false,
-            initial: None,
         }
     }
 
@@ -191,15 +186,6 @@ impl Cluster {
         for id in self.ids() {
             self.director.start_at(self.run.now() + start_delay(), id);
         }
-        if std::mem::take(&mut self.ends_at_start) {
-            self.initial = Some(Box::new(self.clone()));
-            self.run.stop_at(Time::ZERO);
-        }
-    }
-
-    /// The cluster just before its first start, if its shape [ends there](crate::ClusterShape::ends_at_start).
-    pub fn into_initial(self) -> Option<Self> {
-        self.initial.map(|cluster| *cluster)
     }
 
     /// Crashes a process, and keeps the director from restarting it.

@@ -48,9 +48,7 @@ impl ClusterShape {
             run.stop_at_endless_loop();
         }
         let releases = self.releases().chain(self.brokers.iter().copied());
-        let mut cluster = Cluster::from_run(run, preamble, releases.collect(), supervision);
-        cluster.ends_at_start = self.ends_at_start;
-        cluster
+        Cluster::from_run(run, preamble, releases.collect(), supervision)
     }
 
     pub(crate) fn preamble(&self) -> Vec<Command> {

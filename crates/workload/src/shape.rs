@@ -50,8 +50,6 @@ pub struct ClusterShape {
     pub horizon: Time,
     /// Whether the generators use the inputs that only the profile `latest` has.
     pub has_all_inputs: bool,
-    /// Whether the caller wants only the cluster before its first start, so that the rest of the run can be skipped.
-    pub ends_at_start: bool,
 }
 
 /// Settings for small and frequent snapshots with a short retention. With them, snapshots and log deletion occur within seconds.
@@ -195,7 +193,6 @@ impl ClusterShape {
             world_seed: seed,
             horizon: Time::MAX,
             has_all_inputs: false,
-            ends_at_start: false,
         }
     }
 
@@ -311,6 +308,13 @@ impl ClusterShape {
     pub fn pedantic(mut self) -> Self {
         self.is_pedantic = true;
         self
+    }
+
+    /// Enables the pedantic checks, and fixes the known bugs that most clusters would show under them, unless they are injected.
+    #[must_use]
+    pub fn pedantic_for_new_defects(mut self, releases: &[Release]) -> Self {
+        self.bugs = self.bugs.without_pedantic_bugs(releases);
+        self.pedantic()
     }
 
     /// Enables snapshots every few seconds.

@@ -14,7 +14,6 @@ use crate::build_run::distinct_violations;
 use crate::campaign::Campaign;
 use crate::compared_failure::ComparedFailure;
 use crate::jobs::Jobs;
-use crate::lineages::Lineages;
 use crate::result::{BuildRun, SeedResult};
 use crate::summary::Summary;
 
@@ -65,12 +64,6 @@ impl Gate {
     /// else it needs. A shard must not leave that work to the one machine that merges.
     pub fn compare_every_seed(&mut self) {
         self.compares_every_seed = true;
-    }
-
-    /// Lets the baseline continue the same states as the patched build. The cache does not know them, so it is not used.
-    pub fn continue_from(&mut self, lineages: Lineages) {
-        self.baseline = self.baseline.clone().continuing(lineages);
-        self.cache = Cache::default();
     }
 
     /// Attaches the baseline's run of the seed to `result`, for [`Self::conclude`], if the seed has failed, is sampled or is cached.

@@ -9,6 +9,13 @@ use super::continuation::{Abstraction, Aspect, Branch, Lineage, Origin, State};
 
 /// A choice takes the best of this many random candidates, which prefers rare states without sorting all of them.
 const TOURNAMENT_SIZE: usize = 16;
+/// After this many picks of a state, another run that reaches it may replace its entry, if it is at most this much longer.
+const PICKS_PER_ENTRY: u64 = 4;
+const MAX_EXTRA_EVENTS: u64 = 1_000;
+/// An entry with this many events is picked half as readily as a new cluster, because its failures take longer to attribute and shrink.
+const TYPICAL_EVENTS: u64 = 4_000;
+/// Later states are ignored, so that the tables alone cannot exceed the memory limit.
+const MAX_STATES: usize = 200_000;
 /// The memory of a state in all tables, and of an entry without its cluster.
 const STATE_BYTES: usize = 600;
 
@@ -22,7 +29,7 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// The cluster of an ordinary seed before its first start.
+    /// A cluster before its first start.
     pub(super) fn new_cluster(seed: u64) -> Self {
         Entry {
             lineage: Lineage::new(Origin::Start, seed),
@@ -70,7 +77,7 @@ pub(super) struct Corpus {
     /// The entries that have a cluster, by size.
     resident: BTreeSet<(usize, u64)>,
     resident_bytes: usize,
-    pub(super) max_bytes: usize,
+    max_bytes: usize,
 }
 
 impl Corpus {
@@ -97,7 +104,7 @@ impl Corpus {
         !self.violated.is_empty()
     }
 
-    pub(super) fn bytes(&self) -> usize {
+    fn bytes(&self) -> usize {
         self.resident_bytes + STATE_BYTES * self.cells.len()
     }
 
@@ -118,11 +125,15 @@ impl Corpus {
             }
             if let Some(&cell) = self.cell_of.get(&state.key) {
                 // Otherwise an entry would mostly be replaced by its own continuation, and the runs would get ever longer.
-                if entry.events > self.entries[&self.cells[cell].entry].entry.events + 1000 {
+                if entry.events
+                    > self.entries[&self.cells[cell].entry].entry.events + MAX_EXTRA_EVENTS
+                {
                     continue;
                 }
                 let old = std::mem::replace(&mut self.cells[cell].entry, id);
                 self.release(old);
+            } else if self.cells.len() == MAX_STATES {
+                continue;
             } else {
                 let cell = self.cells.len();
                 self.cells.push(Cell {
@@ -209,7 +220,7 @@ impl Corpus {
             let (_, groups) = self
                 .violated
                 .iter_mut()
-                .min_by_key(|(_, groups)| picks(groups) / groups.len() as u64)?;
+                .min_by_key(|(_, groups)| picks(groups) / groups.len().pow(2) as u64)?;
             let index = if rng.chance(1, 3) {
                 0
             } else {
@@ -222,15 +233,15 @@ impl Corpus {
         group.picks += 1;
         let aspects: Vec<_> = group.cells.values().collect();
         let cells = rng.pick(&aspects)?;
-        let candidates = (0..TOURNAMENT_SIZE as u64).filter_map(|_| rng.pick(cells).copied());
+        let candidates = (0..TOURNAMENT_SIZE).filter_map(|_| rng.pick(cells).copied());
         let best = candidates.min_by_key(|index| {
             let cell = &self.cells[*index];
-            (cell.hits + cell.picks) * (4000 + self.entries[&cell.entry].entry.events)
+            (cell.hits + cell.picks) * (TYPICAL_EVENTS + self.entries[&cell.entry].entry.events)
         })?;
         let cell = &mut self.cells[best];
         cell.picks += 1;
         // One entry can be a dead end, for example because of its configuration, so another one may take its place.
-        if cell.picks.is_multiple_of(4) {
+        if cell.picks.is_multiple_of(PICKS_PER_ENTRY) {
             self.settled.remove(&cell.key);
         }
         Some(self.entries[&cell.entry].entry.clone())

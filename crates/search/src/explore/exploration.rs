@@ -8,7 +8,7 @@ use engine::run::BugOverrides;
 use releases::{ActiveRule, Release, Rules, UnknownBug};
 use scenario::action::QuorumKind;
 
-use super::continuation::{Branch, Lineage, Origin};
+use super::continuation::{Branch, Lineage, Origin, new_cluster};
 use super::coverage::{self, CoverageEvent};
 use super::generated_run::GeneratedRun;
 use super::outcome::SeedOutcome;
@@ -71,7 +71,6 @@ pub struct Exploration {
     /// The number of an alternative schedule; `None` for the seed's original schedule.
     schedule: Option<u64>,
     has_all_inputs: bool,
-    ends_at_start: bool,
     /// If set, each seed continues this state.
     lineage: Option<Lineage>,
 }
@@ -125,7 +124,6 @@ impl Exploration {
             horizon: Time::MAX,
             schedule: None,
             has_all_inputs: false,
-            ends_at_start: false,
             lineage: None,
         })
     }
@@ -178,17 +176,14 @@ impl Exploration {
 
     /// Runs one seed. The same seed always gives the same outcome.
     pub fn run_seed(&self, seed: u64) -> SeedOutcome {
-        let branch = self.lineage.as_ref().and_then(|lineage| {
-            let mut branch = self.root(lineage)?;
-            for (seed, steps) in lineage.continuations.iter().chain([&(seed, u8::MAX)]) {
-                branch.advance(*seed, *steps, |_, _| ());
-            }
-            Some(branch)
-        });
-        match branch {
-            Some(branch) => self.finish(branch, seed),
-            None => self.run_ordinary(seed, |_| ()),
+        let Some(lineage) = &self.lineage else {
+            return self.run_ordinary(seed, |_| ());
+        };
+        let mut branch = self.root(lineage);
+        for (seed, steps) in lineage.continuations.iter().chain([&(seed, u8::MAX)]) {
+            branch.advance(*seed, *steps, |_, _| ());
         }
+        self.finish(branch, seed)
     }
 
     /// Lets each seed continue a state that a guided search has reached.
@@ -221,31 +216,30 @@ impl Exploration {
         )
     }
 
-    /// The cluster at which a lineage begins; `None` if its seed has no such point.
-    pub(super) fn root(&self, lineage: &Lineage) -> Option<Branch> {
+    /// The cluster at which a lineage begins.
+    pub(super) fn root(&self, lineage: &Lineage) -> Branch {
         let seed = lineage.root;
         match (&self.source, lineage.origin) {
             (RunSource::Clusters(source), _) => {
                 let (mut cluster, description, newest) =
                     source.cluster(seed, &self.bugs, self.schedule);
                 cluster.run.stop_at(self.horizon);
-                Some(Branch::new(cluster, &description, newest))
+                Branch::new(cluster, &description, newest)
             }
-            // These clusters can begin on another release, with other bugs.
-            (RunSource::Profile(Profile::Setup), Origin::Start) => None,
-            (_, Origin::Start) => {
-                let exploration = Exploration {
-                    ends_at_start: true,
-                    ..self.clone()
+            (source, Origin::Start) => {
+                let shape = match source {
+                    RunSource::Recipe(recipe, _) => {
+                        self.shape_with_quorum(seed, &recipe.voters, recipe.quorum)
+                    }
+                    _ => self.shape(seed, new_cluster::VOTER_COUNTS),
                 };
-                let run = exploration.generate(seed);
-                let shape = run.description.split(';').next().unwrap_or_default();
-                Some(self.branch(run.cluster.into_initial()?, shape))
+                let (cluster, description) = new_cluster::generate(seed, shape, &self.rules);
+                self.branch(cluster, &description)
             }
             (_, Origin::End) => {
                 let mut run = self.generate(seed);
                 run.catch_up();
-                Some(self.branch(run.cluster, &run.description))
+                self.branch(run.cluster, &run.description)
             }
         }
     }
@@ -373,7 +367,6 @@ impl Exploration {
         let mut shape = ClusterShape::random(seed, voter_counts, (&self.rules, &bugs), overrides);
         shape.horizon = self.horizon;
         shape.has_all_inputs = self.has_all_inputs;
-        shape.ends_at_start = self.ends_at_start;
         shape.world_seed = seed.wrapping_add(self.schedule.unwrap_or(0) << 32);
         shape
     }

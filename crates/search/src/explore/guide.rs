@@ -52,7 +52,8 @@ struct Account {
 impl Account {
     /// The cost of all planned runs, assuming that the unfinished ones are like the others.
     fn expected_cost(self) -> u64 {
-        self.cost + (self.planned - self.finished) * (self.cost + 5_000) / (self.finished + 1)
+        const FIRST_GUESS: u64 = 5_000;
+        self.cost + (self.planned - self.finished) * (self.cost + FIRST_GUESS) / (self.finished + 1)
     }
 }
 
@@ -115,7 +116,7 @@ impl Guide {
         let Some(seed) = self.unplanned.next() else {
             return;
         };
-        let sources = Source::ALL.into_iter().filter(|source| source.share() > 0);
+        let sources = Source::ALL.into_iter();
         let source = sources
             .min_by_key(|source| self.accounts[*source as usize].expected_cost() / source.share());
         let source = source.unwrap_or(Source::Seed);

@@ -13,6 +13,9 @@
 //! instead of random), `liveness` (the fault-free phase), [`SeedOutcome`], [`CoverageEvent`] (coverage points), `effective_rules` (the
 //! release-specific behaviors that affected a run), [`Workload`] (benchmarks).
 //!
+//! A guided search continues earlier runs: `continuation` (the steps and the abstract states), [`Plan`] (one run), `corpus` (the kept
+//! runs), [`Guide`] (what runs next).
+//!
 //! ```
 //! use releases::Release;
 //! use search::explore::{Exploration, Profile, BugOverrides};

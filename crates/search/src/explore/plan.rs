@@ -8,6 +8,8 @@ use super::outcome::SeedOutcome;
 /// The cost of a run besides its events, and of saving a cluster, each as a number of events.
 const RUN_COST: u64 = 400;
 const SAVE_COST: u64 = 100;
+/// A cluster with a longer log is not kept. Each of its restarts would cost as much as many other runs.
+const MAX_RECORDS: i64 = 3_000;
 /// The number of reruns that the attribution of a failure usually takes.
 const RERUNS: u64 = 3;
 
@@ -74,11 +76,6 @@ impl Plan {
             .map_or(self.seed, |entry| entry.lineage.root)
     }
 
-    /// A hash of each abstract state that the run has reached.
-    pub fn states(&self) -> &[u64] {
-        &self.keys
-    }
-
     /// Accounts for the events of an ordinary seed that the caller has run itself.
     pub fn add_events(&mut self, events: u64) {
         self.cost += events;
@@ -114,7 +111,7 @@ impl Plan {
             },
         ) = (self.seed, self.entry.take()?);
         let saved = saved.map(Arc::unwrap_or_clone);
-        let (mut branch, mut abstraction) = saved.or_else(|| rebuild(exploration, &lineage))?;
+        let (mut branch, mut abstraction) = saved.unwrap_or_else(|| rebuild(exploration, &lineage));
         if lineage.is_new_cluster() && !branch.is_complete() {
             self.add_events(branch.events());
             return None;
@@ -148,7 +145,7 @@ impl Plan {
                 wanted.extend((!self.settled.contains(&state.key)).then_some(state));
             }
         });
-        if !wanted.is_empty() {
+        if !wanted.is_empty() && branch.records() <= MAX_RECORDS {
             self.cost += SAVE_COST;
             let entry = Entry {
                 lineage: lineage(),
@@ -161,8 +158,8 @@ impl Plan {
 }
 
 /// Repeats the way to a state, with the same observations as the first time.
-fn rebuild(exploration: &Exploration, lineage: &Lineage) -> Option<(Branch, Abstraction)> {
-    let (mut branch, mut abstraction) = (exploration.root(lineage)?, Abstraction::default());
+fn rebuild(exploration: &Exploration, lineage: &Lineage) -> (Branch, Abstraction) {
+    let (mut branch, mut abstraction) = (exploration.root(lineage), Abstraction::default());
     let mut observe = |branch: &Branch, _| abstraction.observe(&branch.cluster.run, &mut |_| ());
     if lineage.origin == Origin::End {
         observe(&branch, 0);
@@ -170,5 +167,5 @@ fn rebuild(exploration: &Exploration, lineage: &Lineage) -> Option<(Branch, Abst
     for (seed, steps) in &lineage.continuations {
         branch.advance(*seed, *steps, &mut observe);
     }
-    Some((branch, abstraction))
+    (branch, abstraction)
 }

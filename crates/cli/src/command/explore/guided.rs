@@ -9,7 +9,7 @@ use search::explore::{Guide, Lineage};
 use terminal::Diagnosis;
 
 /// The program needs this much without any saved run.
-const MIN_MEMORY_MB: u64 = 200;
+const MIN_MEMORY_MB: u64 = 300;
 
 #[derive(Clone, Debug, Args)]
 pub(super) struct GuidedArgs {
@@ -21,7 +21,7 @@ pub(super) struct GuidedArgs {
     #[arg(long, value_name = "SIZE", requires = "guided", value_parser = parse_memory)]
     max_memory: Option<usize>,
     /// Let each seed continue this state of a guided search. The commands that repeat its failures have it
-    #[arg(long = "continue", id = "state", value_name = "STATE", conflicts_with_all = ["guided", "table", "resume", "shard", "steps", "beyond"])]
+    #[arg(long = "continue", id = "state", value_name = "STATE", conflicts_with_all = ["guided", "table", "resume", "shard", "steps", "beyond", "baseline"])]
     state: Option<Lineage>,
     /// The states of the seeds that a finished search names.
     #[arg(skip)]

@@ -88,11 +88,11 @@ impl Abstraction {
     pub(crate) fn observe(&mut self, run: &Run, emit: &mut dyn FnMut(State)) {
         let invariants = run.observer().invariants();
         let identity = |violation: &Violation| {
-            let exit = violation.breach.exit_reason();
+            let reason = violation.breach.exit_reason();
             hash((
                 violation.id,
                 violation.breach.symptom().name(),
-                exit.as_ref().map(discriminant),
+                reason.as_ref().map(discriminant),
             ))
         };
         let first = invariants

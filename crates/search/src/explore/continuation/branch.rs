@@ -5,10 +5,12 @@ use determinism::{Rng, Time};
 use records::NodeId;
 use releases::Release;
 use scenario::Action;
-use scenario::action::ProcessAction;
+use scenario::action::{Nodes, ProcessAction};
+use scenario::condition::Fact;
 use workload::Cluster;
 
 use super::step::{FaultBudget, Mix};
+use crate::explore::brokers::BROKER_LIVENESS;
 use crate::explore::generated_run::GeneratedRun;
 
 /// How long a cluster runs without faults after a violation, to show its consequences.
@@ -54,6 +56,15 @@ impl Branch {
         self.cluster.run.world().events()
     }
 
+    pub(crate) fn records(&self) -> i64 {
+        self.cluster
+            .run
+            .observer()
+            .invariants()
+            .logs()
+            .committed_end()
+    }
+
     pub(crate) fn violation_count(&self) -> usize {
         self.cluster
             .run
@@ -75,7 +86,7 @@ impl Branch {
     pub(crate) fn advance(&mut self, seed: u64, limit: u8, mut after_step: impl FnMut(&Self, u8)) {
         let mut rng = Rng::from_seed(seed).fork("continuation");
         let mix = Mix::random(&mut rng);
-        for number in 1..=limit.min(rng.range(8, 32) as u8) {
+        for number in 1..=limit.min(rng.range(6, 20) as u8) {
             // Each step has its own stream, so it stays the same if a bug fix or another build changes an earlier one.
             let step_rng = Rng::from_seed(rng.next_u64());
             mix.take_step(&mut self.cluster, &self.budget, step_rng);
@@ -87,7 +98,9 @@ impl Branch {
     pub(in crate::explore) fn recover(mut self) -> GeneratedRun {
         let recovered_in = if self.violation_count() == 0 {
             self.cluster.director.end_faults(&self.cluster.run);
-            self.cluster.await_controller()
+            self.cluster
+                .await_controller()
+                .filter(|_| self.await_brokers())
         } else {
             self.cluster.director.end_faults(&self.cluster.run);
             self.cluster.run_for(AFTERMATH);
@@ -98,6 +111,15 @@ impl Branch {
             self.description
         );
         GeneratedRun::new(self.cluster, description, recovered_in)
+    }
+
+    fn await_brokers(&mut self) -> bool {
+        let brokers = Nodes::from_ids(self.cluster.run.spec().brokers.clone());
+        brokers.0.is_empty()
+            || self
+                .cluster
+                .eventually(Fact::Unfenced(brokers), BROKER_LIVENESS)
+                .is_some()
     }
 
     /// An estimate of the memory that a copy needs.

@@ -1,18 +1,18 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// The point of an ordinary seed at which a lineage begins.
+/// Where a lineage begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
-    /// The formatted cluster before its first start. For an upgrade path, the cluster after some of its steps.
+    /// A formatted cluster before its first start. For an upgrade path, the cluster after some of its steps.
     Start,
-    /// The recovered cluster at the end of the run.
+    /// The recovered cluster at the end of an ordinary seed.
     End,
 }
 
-/// Names a state of a guided search by the way to it: an ordinary seed, and then some steps of each continuation.
+/// Names a state of a guided search by the way to it: a cluster, and then some steps of each continuation.
 ///
-/// As text, `start-17,203:4,881:2` is the cluster of seed 17 after four steps of seed 203 and two of seed 881.
+/// As text, `start-17,203:4,881:2` is the new cluster of seed 17 after four steps of seed 203 and two of seed 881.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Lineage {
@@ -41,7 +41,12 @@ impl Lineage {
         self.origin == Origin::Start && self.continuations.is_empty()
     }
 
-    /// The ordinary seed that has generated the cluster.
+    /// Whether it begins with a whole ordinary seed, and not with a cluster of its own.
+    pub fn begins_with_seed(&self) -> bool {
+        self.origin == Origin::End
+    }
+
+    /// The seed that has generated the cluster.
     pub fn root(&self) -> u64 {
         self.root
     }

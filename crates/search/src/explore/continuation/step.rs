@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use config::ProcessRole;
 use determinism::{Rng, Time};
 use disk::Operation;
+use engine::run::Run;
 use node::NodeView;
 use quorum_controller::request::Execution;
 use records::NodeId;
@@ -20,9 +21,10 @@ use workload::{
     Cluster, Faults, MetadataRequests, SCRIPTED_BROKERS, add_voter, any_request_in_any_form,
     leader_voters, non_voters, remove_voter, supports, upgrade_request,
 };
+use world::{Direction, LinkState, Machine};
 
 use crate::explore::limit_requests::{
-    BOUNDARY_REQUESTS, GUARD_REQUESTS, LIFE_CYCLES, expand_template,
+    BOUNDARY_REQUESTS, GUARD_REQUESTS, LIFE_CYCLES, SEQUENCES, expand_template,
 };
 use crate::explore::metadata::CLEANING_INTERVAL;
 
@@ -54,6 +56,12 @@ const KINDS: [(Kind, usize); 12] = [
     (|step| step.upgrade(), 1),
 ];
 
+/// Long enough for a healthy quorum to commit a request.
+const REQUEST_INTERVAL: Time = Time::from_millis(50);
+
+/// Most elections end within this time after the loss of a leader.
+const ELECTION_TIMEOUT: Time = Time::from_secs(4);
+
 const DISK_OPERATIONS: [Operation; 7] = [
     Operation::Create,
     Operation::Append,
@@ -69,6 +77,13 @@ pub(super) struct Mix(Vec<Kind>);
 
 impl Mix {
     pub(super) fn random(rng: &mut Rng) -> Self {
+        // A state of the metadata is often many requests away, and faults would make most of them fail.
+        if rng.chance(1, 5) {
+            let metadata: Kind = |step| step.metadata_requests();
+            return Mix(vec![metadata, metadata, metadata, |step| {
+                step.template_requests()
+            }]);
+        }
         let kinds = KINDS.into_iter().filter(|_| rng.chance(2, 3));
         Mix(kinds
             .flat_map(|(kind, weight)| std::iter::repeat_n(kind, weight))
@@ -109,39 +124,68 @@ impl Step<'_> {
         Time::from_micros(self.rng.range(scale, 2 * scale))
     }
 
+    /// Whether a majority of the voters could elect another leader, and has a reason to.
+    fn expects_election(&self) -> bool {
+        let run = &self.cluster.run;
+        let is_awake = |id: NodeId| {
+            run.world()
+                .machine(id)
+                .is_some_and(|machine| machine.process().is_some() && !machine.is_paused())
+        };
+        let has_majority = |node: NodeView<'_>| {
+            let reaches = |to: &NodeId| {
+                run.world().network().state(Direction {
+                    from: node.id(),
+                    to: *to,
+                }) != LinkState::Cut
+            };
+            let reachable = node
+                .voters()
+                .voter_ids()
+                .filter(|id| is_awake(*id))
+                .filter(reaches);
+            is_awake(node.id()) && 2 * reachable.count() > node.voters().len()
+        };
+        let mut nodes = self.cluster.machines().filter_map(Machine::process);
+        !run.active_process().is_some_and(has_majority) && nodes.any(has_majority)
+    }
+
     fn wait(&mut self) {
-        let timeout = Time::from_secs(5);
-        let active = |run: &engine::run::Run| run.active_process().map(NodeView::epoch);
-        let leading = |run: &engine::run::Run| run.leading_process().map(NodeView::epoch);
+        let active = |run: &Run| run.active_process().map(NodeView::epoch);
+        let leading = |run: &Run| run.leading_process().map(NodeView::epoch);
         let run = &self.cluster.run;
         let (journal_length, was_active, was_leading) =
             (run.observer().journal().len(), active(run), leading(run));
-        let has_quorum = was_active.is_some() && run.world().network().is_healthy();
         let doublings = match self.rng.below(8) {
-            0 | 1 if !has_quorum => {
+            0..3 if self.expects_election() => {
                 self.cluster
-                    .run_until(timeout, |run| active(run) > was_active);
+                    .run_until(ELECTION_TIMEOUT, |run| active(run) > was_active);
                 10
             }
-            2 if !has_quorum => {
+            3 if self.expects_election() => {
                 self.cluster
-                    .run_until(timeout, |run| leading(run) > was_leading);
+                    .run_until(ELECTION_TIMEOUT, |run| leading(run) > was_leading);
                 8
             }
-            3 => {
-                self.cluster.run_until(timeout, |run| {
+            4 => {
+                self.cluster.run_until(Time::from_millis(500), |run| {
                     run.observer().journal().len() > journal_length
                 });
                 8
             }
-            4 | 5 => {
+            5 => {
                 let time = Time::from_millis(self.rng.range(100, 3_000));
                 return self.cluster.run_for(time);
             }
             _ => 12,
         };
+        // Without any wait, the next step races with what the event has set off.
         let time = self.random_time(doublings);
-        self.cluster.run_for(time);
+        self.cluster.run_for(if self.rng.chance(1, 4) {
+            Time::ZERO
+        } else {
+            time
+        });
     }
 
     /// The leader, the node of the last event, or any node.
@@ -220,6 +264,10 @@ impl Step<'_> {
             _ => ProcessAction::Crash(node),
         };
         self.inject(fault);
+        // The next process is interrupted too, while it starts.
+        if self.rng.chance(1, 4) {
+            self.arm_crash(id, 32);
+        }
         Some(())
     }
 
@@ -233,18 +281,19 @@ impl Step<'_> {
 
     fn crash_at_disk(&mut self) -> Option<()> {
         let id = self.target()?;
-        self.arm_crash(id)
+        self.arm_crash(id, 8)
     }
 
-    fn arm_crash(&mut self, id: NodeId) -> Option<()> {
+    /// Makes the node crash at one of its next `horizon` disk operations.
+    fn arm_crash(&mut self, id: NodeId, horizon: u64) -> Option<()> {
         if self.budget.lossy_nodes.contains(&id) {
             return None;
         }
         let operation = *self.rng.pick(&DISK_OPERATIONS)?;
         let (what, count) = if self.rng.chance(1, 2) {
-            (Some((operation, "*".to_owned())), 4)
+            (Some((operation, "*".to_owned())), horizon / 4)
         } else {
-            (None, 16)
+            (None, horizon)
         };
         let nth = self.rng.range(1, count) as u32;
         self.inject(ProcessAction::CrashAt(
@@ -258,7 +307,7 @@ impl Step<'_> {
     fn advance_clock(&mut self) -> Option<()> {
         let id = self.target().filter(|id| self.cluster.run.is_up(*id))?;
         if self.rng.chance(1, 2) {
-            self.arm_crash(id);
+            self.arm_crash(id, 16);
         }
         self.inject(MachineAction::Clock(
             Nodes::single(id),
@@ -275,7 +324,7 @@ impl Step<'_> {
                 .run
                 .world()
                 .machine(key.id)
-                .and_then(world::Machine::last_process);
+                .and_then(Machine::last_process);
             process.is_some_and(|node| key.directory_id.is_none_or(|id| id == node.directory_id()))
         };
         let voters = leader_voters(&self.cluster.run);
@@ -323,9 +372,9 @@ impl Step<'_> {
     ) -> Option<()> {
         for number in 0..self.rng.range(1, 8) {
             if number > 0 {
-                self.cluster.run_for(Time::from_millis(40));
+                self.cluster.run_for(REQUEST_INTERVAL);
             }
-            let request = generate(&mut self.rng, self.cluster.run.active_process()?)?;
+            let request = generate(&mut self.rng, self.cluster.run.leading_process()?)?;
             self.cluster.act(request);
         }
         Some(())
@@ -358,9 +407,16 @@ impl Step<'_> {
 
     fn template_requests(&mut self) -> Option<()> {
         // The templates name scripted brokers, and features that an older node may lack.
-        let is_newest = |machine: &world::Machine| machine.rules().release == self.budget.newest;
+        let is_newest = |machine: &Machine| machine.rules().release == self.budget.newest;
         if !self.cluster.run.spec().brokers.is_empty() || !self.cluster.machines().all(is_newest) {
             return None;
+        }
+        if self.rng.chance(1, 4) {
+            for template in *self.rng.pick(SEQUENCES)? {
+                self.cluster.act(expand_template(template, &mut self.rng));
+                self.cluster.run_for(REQUEST_INTERVAL);
+            }
+            return Some(());
         }
         let life_cycle = *self.rng.pick(LIFE_CYCLES)?;
         let templates =
