@@ -169,3 +169,11 @@ fn a_change_of_the_seeds_comes_with_a_new_revision() {
         "after a release, raise LATEST_REVISION with these hashes"
     );
 }
+
+#[test]
+fn an_old_storage_tool_gets_only_levels_that_it_accepts() {
+    assert_eq!(
+        report("--profile latest --kafka 3.8.1 --new-only --seeds 151")["passed"],
+        true
+    );
+}

@@ -72,7 +72,10 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
     let oldest = shape.releases().map(|(_, release)| release.base()).min();
     let old_tool = oldest.filter(|oldest| shape.has_all_inputs && *oldest < Release::V3_9_0);
     let formats = [old_tool.unwrap_or(Release::V4_3_1), new_tool].map(|tool| Format {
-        metadata_version: rng.pick(&versions).map(|name| (*name).to_owned()),
+        metadata_version: rng
+            .pick(&versions)
+            .filter(|name| is_stable_in(tool, name))
+            .map(|name| (*name).to_owned()),
         scram: ["alice", "bob"]
             .into_iter()
             .filter(|_| rng.chance(1, 3))
@@ -91,6 +94,14 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
         if old_tool.is_some() { 2 } else { 5 },
     );
     Directory { state, formats }
+}
+
+/// Kafka 3.8 knows the name of 3.9's first level, and its tool refuses it.
+fn is_stable_in(tool: Release, version: &str) -> bool {
+    let table = tool.features();
+    table
+        .metadata_version_named(version)
+        .is_some_and(|info| table.is_production(info.version))
 }
 
 fn set_up_directory(cluster: &mut Cluster, id: NodeId, Directory { state, formats }: &Directory) {
