@@ -10,6 +10,7 @@ use protocol::controller::{
 use raft::message::Errors;
 use records::feature::{UnstableFeatureVersions, VersionRange};
 use records::{NodeId, ReplicaKey};
+use releases::controller::KRaftVersionFeatureRecord;
 use releases::{Release, SupportedConfigs};
 
 use crate::config_value::redact_if_secret;
@@ -123,6 +124,8 @@ pub struct Server {
     pub new_voter_is_too_old: bool,
     /// The stored configs that the server keeps.
     pub supported_configs: SupportedConfigs,
+    /// Whether the server keeps the level of a `FeatureLevelRecord` for kraft.version.
+    pub stores_kraft_version_record: bool,
 }
 
 impl Server {
@@ -138,6 +141,8 @@ impl Server {
             unstable_feature_versions: UnstableFeatureVersions::Disabled,
             new_voter_lacks_endpoint: false,
             new_voter_is_too_old: false,
+            stores_kraft_version_record: release.rules().controller.kraft_version_feature_record
+                == KRaftVersionFeatureRecord::Stored,
             supported_configs: SupportedConfigs::of(release),
         }
     }

@@ -86,3 +86,46 @@ fn a_request_is_judged_by_the_state_before_all_of_its_records() {
     // It reassigns partition 0, whose former replicas still cap min.insync.replicas of partition 1.
     run_line("explore --profile latest --seeds 1002178 --no-failures").assert_code(0);
 }
+
+#[test]
+fn one_request_may_elect_a_leader_twice() {
+    // Kafka 4.4.0's own classes write both records too.
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("input.scenario");
+    let text = "version 3
+controllers 1 2 3
+pedantic
+without KAFKA-21657
+format all
+start all
+try at 3.561222s broker-heartbeat 102
+try at 3.711222s broker-heartbeat 104
+try at 3.861222s broker-heartbeat 104
+try at 4.300879s create-topic b partitions 3 replication-factor 1 config cleanup.policy delete config retention.ms -1
+try at 4.350879s reassign b 0 cancel and reassign b 1 to 102
+try at 4.446967s assign-directory b 2 broker 104 directory 2 and assign-directory b 1 broker 104 directory 3
+try at 4.496967s assign-directory b 0 broker 104 directory 3 and assign-directory b 1 broker 104 directory 1 and assign-directory b 2 broker 104 directory 1
+try at 6.651967s assign-directory b 1 broker 102 directory 2
+run 7s
+expect records PartitionChangeRecord at-least 8
+";
+    std::fs::write(&path, text).unwrap();
+    run_cli(&["run", path.to_str().unwrap()]).assert_code(0);
+}
+
+#[test]
+fn a_record_for_kraft_version_binds_brokers_only_if_the_controller_stores_it() {
+    for (fix, code) in [("", "UNSUPPORTED_VERSION"), ("without KAFKA-18979", "NONE")] {
+        let outcome = crate::support::outcome_of(&format!(
+            "version 3\ncontrollers 1\nrelease 3.9.2\n{fix}\nformat all\nstart all\nrun until stable
+try admin upgrade-feature kraft.version 1\ntry admin register-broker 101 with missing-features\nexpect response {code}\n"
+        ));
+        assert!(
+            outcome
+                .unexpected_violations()
+                .all(|violation| violation.id != "LIN-2"),
+            "{fix}"
+        );
+        assert_eq!(outcome.failures, [], "{fix}");
+    }
+}

@@ -220,6 +220,9 @@ impl State {
                     || !self
                         .levels
                         .iter()
+                        .filter(|(name, _)| {
+                            *name != KRAFT_VERSION || server.stores_kraft_version_record
+                        })
                         .all(|(name, level)| supports(features, name, *level)) =>
             {
                 // Kafka checks for a live session of the broker's previous process before it checks the features.
