@@ -17,7 +17,7 @@ pub(super) struct GuidedArgs {
     /// and the seeds 1..2001
     #[arg(long, conflicts_with_all = ["table", "resume", "rules", "steps", "beyond"])]
     pub(super) guided: bool,
-    /// The memory of a guided search, such as 500MB or 4GB. Less memory makes it slower, and changes no result [default: 1GB]
+    /// The memory of a guided search, from 300MB on, such as 4GB. Less memory makes it slower, and changes no result [default: 1GB]
     #[arg(long, value_name = "SIZE", requires = "guided", value_parser = parse_memory)]
     max_memory: Option<usize>,
     /// Let each seed continue this state of a guided search. The commands that repeat its failures have it
