@@ -125,7 +125,7 @@ pub struct Server {
     /// The stored configs that the server keeps.
     pub supported_configs: SupportedConfigs,
     /// Whether the server keeps the level of a `FeatureLevelRecord` for kraft.version.
-    pub stores_kraft_version_record: bool,
+    pub kraft_version_record: KRaftVersionFeatureRecord,
 }
 
 impl Server {
@@ -141,8 +141,7 @@ impl Server {
             unstable_feature_versions: UnstableFeatureVersions::Disabled,
             new_voter_lacks_endpoint: false,
             new_voter_is_too_old: false,
-            stores_kraft_version_record: release.rules().controller.kraft_version_feature_record
-                == KRaftVersionFeatureRecord::Stored,
+            kraft_version_record: release.rules().controller.kraft_version_feature_record,
             supported_configs: SupportedConfigs::of(release),
         }
     }

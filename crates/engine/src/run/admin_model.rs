@@ -40,9 +40,7 @@ impl Run {
         server.replication_factor = property("default.replication.factor").parse().unwrap_or(1);
         server.min_insync_replicas = property("min.insync.replicas").parse().unwrap_or(1);
         server.supported_configs = releases::SupportedConfigs::from_rules(process.rules());
-        server.stores_kraft_version_record =
-            process.rules().controller.kraft_version_feature_record
-                == releases::controller::KRaftVersionFeatureRecord::Stored;
+        server.kraft_version_record = process.rules().controller.kraft_version_feature_record;
         server.unstable_feature_versions = config.unstable_feature_versions;
         if let AdminRequest::Raft(Request::AddRaftVoter(add)) = admin_request {
             let listener = process.config().controller_listener();

@@ -14,6 +14,7 @@ use records::feature::{
 };
 use releases::SupportedConfigs;
 use releases::controller::FeatureUpdates;
+use releases::controller::KRaftVersionFeatureRecord;
 
 use super::metadata::{Broker, Metadata, names_collide};
 use super::response::ModelError::{NotModelled, Refused, Unknown};
@@ -221,7 +222,8 @@ impl State {
                         .levels
                         .iter()
                         .filter(|(name, _)| {
-                            *name != KRAFT_VERSION || server.stores_kraft_version_record
+                            *name != KRAFT_VERSION
+                                || server.kraft_version_record == KRaftVersionFeatureRecord::Stored
                         })
                         .all(|(name, level)| supports(features, name, *level)) =>
             {
