@@ -18,7 +18,7 @@ use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::known_failures::{
     Precondition, clears_elr_after_deletion, disables_elr, has_two_phase_commit_acl,
-    is_ineffective_kraft_upgrade,
+    is_ineffective_kraft_upgrade, repeats_quota_entity,
 };
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
@@ -129,6 +129,11 @@ impl Invariants {
     /// Like [`Self::observe`], for an inspection, which only the built-in invariants receive.
     #[doc(hidden)]
     pub fn inspect(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) -> usize {
+        if let Inspection::RequestArrived { request, .. } = *event
+            && repeats_quota_entity(request)
+        {
+            self.begin_precondition(now, Precondition::RepeatedQuotaEntity);
+        }
         let initial_count = self.violations().len();
         let mut report = |invariant, breach| {
             self.reports

@@ -10,6 +10,7 @@ mod row;
 use std::collections::BTreeSet;
 
 use node::ExitReason;
+use protocol::controller::ControllerRequest;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::KnownBug;
@@ -110,6 +111,18 @@ pub(crate) fn clears_elr_after_deletion(log: &[CommittedBatch], first: usize) ->
         && records(0)
             .skip_while(|record| !matches!(record, MetadataRecord::RemoveTopic(_)))
             .any(clears_all)
+}
+
+/// Whether this is a quota request that names an entity twice.
+pub(crate) fn repeats_quota_entity(request: &ControllerRequest) -> bool {
+    let ControllerRequest::AlterClientQuotas(request) = request else {
+        return false;
+    };
+    let mut entities = BTreeSet::new();
+    !request
+        .entries
+        .iter()
+        .all(|(entity, _)| entities.insert(entity))
 }
 
 #[cfg(test)]

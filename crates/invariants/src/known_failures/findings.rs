@@ -100,7 +100,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .workaround("Create such an ACL only after the upgrade is final, and delete it before a rollback."),
     finding("repeated-quota-entity", "A quota request that names an entity twice is refused for that entity, but its first entry is \
                    written.")
-        .symptoms(&[&[RepeatedEntityWritten]])
+        .symptoms(&[&[RepeatedEntityWritten]]).needs(&[RepeatedQuotaEntity])
         .workaround("Put all quotas of an entity into one entry."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \

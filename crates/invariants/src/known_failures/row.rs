@@ -61,6 +61,8 @@ pub enum Precondition {
     TwoPhaseCommitAcl,
     /// A process has run a release that does not know the operation `TWO_PHASE_COMMIT`.
     NoTwoPhaseCommit,
+    /// A controller has received a quota request that names an entity twice.
+    RepeatedQuotaEntity,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. On real nodes, where no rerun can confirm a cause, the
