@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use campaign::{Campaign, Ledger, ProfileKind, Runner, Seeds, StopReason, Summary};
+use campaign::{Campaign, Ledger, ProfileKind, Replay, Runner, Seeds, StopReason, Summary};
 use serde::Serialize;
 use terminal::{CommandError, Console, Exit};
 
@@ -214,22 +214,34 @@ fn print(
     jars::print(console, args, summary, &printed)?;
     let is_detailed = args.verbose || single_run.is_some();
     if is_detailed {
-        writeln!(console.out)?;
-        if !is_upgrade {
-            render::print_failures(console, args, summary)?;
-        }
-        if let Some(replay) = single_run.filter(|_| paths.is_empty()) {
-            writeln!(console.out, "{}", replay.description)?;
-        }
-        if is_upgrade {
-            upgrade::print_tables(console, args, summary)?;
-        } else {
-            render::print_totals(console, summary)?;
-        }
+        let replay = single_run.filter(|_| paths.is_empty());
+        print_details(console, args, summary, replay)?;
     }
     if is_detailed || ledger.coverage().is_some() {
         coverage::print(console, summary, ledger)?;
     }
     console.out.flush()?;
     Ok(render::note_one_seed(console, args)?)
+}
+
+/// What `--verbose` adds, and the run of a single seed.
+fn print_details(
+    console: &mut Console,
+    args: &ExploreArgs,
+    summary: &Summary,
+    single_run: Option<Replay>,
+) -> std::io::Result<()> {
+    let is_upgrade = args.profile == ProfileKind::UpgradePath;
+    writeln!(console.out)?;
+    if !is_upgrade {
+        render::print_failures(console, args, summary)?;
+    }
+    if let Some(replay) = single_run {
+        writeln!(console.out, "{}", replay.description)?;
+    }
+    if is_upgrade {
+        upgrade::print_tables(console, args, summary)
+    } else {
+        render::print_totals(console, summary)
+    }
 }
