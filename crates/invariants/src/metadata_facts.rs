@@ -1,5 +1,7 @@
 //! The [facts](crate::fact::Fact) about the cluster's metadata: committed records with the state around them, and requests to a controller.
 
+use std::collections::BTreeMap;
+
 use determinism::Time;
 use image::MetadataImage;
 use image::parts::configs::{BROKER, TOPIC};
@@ -172,6 +174,33 @@ pub(crate) struct Leader {
     pub(crate) settings: LeaderSettings,
 }
 
+/// The states that the records of a batch have ended so far, by partition. Each says whether its record was a directory assignment.
+#[derive(Debug, Default)]
+pub(crate) struct EarlierPartitions(BTreeMap<(Uuid, i32), Vec<(PartitionRecord, bool)>>);
+
+impl EarlierPartitions {
+    pub(crate) fn add(&mut self, old: &PartitionRecord, new: &PartitionRecord) {
+        let states = self.0.entry((old.topic_id, old.partition_id)).or_default();
+        states.push((old.clone(), is_assignment(old, new)));
+    }
+
+    fn of(&self, partition: &PartitionRecord) -> &[(PartitionRecord, bool)] {
+        let key = (partition.topic_id, partition.partition_id);
+        self.0.get(&key).map_or(&[], Vec::as_slice)
+    }
+}
+
+/// Whether a change looks like a directory assignment. That moves a replica, or, if it is in the directory already, only empties the ELR.
+fn is_assignment(old: &PartitionRecord, new: &PartitionRecord) -> bool {
+    let is_moved = |id: &i32| {
+        directory_of(new, *id).is_some_and(|directory| Some(directory) != directory_of(old, *id))
+    };
+    let only_clears_elr = !elr(old).is_empty()
+        && elr(new).is_empty()
+        && (&old.isr, &old.replicas) == (&new.isr, &new.replicas);
+    only_clears_elr || old.replicas.iter().any(is_moved)
+}
+
 /// A committed record that a controller has decided on. Injected records and no-op records are left out.
 #[derive(Clone, Copy, Debug)]
 pub struct Change<'a> {
@@ -184,8 +213,7 @@ pub struct Change<'a> {
     pub(crate) is_applied: bool,
     /// All records of its batch.
     pub(crate) batch: &'a [VersionedRecord],
-    /// The partitions as they were before the earlier directory assignments of its batch.
-    pub(crate) before_assignments: &'a [PartitionRecord],
+    pub(crate) earlier: &'a EarlierPartitions,
     /// Whether the controller may have written other records of the same operation into another batch.
     pub(crate) may_be_split: bool,
     /// The writer; `None` for a recorded log, whose requests are unknown.
@@ -208,35 +236,28 @@ impl<'a> Change<'a> {
         self.may_be_split || self.batch.iter().any(|other| is_match(&other.record))
     }
 
-    /// The states of the partition before the earlier directory assignments of this batch. Kafka computes all records of that request
-    /// from the same state, so a later one can restore it. No broker acts on the state between them.
+    /// The states of the partition before the earlier records of this batch. Kafka computes all records of a request from the state
+    /// before it, so any of these may be the basis of this record.
+    pub(crate) fn earlier_states(
+        &self,
+        partition: &PartitionRecord,
+    ) -> impl Iterator<Item = &'a PartitionRecord> + use<'a> {
+        self.earlier.of(partition).iter().map(|(old, _)| old)
+    }
+
+    /// The earlier states that a directory assignment has ended. A later record of that request can restore one. No broker acts on
+    /// the state between them.
     pub(crate) fn before_assignment(
         &self,
         partition: &PartitionRecord,
     ) -> impl Iterator<Item = &'a PartitionRecord> {
-        let key = (partition.topic_id, partition.partition_id);
-        self.before_assignments
-            .iter()
-            .filter(move |old| (old.topic_id, old.partition_id) == key)
+        let states = self.earlier.of(partition).iter();
+        states.filter_map(|(old, is_assignment)| is_assignment.then_some(old))
     }
 
     pub(crate) fn was_eligible_at_assignment(&self, partition: &PartitionRecord, id: i32) -> bool {
         self.before_assignment(partition)
             .any(|old| elr(old).contains(&id))
-    }
-
-    /// The partition before the record, if the record looks like that of a directory assignment. It moves a replica, or, if that is in the
-    /// directory already, only empties the ELR.
-    pub(crate) fn assigned_partition(&self) -> Option<&'a PartitionRecord> {
-        let (old, new) = self.partition()?;
-        let is_moved = |id: &i32| {
-            directory_of(new, *id)
-                .is_some_and(|directory| Some(directory) != directory_of(old, *id))
-        };
-        let only_clears_elr = !elr(old).is_empty()
-            && elr(new).is_empty()
-            && (&old.isr, &old.replicas) == (&new.isr, &new.replicas);
-        (only_clears_elr || old.replicas.iter().any(is_moved)).then_some(old)
     }
 
     /// Whether the record may be a part of an operation after which the broker cannot lead. Its own record comes last.

@@ -13,7 +13,9 @@ use releases::Release;
 use crate::content::CommittedBatch;
 use crate::fact::Fact;
 use crate::inspection::{Inspection, RequestKey};
-use crate::metadata_facts::{Change, Exchange, ExchangeState, Leader, Metadata, Operations};
+use crate::metadata_facts::{
+    Change, EarlierPartitions, Exchange, ExchangeState, Leader, Metadata, Operations,
+};
 use crate::observation::{Observed, ObservedImage};
 
 /// One way to apply records for every run, whatever its releases are. This release rejects the fewest records, and keeps every config.
@@ -222,7 +224,7 @@ impl MetadataHistory {
             .unwrap_or(MAX_APPEND);
         let is_full = batch.metadata().len() >= limit && !batch.metadata().iter().all(is_no_op);
         let may_be_split = std::mem::replace(&mut self.was_last_batch_full, is_full) || is_full;
-        let mut before_assignments = Vec::new();
+        let mut earlier = EarlierPartitions::default();
         for (offset, record) in batch.with_offsets().filter(|(_, record)| !is_no_op(record)) {
             // A record of an unknown type may change anything.
             if self.unknown_until.is_some() || record.as_opaque().is_some() {
@@ -243,13 +245,18 @@ impl MetadataHistory {
                 after: &self.current,
                 is_applied,
                 batch: batch.metadata(),
-                before_assignments: &before_assignments,
+                earlier: &earlier,
                 may_be_split,
                 leader: leader.as_ref(),
             };
             emit(&Fact::Change(&change));
-            let assigned = change.assigned_partition().cloned();
-            before_assignments.extend(assigned);
+            if offset < batch.last_offset()
+                && let MetadataRecord::PartitionChange(changed) = &record.record
+                && let [Some(old), Some(new)] = [&before, &self.current]
+                    .map(|metadata| metadata.partition(changed.topic_id, changed.partition_id))
+            {
+                earlier.add(old, new);
+            }
             if matches!(record.record, MetadataRecord::AbortTransaction(_)) {
                 self.before_operations = None;
             } else {

@@ -200,20 +200,16 @@ fn min_isr(
         .topic_config(metadata.topic_name(old.topic_id), None, MIN_ISR)?
         .parse()
         .ok()?;
-    let factors = [metadata.partition(old.topic_id, 0)?, old, new]
-        .map(|partition| partition.replicas.len().min(configured));
-    // Kafka takes the factor of partition 0 from before the request, which may have reassigned it in an earlier record.
-    let is_first_reassigned = old.partition_id != 0
-        && change.batch.iter().any(|other| {
-            matches!(&other.record, MetadataRecord::PartitionChange(first)
-                if (first.topic_id, first.partition_id) == (old.topic_id, 0) && first.replicas.is_some())
-        });
-    let least = if is_first_reassigned {
-        1
-    } else {
-        *factors.iter().min()?
-    };
-    Some(least..=*factors.iter().max()?)
+    // Kafka takes the factor from partition 0.
+    let first = metadata.partition(old.topic_id, 0)?;
+    let states = [first, old, new]
+        .into_iter()
+        .chain(change.earlier_states(first));
+    let factors = states.map(|partition| partition.replicas.len().min(configured));
+    let (least, greatest) = factors.fold((usize::MAX, 0), |(least, greatest), factor| {
+        (least.min(factor), greatest.max(factor))
+    });
+    Some(least..=greatest)
 }
 
 #[derive(Clone, Debug, Default)]

@@ -161,20 +161,16 @@ impl Promise for ChangesAreNeeded {
             return Ok(());
         };
         cx.coverage.mark();
-        let same_epochs = PartitionRecord {
-            leader_epoch: old.leader_epoch,
-            partition_epoch: old.partition_epoch,
-            ..new.clone()
+        let is_unchanged = |old: &PartitionRecord| {
+            let same_epochs = PartitionRecord {
+                leader_epoch: old.leader_epoch,
+                partition_epoch: old.partition_epoch,
+                ..new.clone()
+            };
+            same_epochs == *old
         };
-        // One operation can change a partition twice in the same way, because it does not see its own records.
-        let is_repeated = change.may_be_split
-            || change
-                .batch
-                .iter()
-                .filter(|other| matches!(&other.record, MetadataRecord::PartitionChange(other) if (other.topic_id, other.partition_id) == (old.topic_id, old.partition_id)))
-                .count()
-                > 1;
-        if same_epochs == *old && !is_repeated {
+        if is_unchanged(old) && change.earlier_states(old).all(is_unchanged) && !change.may_be_split
+        {
             return Err(Breach::NeedlessChange {
                 subject: change.after.describe(new),
                 offset: change.offset,
