@@ -67,13 +67,9 @@ impl Promise for DirectoriesAreTracked {
             }
             Fact::Exchange(exchange) => self.check_heartbeat(exchange),
             Fact::Operations(operations) => {
-                let supports = |metadata: &Metadata| {
-                    newest_table().supports(
-                        MetadataVersion(metadata.version),
-                        Capability::DirectoryAssignment,
-                    )
-                };
-                if supports(operations.after) && !supports(operations.before) {
+                if supports_directories(operations.after)
+                    && !supports_directories(operations.before)
+                {
                     self.supported_from = Some(operations.offset);
                 }
                 check_leaders(operations, &std::mem::take(&mut self.registered))
@@ -85,6 +81,14 @@ impl Promise for DirectoriesAreTracked {
 
 impl DirectoriesAreTracked {
     fn check_heartbeat(&mut self, exchange: &Exchange<'_>) -> Result<(), Breach> {
+        // The level may be older than the part of the log that was observed.
+        if self.supported_from.is_none()
+            && exchange
+                .state
+                .is_some_and(|state| supports_directories(state.after))
+        {
+            self.supported_from = Some(exchange.offset);
+        }
         if let ControllerRequest::BrokerHeartbeat(heartbeat) = exchange.request
             && exchange.outcome.is_ok()
             && self
@@ -149,6 +153,13 @@ impl DirectoriesAreTracked {
         }
         Ok(())
     }
+}
+
+fn supports_directories(metadata: &Metadata) -> bool {
+    newest_table().supports(
+        MetadataVersion(metadata.version),
+        Capability::DirectoryAssignment,
+    )
 }
 
 fn check_owner(change: &Change<'_>, broker: &RegisterBrokerRecord) -> Result<(), Breach> {
