@@ -2,12 +2,17 @@
 
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 
-fn run_strict(commands: &str) -> CliOutput {
+fn run_text(text: &str) -> CliOutput {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("input.scenario");
-    let header = "version 3\nrelease 4.4.0\ncontrollers 1\nstrict";
-    std::fs::write(&path, format!("{header}\n{commands}\n")).unwrap();
+    std::fs::write(&path, text).unwrap();
     run_cli(&["run", path.to_str().unwrap()])
+}
+
+fn run_strict(commands: &str) -> CliOutput {
+    run_text(&format!(
+        "version 3\nrelease 4.4.0\ncontrollers 1\nstrict\n{commands}\n"
+    ))
 }
 
 #[test]
@@ -90,8 +95,6 @@ fn a_request_is_judged_by_the_state_before_all_of_its_records() {
 #[test]
 fn one_request_may_elect_a_leader_twice() {
     // Kafka 4.4.0's own classes write both records too.
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("input.scenario");
     let text = "version 3
 controllers 1 2 3
 pedantic
@@ -109,8 +112,7 @@ try at 6.651967s assign-directory b 1 broker 102 directory 2
 run 7s
 expect records PartitionChangeRecord at-least 8
 ";
-    std::fs::write(&path, text).unwrap();
-    run_cli(&["run", path.to_str().unwrap()]).assert_code(0);
+    run_text(text).assert_code(0);
 }
 
 #[test]

@@ -66,12 +66,11 @@ pub fn legacy_records(machine: &Machine) -> Vec<VersionedRecord> {
 
 /// The zero checkpoint and `bootstrap.checkpoint`. A missing file is empty.
 pub(super) fn bootstrap_files(machine: &Machine) -> [Bytes; 2] {
-    let zero_checkpoint = checkpoint::snapshot_file_name(checkpoint::BOOTSTRAP_SNAPSHOT_ID);
+    let legacy_path = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     [
-        path::join(machine.partition_dir(), &zero_checkpoint),
-        path::join(machine.metadata_dir(), legacy::FILE_NAME),
+        snapshot_file(machine, checkpoint::BOOTSTRAP_SNAPSHOT_ID),
+        machine.disk().peek(&legacy_path).unwrap_or_default(),
     ]
-    .map(|path| machine.disk().peek(&path).unwrap_or_default())
 }
 
 /// The voter set, if any, and the metadata records of a snapshot on disk.

@@ -13,8 +13,7 @@ use records::feature::{
     Capability, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion, VersionRange,
 };
 use releases::SupportedConfigs;
-use releases::controller::FeatureUpdates;
-use releases::controller::KRaftVersionFeatureRecord;
+use releases::controller::{FeatureUpdates, KRaftVersionFeatureRecord};
 
 use super::metadata::{Broker, Metadata, names_collide};
 use super::response::ModelError::{NotModelled, Refused, Unknown};
