@@ -8,14 +8,12 @@ use engine::run::BugOverrides;
 use invariants::known_failures::findings;
 use releases::{ActiveRule, KNOWN_BUGS, Release};
 use search::Failure;
-use search::explore::{CoverageEvent, Exploration, Plan, SeedOutcome, keeps_frozen_run};
+use search::explore::{CoverageEvent, Exploration, SeedOutcome, keeps_frozen_run};
 use upgrade::profile::Scope;
 use upgrade::{Checker, Generator};
 
-use crate::lineages::Lineages;
 use crate::profile_paths::ProfilePaths;
 use crate::result::{CoveragePoint, Replay, SeedResult, ViolationRecord, to_strings};
-use crate::slots::{Slot, Slots, round_robin};
 use crate::stored_checks::StoredChecks;
 use crate::upgrades::GeneratedPaths;
 
@@ -26,7 +24,6 @@ pub struct Campaign {
     accepted: AcceptedBugs,
     /// Whether every known cause is accepted in the runs that only the profile `latest` has.
     accepts_latest_causes: bool,
-    lineages: Arc<Lineages>,
 }
 
 #[derive(Clone, Debug)]
@@ -37,19 +34,61 @@ enum Kind {
     Upgrades(GeneratedPaths),
 }
 
+#[derive(Clone, Debug)]
+struct Slot {
+    /// The prefix of each seed's description, which identifies the profile.
+    label: String,
+    exploration: Arc<Exploration>,
+}
+
+/// A round-robin of profiles. The seed selects one slot.
+#[derive(Clone, Debug)]
+struct Slots {
+    slots: Vec<Slot>,
+    /// Under the profile `latest`, the slots of `all`, for the seeds that keep their run. Otherwise it is empty.
+    frozen: Vec<Slot>,
+}
+
+impl Slots {
+    fn of(&self, seed: u64) -> &Slot {
+        let is_frozen = !self.frozen.is_empty() && keeps_frozen_run(seed);
+        let slots = if is_frozen { &self.frozen } else { &self.slots };
+        &slots[(seed % slots.len() as u64) as usize]
+    }
+}
+
+/// Spreads the slots of each profile over the round, so that even a few seeds are a fair sample.
+fn round_robin(profiles: Vec<(&str, Exploration, usize)>) -> Vec<Slot> {
+    let mut positioned_slots = Vec::new();
+    for (name, exploration, count) in profiles {
+        let slot = Slot {
+            label: format!("profile {name}: "),
+            exploration: Arc::new(exploration),
+        };
+        positioned_slots
+            .extend((0..count).map(|number| ((2 * number + 1) * 1_000 / count, slot.clone())));
+    }
+    assert!(!positioned_slots.is_empty(), "some profile has a slot");
+    positioned_slots.sort_by_key(|(position, _)| *position);
+    positioned_slots.into_iter().map(|(_, slot)| slot).collect()
+}
+
 impl Campaign {
     fn new(kind: Kind, accepted: AcceptedBugs) -> Self {
         Campaign {
             kind,
             accepted,
             accepts_latest_causes: false,
-            lineages: Arc::default(),
         }
     }
 
     /// A campaign that injects faults into clusters. With `new_only`, violations that a known bug causes are omitted.
     pub fn from_exploration(exploration: Exploration, new_only: bool) -> Self {
-        Campaign::from_slots(vec![Slot::unlabelled(exploration)], Vec::new(), new_only)
+        let slot = Slot {
+            label: String::new(),
+            exploration: Arc::new(exploration),
+        };
+        Campaign::from_slots(vec![slot], Vec::new(), new_only)
     }
 
     /// A campaign over several profiles, each with its name and its number of slots in the round-robin. A seed produces
@@ -117,37 +156,12 @@ impl Campaign {
         &self.accepted
     }
 
-    /// Lets these seeds continue the states that a guided search gave them.
-    #[must_use]
-    pub fn continuing(self, lineages: Lineages) -> Self {
-        Campaign {
-            lineages: Arc::new(lineages),
-            ..self
-        }
-    }
-
-    /// The generator of the clusters that a guided search continues; `None` for the profile `upgrade`.
-    fn root_slot(&self, root: u64) -> Option<&Slot> {
+    /// The generator of the seed's fault-injection run; `None` if the campaign runs upgrade paths.
+    pub(crate) fn exploration(&self, seed: u64) -> Option<&Exploration> {
         match &self.kind {
-            Kind::Faults(slots) => Some(slots.of(root)),
-            Kind::Upgrades(paths) => Some(&paths.continuations),
-            Kind::ProfilePaths(_) => None,
+            Kind::Faults(slots) => Some(&slots.of(seed).exploration),
+            _ => None,
         }
-    }
-
-    /// The generator of the seed's fault-injection run; `None` if the seed runs an upgrade path.
-    fn slot(&self, seed: u64) -> Option<Slot> {
-        let Some(lineage) = self.lineages.of(seed) else {
-            return self
-                .root_slot(seed)
-                .filter(|_| matches!(self.kind, Kind::Faults(_)))
-                .cloned();
-        };
-        Some(self.root_slot(lineage.root())?.continuing(lineage))
-    }
-
-    pub(crate) fn exploration(&self, seed: u64) -> Option<Arc<Exploration>> {
-        self.slot(seed).map(|slot| slot.exploration)
     }
 
     pub(crate) fn upgrades(&self) -> Option<&GeneratedPaths> {
@@ -159,9 +173,16 @@ impl Campaign {
 
     /// Whether the JVM driver of a real node has failed, which invalidates all later runs.
     pub(crate) fn has_driver_failure(&self) -> bool {
-        let slot = self.root_slot(0);
-        slot.into_iter()
-            .flat_map(|slot| slot.exploration.releases())
+        let path_releases = self
+            .upgrades()
+            .into_iter()
+            .flat_map(|paths| paths.releases.iter().copied());
+        let releases = self
+            .exploration(0)
+            .into_iter()
+            .flat_map(Exploration::releases)
+            .chain(path_releases);
+        releases
             .filter_map(node::external::Runner::for_release)
             .any(|driver| driver.failure().is_some())
     }
@@ -186,11 +207,16 @@ impl Campaign {
         generator: Generator,
         bug_overrides: BugOverrides,
     ) -> Result<Self, upgrade::Error> {
-        let checker = Checker::of(AcceptedBugs::Standard, bug_overrides.clone());
+        let releases: BTreeSet<Release> = generator
+            .pairs()?
+            .into_iter()
+            .flat_map(<[Release; 2]>::from)
+            .collect();
+        Checker::of(AcceptedBugs::Standard, bug_overrides.clone()).validate(releases.clone())?;
         let upgrades = GeneratedPaths {
-            continuations: Slot::unlabelled(checker.continuations(&generator)?),
             generator,
             bug_overrides,
+            releases,
         };
         Ok(Campaign::new(
             Kind::Upgrades(upgrades),
@@ -228,55 +254,18 @@ impl Campaign {
 
     /// Runs a seed and attributes its failures to known causes. Each of `rules` counts as covered if varying it changes the run.
     pub fn run_seed(&self, seed: u64, rules: &[ActiveRule]) -> SeedResult {
-        match (self.slot(seed), &self.kind) {
-            (None, Kind::ProfilePaths(paths)) => paths.result(seed, &self.accepted_in(seed)),
-            (None, Kind::Upgrades(paths)) => paths.result(seed, &self.accepted_in(seed)),
-            (slot, _) => {
-                let slot = slot.expect("every other seed has a slot");
-                SeedResult {
-                    lineage: self.lineages.of(seed).cloned(),
-                    ..self.fault_result(&slot, slot.exploration.run_seed(seed), rules)
-                }
-            }
-        }
-    }
-
-    /// Makes one run of a guided search. A violation that the continued state had already counts only together with a new one.
-    pub fn run_plan(&self, seed: u64, plan: &mut Plan) -> SeedResult {
-        let slot = self.root_slot(plan.root());
-        let run = slot.and_then(|slot| match self.kind {
-            Kind::Faults(_) => Some(plan.run(&slot.exploration)),
-            _ => plan.run_continuation(&slot.exploration),
-        });
-        let Some((slot, mut run)) = slot.zip(run) else {
-            let result = self.run_seed(seed, &[]);
-            plan.add_events(result.events);
-            return result;
-        };
-        let slot = run
-            .lineage
-            .as_ref()
-            .map_or_else(|| slot.clone(), |lineage| slot.continuing(lineage));
-        if !run.has_new_violation {
-            run.outcome.violations.clear();
-            run.outcome.remarks.exits.clear();
-        }
-        SeedResult {
-            lineage: run.lineage,
-            ..self.fault_result(&slot, run.outcome, &[])
+        match &self.kind {
+            Kind::Faults(slots) => self.fault_result(slots.of(seed), seed, rules),
+            Kind::ProfilePaths(paths) => paths.result(seed, &self.accepted_in(seed)),
+            Kind::Upgrades(paths) => paths.result(seed, &self.accepted_in(seed)),
         }
     }
 
     fn judge(&self, exploration: &Exploration, outcome: &SeedOutcome) -> Judgement {
-        let accepted = self.accepted_in(outcome.seed);
-        // The continuation of an upgrade path accepts what the path does.
-        let accepted = self.upgrades().map_or(accepted.clone(), |paths| {
-            paths.checker(&accepted).policy().accepted
-        });
         let mut judgement = Judgement::of(
             &outcome.violations,
             outcome.check_summary().clone(),
-            Policy::for_random_runs(accepted),
+            Policy::for_random_runs(self.accepted_in(outcome.seed)),
         );
         // A random run expects no violations, so `causes` returns one entry for each failed violation, in the same order.
         judgement.attribute(Status::Failed, &exploration.bug_overrides().with, |_| {
@@ -285,13 +274,9 @@ impl Campaign {
         judgement
     }
 
-    fn fault_result(
-        &self,
-        slot: &Slot,
-        mut outcome: SeedOutcome,
-        rules: &[ActiveRule],
-    ) -> SeedResult {
-        let (Slot { label, exploration }, seed) = (slot, outcome.seed);
+    fn fault_result(&self, slot: &Slot, seed: u64, rules: &[ActiveRule]) -> SeedResult {
+        let Slot { label, exploration } = slot;
+        let mut outcome = exploration.run_seed(seed);
         let covered_rules = outcome.effective_rules(rules);
         outcome
             .reached
@@ -346,8 +331,7 @@ impl Campaign {
     /// Runs a seed and returns the hash of the run, without attributing failures to known bugs.
     pub(crate) fn run_and_hash(&self, seed: u64) -> u64 {
         match &self.kind {
-            _ if let Some(exploration) = self.exploration(seed) => exploration.run_seed(seed).hash,
-            Kind::Faults(_) => unreachable!("every seed has a slot"),
+            Kind::Faults(slots) => slots.of(seed).exploration.run_seed(seed).hash,
             Kind::ProfilePaths(paths) => paths.run_and_hash(seed),
             Kind::Upgrades(paths) => paths.verdict(seed, &self.accepted_in(seed)).hash,
         }
@@ -364,7 +348,6 @@ impl Campaign {
     ) -> Replay {
         match &self.kind {
             Kind::Faults(_) => self.replay(seed),
-            _ if self.lineages.of(seed).is_some() => self.replay(seed),
             Kind::ProfilePaths(paths) => paths.shrink(seed, event_budget, should_stop),
             Kind::Upgrades(paths) => paths.shrink(
                 (seed, signature),
@@ -377,9 +360,10 @@ impl Campaign {
 
     /// Reruns a seed, and returns its full run with a scenario that reproduces it.
     pub fn replay(&self, seed: u64) -> Replay {
-        let Some(Slot { label, exploration }) = &self.slot(seed) else {
+        let Kind::Faults(slots) = &self.kind else {
             return self.shrink_path((seed, None), 0, &|| true);
         };
+        let Slot { label, exploration } = slots.of(seed);
         let outcome = exploration.run_seed(seed);
         let summary = crate::standard_description(&outcome.drawn);
         let mut description = format!("seed {seed}: {label}{summary}\n");

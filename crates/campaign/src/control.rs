@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use search::explore::CoverageEvent;
 
 use crate::campaign::Campaign;
-use crate::lineages::Lineages;
 use crate::result::SeedResult;
 
 /// A campaign without one injected bug or changed rule. Seeds also run in it, until one of them differs.
@@ -35,16 +34,6 @@ impl Control {
     pub(crate) fn agrees_with(&self, result: &SeedResult) -> bool {
         if self.has_differed.load(Ordering::Relaxed) {
             return false;
-        }
-        if let Some(lineage) = result.lineage() {
-            // A guided search leaves out the violations that an earlier run has reported, so only the hashes are comparable.
-            let campaign = self
-                .campaign
-                .clone()
-                .continuing(Lineages::common(lineage.clone()));
-            let agrees = campaign.run_and_hash(result.seed) == result.hash && !result.has_failed();
-            self.has_differed.fetch_or(!agrees, Ordering::Relaxed);
-            return agrees;
         }
         let control = self.campaign.run_seed(result.seed, &[]);
         // Only the original run can have rule coverage.

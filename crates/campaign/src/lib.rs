@@ -27,11 +27,9 @@ mod control;
 mod counts;
 pub mod coverage;
 mod gate;
-mod guidance;
 pub mod jobs;
 mod latest;
 mod ledger;
-mod lineages;
 mod profile;
 mod profile_file;
 mod profile_paths;
@@ -41,7 +39,6 @@ mod runner;
 pub mod runs_hash;
 mod seeds;
 pub mod shard;
-mod slots;
 mod stored_checks;
 mod summary;
 #[cfg(test)]
@@ -59,7 +56,6 @@ pub use engine::judge::AcceptedBugs;
 pub use gate::{Gate, Replacement};
 pub use latest::LATEST_REVISION;
 pub use ledger::{Ledger, LedgerFiles};
-pub use lineages::{GuidedSummary, Lineages};
 pub use profile::{ProfileKind, bundled_recipe};
 pub use result::{
     CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, Transition,

@@ -6,7 +6,7 @@ use invariants::{LoggedFault, Violation};
 use node::ExitReason;
 use scenario::Scenario;
 use search::Failure;
-use search::explore::{CoverageEvent, Lineage};
+use search::explore::CoverageEvent;
 use serde::{Deserialize, Serialize};
 use upgrade::Stage;
 use upgrade::profile::{Outcome, OutcomeKind};
@@ -50,12 +50,6 @@ pub struct SeedResult {
     /// The ids of the [controls](crate::Control) that have agreed with this seed and with all that ended before it.
     #[serde(skip)]
     pub(crate) without_effect: Vec<String>,
-    /// The state that the seed has continued in a guided search.
-    #[serde(skip)]
-    pub(crate) lineage: Option<Lineage>,
-    /// The number of abstract states that no earlier run of a guided search had reached.
-    #[serde(skip)]
-    pub new_states: u64,
     /// The result of the upgrade path; `None` if the seed does not run one.
     pub path: Option<PathResult>,
     /// The coverage points that the run reached.
@@ -69,11 +63,6 @@ pub struct SeedResult {
 }
 
 impl SeedResult {
-    /// The state that the seed has continued in a guided search; `None` if it was an ordinary seed.
-    pub fn lineage(&self) -> Option<&Lineage> {
-        self.lineage.as_ref()
-    }
-
     pub(crate) fn baseline_violations(&self) -> &[ViolationRecord] {
         self.baseline
             .as_ref()

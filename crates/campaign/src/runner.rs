@@ -10,7 +10,6 @@ use terminal::Diagnosis;
 use crate::campaign::Campaign;
 use crate::control::Control;
 use crate::gate::Gate;
-use crate::guidance::Guidance;
 use crate::jobs::Jobs;
 use crate::result::SeedResult;
 use crate::seeds::Seeds;
@@ -35,9 +34,6 @@ const MAX_BATCH_SEEDS: u64 = 128;
 /// The time after which a seed is reported as slow. Most take milliseconds, but no invariant detects an endless loop within one event.
 const SLOW_SEED_TIMEOUT: Duration = Duration::from_mins(2);
 
-/// The summary keeps the lineages of at most this many seeds that it does not name.
-const LINEAGE_CLEANING_INTERVAL: u64 = 256;
-
 /// Runs seeds in parallel, until Ctrl-C or the time limit.
 #[non_exhaustive]
 pub struct Runner {
@@ -53,8 +49,6 @@ pub struct Runner {
     pub controls: Vec<Control>,
     /// Whether to stop once recent seeds reach no new coverage point.
     pub until_saturated: bool,
-    /// If set, the search is guided, and this limits its memory in bytes.
-    pub guided: Option<usize>,
     /// The release-specific behaviour rules to cover. A seed covers a rule if changing the rule changes the run.
     pub rules: Vec<ActiveRule>,
     /// Called with a seed that is still running, and the timeout that it has exceeded.
@@ -72,7 +66,6 @@ impl Runner {
             gate: None,
             controls: Vec::new(),
             until_saturated: false,
-            guided: None,
             rules: Vec::new(),
             on_slow_seed: |_, _| (),
         })
@@ -111,19 +104,11 @@ impl Runner {
             } else {
                 self.run_range(campaign, seeds, &mut summary, &mut observe)
             };
-            summary.drop_unused_lineages();
             if stop_reason != StopReason::AllRan {
                 return (summary, stop_reason);
             }
         }
         (summary, StopReason::AllRan)
-    }
-
-    fn may_continue(&self, campaign: &Campaign) -> bool {
-        let baseline = self.gate.as_ref().map(|gate| &gate.baseline);
-        !self.is_time_up()
-            && !baseline.is_some_and(Campaign::has_driver_failure)
-            && !campaign.has_driver_failure()
     }
 
     fn run_range(
@@ -136,20 +121,8 @@ impl Runner {
         let mut uncovered_rules = self.rules.clone();
         uncovered_rules
             .retain(|rule| summary.coverage.times(&CoverageEvent::from(*rule).into()) == 0);
-        let (mut is_saturated, count_before) = (false, summary.seed_count());
-        let guidance = self
-            .guided
-            .map(|max_bytes| Guidance::new(seeds.from..seeds.to, max_bytes));
-        let on_result = |result: Option<SeedResult>| {
-            let Some(mut result) = result else {
-                return ControlFlow::Break(());
-            };
-            if let Some(guidance) = &guidance {
-                result.new_states = guidance.learn(result.seed);
-            }
-            if result.seed.is_multiple_of(LINEAGE_CLEANING_INTERVAL) {
-                summary.drop_unused_lineages();
-            }
+        let mut is_saturated = false;
+        let on_result = |result: SeedResult| {
             observe(&result, summary);
             summary
                 .merge(Summary::of(&result))
@@ -160,30 +133,28 @@ impl Runner {
             );
             is_saturated = self.until_saturated && summary.is_saturated();
             if is_saturated {
-                guidance.iter().for_each(Guidance::end);
                 ControlFlow::Break(())
             } else {
                 ControlFlow::Continue(())
             }
         };
-        self.jobs.stream_with_watchdog(
+        let completed_count = self.jobs.stream_with_watchdog(
             seeds.from..seeds.to,
-            || self.may_continue(campaign),
+            || {
+                let baseline = self.gate.as_ref().map(|gate| &gate.baseline);
+                !self.is_time_up()
+                    && !baseline.is_some_and(Campaign::has_driver_failure)
+                    && !campaign.has_driver_failure()
+            },
             |seed| {
-                let mut result = match &guidance {
-                    None => campaign.run_seed(seed, &uncovered_rules),
-                    Some(guidance) => {
-                        let should_stop = || self.jobs.interrupted() || self.is_time_up();
-                        guidance.run(seed, should_stop, |plan| campaign.run_plan(seed, plan))?
-                    }
-                };
+                let mut result = campaign.run_seed(seed, &uncovered_rules);
                 let controls = self.controls.iter();
                 let agreeing = controls.filter(|control| control.agrees_with(&result));
                 result.without_effect = agreeing.map(|control| control.id().to_owned()).collect();
                 if let Some(gate) = &self.gate {
                     gate.run_baseline(&mut result, campaign);
                 }
-                Some(result)
+                result
             },
             on_result,
             (SLOW_SEED_TIMEOUT, |seed| {
@@ -192,7 +163,7 @@ impl Runner {
         );
         if is_saturated {
             StopReason::Saturated
-        } else if summary.seed_count() - count_before == seeds.count() {
+        } else if completed_count == seeds.count() {
             StopReason::AllRan
         } else if self.jobs.interrupted() {
             StopReason::Interrupted

@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use crate::changed_lines::ChangedLines;
 use crate::compared_failure::ComparedFailure;
 use crate::counts::Counts;
-use crate::lineages::GuidedSummary;
 use crate::result::{
     CoveragePoint, PathEvent, PathFailure, PathOutcome, SeedResult, Transition, ViolationRecord,
 };
@@ -85,9 +84,6 @@ pub struct Summary {
     /// The lines that the patch changes, and which of them the seeds have executed.
     #[serde(default, skip_serializing_if = "ChangedLines::is_empty")]
     pub changed_lines: ChangedLines,
-    /// What a guided search adds.
-    #[serde(default, skip_serializing_if = "GuidedSummary::is_empty")]
-    pub guided: GuidedSummary,
     /// The failures classified against the baseline. Like `shared` and `fixed`, they are computed after shards are merged.
     #[serde(skip)]
     pub compared: Vec<ComparedFailure>,
@@ -145,7 +141,6 @@ impl Summary {
             })
             .collect();
         summary.without_effect.clone_from(&result.without_effect);
-        summary.guided = GuidedSummary::of(result.seed, result.lineage(), result.new_states);
         summary.hashes.insert(result.seed, vec![result.hash]);
         summary.coverage = Counts::of(result.seed, result.reached.iter().cloned());
         summary.diverged = result
@@ -169,38 +164,6 @@ impl Summary {
             self.merge(Summary::from_final_result(&result))
                 .expect("a verdict has no hashes");
         }
-    }
-
-    /// Drops the lineages of the seeds that nothing in the summary names.
-    pub(crate) fn drop_unused_lineages(&mut self) {
-        if self.guided.lineages.is_empty() {
-            return;
-        }
-        let results = self.failures.iter().chain(&self.pending);
-        let mut seeds: BTreeSet<u64> = results.map(|result| result.seed).collect();
-        for failure in self.distinct.iter().chain(self.logged_faults.values()) {
-            seeds.extend(failure.seeds.iter().chain([&failure.earliest]));
-        }
-        let names = self
-            .excused
-            .iter()
-            .chain(self.skipped.iter())
-            .map(|(_, count)| count);
-        let causes = self.failed_for.iter().map(|(_, count)| count);
-        let points = self.coverage.iter().map(|(_, count)| count);
-        seeds.extend(
-            names
-                .chain(causes)
-                .chain(points)
-                .map(|count| count.first_seed),
-        );
-        seeds.extend(
-            self.slowest
-                .map(|(_, seed)| seed)
-                .into_iter()
-                .chain(self.last_seed()),
-        );
-        self.guided.lineages.retain(&seeds);
     }
 
     /// Whether the patch went untested: it changes classes, and no run has loaded any of them.
@@ -343,7 +306,6 @@ impl Summary {
             *self.changed_classes.entry(class).or_default() |= is_loaded;
         }
         self.changed_lines.merge(other.changed_lines);
-        self.guided.merge(other.guided);
         self.shared.merge(other.shared);
         self.fixed.merge(other.fixed);
         self.skipped.merge(other.skipped);
@@ -459,8 +421,6 @@ impl DistinctFailure {
 fn without_details(result: &SeedResult) -> SeedResult {
     SeedResult {
         reached: Vec::new(),
-        lineage: None,
-        new_states: 0,
         without_effect: Vec::new(),
         logged_faults: Vec::new(),
         checks: StoredChecks::default(),

@@ -4,20 +4,19 @@ use std::collections::BTreeSet;
 
 use engine::judge::{AcceptedBugs, Status};
 use engine::run::BugOverrides;
+use releases::Release;
 use upgrade::{Checker, Generator, Outcome, Verdict};
 
 use crate::result::{
     CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, to_strings,
 };
-use crate::slots::Slot;
 use crate::stored_checks::StoredChecks;
 
 #[derive(Clone, Debug)]
 pub(crate) struct GeneratedPaths {
     pub(crate) generator: Generator,
     pub(crate) bug_overrides: BugOverrides,
-    /// The runs of a guided search that continue these paths.
-    pub(crate) continuations: Slot,
+    pub(crate) releases: BTreeSet<Release>,
 }
 
 impl GeneratedPaths {

@@ -36,10 +36,6 @@ pub struct Cli {
 
 /// One subcommand and its arguments.
 #[derive(Debug, Subcommand)]
-#[expect(
-    clippy::large_enum_variant,
-    reason = "there is one value, and its variants are public"
-)]
 pub enum CliCommand {
     /// List, run or write out the shipped scenarios and the sample cluster
     Examples(examples::ExamplesArgs),

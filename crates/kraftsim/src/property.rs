@@ -22,9 +22,9 @@ mod strategy;
 
 #[doc(inline)]
 pub use simulator::search::upgrade::{
-    Brokers, Checker, EarlyUpgrade, Error, FailedContinuation, Fault, FeatureLevel, FormatOptions,
-    Generator, Hazard, History, InjectedFault, Mistake, Outcome, RollOrder, Setup, Stage, Step,
-    StepReport, Unsupported, UpgradePath, UpgradePathBuilder, Verdict,
+    Brokers, Checker, EarlyUpgrade, Error, Fault, FeatureLevel, FormatOptions, Generator, Hazard,
+    History, InjectedFault, Mistake, Outcome, RollOrder, Setup, Stage, Step, StepReport,
+    Unsupported, UpgradePath, UpgradePathBuilder, Verdict,
 };
 #[cfg(feature = "proptest")]
 pub use strategy::upgrade_paths;

@@ -155,9 +155,9 @@ pub mod search {
     /// Generates, runs, checks and shrinks upgrade paths.
     pub mod upgrade {
         pub use ::upgrade::{
-            Brokers, Checker, EarlyUpgrade, Error, FailedContinuation, Fault, FeatureLevel,
-            FormatOptions, Generator, Hazard, History, InjectedFault, Mistake, Outcome, RollOrder,
-            Setup, Stage, Step, StepReport, Unsupported, UpgradePath, UpgradePathBuilder, Verdict,
+            Brokers, Checker, EarlyUpgrade, Error, Fault, FeatureLevel, FormatOptions, Generator,
+            Hazard, History, InjectedFault, Mistake, Outcome, RollOrder, Setup, Stage, Step,
+            StepReport, Unsupported, UpgradePath, UpgradePathBuilder, Verdict,
         };
     }
 }

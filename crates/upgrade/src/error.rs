@@ -1,7 +1,6 @@
 use std::fmt;
 
 use engine::judge::Judgement;
-use scenario::Scenario;
 
 use crate::unsupported::Unsupported;
 use crate::verdict::Verdict;
@@ -16,9 +15,6 @@ pub enum Error {
     /// Like `Failed`, for a path that the exploration profile `upgrade` generated.
     #[error("{0}")]
     ProfilePathFailed(Box<Judgement>),
-    /// Like `Failed`, for a run of [`Checker::check_guided`](crate::Checker::check_guided) that has continued a path.
-    #[error("{0}")]
-    ContinuationFailed(Box<FailedContinuation>),
     /// Kafka's documentation does not support a step.
     #[error("step {step} is not supported: {reason}")]
     UnsupportedStep {
@@ -44,25 +40,5 @@ pub enum Error {
 impl fmt::Debug for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)
-    }
-}
-
-/// A run of a guided search that has continued an upgrade path, and has a violation that the checker does not accept.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct FailedContinuation {
-    pub seed: u64,
-    pub judgement: Judgement,
-    /// The whole run, which `kraftsim run` repeats and `kraftsim shrink` shortens.
-    pub scenario: Scenario,
-}
-
-impl fmt::Display for FailedContinuation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "seed {} continued a path, and failed: {}\n{}",
-            self.seed, self.judgement, self.scenario
-        )
     }
 }

@@ -42,7 +42,7 @@ impl<'a> Execution<'a> {
         Self::run_steps(usize::MAX, path, bugs, invariants)
     }
 
-    pub(crate) fn run_steps(
+    fn run_steps(
         max_steps: usize,
         path: &'a UpgradePath,
         bugs: &'a BugOverrides,

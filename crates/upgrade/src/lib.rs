@@ -15,7 +15,6 @@ mod expected;
 mod fault;
 mod format;
 mod generator;
-mod guided;
 mod hazard;
 pub mod matrix;
 mod operator;
@@ -33,7 +32,7 @@ mod workload;
 
 pub use builder::UpgradePathBuilder;
 pub use checker::Checker;
-pub use error::{Error, FailedContinuation};
+pub use error::Error;
 pub use fault::InjectedFault;
 pub use format::{EarlyUpgrade, FormatOptions};
 pub use generator::Generator;

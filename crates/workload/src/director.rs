@@ -162,17 +162,6 @@ impl Director {
         self.faults = Some(faults);
     }
 
-    /// Schedules one random fault of `faults` on a node.
-    pub fn inject_at(&mut self, at: Time, id: NodeId, faults: Faults) {
-        self.faults = Some(faults);
-        self.schedule(at, Task::FaultOn(id));
-    }
-
-    /// Lets the supervisor restart every process that exits from now on.
-    pub fn restart_all(&mut self) {
-        self.supervision = Supervision::RESTART_ALL;
-    }
-
     pub fn count_fault(&mut self) {
         self.fault_count += 1;
     }

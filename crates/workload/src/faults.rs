@@ -153,24 +153,6 @@ impl Faults {
         Faults::from_plan(rng, ids, &plan)
     }
 
-    /// Enables every kind of fault but long pauses. Only `lossy_nodes` can lose power, and only the others can crash before a sync.
-    pub fn of_all_kinds(rng: Rng, lossy_nodes: BTreeSet<NodeId>, has_power_losses: bool) -> Self {
-        let mut kinds = KINDS.to_vec();
-        kinds.retain(|(kind, _)| match kind {
-            FaultKind::LongPause => false,
-            FaultKind::PowerLoss => has_power_losses,
-            _ => true,
-        });
-        Faults {
-            kinds,
-            max_interval_ms: u64::MAX,
-            timing: FaultTiming::RANDOM,
-            lossy_nodes,
-            contract: FaultContract::WITHIN,
-            rng,
-        }
-    }
-
     /// Creates a generator whose only fault is to isolate a node that has just become leader or active.
     pub fn isolating_leaders(rng: Rng) -> Self {
         Faults {

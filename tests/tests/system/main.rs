@@ -30,7 +30,6 @@ mod format_sweep;
 mod formats_page;
 mod fuzz_edges;
 mod fuzz_readers;
-mod guided;
 mod histories;
 mod history_directories;
 mod hostile_configurations;

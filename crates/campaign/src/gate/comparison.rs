@@ -126,8 +126,8 @@ struct GateBuilds<'a> {
     campaign: &'a Campaign,
 }
 
-impl Builds for GateBuilds<'_> {
-    type Reproducer = Reproducer;
+impl<'a> Builds for GateBuilds<'a> {
+    type Reproducer = Reproducer<'a>;
 
     fn has_driver_failure(&self) -> bool {
         self.campaign.has_driver_failure() || self.gate.baseline.has_driver_failure()
@@ -141,7 +141,7 @@ impl Builds for GateBuilds<'_> {
         &self,
         failure: &ComparedFailure,
         limits: (u64, &(dyn Fn() -> bool + Sync)),
-    ) -> Option<Reproducer> {
+    ) -> Option<Reproducer<'a>> {
         let mut campaigns = [self.campaign, &self.gate.baseline];
         campaigns.swap(0, failure.failing_build());
         let mapping = self.gate.release_mapping(failure.failing_build());
@@ -149,7 +149,7 @@ impl Builds for GateBuilds<'_> {
         Reproducer::from_seed(campaigns, &mapping, example, limits)
     }
 
-    fn rerun(&self, reproducer: &Reproducer, build: usize, schedule: u64) -> Option<Failures> {
+    fn rerun(&self, reproducer: &Reproducer<'a>, build: usize, schedule: u64) -> Option<Failures> {
         let judgement = reproducer.run(build, schedule)?;
         let violations = distinct_violations(&judgement).into_iter();
         let faults = judgement.logged_faults().iter();

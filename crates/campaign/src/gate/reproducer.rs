@@ -1,8 +1,6 @@
 //! Reproduces one failure: runs its shrunk scenario or upgrade path under other schedules (random delays), on either build.
 //! The suspected build is the build on which the failure was observed.
 
-use std::sync::Arc;
-
 use engine::judge::{AcceptedBugs, Judgement};
 use engine::playback::Options;
 use engine::{ViolationFilter, judge_until_error};
@@ -17,10 +15,10 @@ use upgrade::{Checker, UpgradePath};
 use crate::campaign::Campaign;
 
 /// Each array is `[suspected build, other build]`.
-pub(super) enum Reproducer {
+pub(super) enum Reproducer<'a> {
     /// The explorations, the seed, and its shrunk scenario. The scenario is `None` if it cannot run on both builds, or is valid
     /// only under the original schedule.
-    Faults([Arc<Exploration>; 2], u64, Option<[Scenario; 2]>),
+    Faults([&'a Exploration; 2], u64, Option<[Scenario; 2]>),
     /// The second path is `None` if the other build lacks one of its feature levels.
     Path(Checker, Box<[Option<UpgradePath>; 2]>),
 }
@@ -32,18 +30,15 @@ pub(super) struct ReleaseMapping {
     pub(super) bindings: Vec<Release>,
 }
 
-impl Reproducer {
+impl<'a> Reproducer<'a> {
     /// Shrinks the failure with the signature `target` for about `event_budget` events. `None` if the seed does not reproduce it.
     pub(super) fn from_seed(
-        [suspected, other]: [&Campaign; 2],
+        [suspected, other]: [&'a Campaign; 2],
         release_mapping: &ReleaseMapping,
         (seed, target): (u64, &str),
         (event_budget, should_stop): (u64, &(dyn Fn() -> bool + Sync)),
     ) -> Option<Self> {
-        if let Some(paths) = suspected
-            .upgrades()
-            .filter(|_| suspected.exploration(seed).is_none())
-        {
+        if let Some(paths) = suspected.upgrades() {
             let checker = paths.checker(&AcceptedBugs::All);
             let path = checker
                 .shrink_to(

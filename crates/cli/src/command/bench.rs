@@ -1,6 +1,5 @@
 //! `kraftsim bench`: measures the speed of the simulator with fixed, single-threaded workloads.
 
-mod first_failure;
 pub(crate) mod process;
 
 use campaign::{Campaign, ProfileKind, bundled_recipe};
@@ -38,8 +37,6 @@ pub struct BenchArgs {
     /// Number of repetitions of each measurement; the median, the fastest and the slowest time are printed
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     pub times: u64,
-    #[command(flatten)]
-    first_failure: first_failure::FirstFailureArgs,
     /// The output format.
     #[command(flatten)]
     pub output: OutputArgs,
@@ -180,11 +177,6 @@ struct Measurement {
 
 /// Runs the command.
 pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    if args.first_failure.is_requested() {
-        return args
-            .first_failure
-            .run(args.times, args.output.format(), console);
-    }
     for (benchmark, default_runs) in BENCHMARKS {
         if !args.workloads.is_empty() && !args.workloads.contains(&benchmark) {
             continue;

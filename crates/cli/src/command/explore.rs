@@ -10,7 +10,6 @@ mod comparison;
 mod coverage;
 mod document;
 mod failures;
-mod guided;
 mod jars;
 mod latest;
 pub mod merge;
@@ -30,7 +29,7 @@ mod upgrade_args;
 mod upgrade_table;
 mod verdict;
 
-pub(crate) use build_campaign::{campaign_for, exploration_for_profile};
+pub(crate) use build_campaign::exploration_for_profile;
 use campaign::coverage::CoverageFile;
 use campaign::{Campaign, Ledger, LedgerFiles, Runner, Seeds};
 pub use campaign::{ProfileKind, bundled_recipe};
@@ -74,7 +73,6 @@ fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
         let message = "--resume leaves out seeds that ran, and --write, --report, --keep, --trace and --log need their runs";
         return Err(Diagnosis::new(message).advice("leave out --resume"));
     }
-    args.guidance.check_profile(&args.profile)?;
     let is_upgrade = args.profile == ProfileKind::UpgradePath;
     // Skip this check for the `upgrade` profile, which must be able to start in a read-only working directory.
     if args.writes_failures() && !is_upgrade {
@@ -118,7 +116,6 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     if args.writes_failures() || args.baseline.is_some() && args.shard.is_none() {
         runner.shrink_reserve = time_limit.unwrap_or_default() / 4;
     }
-    runner.guided = args.guidance.max_bytes();
     runner.until_saturated = args.counting.until_saturated;
     if args.table {
         return table::run(args, runner, console);
@@ -181,15 +178,15 @@ fn explore(
     if seeds.is_empty() && args.output.format() == OutputFormat::Text {
         return Ok(resumed_exit);
     }
-    let mut progress = render::Progress::new(runner, seeds.iter().map(|range| range.count()).sum());
+    let progress = render::progress(runner, seeds.iter().map(|range| range.count()).sum());
     let (mut summary, stop_reason) = runner.run(campaign, &seeds, |result, summary_so_far| {
         if args.check_jars().is_err() {
             return;
         }
         ledger.record(result);
-        render::report_seed(console, args, &mut progress, result, summary_so_far);
+        render::report_seed(console, args, &progress, result, summary_so_far);
     });
-    progress.finish();
+    progress.finish_and_clear();
     args.check_jars()?;
     args.record_patch(&mut summary)?;
     let result = (summary, stop_reason, &failed_earlier[..]);

@@ -40,7 +40,7 @@ const EXPLORE: [Section; 5] = [
     Section {
         heading: "Long campaigns",
         main: &[],
-        advanced: "guided max-memory continue until-saturated resume coverage rules shard out",
+        advanced: "until-saturated resume coverage rules shard out",
     },
     Section {
         heading: "Output",

@@ -6,8 +6,8 @@ use releases::Rules;
 use scenario::action::ClientAction;
 use scenario::condition::Fact;
 
-use super::generated_run::GeneratedRun;
 use super::liveness::{self, CLUSTER_RECOVERS};
+use super::outcome::SeedOutcome;
 use workload::{
     Clients, Cluster, ClusterShape, Faults, Supervision, any_request, any_request_in_any_form,
     set_config,
@@ -28,7 +28,7 @@ const IDLE_INTERVALS_MS: [&str; 4] = ["0", "0", "500", "5000"];
 const BOOTSTRAP_KEY: &str = "controller.quorum.bootstrap.servers";
 const SNAPSHOT_BYTES: [&str; 4] = ["1", "150", "1000", "20971520"];
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> GeneratedRun {
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("admin");
     let mut pick = |values: &[&'static str]| rng.pick(values).copied().unwrap_or_default();
     let settings = [
@@ -70,7 +70,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> Gener
     let recovered_in = cluster.await_controller();
     let final_check =
         recovered_in.and_then(|_| check_without_faults(&mut cluster, &mut rng, &shape));
-    GeneratedRun::new(cluster, description, final_check.and(recovered_in))
+    liveness::finish_run(cluster, seed, description, final_check.and(recovered_in))
 }
 
 /// If there are observers, makes every node a bootstrap server of the initial voters, because requests may replace all voters.

@@ -11,16 +11,16 @@ use scenario::action::{ClientAction, FileRef, NodeSelector, Nodes, ProcessAction
 use scenario::condition::{Clause, Count, Fact, PartitionState, Polarity};
 use scenario::{Condition, Spanned};
 
-use super::generated_run::GeneratedRun;
 use super::liveness::{self, CLUSTER_RECOVERS, PROMPTNESS};
+use super::outcome::SeedOutcome;
 use workload::{
     Cluster, ClusterShape, FaultTiming, Faults, Supervision, has_segment_key, upgrade_request,
 };
 
-pub(super) const BROKER_LIVENESS: &str = "LIVE-2";
+const BROKER_LIVENESS: &str = "LIVE-2";
 
 /// Shortened timeouts, so that sessions expire during faults and preferred leader elections occur.
-pub(super) const SETTINGS: [(&str, &str); 3] = [
+const SETTINGS: [(&str, &str); 3] = [
     ("broker.session.timeout.ms", "3000"),
     ("broker.heartbeat.interval.ms", "1000"),
     ("leader.imbalance.check.interval.seconds", "7"),
@@ -46,7 +46,7 @@ pub(super) fn run_seed(
     mut shape: ClusterShape,
     rules: &[Rules],
     is_combined: bool,
-) -> GeneratedRun {
+) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("brokers");
     let releases: Vec<Release> = rules.iter().map(|rules| rules.release).collect();
     let count = if is_combined {
@@ -102,7 +102,7 @@ pub(super) fn run_seed(
             check_sessions(&mut cluster, &mut rng);
         }
     }
-    GeneratedRun::new(cluster, description, recovered_in)
+    liveness::finish_run(cluster, seed, description, recovered_in)
 }
 
 fn await_brokers(cluster: &mut Cluster) -> Option<Time> {

@@ -1,16 +1,11 @@
 use std::collections::BTreeSet;
-use std::fmt::Debug;
-use std::panic::RefUnwindSafe;
-use std::sync::Arc;
 
 use determinism::{Rng, Time};
 use engine::run::BugOverrides;
 use releases::{ActiveRule, Release, Rules, UnknownBug};
 use scenario::action::QuorumKind;
 
-use super::continuation::{Branch, Lineage, Origin, new_cluster};
 use super::coverage::{self, CoverageEvent};
-use super::generated_run::GeneratedRun;
 use super::outcome::SeedOutcome;
 use super::profile::Profile;
 use super::recipe::{Recipe, RecipeError};
@@ -44,19 +39,6 @@ pub struct ImpossibleSelection {
 enum RunSource {
     Profile(Profile),
     Recipe(Box<Recipe>, FaultPlan),
-    Clusters(Arc<dyn ClusterSource>),
-}
-
-/// Creates the clusters that a guided search continues, for generators outside this crate.
-pub trait ClusterSource: Debug + Send + Sync + RefUnwindSafe {
-    /// The cluster of `seed`, its description, and the release to which its nodes can be upgraded.
-    /// `schedule` numbers another timing.
-    fn cluster(
-        &self,
-        seed: u64,
-        bugs: &BugOverrides,
-        schedule: Option<u64>,
-    ) -> (Cluster, String, Release);
 }
 
 /// Generates one random run per seed, from a profile and the releases that its nodes may run.
@@ -71,8 +53,6 @@ pub struct Exploration {
     /// The number of an alternative schedule; `None` for the seed's original schedule.
     schedule: Option<u64>,
     has_all_inputs: bool,
-    /// If set, each seed continues this state.
-    lineage: Option<Lineage>,
 }
 
 impl Exploration {
@@ -104,16 +84,6 @@ impl Exploration {
         Ok(Self::of(source, releases, bugs)?)
     }
 
-    /// Like [`Self::new`], for clusters from another generator. Its seeds only [continue](Self::continuing) them.
-    #[doc(hidden)]
-    pub fn from_clusters(
-        source: Arc<dyn ClusterSource>,
-        releases: &[Release],
-        bugs: BugOverrides,
-    ) -> Result<Self, UnknownBug> {
-        Self::of(RunSource::Clusters(source), releases, bugs)
-    }
-
     fn of(source: RunSource, releases: &[Release], bugs: BugOverrides) -> Result<Self, UnknownBug> {
         let rules = releases.iter().map(|release| bugs.rules(*release));
         Ok(Exploration {
@@ -124,7 +94,6 @@ impl Exploration {
             horizon: Time::MAX,
             schedule: None,
             has_all_inputs: false,
-            lineage: None,
         })
     }
 
@@ -176,79 +145,7 @@ impl Exploration {
 
     /// Runs one seed. The same seed always gives the same outcome.
     pub fn run_seed(&self, seed: u64) -> SeedOutcome {
-        let Some(lineage) = &self.lineage else {
-            return self.run_ordinary(seed, |_| ());
-        };
-        let mut branch = self.root(lineage);
-        for (seed, steps) in lineage.continuations.iter().chain([&(seed, u8::MAX)]) {
-            branch.advance(*seed, *steps, |_, _| ());
-        }
-        self.finish(branch, seed)
-    }
-
-    /// Lets each seed continue a state that a guided search has reached.
-    #[must_use]
-    pub fn continuing(self, lineage: Lineage) -> Self {
-        Exploration {
-            lineage: Some(lineage),
-            ..self
-        }
-    }
-
-    /// Runs a seed from its beginning. If the cluster recovers, `on_recovered` can ask for its final state.
-    pub(super) fn run_ordinary(
-        &self,
-        seed: u64,
-        on_recovered: impl FnOnce(&dyn Fn() -> Branch),
-    ) -> SeedOutcome {
-        let outcome = self.generate(seed).finish(seed, |run| {
-            on_recovered(&|| self.branch(run.cluster.clone(), &run.description));
-        });
-        self.note_delta_bugs(outcome)
-    }
-
-    fn branch(&self, cluster: Cluster, description: &str) -> Branch {
-        let newest = self.releases().max_by_key(|release| release.base());
-        Branch::new(
-            cluster,
-            description,
-            newest.expect("some release is explored"),
-        )
-    }
-
-    /// The cluster at which a lineage begins.
-    pub(super) fn root(&self, lineage: &Lineage) -> Branch {
-        let seed = lineage.root;
-        match (&self.source, lineage.origin) {
-            (RunSource::Clusters(source), _) => {
-                let (mut cluster, description, newest) =
-                    source.cluster(seed, &self.bugs, self.schedule);
-                cluster.run.stop_at(self.horizon);
-                Branch::new(cluster, &description, newest)
-            }
-            (source, Origin::Start) => {
-                let shape = match source {
-                    RunSource::Recipe(recipe, _) => {
-                        self.shape_with_quorum(seed, &recipe.voters, recipe.quorum)
-                    }
-                    _ => self.shape(seed, new_cluster::VOTER_COUNTS),
-                };
-                let (cluster, description) = new_cluster::generate(seed, shape, &self.rules);
-                self.branch(cluster, &description)
-            }
-            (_, Origin::End) => {
-                let mut run = self.generate(seed);
-                run.catch_up();
-                self.branch(run.cluster, &run.description)
-            }
-        }
-    }
-
-    pub(super) fn finish(&self, branch: Branch, seed: u64) -> SeedOutcome {
-        self.note_delta_bugs(branch.recover().finish(seed, |_| ()))
-    }
-
-    fn note_delta_bugs(&self, mut outcome: SeedOutcome) -> SeedOutcome {
+        let mut outcome = self.run(seed);
         if !outcome.script.iter().any(metadata_delta_bugs::is_deletion) {
             // Only deleting a topic or a SCRAM user triggers the `MetadataDelta` bugs, so drop the lines that disable them.
             outcome
@@ -262,19 +159,15 @@ impl Exploration {
 
     fn disabled_metadata_delta_bugs(&self) -> Vec<String> {
         match self.source {
-            RunSource::Profile(Profile::Limits) | RunSource::Clusters(_) => Vec::new(),
+            RunSource::Profile(Profile::Limits) => Vec::new(),
             _ => metadata_delta_bugs::bugs_to_disable(&self.rules, &self.bugs),
         }
     }
 
-    fn generate(&self, seed: u64) -> GeneratedRun {
+    fn run(&self, seed: u64) -> SeedOutcome {
         match &self.source {
             RunSource::Profile(profile @ (Profile::Bootstrap | Profile::Directories)) => {
                 self.run_first_start(seed, *profile)
-            }
-            RunSource::Clusters(source) => {
-                let (cluster, description, _) = source.cluster(seed, &self.bugs, self.schedule);
-                GeneratedRun::new(cluster, description, None)
             }
             RunSource::Profile(Profile::Quorum) => self.run_quorum(seed),
             RunSource::Profile(Profile::Membership) => self.run_membership(seed),
@@ -372,7 +265,7 @@ impl Exploration {
     }
 
     /// Staggers the starts, injects faults from the beginning, and then checks recovery.
-    fn run_first_start(&self, seed: u64, profile: Profile) -> GeneratedRun {
+    fn run_first_start(&self, seed: u64, profile: Profile) -> SeedOutcome {
         let mut shape = self.shape(seed, FIRST_START_VOTER_COUNTS);
         if profile == Profile::Directories && Rng::from_seed(seed).fork("checkpoints").chance(1, 3)
         {
@@ -390,11 +283,11 @@ impl Exploration {
         let length = Time::from_millis(rng.range(2_000, 20_000));
         run_with_faults(&mut cluster, faults, length);
         let recovered_in = liveness::check_recovery(&mut cluster);
-        GeneratedRun::new(cluster, description, recovered_in)
+        liveness::finish_run(cluster, seed, description, recovered_in)
     }
 
     /// Brings a working quorum into a scripted [`Situation`], injects random faults, and then checks recovery.
-    fn run_quorum(&self, seed: u64) -> GeneratedRun {
+    fn run_quorum(&self, seed: u64) -> SeedOutcome {
         let situation = Situation::random(seed, &self.selection.eligible_situations());
         let shape = self.shape(seed, situation.default_sizes());
         let shape = shape
@@ -412,11 +305,11 @@ impl Exploration {
             run_with_faults(&mut cluster, faults, RANDOM_FAULT_DURATION);
             recovered_in = liveness::check_recovery(&mut cluster);
         }
-        GeneratedRun::new(cluster, description, recovered_in)
+        liveness::finish_run(cluster, seed, description, recovered_in)
     }
 
     /// Changes the voters of a working quorum while faults are injected, and then checks recovery.
-    fn run_membership(&self, seed: u64) -> GeneratedRun {
+    fn run_membership(&self, seed: u64) -> SeedOutcome {
         let shape = self.shape(seed, MEMBERSHIP_VOTER_COUNTS);
         let mut rng = Rng::from_seed(seed).fork("membership");
         rng.next_u64(); // The runs of stored seeds depend on this draw.
@@ -465,7 +358,7 @@ impl Exploration {
                 membership::check_voter_change(&mut cluster, moved_voter);
             }
         }
-        GeneratedRun::new(cluster, description, recovered_in)
+        liveness::finish_run(cluster, seed, description, recovered_in)
     }
 }
 

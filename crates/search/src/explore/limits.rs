@@ -6,18 +6,18 @@ use invariants::Symptom;
 use releases::Rules;
 use scenario::action::{ClientAction, NetworkAction, Nodes, ProcessAction};
 
-use super::generated_run::GeneratedRun;
 use super::limit_requests::{
     BOUNDARY_REQUESTS, DISRUPTIONS, GUARD_REQUESTS, LIFE_CYCLES, SEQUENCES, expand_template,
 };
 use super::liveness::{self, send_and_wait};
 use super::metadata::{CLEANING_INTERVAL, register_brokers};
+use super::outcome::SeedOutcome;
 use workload::{Cluster, ClusterShape, SCRIPTED_BROKERS, Supervision};
 
 /// The duration of a fault, which exceeds the fetch timeout.
 const FAULT_DURATION: Time = Time::from_secs(4);
 
-pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> GeneratedRun {
+pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("limits");
     let has_short_logs = rng.chance(1, 4);
     // A batch of 10,000 records does not fit into a small segment.
@@ -62,7 +62,7 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> G
         cluster.run.checked_request_count()
     );
     let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
-    GeneratedRun::new(cluster, description, recovered_in)
+    liveness::finish_run(cluster, seed, description, recovered_in)
 }
 
 /// Sends requests and injects faults. Its methods return `None` after a failure that ends the run.

@@ -8,9 +8,9 @@ use scenario::action::{
     ClientAction, Incarnation, MetadataRequest, NetworkAction, Nodes, ProcessAction, UpgradeType,
 };
 
-use super::generated_run::GeneratedRun;
 use super::limit_requests::{GUARD_REQUESTS, expand_template};
 use super::liveness::{self, send_and_wait};
+use super::outcome::SeedOutcome;
 use workload::{
     Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, Supervision, update_feature,
 };
@@ -45,7 +45,7 @@ const RECORD_VERSIONS: [&str; 7] = [
 /// Long enough for one log cleanup: Raft deletes old segments once a minute.
 pub(super) const CLEANING_INTERVAL: Time = Time::from_secs(61);
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> GeneratedRun {
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("metadata");
     let settings =
         SETTINGS.map(|(key, values)| (key, rng.pick(values).copied().unwrap_or_default()));
@@ -73,7 +73,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> Gener
         cluster.run.checked_request_count()
     );
     let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
-    GeneratedRun::new(cluster, description, recovered_in)
+    liveness::finish_run(cluster, seed, description, recovered_in)
 }
 
 fn with_all_inputs(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> ClusterShape {

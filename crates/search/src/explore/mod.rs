@@ -13,9 +13,6 @@
 //! instead of random), `liveness` (the fault-free phase), [`SeedOutcome`], [`CoverageEvent`] (coverage points), `effective_rules` (the
 //! release-specific behaviors that affected a run), [`Workload`] (benchmarks).
 //!
-//! A guided search continues earlier runs: `continuation` (the steps and the abstract states), [`Plan`] (one run), `corpus` (the kept
-//! runs), [`Guide`] (what runs next).
-//!
 //! ```
 //! use releases::Release;
 //! use search::explore::{Exploration, Profile, BugOverrides};
@@ -31,23 +28,18 @@ mod admin;
 mod baseline;
 mod brokers;
 mod causes;
-mod continuation;
-mod corpus;
 mod coverage;
 mod directories;
 mod disk_damage;
 mod effective_rules;
 mod exploration;
 mod format_mistakes;
-mod generated_run;
-mod guide;
 mod limit_requests;
 mod limits;
 mod liveness;
 mod membership;
 mod metadata;
 mod outcome;
-mod plan;
 mod profile;
 mod recipe;
 mod rejoin;
@@ -66,16 +58,11 @@ mod workload;
 pub use self::workload::{DEFAULT_VOTERS, RunMetrics, Workload};
 #[doc(hidden)]
 pub use baseline::{Comparison, OTHER_SCHEDULES};
-pub use continuation::{Lineage, ParseLineageError};
 pub use coverage::{CoverageEvent, NOT_AS_FORMATTED};
 pub use engine::run::BugOverrides;
-#[doc(hidden)]
-pub use exploration::ClusterSource;
 pub use exploration::{Exploration, ImpossibleSelection};
-pub use guide::Guide;
 pub use liveness::LIVENESS_BOUND;
 pub use outcome::SeedOutcome;
-pub use plan::{GuidedRun, Plan};
 pub use profile::{Profile, UnknownProfile};
 pub use recipe::{Recipe, RecipeError};
 pub use scenario::action::QuorumKind;

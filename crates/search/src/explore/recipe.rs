@@ -6,7 +6,7 @@ use releases::{Rules, UnknownBug};
 use scenario::action::QuorumKind;
 
 use super::disk_damage::PlannedDamage;
-use super::generated_run::GeneratedRun;
+use super::outcome::SeedOutcome;
 use super::{liveness, rejoin};
 use workload::{
     Administration, Clients, ClusterShape, FaultContract, FaultPlan, FaultTiming, Faults,
@@ -128,7 +128,7 @@ impl Recipe {
         plan: &FaultPlan,
         mut shape: ClusterShape,
         rules: &[Rules],
-    ) -> GeneratedRun {
+    ) -> SeedOutcome {
         let mut rng = Rng::from_seed(seed).fork("recipe");
         let observers = rng.below(self.most_observers + 1);
         if observers > 0 {
@@ -172,8 +172,7 @@ impl Recipe {
             if self.contract == FaultContract::OUTSIDE {
                 cluster.skip(Skip::Liveness);
                 recovered_in = liveness::heal_and_recover(&mut cluster, None);
-                let run = GeneratedRun::new(cluster, description, recovered_in);
-                return run.outside_fault_model();
+                return SeedOutcome::of(cluster, seed, description, recovered_in);
             }
             recovered_in = liveness::check_recovery(&mut cluster);
             let had_damage = damage.is_some();
@@ -186,6 +185,6 @@ impl Recipe {
                 rejoin::check_minority_rejoin(&mut cluster);
             }
         }
-        GeneratedRun::new(cluster, description, recovered_in)
+        liveness::finish_run(cluster, seed, description, recovered_in)
     }
 }

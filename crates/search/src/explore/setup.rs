@@ -12,12 +12,12 @@ use scenario::action::{
 use scenario::condition::Fact;
 
 use super::format_mistakes::{OTHER_CLUSTER_ID, try_formatted_disks, try_wrong_options};
-use super::generated_run::GeneratedRun;
 use super::limit_requests::{GUARD_REQUESTS, expand_template};
 use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS};
+use super::outcome::SeedOutcome;
 use workload::{Cluster, ClusterShape, Supervision, selector, supports, upgrade_request};
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> GeneratedRun {
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("setup");
     let oldest = shape
         .releases()
@@ -85,7 +85,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> G
         liveness::check_prompt_commit(&mut cluster)
     });
     let description = format!("{description}; {variant}");
-    GeneratedRun::new(cluster, description, commit_time.and(recovered_in))
+    liveness::finish_run(cluster, seed, description, commit_time.and(recovered_in))
 }
 
 /// Races requests against the controller's activation, which must be processed first.

@@ -13,8 +13,8 @@ use scenario::action::{
 use scenario::condition::Fact;
 
 use super::disk_damage::{back_up, restore, run_temporarily};
-use super::generated_run::GeneratedRun;
 use super::liveness::{self, ALL_CATCH_UP};
+use super::outcome::SeedOutcome;
 use super::situation_runner::lose_disk;
 use workload::{Clients, Cluster, ClusterShape, Supervision, leader_voters};
 
@@ -51,7 +51,7 @@ const EPISODES: [(Episode, &str); 9] = [
     (idle, "rest"),
 ];
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> GeneratedRun {
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("storage");
     let settings = rng.pick(&SETTINGS).expect("the list is not empty");
     let shape = shape.with_settings(settings).with_random_chunk_sizes(rules);
@@ -77,7 +77,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> Gener
                 liveness::check_recovery(&mut cluster)
             });
     }
-    GeneratedRun::new(cluster, description, recovered_in)
+    liveness::finish_run(cluster, seed, description, recovered_in)
 }
 
 /// Advances a node's clock to trigger log cleaning, and sometimes crashes the node during the cleaning.

@@ -12,8 +12,8 @@ use scenario::action::{
 use scenario::condition::Fact;
 
 use super::admin::set_bootstrap_servers;
-use super::generated_run::GeneratedRun;
 use super::liveness;
+use super::outcome::SeedOutcome;
 use super::situation_runner::lose_disk;
 use workload::{
     Cluster, ClusterShape, Supervision, add_voter, leader_voters, non_voters, remove_voter,
@@ -23,7 +23,7 @@ use workload::{
 const FAULT_DURATIONS_MS: [(u64, u64); 4] =
     [(10, 200), (500, 1_500), (2_000, 2_900), (7_000, 9_000)];
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> GeneratedRun {
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("voters");
     rng.next_u64(); // The runs of stored seeds depend on this draw.
     let mut shape = shape
@@ -51,7 +51,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> Gener
     if shape.has_all_inputs && shape.has_auto_join() {
         recovered_in = recovered_in.and_then(|time| replace_a_disk(&mut cluster).map(|()| time));
     }
-    GeneratedRun::new(cluster, shape.to_string(), recovered_in)
+    liveness::finish_run(cluster, seed, shape.to_string(), recovered_in)
 }
 
 fn crash_at_append(nodes: Nodes) -> Action {

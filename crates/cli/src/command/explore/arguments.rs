@@ -106,10 +106,7 @@ pub struct ExploreArgs {
         value_parser = ProfileParser,
         hide_possible_values = true,
         default_value = "bootstrap",
-        default_value_ifs([
-            ("guided", ArgPredicate::Equals("true".into()), Some("latest")),
-            ("length", ArgPredicate::IsPresent, Some("all")),
-        ])
+        default_value_if("length", ArgPredicate::IsPresent, Some("all"))
     )]
     pub profile: ProfileKind,
     #[command(flatten)]
@@ -123,7 +120,6 @@ pub struct ExploreArgs {
             ("table", ArgPredicate::Equals("true".into()), Some("1..101")),
             ("length", ArgPredicate::IsPresent, Some(UNBOUNDED)),
             ("until_saturated", ArgPredicate::Equals("true".into()), Some(UNBOUNDED)),
-            ("guided", ArgPredicate::Equals("true".into()), Some("1..2001")),
         ])
     )]
     pub seeds: Seeds,
@@ -131,8 +127,6 @@ pub struct ExploreArgs {
     /// stops the run
     #[arg(long = "for", id = "length", value_name = "TIME", value_parser = parse_time_limit)]
     pub length: Option<Duration>,
-    #[command(flatten)]
-    pub(super) guidance: super::guided::GuidedArgs,
     /// The options for coverage tracking and for resuming a campaign.
     #[command(flatten)]
     pub counting: CoverageArgs,
@@ -220,13 +214,6 @@ pub struct ExploreArgs {
     /// The output format.
     #[command(flatten)]
     pub output: OutputArgs,
-}
-
-/// Parses options that do not come from the user's command line.
-#[derive(clap::Parser)]
-pub(super) struct StoredCommand {
-    #[command(flatten)]
-    pub(super) args: ExploreArgs,
 }
 
 impl ExploreArgs {
@@ -397,7 +384,7 @@ impl ExploreArgs {
         selection: &Selection,
         seed: u64,
     ) -> String {
-        let seeds = self.guidance.seed_options(seed);
+        let seeds = format!("--seeds {seed}");
         self.command(releases, selection, Some(seeds), "--unsupported")
     }
 

@@ -1,7 +1,6 @@
 //! Builds a campaign (one randomized simulation per seed) from the arguments of `explore`.
 
 use campaign::{Campaign, ProfileKind};
-use clap::Parser as _;
 use engine::run::BugOverrides;
 use releases::raft::VoterRecords;
 use releases::{BugProperty, KnownBug, Release};
@@ -10,7 +9,7 @@ use terminal::Diagnosis;
 use upgrade::profile::Scope;
 use upgrade::{Brokers, Error, Generator};
 
-use super::arguments::{ExploreArgs, Latest, StoredCommand};
+use super::arguments::{ExploreArgs, Latest};
 
 impl ExploreArgs {
     pub(super) fn campaign(
@@ -29,7 +28,6 @@ impl ExploreArgs {
         }
         let campaign = self.base_campaign(releases, selection)?;
         let campaign = accepted.into_iter().fold(campaign, Campaign::accepting);
-        let campaign = campaign.continuing(self.guidance.lineages());
         // With a baseline, known failures fail nothing, and accepting them could hide an introduced one.
         let is_lenient = self.latest == Some(Latest::Default) && self.baseline.is_none();
         Ok(if is_lenient {
@@ -193,17 +191,6 @@ impl ExploreArgs {
         }
         Ok(overrides)
     }
-}
-
-/// The campaign that `explore` runs with these options.
-pub(crate) fn campaign_for(options: &[&str]) -> Result<Campaign, Diagnosis> {
-    let command = StoredCommand::try_parse_from(["explore"].iter().chain(options));
-    let first_line = |error: clap::Error| error.to_string().lines().take(1).collect::<String>();
-    let args = command
-        .map_err(|error| Diagnosis::new(first_line(error)))?
-        .args
-        .resolve_releases()?;
-    args.campaign(&args.kafka_releases(), &args.selection())
 }
 
 /// Builds the random run generator of a single fault profile.

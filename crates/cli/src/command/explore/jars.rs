@@ -109,11 +109,6 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
             "--profile combined",
             "combined nodes need the model",
         ),
-        (
-            args.guidance.guided,
-            "--guided",
-            "a real node cannot be cloned; run the scenarios that it finds on the model with jars",
-        ),
         (args.table, "--table", "it compares modelled releases"),
         (
             args.counting.rules,

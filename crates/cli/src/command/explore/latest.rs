@@ -23,7 +23,6 @@ impl ExploreArgs {
         let is_resumed =
             || self.counting.resume && has_resumable_seeds(&self.failures, &frozen.resume_key());
         if self.length.is_none()
-            || self.guidance.guided
             || self.upgrade.steps.is_some()
             || !is_default("profile")
             || !is_default("seeds")

@@ -72,8 +72,6 @@ pub(super) fn shrink_all(
     let by_known_cause = summary
         .failed_for
         .iter()
-        // A seed that has continued a path is reported like a random run.
-        .filter(|(_, count)| summary.guided.lineages.of(count.first_seed).is_none())
         .map(|(causes, count)| (None, &causes[..], count.times, count.first_seed));
     let groups: Vec<_> = unexplained
         .chain(ungrouped.map(|result| (None, no_causes, 1, result.seed)))

@@ -12,47 +12,25 @@ use terminal::{Console, progress_bar};
 use super::arguments::ExploreArgs;
 use super::coverage::saturation;
 use super::document::seeds_by_invariant;
-use super::guided::StateProgress;
 use crate::output::print_line;
 
 const MAX_PRINTED_FAILURES: usize = 10;
 
-/// The progress line.
-pub(super) struct Progress {
-    pub(super) bar: ProgressBar,
-    states: Option<StateProgress>,
+/// Creates the progress bar. If the campaign can stop early, only the number of completed seeds is shown.
+pub(super) fn progress(runner: &Runner, seed_count: u64) -> ProgressBar {
+    let template = if runner.deadline.is_some() || runner.until_saturated {
+        "{pos} seeds, {per_sec}, {elapsed} {wide_msg}"
+    } else {
+        "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} left {wide_msg}"
+    };
+    progress_bar(seed_count, template)
 }
 
-impl Progress {
-    /// If the campaign can stop early, only the number of completed seeds is shown.
-    pub(super) fn new(runner: &Runner, seed_count: u64) -> Self {
-        let template = if runner.guided.is_some() {
-            "{pos} runs, {prefix} {elapsed} {wide_msg}"
-        } else if runner.deadline.is_some() || runner.until_saturated {
-            "{pos} seeds, {per_sec}, {elapsed} {wide_msg}"
-        } else {
-            "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} left {wide_msg}"
-        };
-        Progress {
-            bar: progress_bar(seed_count, template),
-            states: runner.guided.map(|_| StateProgress::new()),
-        }
-    }
-
-    /// Only the thread that holds the lock on standard error may call this; any other would deadlock.
-    pub(super) fn advance(&mut self, result: &SeedResult, summary_so_far: &Summary) {
-        if let Some(states) = &mut self.states {
-            self.bar.set_prefix(states.update(result, summary_so_far));
-        }
-        self.bar.inc(1);
-        if result.has_failed() && !result.is_pending() {
-            self.bar
-                .set_message(format!("{} failed", summary_so_far.failed + 1));
-        }
-    }
-
-    pub(super) fn finish(&self) {
-        self.bar.finish_and_clear();
+/// Advances the bar. Only the thread that holds the lock on standard error may call this; any other would deadlock.
+pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, summary_so_far: &Summary) {
+    progress.inc(1);
+    if result.has_failed() && !result.is_pending() {
+        progress.set_message(format!("{} failed", summary_so_far.failed + 1));
     }
 }
 
@@ -127,16 +105,14 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
 pub(super) fn report_seed(
     console: &mut Console,
     args: &ExploreArgs,
-    progress: &mut Progress,
+    progress: &ProgressBar,
     result: &SeedResult,
     summary_so_far: &Summary,
 ) {
-    progress.advance(result, summary_so_far);
+    advance(progress, result, summary_so_far);
     for line in new_failures(args, result, summary_so_far) {
         // A write error is ignored here; if it persists, it is reported with the summary.
-        let _ = progress
-            .bar
-            .suspend(|| writeln!(console.err, "{line}").and(console.err.flush()));
+        let _ = progress.suspend(|| writeln!(console.err, "{line}").and(console.err.flush()));
     }
 }
 
@@ -175,7 +151,7 @@ pub(super) fn print_failures(
 /// Notes that `--seeds N` runs one seed, because the number is easily mistaken for a count.
 pub(super) fn note_one_seed(console: &mut Console, args: &ExploreArgs) -> io::Result<()> {
     let seed = args.seeds.from;
-    if args.seeds.count() == 1 && seed > 1 && !args.guidance.is_used() {
+    if args.seeds.count() == 1 && seed > 1 {
         writeln!(
             console.err,
             "note: --seeds {seed} runs one seed, number {seed}; for {seed} seeds, write --seeds 1..={seed}"
@@ -254,12 +230,11 @@ pub(super) fn describe_seed_count(
         StopReason::Time if is_bounded => ", then out of time",
         _ => "",
     };
-    let states = args.guidance.describe(summary);
     if is_bounded && !reason.is_empty() {
         let requested = counted(args.seeds.count(), unit);
-        format!("{} of {requested}{states}{reason}", summary.seed_count())
+        format!("{} of {requested}{reason}", summary.seed_count())
     } else {
-        format!("{}{states}{reason}", counted(summary.seed_count(), unit))
+        format!("{}{reason}", counted(summary.seed_count(), unit))
     }
 }
 

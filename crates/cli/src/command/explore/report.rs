@@ -24,12 +24,6 @@ pub(super) fn conclude(
     (mut summary, mut stop_reason, earlier_failures): (Summary, StopReason, &[Seeds]),
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let mut args = args.clone();
-    args.guidance.found = summary.guided.lineages.clone();
-    let (args, campaign) = (
-        &args,
-        &campaign.clone().continuing(args.guidance.lineages()),
-    );
     if let Some(gate) = &runner.gate {
         writeln!(
             console.err,
@@ -73,13 +67,8 @@ pub(super) fn conclude(
     let exit = exit_status(summary, stop_reason, earlier_failures);
     if let Some(path) = args.campaign_report() {
         let (mut html_options, runs) = if args.runs_upgrade_paths() {
-            let (verdict, mut runs) =
+            let (verdict, runs) =
                 upgrade::html(args, campaign, (summary, stop_reason), &failed_paths)?;
-            if !summary.distinct.is_empty() {
-                runs.extend(failures::runs_to_show(
-                    args, campaign, summary, folders, runner,
-                )?);
-            }
             (HtmlOptions::with_verdict(Some(verdict)), runs)
         } else {
             let remarks = comparison::remarks(args, summary, &folders);
@@ -124,20 +113,9 @@ struct Document<'a> {
     failed_earlier: &'a [Seeds],
     passed: bool,
     distinct: DistinctFailures<'a>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    guided: Option<GuidedDocument<'a>>,
     coverage: coverage::Document<'a>,
     #[serde(skip_serializing_if = "Option::is_none")]
     trace: Option<Trace<'a>>,
-}
-
-#[derive(Serialize)]
-struct GuidedDocument<'a> {
-    states: u64,
-    continuations: u64,
-    /// With `--from` and `--to`, the failures of the runs that have continued a path.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    distinct: Option<Vec<failures::Entry<'a>>>,
 }
 
 #[derive(Serialize)]
@@ -172,16 +150,10 @@ fn print(
     let is_upgrade = args.profile == ProfileKind::UpgradePath;
     if !is_text {
         let entry = |failure| failures.iter().find_map(|folder| folder.document(failure));
-        let entries = || summary.distinct.iter().filter_map(entry).collect();
-        let guided = args.guidance.is_used().then(|| GuidedDocument {
-            states: summary.guided.states,
-            continuations: summary.guided.continuations,
-            distinct: is_upgrade.then(entries),
-        });
         let distinct = if is_upgrade {
             DistinctFailures::Paths(paths)
         } else {
-            DistinctFailures::Seeds(entries())
+            DistinctFailures::Seeds(summary.distinct.iter().filter_map(entry).collect())
         };
         let document = Document {
             faults: (!is_upgrade).then(|| document::document(args, summary, stop_reason)),
@@ -196,7 +168,6 @@ fn print(
             failed_earlier: earlier_failures,
             passed: exit == Exit::SUCCESS,
             distinct,
-            guided,
             coverage: coverage::document(summary, ledger.coverage_targets()),
             trace: traced_run.map(|report| Trace(&report.outcome.journal)),
         };

@@ -76,18 +76,17 @@ pub(super) fn run(
         let seeds = counted(initial_file.summary.seed_count(), "seed");
         writeln!(console.err, "shard {shard}: {seeds} ran before")?;
     }
-    let mut progress =
-        render::Progress::new(runner, remaining.iter().map(|seeds| seeds.count()).sum());
+    let progress = render::progress(runner, remaining.iter().map(|seeds| seeds.count()).sum());
     let mut last_write = Instant::now();
     let (summary, _) = runner.run(campaign, &remaining, |result, summary_so_far| {
-        render::report_seed(console, args, &mut progress, result, summary_so_far);
+        render::report_seed(console, args, &progress, result, summary_so_far);
         if last_write.elapsed() >= WRITE_INTERVAL {
             // If the error persists, the final write reports it.
             let _ = save(summary_so_far);
             last_write = Instant::now();
         }
     });
-    progress.finish();
+    progress.finish_and_clear();
     let file = save(&summary)?;
     let (range, failed) = (shard.seed_range(args.seeds), file.summary.failed);
     let state = if file.remaining_seeds().is_some() {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use campaign::ProfileKind;
 use campaign::shard::ShardFile;
-use clap::Parser as _;
+use clap::Parser;
 use files::limits::MAX_CONFIG_BYTES;
 use jvm::Jars;
 use node::external::DriverError;
@@ -14,10 +14,10 @@ use serde::Serialize;
 use serde_json::Value;
 use terminal::Diagnosis;
 
-use super::arguments::{ExploreArgs, StoredCommand};
+use super::arguments::ExploreArgs;
 use crate::jars_args::PREFIX;
 
-const BOOLEAN_OPTIONS: [&str; 4] = ["new-only", "beyond", "brokers", "guided"];
+const BOOLEAN_OPTIONS: [&str; 3] = ["new-only", "beyond", "brokers"];
 const VALUE_OPTIONS: [&str; 10] = [
     "baseline",
     "from",
@@ -31,7 +31,7 @@ const VALUE_OPTIONS: [&str; 10] = [
     "without",
 ];
 
-/// The options in a shard file. The optional ones are omitted if unset, to match files from older versions.
+/// The options in a shard file. `accept`, `from`, `to` and `baseline` are omitted if unset, to match files from older versions.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
 struct StoredOptions<'a> {
@@ -49,8 +49,6 @@ struct StoredOptions<'a> {
     #[serde(rename = "beyond")]
     allow_unsupported: bool,
     brokers: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    guided: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     accept: Option<&'a [&'static str]>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -93,13 +91,18 @@ pub(super) fn encode_options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
         new_only: args.new_only,
         allow_unsupported: args.beyond,
         brokers: args.brokers,
-        guided: args.guidance.guided.then_some(true),
         accept: (!args.accept.is_empty()).then_some(&args.accept),
         from,
         to,
         baseline: baseline.transpose()?,
     };
     Ok(serde_json::to_value(options).expect("all keys are strings"))
+}
+
+#[derive(Parser)]
+struct StoredCommand {
+    #[command(flatten)]
+    args: ExploreArgs,
 }
 
 /// Restores the arguments of the whole campaign from a shard file. Only the options that [`encode_options`] stores are read.

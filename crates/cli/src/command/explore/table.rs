@@ -46,7 +46,7 @@ pub(super) fn run(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let cells = cells(args)?;
-    let mut progress = render::Progress::new(&runner, args.seeds.count() * cells.len() as u64);
+    let progress = render::progress(&runner, args.seeds.count() * cells.len() as u64);
     let started_at = Instant::now();
     let mut rows: Vec<Row> = Vec::new();
     if args.output.format() == OutputFormat::Text {
@@ -66,7 +66,7 @@ pub(super) fn run(
         runner.controls.retain(|control| is_open(control.id()));
         let started_at = Instant::now();
         let (summary, stop_reason) = runner.run(&cell.campaign, &[args.seeds], |result, so_far| {
-            progress.advance(result, so_far);
+            render::advance(&progress, result, so_far);
         });
         let row = Row {
             cell,
@@ -75,14 +75,14 @@ pub(super) fn run(
             elapsed: started_at.elapsed(),
         };
         if args.output.format() == OutputFormat::Text && row.summary.seed_count() > 0 {
-            progress.bar.suspend(|| print_row(console, args, &row))?;
+            progress.suspend(|| print_row(console, args, &row))?;
         }
         rows.push(row);
         if stop_reason == StopReason::Interrupted {
             break;
         }
     }
-    progress.finish();
+    progress.finish_and_clear();
     let total = Total::new(&rows, planned_cells, started_at.elapsed());
     match args.output.format() {
         OutputFormat::Json => json::print(console, &document(args, &rows, &total))?,

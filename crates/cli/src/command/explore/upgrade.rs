@@ -73,12 +73,7 @@ pub(super) fn print_tables(
 }
 
 fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> String {
-    let unit = if args.guidance.is_used() {
-        "seed"
-    } else {
-        "path"
-    };
-    let paths = super::render::describe_seed_count(args, summary, stop_reason, unit);
+    let paths = super::render::describe_seed_count(args, summary, stop_reason, "path");
     let failed = summary.failed;
     let result = if summary.seed_count() == 0 {
         "nothing was checked".to_owned()
@@ -86,8 +81,6 @@ fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> S
         super::comparison::headline(summary)
     } else if args.baseline.is_some() {
         format!("{failed} failed, unlike the baseline")
-    } else if args.guidance.is_used() {
-        format!("{failed} failed, {} with no known cause", summary.new)
     } else if args.upgrade.sources_and_targets().is_some() {
         let table = UpgradeTable::new(args, summary);
         format!(

@@ -112,9 +112,7 @@ fn caveats(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
             .collect();
         (!parts.is_empty()).then(|| format!("{heading}, by number of seeds: {}", parts.join(", ")))
     };
-    let has_hazard_table = args.upgrade.sources_and_targets().is_some()
-        && !args.has_jars()
-        && !args.guidance.is_used();
+    let has_hazard_table = args.upgrade.sources_and_targets().is_some() && !args.has_jars();
     let mut lines =
         Vec::from_iter(line("accepted", &summary.excused).filter(|_| !has_hazard_table));
     if args.verbose {
