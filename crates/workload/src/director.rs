@@ -162,6 +162,12 @@ impl Director {
         self.faults = Some(faults);
     }
 
+    /// Schedules one random fault of `faults` on a node.
+    pub fn inject_at(&mut self, at: Time, id: NodeId, faults: Faults) {
+        self.faults = Some(faults);
+        self.schedule(at, Task::FaultOn(id));
+    }
+
     pub fn count_fault(&mut self) {
         self.fault_count += 1;
     }

@@ -153,6 +153,24 @@ impl Faults {
         Faults::from_plan(rng, ids, &plan)
     }
 
+    /// Enables every kind of fault but long pauses. Only `lossy_node` can lose power, and only the others can crash before a sync.
+    pub fn of_all_kinds(rng: Rng, lossy_node: Option<NodeId>) -> Self {
+        let mut kinds = KINDS.to_vec();
+        kinds.retain(|(kind, _)| match kind {
+            FaultKind::LongPause => false,
+            FaultKind::PowerLoss => lossy_node.is_some(),
+            _ => true,
+        });
+        Faults {
+            kinds,
+            max_interval_ms: u64::MAX,
+            timing: FaultTiming::RANDOM,
+            lossy_nodes: lossy_node.into_iter().collect(),
+            contract: FaultContract::WITHIN,
+            rng,
+        }
+    }
+
     /// Creates a generator whose only fault is to isolate a node that has just become leader or active.
     pub fn isolating_leaders(rng: Rng) -> Self {
         Faults {

@@ -310,6 +310,13 @@ impl ClusterShape {
         self
     }
 
+    /// Enables the pedantic checks, and fixes the known bugs that most clusters would show under them, unless they are injected.
+    #[must_use]
+    pub fn pedantic_for_new_defects(mut self, releases: &[Release]) -> Self {
+        self.bugs = self.bugs.without_pedantic_bugs(releases);
+        self.pedantic()
+    }
+
     /// Enables snapshots every few seconds.
     #[must_use]
     pub fn with_small_snapshots(mut self) -> Self {

@@ -161,8 +161,8 @@ fn a_change_of_the_seeds_comes_with_a_new_revision() {
         json!([report["revision"], report["hash"]])
     });
     let expected = [
-        json!([2, "0c499d4b4c2d8963"]),
-        json!([2, "10ec786b9eb9bd2a"]),
+        json!([3, "01562bc329a06030"]),
+        json!([3, "10ec786b9eb9bd2a"]),
     ];
     assert_eq!(
         hashes, expected,
@@ -175,5 +175,14 @@ fn an_old_storage_tool_gets_only_levels_that_it_accepts() {
     assert_eq!(
         report("--profile latest --kafka 3.8.1 --new-only --seeds 151")["passed"],
         true
+    );
+}
+
+#[test]
+fn a_step_run_finds_a_bug_that_only_the_pedantic_checks_show() {
+    let report = report("--profile latest --new-only --with VOTER-UPDATE-SPINS --seeds 188");
+    assert_eq!(
+        report["distinct"][0]["known_bugs"],
+        json!(["VOTER-UPDATE-SPINS"])
     );
 }

@@ -17,10 +17,10 @@ use workload::{
     Cluster, ClusterShape, FaultTiming, Faults, Supervision, has_segment_key, upgrade_request,
 };
 
-const BROKER_LIVENESS: &str = "LIVE-2";
+pub(super) const BROKER_LIVENESS: &str = "LIVE-2";
 
 /// Shortened timeouts, so that sessions expire during faults and preferred leader elections occur.
-const SETTINGS: [(&str, &str); 3] = [
+pub(super) const SETTINGS: [(&str, &str); 3] = [
     ("broker.session.timeout.ms", "3000"),
     ("broker.heartbeat.interval.ms", "1000"),
     ("leader.imbalance.check.interval.seconds", "7"),

@@ -12,7 +12,8 @@ use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
 use super::{
-    admin, brokers, directories, limits, liveness, membership, metadata, setup, storage, voters,
+    admin, brokers, directories, limits, liveness, membership, metadata, setup, step_run, storage,
+    voters,
 };
 use crate::metadata_delta_bugs;
 use workload::{
@@ -166,6 +167,11 @@ impl Exploration {
 
     fn run(&self, seed: u64) -> SeedOutcome {
         match &self.source {
+            RunSource::Profile(
+                Profile::Admin | Profile::Bootstrap | Profile::Metadata | Profile::Voters,
+            ) if self.has_all_inputs && Rng::from_seed(seed).fork("step run").chance(1, 3) => {
+                step_run::run_seed(seed, self.shape(seed, step_run::VOTER_COUNTS), &self.rules)
+            }
             RunSource::Profile(profile @ (Profile::Bootstrap | Profile::Directories)) => {
                 self.run_first_start(seed, *profile)
             }

@@ -47,6 +47,8 @@ mod selection;
 mod setup;
 mod situation;
 mod situation_runner;
+mod step;
+mod step_run;
 mod storage;
 #[cfg(test)]
 mod tampering;

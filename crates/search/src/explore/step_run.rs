@@ -1,0 +1,88 @@
+//! The step runs of `latest`: a sequence of faults and requests that pick their nodes by role. The cluster draws its properties
+//! independently, so it has the combinations that no profile has.
+
+use determinism::{Rng, Time};
+use releases::{Release, Rules};
+use scenario::action::Nodes;
+use scenario::condition::Fact;
+use workload::{Cluster, ClusterShape, Supervision};
+
+use super::admin::set_bootstrap_servers;
+use super::brokers::{BROKER_LIVENESS, SETTINGS as BROKER_SETTINGS};
+use super::liveness;
+use super::outcome::SeedOutcome;
+use super::step::{FaultBudget, Mix};
+
+pub(super) const VOTER_COUNTS: &[u64] = &[1, 3, 3, 3, 3, 4, 5];
+
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
+    let mut rng = Rng::from_seed(seed).fork("steps");
+    let (mut cluster, shape) = start_cluster(shape, rules, &mut rng);
+    let voters = &cluster.run.spec().controllers;
+    let has_power_losses = voters.len() >= 3 && rng.chance(1, 4);
+    let releases = rules.iter().map(|rules| rules.release);
+    let budget = FaultBudget {
+        lossy_node: rng.pick(voters).copied().filter(|_| has_power_losses),
+        newest: releases
+            .max_by_key(|release| release.base())
+            .expect("some release is explored"),
+    };
+    let (mix, count) = (Mix::random(&mut rng), rng.range(15, 50));
+    for _ in 0..count {
+        // Each step has its own stream, so it stays the same if a bug fix or another build changes an earlier one.
+        mix.take_step(&mut cluster, &budget, Rng::from_seed(rng.next_u64()));
+    }
+    cluster.director.end_faults(&cluster.run);
+    let brokers = Nodes::from_ids(cluster.run.spec().brokers.clone());
+    let recovered_in = cluster.await_controller().filter(|_| {
+        brokers.0.is_empty()
+            || cluster
+                .eventually(Fact::Unfenced(brokers), BROKER_LIVENESS)
+                .is_some()
+    });
+    let description = format!("{shape}; {count} steps that follow the roles");
+    liveness::finish_run(cluster, seed, description, recovered_in)
+}
+
+fn start_cluster(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> (Cluster, ClusterShape) {
+    let releases: Vec<Release> = rules.iter().map(|rules| rules.release).collect();
+    let (observers, brokers) = (
+        rng.below(4) / 2 + rng.below(4) / 3,
+        rng.below(8).saturating_sub(5),
+    );
+    let (has_short_logs, is_quiet, is_pedantic) =
+        (rng.chance(1, 3), rng.chance(1, 4), rng.chance(1, 2));
+    let mut shape = shape.with_random_chunk_sizes(rules);
+    if observers > 0 {
+        shape = shape.with_observers(observers, rules);
+    }
+    if brokers > 0 {
+        let newest = releases.iter().map(|release| release.base()).max();
+        let newest = releases
+            .iter()
+            .copied()
+            .filter(|release| Some(release.base()) == newest)
+            .cycle();
+        let releases: Vec<Release> = newest.take(brokers as usize).collect();
+        shape = shape
+            .with_brokers(&releases, false)
+            .with_settings(&BROKER_SETTINGS);
+    }
+    if has_short_logs {
+        shape = shape.with_short_logs(rules);
+    } else if is_quiet {
+        // A log then ends with the record of the last request, and so can a snapshot.
+        shape = shape.with_settings(&[
+            ("metadata.max.idle.interval.ms", "0"),
+            ("metadata.log.max.record.bytes.between.snapshots", "150"),
+        ]);
+    }
+    // The known bugs of jars cannot be fixed.
+    if is_pedantic && !releases.iter().any(|release| release.runs_on_jars()) {
+        shape = shape.pedantic_for_new_defects(&releases);
+    }
+    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
+    set_bootstrap_servers(&mut cluster, rng);
+    cluster.start_all(|| Time::from_millis(rng.below(300)));
+    (cluster, shape)
+}
