@@ -424,8 +424,12 @@ pub(crate) fn run_shrunk_scenario(
     causes: Vec<&'static str>,
 ) -> Result<RunReport, Diagnosis> {
     let source = &original.source;
+    let mut text = with_violation_comment(shrunk);
+    if shrunk.scenario.version().is_some_and(|version| version > 1) {
+        text = run_text(source, &original.jars, &text)?.file_text();
+    }
     let report = run::run_scenario_without_causes(
-        with_text(source, &with_violation_comment(shrunk)),
+        with_text(source, &text),
         &original.jars,
         &viewer::options(),
     );
@@ -441,8 +445,13 @@ pub(crate) fn run_shrunk_scenario(
     Ok(report)
 }
 
+/// The search puts `try` before every command. The text has none, so that converting it to a file adds only those that it needs.
 fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
-    let (violation, scenario) = (&shrunk.violation, &shrunk.scenario);
+    let (violation, scenario) = (&shrunk.violation, shrunk.scenario.to_string());
+    let lines = scenario.split_inclusive('\n');
+    let scenario: String = lines
+        .map(|line| line.strip_prefix("try ").unwrap_or(line))
+        .collect();
     let rule = match violation.breach.exit_justification() {
         Some(justification) => format!("{}.", justification.explanation()),
         None => format!("{}: {}", violation.id, violation.statement()),
