@@ -160,6 +160,14 @@ pub(crate) fn is_marked_unclean(old: &PartitionRecord, new: &PartitionRecord) ->
     new.leader_recovery_state == RECOVERING && old.leader_recovery_state != RECOVERING
 }
 
+/// Whether an election may be unclean although it chooses an eligible replica. It is if it passes over an ISR that has no leader, and
+/// a partition that is recovering already cannot be marked again.
+pub(crate) fn may_be_unclean(old: &PartitionRecord, new: &PartitionRecord) -> bool {
+    let passes_over_isr =
+        old.leader == NO_LEADER && !old.isr.is_empty() && !old.isr.contains(&new.leader);
+    is_marked_unclean(old, new) || passes_over_isr && old.leader_recovery_state == RECOVERING
+}
+
 /// The first member of `replicas` that `others` lacks.
 pub(crate) fn first_missing(replicas: &[i32], others: &[i32]) -> Option<i32> {
     replicas.iter().copied().find(|id| !others.contains(id))

@@ -6,7 +6,9 @@ use protocol::controller::{ControllerRequest, ElectionKind};
 use records::metadata::PartitionRecord;
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{Change, Metadata, NO_LEADER, elr, is_handover, is_marked_unclean};
+use crate::metadata_facts::{
+    Change, Metadata, NO_LEADER, directory_of, elr, is_handover, is_marked_unclean,
+};
 use crate::{Breach, Context};
 
 const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
@@ -152,8 +154,13 @@ impl Promise for PartitionsHaveLeaders {
                 ![NO_LEADER, *id].contains(&old.leader)
                     || before.broker(*id).is_none_or(|broker| broker.fenced)
             };
+            // The assignment of an offline replica to a working directory starts no election, even if it shares a batch with one.
+            let has_come_online = |id: &i32| {
+                !before.is_online(old, *id) && directory_of(old, *id) != directory_of(new, *id)
+            };
             if new.leader == NO_LEADER
-                && let Some(id) = candidates(after, new).find(is_occasion)
+                && let Some(id) =
+                    candidates(after, new).find(|id| is_occasion(id) && !has_come_online(id))
             {
                 return Err(Breach::CandidateNotElected {
                     subject: after.describe_replica(new, id),

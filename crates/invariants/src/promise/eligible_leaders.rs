@@ -10,7 +10,9 @@ use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{Change, MIN_ISR, Metadata, NO_LEADER, elr, is_marked_unclean};
+use crate::metadata_facts::{
+    Change, MIN_ISR, Metadata, NO_LEADER, elr, is_marked_unclean, may_be_unclean,
+};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
@@ -148,10 +150,9 @@ impl ElrIsKept {
             });
         }
         let is_candidate = |id: &i32| old.isr.contains(id) || elr(old).contains(id);
-        // While the ISR is not empty, even the election of an ELR member is unclean.
         let is_unclean_election = new.leader != old.leader
             && new.leader != NO_LEADER
-            && (is_marked_unclean(old, new)
+            && (may_be_unclean(old, new)
                 || !is_candidate(&new.leader)
                 || self.may_lose_data(change, new.leader));
         if new.isr.len() >= *min_isr.start() || is_unclean_election {
