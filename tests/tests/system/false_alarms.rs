@@ -131,3 +131,70 @@ try admin upgrade-feature kraft.version 1\ntry admin register-broker 101 with mi
         assert_eq!(outcome.failures, [], "{fix}");
     }
 }
+
+#[test]
+fn a_replica_that_comes_online_in_the_batch_of_an_election_is_no_candidate() {
+    let text = "version 3
+controllers 1
+format all
+start all
+at 1s broker-heartbeat 102
+at 1s broker-heartbeat 103
+at 2s broker-heartbeat 102
+at 2s broker-heartbeat 103
+at 3s create-topic b on 102 103
+at 4s register-broker 103 directories 2 amend
+at 5s broker-heartbeat 102 fence
+at 5s assign-directory b 0 broker 103 directory 2
+run 6s
+expect records PartitionChangeRecord at-least 2
+";
+    run_text(text).assert_code(0);
+}
+
+#[test]
+fn a_recovering_partition_can_have_another_unclean_election() {
+    let text = "version 3
+controllers 1
+format all
+start all
+at 1s broker-heartbeat 101
+at 1s broker-heartbeat 102
+at 1s broker-heartbeat 103
+at 2s broker-heartbeat 102
+at 2s broker-heartbeat 103
+at 2.1s create-topic b on 103 102 config min.insync.replicas 2 config unclean.leader.election.enable true
+at 2.2s reassign b 0 to 103 101
+at 2.3s alter-partition b 0 isr 103
+at 2.4s set-topic-config b min.insync.replicas 3
+at 2.5s broker-heartbeat 103 fence
+at 2.6s set-topic-config b min.insync.replicas 2
+at 2.7s broker-heartbeat 102 fence
+at 2.8s reassign b 0 cancel
+at 2.9s broker-heartbeat 102
+run 3s
+expect violation PART-3
+";
+    run_text(text).assert_code(0);
+}
+
+#[test]
+fn these_failures_have_their_cause() {
+    for (options, cause) in [
+        (
+            "--profile directories --kafka 3.8.1 --seeds 6",
+            "formatted-by-4.4-for-an-older-server",
+        ),
+        (
+            "--profile latest --new-only --with KAFKA-18106 --seeds 177",
+            "KAFKA-18106",
+        ),
+    ] {
+        let report = run_line(&format!("explore --no-failures --json {options}")).json();
+        assert_eq!(
+            report["distinct"][0]["known_bugs"],
+            serde_json::json!([cause]),
+            "{options}"
+        );
+    }
+}

@@ -7,7 +7,7 @@ use node::{ExitReason, NodeView};
 use raft::Role;
 use records::NodeId;
 use records::metadata::MetadataRecord;
-use releases::raft::{ElectionBackoff, PreVote};
+use releases::raft::{ElectionBackoff, ObserverFetchTimeout, PreVote, ZeroCheckpointOffer};
 use scenario::condition::{Clause, Condition, Fact, Polarity};
 use scenario::{Problem, duration};
 use world::Machine;
@@ -184,13 +184,21 @@ impl Run {
         message
     }
 
-    /// The preconditions of known bugs that currently hold for the controller processes.
+    /// The preconditions of known bugs that currently hold for the processes.
     fn preconditions_of_processes(&self) -> Vec<Precondition> {
         let processes = self.processes();
         let preconditions = processes
             .filter(|node| node.has_controller())
             .filter_map(|node| {
                 let id = node.id();
+                // Such a leader sends every empty replica back to the zero checkpoint, so nothing is committed and no listener loads it.
+                if node.rules().raft.zero_checkpoint_offer == ZeroCheckpointOffer::Offered
+                    && node
+                        .latest_snapshot()
+                        .is_some_and(|snapshot| snapshot.offset == 0)
+                {
+                    return Some(Precondition::OlderThanTool);
+                }
                 if node.leader()? == id && node.voters().voter_keys().all(|voter| voter.id != id) {
                     return Some(Precondition::RemovedLeader);
                 }
@@ -204,7 +212,32 @@ impl Run {
         let split_vote = self
             .has_passing_split_vote()
             .then_some(Precondition::PassingSplitVote);
-        preconditions.chain(candidate).chain(split_vote).collect()
+        let download = self
+            .has_stuck_download()
+            .then_some(Precondition::PartialDownload);
+        preconditions
+            .chain(candidate)
+            .chain(split_vote)
+            .chain(download)
+            .collect()
+    }
+
+    /// See [`Precondition::PartialDownload`].
+    fn has_stuck_download(&self) -> bool {
+        let active = self.active_process();
+        self.world.machines().any(|machine| {
+            let has_missed_election =
+                machine.process().zip(active).is_some_and(|(node, active)| {
+                    !node.has_controller()
+                        && node.role() == Role::Follower
+                        && node.voters().len() == 1
+                        && node.epoch() < active.epoch()
+                        && node.rules().raft.observer_fetch_timeout
+                            != ObserverFetchTimeout::AsksBootstrapServers
+                });
+            let mut files = machine.disk().files_in(machine.partition_dir());
+            has_missed_election && files.any(|file| file.name.ends_with(".checkpoint.part"))
+        })
     }
 
     /// See [`Precondition::PassingSplitVote`]. A copy of the run shows that the stall ends, so that one which lasts stays unexplained.

@@ -163,7 +163,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_17713).symptoms(&[&[SnapshotInsideBatch]]),
     bug(Bug::KAFKA_18028).symptoms(&[&[DynamicFormatRefused]]),
     bug(Bug::KAFKA_18051).symptoms(&[&[InvalidRecord]]),
-    bug(Bug::KAFKA_18106).symptoms(&[&[ReplacedBrokerStays]]),
+    bug(Bug::KAFKA_18106).symptoms(&[&[ReplacedBrokerStays, ElrMemberDropped, ElrMemberNotAdded]]),
     bug(Bug::KAFKA_18928).symptoms(&[&[KnownResourceRefused]]),
     bug(Bug::KAFKA_19130).symptoms(&[&[DeadSessionBlocks]]),
     bug(Bug::KAFKA_19522).symptoms(&[&[FencedLeaderElected]]),

@@ -54,7 +54,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.3 treats the bootstrap records in the zero checkpoint as committed, and never writes them to \
                    the log.")
         .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers,
-            FeaturesDiffer, FormattedRecordLost, NoVersionCommitted]])
+            FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController]])
         .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool]).with_page(),
     finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
                    differently.")
@@ -102,6 +102,10 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    written.")
         .symptoms(&[&[RepeatedEntityWritten]]).needs(&[RepeatedQuotaEntity])
         .workaround("Put all quotas of an entity into one entry."),
+    finding("stuck-snapshot-download", "From 4.2 on, a broker never finishes its download of a snapshot if the only controller of \
+                   controller.quorum.voters restarts meanwhile.")
+        .symptoms(&[&[NoProgress, NodeBehind]]).needs(&[PartialDownload]).with_page()
+        .workaround("Restart the broker."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")

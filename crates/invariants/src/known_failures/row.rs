@@ -63,6 +63,8 @@ pub enum Precondition {
     NoTwoPhaseCommit,
     /// A controller has received a quota request that names an entity twice.
     RepeatedQuotaEntity,
+    /// A scenario's wait for a condition has ended while a broker that knows a single voter was downloading a snapshot in an old epoch.
+    PartialDownload,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. On real nodes, where no rerun can confirm a cause, the
