@@ -239,6 +239,16 @@ pub struct ObservedResponse<'a> {
     pub controller: &'a ActiveController<'a>,
 }
 
+impl ObservedResponse<'_> {
+    /// Whether the request can have no effect after this response.
+    pub(crate) fn is_conclusive(&self) -> bool {
+        !matches!(
+            self.outcome,
+            Err(RequestError::NotController { .. } | RequestError::TimedOut)
+        )
+    }
+}
+
 /// A sample of the simulation's event rate: `events` were handled in `elapsed` simulated time.
 #[derive(Clone, Copy, Debug)]
 pub struct EventRate {

@@ -198,3 +198,32 @@ fn these_failures_have_their_cause() {
         );
     }
 }
+
+#[test]
+fn a_config_without_a_definite_response_may_share_the_batch_that_enables_elr() {
+    let text = "version 3
+seed 3
+controllers 1
+release 4.4.0
+observers 2 3 4
+strict
+set 2 controller.quorum.auto.join.enable true
+format 1 with 4.4.0
+format 2 3 4 with 4.4.0 no-initial-controllers
+at 14ms start 1 on 4.4.0
+at 50.332ms isolate 1
+at 149ms start 2 on 4.4.0
+at 166ms upgrade-feature release-version 33
+at 303ms start 4 on 4.4.0
+at 1.824s mend 2 1
+at 2.824s pause 1 for 4.466s
+at 4.428178s mend 1 4
+try at 4.436931s alter-config cluster set min.insync.replicas 3 and alter-config topic c.d set retention.ms 1000 and alter-config broker 2 delete min.insync.replicas
+try at 6.468931s upgrade-feature eligible.leader.replicas.version 1
+at 7.878046s stop 1
+at 13.461873s start 1 on 4.4.0
+try at 14.082931s downgrade-feature metadata.version 9 unsafe and downgrade-feature release-version 33 unsafe
+run 15s
+";
+    run_text(text).assert_code(0);
+}

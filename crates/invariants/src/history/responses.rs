@@ -69,7 +69,7 @@ pub(super) struct Responses {
     needs_no_request: bool,
     /// The broker configs before the current batch, if that batch enables eligible leader replicas (ELR).
     configs_before_elr: Option<BrokerConfigs>,
-    /// The broker ids and config keys that each pending request changes.
+    /// The broker ids and config keys that each request may still change.
     pending_configs: BTreeMap<u32, Vec<(String, String)>>,
     /// The broker configs changed concurrently with the last feature update. Their records can share the update's batch.
     concurrent_configs: BTreeSet<(String, String)>,
@@ -206,9 +206,13 @@ impl Responses {
                 }
                 _ => {}
             },
-            Inspection::Received { number, .. } => {
+            Inspection::Received {
+                number, response, ..
+            } => {
                 self.pending_registrations.remove(&number);
-                self.pending_configs.remove(&number);
+                if response.is_some_and(|response| response.is_conclusive()) {
+                    self.pending_configs.remove(&number);
+                }
             }
             _ => {}
         }
