@@ -13,7 +13,7 @@ use terminal::Diagnosis;
 use super::arguments::ExploreArgs;
 use super::as_scenario::{NOT_REPRODUCED_NOTE, run_as_scenario, run_without_causes};
 use super::changed_lines::ExecutedMethods;
-use super::comparison::describe_consequence;
+use super::comparison::{describe_consequence, evidence_lines};
 use super::failures::{FailureFile, SHRUNK_NAME, scenario_text, write_folder};
 use crate::command::run::report::RunStatus;
 
@@ -39,6 +39,9 @@ pub(super) struct FailedPath {
     likely_causes: Vec<String>,
     #[serde(skip)]
     as_consequence: Option<String>,
+    /// Set if the comparison with a baseline says that the failure was introduced. Its lines then include the evidence.
+    #[serde(skip)]
+    introduced_signature: Option<String>,
     steps: Vec<String>,
     /// Whether Ctrl-C or `--for` ended the shrinking.
     cut_short: bool,
@@ -96,6 +99,9 @@ pub(super) fn shrink_all(
             let likely_causes = failure.map_or(&[][..], |failure| &failure.likely_causes);
             FailedPath {
                 as_consequence: signature.and_then(|name| describe_consequence(summary, name)),
+                introduced_signature: signature
+                    .filter(|name| !evidence_lines(args, summary, name).is_empty())
+                    .map(str::to_owned),
                 id: failure
                     .and_then(|failure| failure.invariant.clone())
                     .unwrap_or_else(|| "upgrade path".to_owned()),
@@ -117,6 +123,14 @@ pub(super) fn shrink_all(
         },
     );
     paths.collect()
+}
+
+/// The signatures that the comparison need not list again.
+pub(super) fn introduced_signatures(paths: &[FailedPath]) -> Vec<&str> {
+    paths
+        .iter()
+        .filter_map(|path| path.introduced_signature.as_deref())
+        .collect()
 }
 
 impl FailedPath {
@@ -173,7 +187,7 @@ impl FailedPath {
         Ok(())
     }
 
-    pub(super) fn lines(&self, args: &ExploreArgs) -> Vec<String> {
+    pub(super) fn lines(&self, args: &ExploreArgs, summary: &Summary) -> Vec<String> {
         let topic = self
             .known_bugs
             .first()
@@ -213,6 +227,9 @@ impl FailedPath {
             ""
         };
         lines.push(format!("  {}{note}", args.repeat_command(self.replay.seed)));
+        if let Some(signature) = &self.introduced_signature {
+            lines.extend(evidence_lines(args, summary, signature));
+        }
         lines
     }
 }

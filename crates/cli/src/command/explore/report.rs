@@ -181,7 +181,8 @@ fn print(
     } else {
         render::print_verdict(console, args, summary, stop_reason)?;
     }
-    let printed = verdict::print(console, args, summary, failures)?;
+    let mut printed = verdict::print(console, args, summary, failures)?;
+    printed.extend(super::path_failures::introduced_signatures(paths));
     jars::print(console, args, summary, &printed)?;
     let is_detailed = args.verbose || single_run.is_some();
     if is_detailed {

@@ -15,7 +15,7 @@ use upgrade::profile::{OutcomeKind, Table, UnsupportedOperation};
 use super::arguments::ExploreArgs;
 use super::as_scenario::run_as_scenario;
 use super::coverage::saturation;
-use super::path_failures::FailedPath;
+use super::path_failures::{FailedPath, introduced_signatures};
 use super::upgrade_args::ReleaseList;
 use super::upgrade_table::{FaultCounts, UpgradeTable};
 use crate::command::checks;
@@ -130,7 +130,9 @@ fn details(
     };
     let failures = failures.iter().enumerate();
     let mut sections: Vec<_> = failures
-        .map(|(index, failure)| section(failure.lines(args), Some(Example::Failure(index))))
+        .map(|(index, failure)| {
+            section(failure.lines(args, summary), Some(Example::Failure(index)))
+        })
         .collect();
     if args.upgrade.sources_and_targets().is_some() {
         let table = UpgradeTable::new(args, summary);
@@ -250,7 +252,11 @@ pub(super) fn html(
         };
     }
     let verdict = verdict
-        .details(super::comparison::lines(args, summary, &[]))
+        .details(super::comparison::lines(
+            args,
+            summary,
+            &introduced_signatures(failures),
+        ))
         .not_checked(checks::skip_notes(&summary.checks(), "--json"));
     Ok((verdict, runs))
 }
