@@ -377,11 +377,15 @@ impl<'a> Attribution<'a> {
 
     /// Extends `bugs` with the bugs that they mask, until fixing all of them makes the invariant hold; `None` if that is impossible.
     fn sufficient_fixes(&mut self, mut bugs: Bugs, failure: &Failure, at: Time) -> Option<Bugs> {
-        // An invariant reports only its first violation, which can hide an unknown one.
-        while let Some(masked_failure) = self.remaining_failures(&bugs, failure, at)?.pop() {
-            if masked_failure == *failure {
+        // An invariant reports only the first violation with each symptom, which can hide an unknown one.
+        loop {
+            let mut remaining = self.remaining_failures(&bugs, failure, at)?;
+            if remaining.contains(failure) {
                 return None;
             }
+            let Some(masked_failure) = remaining.pop() else {
+                return Some(bugs);
+            };
             let mut candidates = self.bugs_listed_for(&masked_failure, at);
             candidates.retain(|bug| bugs.iter().all(|fixed| fixed.id != bug.id));
             let extended = |candidates: &[&'static KnownBug]| [&bugs[..], candidates].concat();
@@ -396,7 +400,6 @@ impl<'a> Attribution<'a> {
                 None => return None,
             };
         }
-        Some(bugs)
     }
 
     /// Reruns with `bugs` fixed, and returns the failures of the same invariant; `None` if the rerun is inconclusive.
