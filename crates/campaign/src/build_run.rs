@@ -81,7 +81,7 @@ impl BuildRun {
     /// Removes the violations that the user accepts, and returns their signatures.
     pub(crate) fn remove_accepted(&mut self, accepted: &AcceptedBugs) -> Vec<String> {
         let is_accepted = |record: &mut ViolationRecord| match accepted {
-            AcceptedBugs::Only(names) => {
+            AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names) => {
                 names
                     .iter()
                     .any(|name| signature_covers(name, &record.signature))

@@ -49,6 +49,8 @@ pub enum AcceptedBugs {
     /// Only these known bugs (by id) and documented findings (by name). Unless the set is empty, also the known causes of the violations
     /// that kraftsim 0.1.3 could not find.
     Only(BTreeSet<String>),
+    /// Like [`Self::Only`], but without any cause that the set does not name.
+    Exactly(BTreeSet<String>),
 }
 
 /// How long a kind of violation has been reported, which decides whether it is accepted by default.
@@ -157,7 +159,7 @@ impl Policy {
         let is_accepted = |cause: &str| match &self.accepted {
             AcceptedBugs::Standard => novelty != Novelty::Hashed,
             AcceptedBugs::All => true,
-            AcceptedBugs::Only(names) => {
+            AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names) => {
                 let general_bug = KnownFailure::named(cause).and_then(|row| row.case_of);
                 let is_former_rule =
                     KnownBug::named(cause).is_ok_and(|bug| bug.has(BugProperty::FormerRule));
@@ -166,7 +168,8 @@ impl Policy {
                     novelty == Novelty::NewCheck || novelty == Novelty::Unhashed && is_former_rule;
                 names.contains(cause)
                     || general_bug.is_some_and(|bug| names.contains(bug.id))
-                    || was_overlooked && !names.is_empty()
+                    || was_overlooked
+                        && matches!(&self.accepted, AcceptedBugs::Only(names) if !names.is_empty())
             }
         };
         !causes.is_empty()

@@ -46,8 +46,13 @@ pub(super) fn parse_cause(text: &str) -> Result<&'static str, String> {
         })
 }
 
-/// The causes that the values of `--accept` select; `None` if the option is not given.
-pub(super) fn policy(names: &[&str]) -> Result<Option<AcceptedBugs>, terminal::Diagnosis> {
+/// The causes that the values of `--accept` select; `None` if the option is not given. A list is exact unless it
+/// `may_be_old`, so that it could not name what kraftsim 0.1.3 overlooked.
+pub(super) fn policy(
+    names: &[&str],
+    may_be_old: bool,
+) -> Result<Option<AcceptedBugs>, terminal::Diagnosis> {
+    let set = names.iter().map(|name| (*name).to_owned()).collect();
     Ok(Some(match names {
         [] => return Ok(None),
         [ALL] => AcceptedBugs::All,
@@ -58,6 +63,7 @@ pub(super) fn policy(names: &[&str]) -> Result<Option<AcceptedBugs>, terminal::D
                 terminal::Diagnosis::new(message).advice("give only that word, or only the causes")
             );
         }
-        _ => AcceptedBugs::Only(names.iter().map(|name| (*name).to_owned()).collect()),
+        _ if may_be_old => AcceptedBugs::Only(set),
+        _ => AcceptedBugs::Exactly(set),
     }))
 }

@@ -17,7 +17,7 @@ impl ExploreArgs {
         releases: &[Release],
         selection: &Selection,
     ) -> Result<Campaign, Diagnosis> {
-        let accepted = super::accept::policy(&self.accept)?;
+        let accepted = super::accept::policy(&self.accept, self.latest != Some(Latest::Requested))?;
         if let Some(bug) = self
             .accept
             .iter()
