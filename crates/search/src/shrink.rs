@@ -225,7 +225,10 @@ impl Search<'_> {
             self.remove_ranges();
             return self.remove_commands_without_effect();
         }
+        // Even a search that is out of time takes this step, because reporting the rest of a long run costs more.
+        let find_first = std::mem::replace(&mut self.find_first, &find_sequentially);
         self.end_at_failure();
+        self.find_first = find_first;
         self.reduce_randomness();
         self.remove_ranges();
         while self.simplify() {
