@@ -227,3 +227,21 @@ run 15s
 ";
     run_text(text).assert_code(0);
 }
+
+#[test]
+fn an_uncommitted_registration_makes_another_one_a_duplicate() {
+    let text = "version 3
+controllers 1 2 3
+release 4.4.0
+strict
+format all initial-controllers
+at 80ms start 1
+at 90ms start 3
+try at 1.91s remove-voter 1
+try at 1.96s broker-heartbeat 101
+try at 2.01s broker-heartbeat 101
+try at 2.27s register-broker 101 directories 2
+run 3s
+";
+    run_text(text).assert_code(0);
+}

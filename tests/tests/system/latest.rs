@@ -186,3 +186,20 @@ fn a_step_run_finds_a_bug_that_only_the_pedantic_checks_show() {
         json!(["VOTER-UPDATE-SPINS"])
     );
 }
+
+#[test]
+fn old_and_mixed_releases_get_only_clusters_that_can_work() {
+    for options in ["3.7.2 --seeds 77032", "3.7.2,3.9.2,4.3.1 --seeds 88117"] {
+        let report = report(&format!("--profile latest --new-only --kafka {options}"));
+        assert_eq!(report["passed"], true, "{options}");
+    }
+}
+
+#[test]
+fn a_list_of_accepted_causes_is_exact_and_needs_only_the_real_ones() {
+    for (cause, has_passed) in [("KAFKA-19489", false), ("LOST-SCRAM-USERS", true)] {
+        let options =
+            format!("--profile latest --from 3.9.0 --to 4.1.1 --seeds 5504 --accept {cause}");
+        assert_eq!(report(&options)["passed"], has_passed, "{cause}");
+    }
+}

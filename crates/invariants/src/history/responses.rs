@@ -1,6 +1,7 @@
 //! LIN-2: the reference model allows every admin response, and every committed change was requested.
 
 mod elr_configs;
+mod pending;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,6 +14,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::MetadataRecord;
 
 use self::elr_configs::{ANY_KEY, BrokerConfigs};
+use self::pending::PendingRequest;
 use crate::admin_model::{Request, Response, Server};
 use crate::checkpoint_voters::voter_sets;
 use crate::content::CommittedBatch;
@@ -73,39 +75,6 @@ pub(super) struct Responses {
     pending_configs: BTreeMap<u32, Vec<(String, String)>>,
     /// The broker configs changed concurrently with the last feature update. Their records can share the update's batch.
     concurrent_configs: BTreeSet<(String, String)>,
-}
-
-#[derive(Clone, Debug)]
-struct PendingRequest {
-    request: Request,
-    server: Server,
-    /// The error codes that the model allows; `None` if the model did not cover the request in one of the states.
-    allowed_codes: Option<Vec<Errors>>,
-    was_fulfilled: bool,
-    depends_on_unknown_state: bool,
-    /// Whether no metadata.version was committed at the time of the request.
-    precedes_bootstrap: bool,
-    /// The committed end offset and [`Responses::voters_offset`] at the time of the request.
-    offsets_at_request: (i64, Option<i64>),
-    /// The last epoch that the receiver had led at the time of the request.
-    leader_epoch: Option<i32>,
-}
-
-impl PendingRequest {
-    /// Adds the error codes that `state` allows, and records whether `state` shows the request's effect.
-    fn add_candidate_state(&mut self, state: &State) {
-        match (
-            &mut self.allowed_codes,
-            state.allowed_codes(&self.request, &self.server),
-        ) {
-            (Some(codes), Some(mut new_codes)) => {
-                new_codes.retain(|code| !codes.contains(code));
-                codes.extend(new_codes);
-            }
-            _ => self.allowed_codes = None,
-        }
-        self.was_fulfilled |= state.reflects(&self.request);
-    }
 }
 
 fn depends_on_voters(request: &Request) -> bool {
@@ -394,6 +363,10 @@ impl Responses {
                         if levels.iter().any(|(name, level)| !supports(features, name, *level)))
                 };
                 pending.precedes_bootstrap || self.pending.values().any(sets_unsupported_level)
+            }
+            (Request::RegisterBroker { id, .. }, Errors::DUPLICATE_BROKER_REGISTRATION) => {
+                let mut others = self.pending.values().map(|other| &other.request);
+                others.any(|other| matches!(other, Request::RegisterBroker { id: other, .. } if other == id))
             }
             (Request::UnregisterController(id), Errors::CONTROLLER_ID_NOT_REGISTERED) => {
                 let is_update = |pending: &PendingRequest| {

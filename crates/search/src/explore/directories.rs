@@ -89,8 +89,10 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
         )
     });
     // Without a zero checkpoint, no node of a dynamic quorum knows the voters.
+    // Without any bootstrap file, a leader takes its own newest levels, which an older node cannot load.
+    let needs_a_file = shape.has_all_inputs && oldest != newest.map(Release::base);
     let state = rng.range(
-        if is_dynamic { 2 } else { 0 },
+        if is_dynamic { 2 } else { needs_a_file.into() },
         if old_tool.is_some() { 2 } else { 5 },
     );
     Directory { state, formats }

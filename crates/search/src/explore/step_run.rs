@@ -2,6 +2,7 @@
 //! independently, so it has the combinations that no profile has.
 
 use determinism::{Rng, Time};
+use releases::raft::RequestTracking;
 use releases::{Release, Rules};
 use scenario::action::Nodes;
 use scenario::condition::Fact;
@@ -77,8 +78,11 @@ fn start_cluster(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> (Cluste
             ("metadata.log.max.record.bytes.between.snapshots", "150"),
         ]);
     }
-    // The known bugs of jars cannot be fixed.
-    if is_pedantic && !releases.iter().any(|release| release.runs_on_jars()) {
+    // The known bugs of jars cannot be fixed, and neither can the busy loop of a node that waits for a fetch in Kafka 3.7.
+    let has_lasting_bugs = |rules: &Rules| {
+        rules.release.runs_on_jars() || rules.raft.request_tracking == RequestTracking::PerVoter
+    };
+    if is_pedantic && !rules.iter().any(has_lasting_bugs) {
         shape = shape.pedantic_for_new_defects(&releases);
     }
     let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
