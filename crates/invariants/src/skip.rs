@@ -196,7 +196,7 @@ skips! {
     UnknownConfig, "LIN-3/unknown-config", Omitted, ["LIN-3"],
         "The model does not know whether the value of a config is valid.";
     RequestForm, "LIN-3/form-not-modelled", Omitted, ["LIN-3"],
-        "The model does not cover this form of the request, such as one that names a partition twice, or a placement with racks.";
+        "The model does not cover this form of the request, such as some with several items, or a placement with racks.";
     UnknownSession, "LIN-3/unknown-session", Omitted, ["LIN-3"],
         "The result depends on the session of a broker whose last request was not checked, or still waits.";
     ControllerFailure, "LIN-3/controller-failure", Omitted, ["LIN-3"],

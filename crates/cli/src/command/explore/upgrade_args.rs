@@ -20,7 +20,7 @@ pub(super) struct UpgradeArgs {
     /// The releases, rule sets or jars:DIR to upgrade to, or `any`; the default with --from is the newest release
     #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = CONFLICTING_OPTIONS)]
     pub(super) to: Option<ReleaseList>,
-    /// Run this path with each seed. A failed check of the library prints the text
+    /// Run this path with each seed; it needs --to. A failed check of the library prints the text
     #[arg(long, value_name = "TEXT", requires = "to", value_parser = parse_path, conflicts_with_all = ["shard", "baseline", "voters", "quorum", "brokers", "profile", "rule"])]
     pub(super) steps: Option<Box<UpgradePath>>,
 }
