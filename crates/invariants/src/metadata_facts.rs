@@ -156,16 +156,19 @@ pub(crate) fn is_unmarked_cancellation(old: &PartitionRecord, new: &PartitionRec
 }
 
 /// Whether a change marks its election as unclean (KIP-704).
-pub(crate) fn is_marked_unclean(old: &PartitionRecord, new: &PartitionRecord) -> bool {
+fn is_marked_unclean(old: &PartitionRecord, new: &PartitionRecord) -> bool {
     new.leader_recovery_state == RECOVERING && old.leader_recovery_state != RECOVERING
 }
 
-/// Whether an election may be unclean although it chooses an eligible replica. It is if it passes over an ISR that has no leader, and
-/// a partition that is recovering already cannot be marked again.
-pub(crate) fn may_be_unclean(old: &PartitionRecord, new: &PartitionRecord) -> bool {
-    let passes_over_isr =
-        old.leader == NO_LEADER && !old.isr.is_empty() && !old.isr.contains(&new.leader);
-    is_marked_unclean(old, new) || passes_over_isr && old.leader_recovery_state == RECOVERING
+/// Whether a change has an unclean election. A partition that is recovering already cannot be marked again, so there it is one that
+/// chooses outside the ISR and the ELR, or passes over an ISR without a leader.
+pub(crate) fn has_unclean_election(old: &PartitionRecord, new: &PartitionRecord) -> bool {
+    let is_outside_isr = new.leader != NO_LEADER && !old.isr.contains(&new.leader);
+    let may_use_elr = old.leader != NO_LEADER || old.isr.is_empty();
+    is_marked_unclean(old, new)
+        || new.leader_recovery_state == RECOVERING
+            && is_outside_isr
+            && !(may_use_elr && elr(old).contains(&new.leader))
 }
 
 /// The first member of `replicas` that `others` lacks.

@@ -245,3 +245,32 @@ run 3s
 ";
     run_text(text).assert_code(0);
 }
+
+#[test]
+fn an_unclean_election_of_a_recovering_partition_can_end_a_reassignment() {
+    let text = "version 3
+controllers 1
+release 4.4.0
+strict
+format all metadata-version 3.6-IV2
+at 0s start 1
+at 30ms register-broker 101
+at 70ms broker-heartbeat 101
+at 110ms register-broker 102
+at 150ms broker-heartbeat 102
+at 190ms register-broker 103
+at 260ms register-broker 104
+at 300ms broker-heartbeat 104
+try at 360ms create-topic a on 101 103 102 config min.insync.replicas 2 and create-topic .. partitions 3 replication-factor 3
+at 580ms reassign a 0 to 101 102
+at 1.58s broker-heartbeat 102 fence shutdown
+try at 1.64s reassign c_d 2 to 101 103 102 and reassign a 0 to 101 104 and reassign c_d 1 to 102 103 104 101 101
+at 1.81s replace-config cluster set unclean.leader.election.enable true set min.insync.replicas 3 and replace-config topic a
+at 2.21s unregister-broker 101
+at 2.44s unregister-broker 104
+at 2.81s broker-heartbeat 101
+at 3.04s broker-heartbeat 101
+run 4s
+";
+    run_text(text).assert_code(0);
+}

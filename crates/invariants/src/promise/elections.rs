@@ -7,7 +7,7 @@ use records::metadata::PartitionRecord;
 
 use super::{Fact, Promise};
 use crate::metadata_facts::{
-    Change, Metadata, NO_LEADER, directory_of, elr, is_handover, is_marked_unclean,
+    Change, Metadata, NO_LEADER, directory_of, elr, has_unclean_election, is_handover,
 };
 use crate::{Breach, Context};
 
@@ -80,7 +80,8 @@ impl ElectionsAreSafe {
             change.after.describe_replica(new, new.leader),
             change.offset,
         );
-        if old.isr.contains(&new.leader) || is_handover(old, new) && !is_marked_unclean(old, new) {
+        if old.isr.contains(&new.leader) || is_handover(old, new) && !has_unclean_election(old, new)
+        {
             return Ok(());
         }
         // The old leader may be unable to lead although the metadata do not say so.

@@ -10,9 +10,7 @@ use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{
-    Change, MIN_ISR, Metadata, NO_LEADER, elr, is_marked_unclean, may_be_unclean,
-};
+use crate::metadata_facts::{Change, MIN_ISR, Metadata, NO_LEADER, elr, has_unclean_election};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
@@ -129,7 +127,8 @@ impl ElrIsKept {
         let is_added_as_eligible = |id: &&i32| {
             new.replicas.contains(id)
                 && !old.replicas.contains(id)
-                && (elr(new).contains(id) || new.isr.contains(id) && !is_marked_unclean(old, new))
+                && (elr(new).contains(id)
+                    || new.isr.contains(id) && !has_unclean_election(old, new))
         };
         if let Some(id) = elr(old).iter().find(is_added_as_eligible) {
             return Err(Breach::RemovedReplicaIsEligible {
@@ -152,7 +151,7 @@ impl ElrIsKept {
         let is_candidate = |id: &i32| old.isr.contains(id) || elr(old).contains(id);
         let is_unclean_election = new.leader != old.leader
             && new.leader != NO_LEADER
-            && (may_be_unclean(old, new)
+            && (has_unclean_election(old, new)
                 || !is_candidate(&new.leader)
                 || self.may_lose_data(change, new.leader));
         if new.isr.len() >= *min_isr.start() || is_unclean_election {

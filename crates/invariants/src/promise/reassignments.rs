@@ -4,7 +4,7 @@ use records::metadata::{MetadataRecord, PartitionRecord};
 
 use super::{Fact, Promise};
 use crate::metadata_facts::{
-    Change, elr, first_missing, is_marked_unclean, is_unmarked_cancellation,
+    Change, elr, first_missing, has_unclean_election, is_unmarked_cancellation,
 };
 use crate::{Breach, Context};
 
@@ -76,7 +76,7 @@ fn check_removal(
         return Ok(());
     }
     // An unclean election overwrites the ISR with which the reassignment ended. PART-1 judges that election.
-    if is_marked_unclean(old, new) {
+    if has_unclean_election(old, new) {
         return Ok(());
     }
     let is_required = |id: &&i32| !original.contains(id) || new.replicas.len() < original.len();
