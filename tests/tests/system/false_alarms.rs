@@ -274,3 +274,38 @@ run 4s
 ";
     run_text(text).assert_code(0);
 }
+
+#[test]
+fn an_elr_that_was_not_maintained_for_a_while_is_the_cause_of_a_later_wrong_one() {
+    // Kafka 4.4.0's own classes write the same records.
+    let text = "version 3
+controllers 1 2 3
+release 4.4.0
+strict
+format all initial-controllers
+start all
+at 2s broker-heartbeat 101
+at 2s broker-heartbeat 102
+at 2s broker-heartbeat 103
+at 2s broker-heartbeat 104
+at 3s broker-heartbeat 102
+at 3s broker-heartbeat 103
+at 3s broker-heartbeat 104
+at 4s create-topic s on 101 102 on 101 103
+at 4s create-partitions s 5
+at 4s alter-config cluster set min.insync.replicas 2
+at 4s broker-heartbeat 103 fence
+at 5s broker-heartbeat 103
+at 6s downgrade-feature eligible.leader.replicas.version 0
+at 6s replace-config broker 101 set min.insync.replicas 2 and replace-config broker 102 set log.retention.ms 1 and replace-config cluster
+at 6s upgrade-feature eligible.leader.replicas.version 1
+at 7s broker-heartbeat 104 shutdown
+run 8s
+";
+    assert!(run_text(text).out.contains("elr-disabled-while-in-use"));
+}
+
+#[test]
+fn a_node_whose_start_has_failed_can_be_stranded_too() {
+    run_line("explore --profile latest --new-only --seeds 18509342 --no-failures").assert_code(0);
+}

@@ -87,7 +87,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .workaround("None is needed: the quorum recovers by itself."),
     finding("elr-disabled-while-in-use", "Disabling ELR leaves the ELRs of partitions in place, and stops maintaining them. A replica \
                    that has lost messages can then be elected, and an offline partition can stay without a leader.")
-        .symptoms(&[&[StaleElrWhileDisabled, CandidatesLostWhileDisabled]]).needs(&[DisabledElr])
+        .symptoms(&[&[StaleElrWhileDisabled, CandidatesLostWhileDisabled, IneligibleReplicaInElr]]).needs(&[DisabledElr])
         .workaround("Disable ELR only while every partition has a leader and an empty ELR."),
     finding("stored-config-rejected", "A topic has a config value that the old release accepted and the new one does not. No broker \
                    starts on the new release.")

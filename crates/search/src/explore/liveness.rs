@@ -82,13 +82,15 @@ fn catch_up_bound(cluster: &Cluster) -> Time {
 
 /// Whether a node can rediscover the leader after losing it. An administrator may have replaced or moved all its bootstrap servers.
 fn can_find_leader(cluster: &Cluster, id: NodeId) -> bool {
-    let (Some(node), Some(leader)) = (
-        cluster.machine(id).last_process(),
-        cluster.run.leading_process(),
-    ) else {
+    let Some(leader) = cluster.run.leading_process() else {
         return true;
     };
-    let config = node::raft_config(node.config(), node.directory_id(), "");
+    let machine = cluster.machine(id);
+    // A start that has failed leaves no process.
+    let config = machine
+        .last_process()
+        .map_or(machine.config(), node::NodeView::config);
+    let config = node::raft_config(config, records::Uuid::ZERO, "");
     let voters = leader.voters();
     let static_voters = config
         .static_voters
