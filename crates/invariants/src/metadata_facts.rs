@@ -1,6 +1,6 @@
 //! The [facts](crate::fact::Fact) about the cluster's metadata: committed records with the state around them, and requests to a controller.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use image::MetadataImage;
@@ -201,6 +201,19 @@ impl EarlierPartitions {
     }
 }
 
+/// See [`Change::partition`].
+pub(crate) fn changed_partition<'a>(
+    record: &MetadataRecord,
+    before: &'a Metadata,
+    after: &'a Metadata,
+) -> Option<(&'a PartitionRecord, &'a PartitionRecord)> {
+    let MetadataRecord::PartitionChange(change) = record else {
+        return None;
+    };
+    let find = |metadata: &'a Metadata| metadata.partition(change.topic_id, change.partition_id);
+    find(before).zip(find(after))
+}
+
 /// Whether a change looks like a directory assignment. That moves a replica, or, if it is in the directory already, only empties the ELR.
 fn is_assignment(old: &PartitionRecord, new: &PartitionRecord) -> bool {
     let is_moved = |id: &i32| {
@@ -234,12 +247,7 @@ pub struct Change<'a> {
 impl<'a> Change<'a> {
     /// The partition before and after the record, if the record changes one.
     pub(crate) fn partition(&self) -> Option<(&'a PartitionRecord, &'a PartitionRecord)> {
-        let MetadataRecord::PartitionChange(change) = self.record else {
-            return None;
-        };
-        let find =
-            |metadata: &'a Metadata| metadata.partition(change.topic_id, change.partition_id);
-        find(self.before).zip(find(self.after))
+        changed_partition(self.record, self.before, self.after)
     }
 
     /// Whether the record's operation may include a record for which `is_match` holds.
@@ -300,9 +308,17 @@ pub struct Operations<'a> {
     pub(crate) offset: i64,
     pub(crate) before: &'a Metadata,
     pub(crate) after: &'a Metadata,
+    /// The topic, partition and broker of each leadership that a record has ended.
+    pub(crate) deposed: &'a BTreeSet<(Uuid, i32, i32)>,
 }
 
 impl<'a> Operations<'a> {
+    /// Whether the broker has lost its leadership, even if it was elected before or afterwards in the same operations.
+    pub(crate) fn has_deposed(&self, partition: &PartitionRecord, id: i32) -> bool {
+        self.deposed
+            .contains(&(partition.topic_id, partition.partition_id, id))
+    }
+
     /// The partitions that existed before, each with its old and its new state. Without a change of a broker, only those that differ.
     pub(crate) fn partitions(
         &self,

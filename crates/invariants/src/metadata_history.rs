@@ -1,13 +1,13 @@
 //! [`MetadataHistory`] follows the committed log and the requests to the controllers, and turns them into facts about metadata.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};
 
 use determinism::Time;
 use image::{Delta, Dialect};
 use protocol::controller::ControllerRequest;
-use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
+use records::{NodeId, Uuid};
 use releases::Release;
 
 use crate::content::CommittedBatch;
@@ -15,6 +15,7 @@ use crate::fact::Fact;
 use crate::inspection::{Inspection, RequestKey};
 use crate::metadata_facts::{
     Change, EarlierPartitions, Exchange, ExchangeState, Leader, Metadata, Operations,
+    changed_partition,
 };
 use crate::observation::{Observed, ObservedImage};
 
@@ -32,6 +33,8 @@ pub(crate) struct MetadataHistory {
     before_transaction: Option<Metadata>,
     /// The metadata before the operations that may be incomplete; `None` if there are none.
     before_operations: Option<Metadata>,
+    /// See [`Operations::deposed`].
+    deposed: BTreeSet<(Uuid, i32, i32)>,
     /// The offset after the last committed batch, and the epoch of that batch.
     end: (i64, i32),
     was_last_batch_full: bool,
@@ -250,12 +253,17 @@ impl MetadataHistory {
                 leader: leader.as_ref(),
             };
             emit(&Fact::Change(&change));
-            if offset < batch.last_offset()
-                && let MetadataRecord::PartitionChange(changed) = &record.record
-                && let [Some(old), Some(new)] = [&before, &self.current]
-                    .map(|metadata| metadata.partition(changed.topic_id, changed.partition_id))
-            {
-                earlier.add(old, new);
+            if self.before_operations.is_none() {
+                self.deposed.clear();
+            }
+            if let Some((old, new)) = changed_partition(&record.record, &before, &self.current) {
+                if offset < batch.last_offset() {
+                    earlier.add(old, new);
+                }
+                if old.leader != new.leader {
+                    self.deposed
+                        .insert((old.topic_id, old.partition_id, old.leader));
+                }
             }
             if matches!(record.record, MetadataRecord::AbortTransaction(_)) {
                 self.before_operations = None;
@@ -271,6 +279,7 @@ impl MetadataHistory {
                 offset: batch.last_offset(),
                 before: &before,
                 after: &self.current,
+                deposed: &self.deposed,
             }));
         }
     }

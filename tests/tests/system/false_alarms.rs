@@ -306,6 +306,12 @@ run 8s
 }
 
 #[test]
-fn a_node_whose_start_has_failed_can_be_stranded_too() {
-    run_line("explore --profile latest --new-only --seeds 18509342 --no-failures").assert_code(0);
+fn these_seeds_have_no_new_failure() {
+    // A stranded node has no process. In the others, a leader comes and goes within operations whose batches are full.
+    for seed in [18_509_342, 18_600_718, 18_600_921] {
+        run_line(&format!(
+            "explore --profile latest --new-only --no-failures --seeds {seed}"
+        ))
+        .assert_code(0);
+    }
 }

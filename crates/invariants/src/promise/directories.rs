@@ -197,7 +197,8 @@ fn check_leaders(operations: &Operations<'_>, registered: &[i32]) -> Result<(), 
         return Ok(());
     };
     let (subject, offset) = (after.describe_replica(new, new.leader), operations.offset);
-    if old.leader != new.leader && before.is_online(old, new.leader) {
+    let is_elected = old.leader != new.leader || operations.has_deposed(new, new.leader);
+    if is_elected && before.is_online(old, new.leader) {
         Err(Breach::ElectedWhileGoingOffline { subject, offset })
     } else {
         Err(Breach::LeadsWhileOffline { subject, offset })

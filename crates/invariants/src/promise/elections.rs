@@ -152,7 +152,7 @@ impl Promise for PartitionsHaveLeaders {
             cx.coverage.mark_if(old.leader != new.leader);
             // The metadata cannot say that a broker's last directory has failed, so the old leader may only seem able to lead.
             let is_occasion = |id: &i32| {
-                ![NO_LEADER, *id].contains(&old.leader)
+                old.leader != NO_LEADER && !operations.has_deposed(new, *id)
                     || before.broker(*id).is_none_or(|broker| broker.fenced)
             };
             // The assignment of an offline replica to a working directory starts no election, even if it shares a batch with one.
