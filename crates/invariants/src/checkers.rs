@@ -17,8 +17,8 @@ use super::image_replays::InitialSnapshot;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::known_failures::{
-    Precondition, clears_elr_after_deletion, disables_elr, has_two_phase_commit_acl,
-    is_ineffective_kraft_upgrade, repeats_quota_entity,
+    BATCH_PRECONDITIONS, Precondition, clears_elr_after_deletion, is_ineffective_kraft_upgrade,
+    repeats_quota_entity,
 };
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
@@ -343,22 +343,20 @@ impl Invariants {
             let what = Observed::Committed(batch);
             notify(&Observation { node, what });
         }
-        let preconditions = [
-            (
-                Precondition::DisabledElr,
-                new_batches.iter().any(disables_elr),
-            ),
-            (
-                Precondition::TwoPhaseCommitAcl,
-                new_batches.iter().any(has_two_phase_commit_acl),
-            ),
+        let of_batches = BATCH_PRECONDITIONS
+            .map(|(precondition, holds)| (precondition, new_batches.iter().any(holds)));
+        let of_log = [
             (
                 Precondition::ClearedElrAfterDeletion,
                 clears_elr_after_deletion(self.logs.committed(), first_new_batch),
             ),
             (Precondition::KRaftVersionTooEarly, has_ineffective_upgrade),
         ];
-        for (precondition, _) in preconditions.into_iter().filter(|(_, holds)| *holds) {
+        for (precondition, _) in of_batches
+            .into_iter()
+            .chain(of_log)
+            .filter(|(_, holds)| *holds)
+        {
             self.begin_precondition(now, precondition);
         }
         self.record_skips(now, observation, first_new_batch);

@@ -82,16 +82,35 @@ pub(crate) fn is_ineffective_kraft_upgrade(
         && (!has_metadata_version(batch) || earlier.iter().any(has_metadata_version))
 }
 
-pub(crate) fn disables_elr(batch: &CommittedBatch) -> bool {
+fn disables_elr(batch: &CommittedBatch) -> bool {
     batch.metadata().iter().any(|record| {
         matches!(&record.record, MetadataRecord::FeatureLevel(level)
             if level.feature_level == 0 && level.name == ELIGIBLE_LEADER_REPLICAS_VERSION)
     })
 }
 
-pub(crate) fn has_two_phase_commit_acl(batch: &CommittedBatch) -> bool {
+fn has_two_phase_commit_acl(batch: &CommittedBatch) -> bool {
     batch.metadata().iter().any(|record| {
         matches!(&record.record, MetadataRecord::AccessControlEntry(acl) if acl.operation == TWO_PHASE_COMMIT)
+    })
+}
+
+type BatchTest = fn(&CommittedBatch) -> bool;
+
+/// The preconditions that hold from the commit of one batch on.
+pub(crate) const BATCH_PRECONDITIONS: [(Precondition, BatchTest); 3] = [
+    (Precondition::DisabledElr, disables_elr),
+    (Precondition::TwoPhaseCommitAcl, has_two_phase_commit_acl),
+    (
+        Precondition::ElectionEndsRecovery,
+        has_election_that_ends_recovery,
+    ),
+];
+
+/// See [`Precondition::ElectionEndsRecovery`]. A record has only the fields that change.
+fn has_election_that_ends_recovery(batch: &CommittedBatch) -> bool {
+    batch.metadata().iter().any(|record| {
+        matches!(&record.record, MetadataRecord::PartitionChange(change) if change.leader >= 0 && change.leader_recovery_state == 0)
     })
 }
 

@@ -186,6 +186,10 @@ fn these_failures_have_their_cause() {
             "formatted-by-4.4-for-an-older-server",
         ),
         (
+            "--profile latest --new-only --accept none --seeds 18706233",
+            "unclean-election-ends-recovery",
+        ),
+        (
             "--profile latest --new-only --with KAFKA-18106 --seeds 177",
             "KAFKA-18106",
         ),

@@ -106,6 +106,10 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    controller.quorum.voters restarts meanwhile.")
         .symptoms(&[&[NoProgress, NodeBehind]]).needs(&[PartialDownload]).with_page()
         .workaround("Restart the broker."),
+    finding("unclean-election-ends-recovery", "If a leader reports the end of its recovery from an offline directory, and an unclean \
+                   election replaces it, the new leader counts as recovered.")
+        .symptoms(&[&[PartitionState]]).needs(&[ElectionEndsRecovery])
+        .workaround("Leave unclean.leader.election.enable off."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")

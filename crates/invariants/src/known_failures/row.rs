@@ -65,6 +65,8 @@ pub enum Precondition {
     RepeatedQuotaEntity,
     /// A scenario's wait for a condition has ended while a broker that knows a single voter was downloading a snapshot in an old epoch.
     PartialDownload,
+    /// A committed record both elects a leader and ends the recovery of its partition.
+    ElectionEndsRecovery,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. On real nodes, where no rerun can confirm a cause, the
