@@ -84,12 +84,16 @@ pub(super) fn print<'a>(
             printed_lines += 1;
         }
     }
-    let rest: Vec<&[String]> = groups
-        .map(|(_, group)| group.failures[0].violation.known_bugs.as_slice())
+    let causes_of = |violation: &campaign::ViolationRecord| -> Vec<String> {
+        let likely = super::comparison::describe_likely_causes(&violation.likely_causes);
+        violation.known_bugs.iter().cloned().chain(likely).collect()
+    };
+    let rest: Vec<_> = groups
+        .map(|(_, group)| causes_of(&group.failures[0].violation))
         .collect();
     if !rest.is_empty() {
         let count = rest.iter().filter(|causes| causes.is_empty()).count();
-        let causes: BTreeSet<_> = rest.iter().copied().flatten().collect();
+        let causes: BTreeSet<_> = rest.iter().flatten().collect();
         let unexplained = (count > 0).then(|| format!("{count} with no known cause"));
         writeln!(
             console.out,
