@@ -2,7 +2,8 @@
 //!
 //! The codes and their exceptions are those of `4.4:clients/…/protocol/Errors.java`. The messages are from `MetaPropertiesEnsemble`,
 //! `KafkaRaftServer`, `MetadataVersion`, `FeatureControlManager`, `BrokerLifecycleManager`, `LogManager`, `MetadataLoader`, `KafkaConfig`,
-//! `KafkaRaftClient`, `ControllerApis`, `ClusterControlManager`, `PartitionMetadataReadBuffer` and `UnifiedLog`.
+//! `KafkaRaftClient`, `QuorumState`, `QuorumConfig`, `JaasConfig`, `SecurityUtils`, `ControllerApis`, `ClusterControlManager`,
+//! `PartitionMetadataReadBuffer` and `UnifiedLog`.
 
 /// An error that a Kafka server or tool prints.
 #[derive(Debug, PartialEq, Eq)]
@@ -40,8 +41,30 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "a request for one voter reached another node, or a node whose directory was formatted again: the stored address or directory id is wrong";
     ["INCONSISTENT_VOTER_SET", "InconsistentVoterSetException"] 94 => ["voter-sets-differ", "other-voters"]
         "the nodes have different ids in controller.quorum.voters; only releases up to 3.7 send this error";
-    ["must be included in the set of voters"] => ["other-voters", "configuration"]
-        "a controller's node.id is not in its controller.quorum.voters";
+    ["must be included in the set of voters", "must not be included in the set of voters"] => ["other-voters", "configuration"]
+        "controller.quorum.voters lacks the node.id of this controller, or has that of this broker";
+    ["is different from the voter set read from the state file"] => ["other-voters"]
+        "controller.quorum.voters was changed, which releases up to 3.7 refuse";
+    ["since it is not one of the voters"] => ["voter-sets-differ", "other-voters"]
+        "the leader is not in this node's controller.quorum.voters: give it the new list";
+    ["You cannot specify controller.quorum.voters"] => ["configuration"]
+        "static voters and the format of a dynamic quorum exclude each other";
+    ["which is inconsistent with current leader"] => ["logs-apart", "other-voters", "empty-log"]
+        "two nodes know different leaders of one epoch, as after a disk was lost or restored, or with different lists of voters";
+    ["is not routeable"] => ["unroutable-voter"]
+        "controller.quorum.voters has the host 0.0.0.0; use the name under which the others reach the node";
+    ["AccessDeniedException"] => ["damaged-file"]
+        "Kafka's user cannot read or write this file or its directory";
+    ["Error while writing the Quorum status", "Error while reading the Quorum status"] => ["damaged-file"]
+        "quorum-state cannot be read or written; the cause follows in the log";
+    ["did not match the current broker epoch", "but that broker was not registered"] => ["logs-apart", "damaged-file"]
+        "a record does not fit the broker's registration in this node's metadata, so its log or snapshot differs from the leader's";
+    ["Attempted to atomically commit"] => []
+        "one operation needs more than 10,000 records, and the controller resigns";
+    ["JAAS config entry not terminated"] => ["unterminated-jaas-config"]
+        "a sasl.jaas.config lacks its final semicolon";
+    ["expected a string in format principalType:principalName"] => ["malformed-super-user"]
+        "an entry of super.users is not TYPE:NAME; the entries are separated by semicolons";
     ["Unknown leader endpoints"] => ["started-too-early"]
         "a node with an empty log learned of a leader before it knew any voter; start it after the others";
     ["No readable meta.properties", "No `meta.properties` found"] => ["not-formatted", "log-elsewhere", "damaged-file"]
@@ -83,9 +106,9 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "until it has loaded the metadata, the authorizer admits only super.users, and loading needs a leader";
     ["CLUSTER_AUTHORIZATION_FAILED", "ClusterAuthorizationException"] 31 => ["cluster-action-denied"]
         "the principal of a node is not a super user, and no ACL allows it ClusterAction";
-    ["SASL_AUTHENTICATION_FAILED", "SaslAuthenticationException"] 58
+    ["SASL_AUTHENTICATION_FAILED", "SaslAuthenticationException", "due to invalid credentials"] 58
         => ["plain-credentials-rejected", "scram-between-controllers", "unknown-scram-user"]
-        "the listener rejects the credentials; SCRAM users are unknown until there is a leader";
+        "the listener rejects the credentials; SCRAM users are unknown until there is a leader, and a later format changes no password";
     ["UNSUPPORTED_SASL_MECHANISM", "UnsupportedSaslMechanismException"] 33 => ["sasl-mechanism-not-enabled"]
         "the sender's mechanism is not in sasl.enabled.mechanisms of the listener";
     ["SslAuthenticationException", "InvalidReceiveException"] => ["security-protocol-mismatch"]
@@ -98,8 +121,8 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "a node is down, or is not at the address that the configuration or the stored voters name";
     ["DUPLICATE_VOTER", "DuplicateVoterException"] 126 => ["other-directory-id"]
         "the node id is already a voter; after a new disk, remove the voter with the old directory id first";
-    ["VOTER_NOT_FOUND", "VoterNotFoundException"] 127 => ["other-directory-id"]
-        "no voter has this node id together with this directory id";
+    ["VOTER_NOT_FOUND", "VoterNotFoundException"] 127 => ["other-directory-id", "voter-sets-differ"]
+        "no voter has this node id together with this directory id; in UPDATE_RAFT_VOTER, the leader's static voters may lack the sender";
     ["BROKER_ID_NOT_REGISTERED", "BrokerIdNotRegisteredException"] 102 => ["broker-exits"]
         "the controller has no registration of this broker, or refuses one in ZooKeeper mode";
     ["STALE_BROKER_EPOCH", "StaleBrokerEpochException"] 77 => ["logs-apart", "empty-log"]
@@ -112,6 +135,12 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "the controller knows no metadata.version yet, usually because the quorum has no leader; or the level is below 3.7-IV0, too old for controller registrations";
     ["because there are no records"] => []
         "the controller resigns after a write of an exact multiple of 10,000 records: see the finding ten-thousand-records";
+    ["acknowledge that we are caught up"] => ["too-few-voters", "no-voter-known", "other-address", "broker-exits"]
+        "the broker did not register or catch up in time; usually the controllers have no leader";
+    ["Renouncing leadership"] => []
+        "the active controller failed on a write; after NotLeaderException, it had only lost its leadership meanwhile";
+    ["UNKNOWN_SERVER_ERROR", "UnknownServerException"] -1 => ["authorizer-blocks-votes"]
+        "the receiver failed on the request: read its log";
     ["NOT_CONTROLLER", "NotControllerException"] 41 => ["too-few-voters", "no-voter-known"]
         "this node is not the active controller; that is normal during an election";
     ["NOT_LEADER_OR_FOLLOWER", "NotLeaderOrFollowerException"] 6 => ["too-few-voters", "no-voter-known"]

@@ -112,6 +112,30 @@ mod tests {
     use super::*;
 
     #[test]
+    fn an_error_is_found_after_the_date_of_a_log_line() {
+        for (line, cause) in [
+            (
+                "RuntimeException: No readable meta.properties files found.",
+                "not-formatted",
+            ),
+            (
+                "Unexpected error UNKNOWN_SERVER_ERROR in VOTE response",
+                "authorizer-blocks-votes",
+            ),
+            (
+                "leaderId=5 and epoch=12 since it is not one of the voters [1, 2, 3]",
+                "voter-sets-differ",
+            ),
+        ] {
+            let topic = super::super::find(Some(&format!("2026-03-01 10:00:00 ERROR {line}")));
+            let Ok(super::super::Topic::Errors(explanation)) = topic else {
+                panic!("{line}");
+            };
+            assert!(explanation.errors[0].causes.contains(&cause), "{line}");
+        }
+    }
+
+    #[test]
     fn every_cause_has_an_error_unless_kafka_reports_none() {
         let has_no_error = |cause: &Cause| find(cause.name()).unwrap().errors.is_empty();
         let silent_causes: Vec<_> = Cause::all().filter(has_no_error).collect();
