@@ -30,6 +30,7 @@ mod storage;
 mod subfolders;
 pub mod subject;
 mod validation;
+mod value_forms;
 
 use std::str::FromStr;
 

@@ -27,6 +27,7 @@ use crate::given::collect_format::{
     self as format, Collection, Configuration, Directory, Log, Manifest, Property,
 };
 use crate::given::directories::Directories;
+use crate::given::value_forms::{DIRECTORY_KEYS, is_expected};
 use crate::given::{formats, neighbours, redaction, validation};
 use crate::system_draws::SystemEntropy;
 
@@ -41,6 +42,8 @@ pub struct Collector {
     node: NodeId,
     configuration: Configuration,
     dirs: Vec<String>,
+    /// The number of `dirs` that the configuration names. They come first.
+    configured_count: usize,
 }
 
 /// A summary of a written archive.
@@ -55,6 +58,12 @@ pub struct Report {
     pub missing: Vec<String>,
     /// The unreadable files and folders, whose content is therefore unknown.
     pub unknown: Vec<SkippedEntry>,
+    /// The directories that the configuration names.
+    pub configured: Vec<String>,
+    /// The other directories of this node that were found near them.
+    pub found: Vec<String>,
+    /// Whether the archive has the checksum of a password.
+    pub has_checksums: bool,
 }
 
 impl Collector {
@@ -72,7 +81,21 @@ impl Collector {
         let config = validation::validate(&mut source, &releases)?;
         // Ignore config provider errors, because the current user may lack access to the provider's files.
         source.local_provider_error = None;
+        let (properties, _) = resolve_available(source.properties.iter(), &mut &source)
+            .map_err(|error| Diagnosis::new(error.to_string()).at(file))?;
+        // The archive needs these paths, so they cannot be left out like other values.
+        let is_suspect = |key: &&str| {
+            properties
+                .get(*key)
+                .is_some_and(|value| !is_expected(key, value))
+        };
+        if let Some(key) = DIRECTORY_KEYS.into_iter().find(is_suspect) {
+            return Err(Diagnosis::new(format!("{key} names a directory that does not exist, and may contain another line or a comment"))
+                .at(file)
+                .advice("give each property and comment a line of its own, without a backslash at its end"));
+        }
         let mut dirs = Directories::find(&source, &config, None)?.paths();
+        let configured_count = dirs.len();
         let search = neighbours::Search::AllDisks;
         dirs.extend(neighbours::find(&dirs, config.node_id, search));
         if let Some(dir) = dirs.iter().find(|dir| dir.contains("${")) {
@@ -82,8 +105,6 @@ impl Collector {
                     .advice("run collect as the user and with the environment of the server"),
             );
         }
-        let (properties, _) = resolve_available(source.properties.iter(), &mut &source)
-            .map_err(|error| Diagnosis::new(error.to_string()).at(file))?;
         let property = |(key, value): (String, String)| Property {
             line: source.setting(&key).line,
             key,
@@ -102,6 +123,7 @@ impl Collector {
             node: config.node_id,
             configuration,
             dirs,
+            configured_count,
         })
     }
 
@@ -319,7 +341,12 @@ impl<'a> Writer<'a> {
             .directories
             .iter()
             .filter(|directory| directory.is_missing);
+        let (configured, found) = collector.dirs.split_at(collector.configured_count);
+        let mut properties = manifest.configuration.properties.iter();
         Ok(Report {
+            configured: configured.to_vec(),
+            found: found.to_vec(),
+            has_checksums: properties.any(|property| redaction::has_checksum(&property.value)),
             node: collector.node,
             collection,
             replicas: self.replica_count,

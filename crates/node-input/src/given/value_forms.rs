@@ -1,0 +1,114 @@
+//! The properties whose values a check reads, each with the form that the check expects. A value of another form may have
+//! swallowed the next line or a comment, and with it a secret.
+
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+use releases::definitions::{Definition, Validator, ValueKind};
+use releases::{Definitions, Release, split_listener_prefix};
+
+macro_rules! pattern {
+    ($text:expr) => {{
+        static PATTERN: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new($text).expect("the pattern is valid"));
+        &*PATTERN
+    }};
+}
+
+pub(super) const DIRECTORY_KEYS: [&str; 4] = [
+    "log.dir",
+    "log.dirs",
+    "metadata.log.dir",
+    "cordoned.log.dirs",
+];
+
+/// Whether a check reads the value of `key`, and it has the expected form.
+pub(super) fn is_expected(key: &str, value: &str) -> bool {
+    // An unresolved reference names a secret, and does not contain it.
+    let value = pattern!(r"\$\{[\w./:-]*\}").replace_all(value, "0");
+    let items = || {
+        value
+            .split(',')
+            .map(str::trim)
+            .filter(|item| !item.is_empty())
+    };
+    let form = match split_listener_prefix(key).1 {
+        "listeners" | "advertised.listeners" => pattern!(r"^([\w-]+://[\w.:%\[\]-]*:-?\d+|0)$"),
+        "controller.quorum.voters" => pattern!(r"^(\d+@([\w-]+://)?[\w.:%\[\]-]*:\d+|0)$"),
+        "controller.quorum.bootstrap.servers" | "max.connections.per.ip.overrides" => {
+            pattern!(r"^(([\w-]+://)?[\w.:%\[\]-]*:-?\d+|0)$")
+        }
+        "listener.security.protocol.map" => pattern!(r"^([\w-]+\s*:\s*\w+|0)$"),
+        "allow.everyone.if.no.acl.found"
+        | "config.providers"
+        | "control.plane.listener.name"
+        | "controller.listener.names"
+        | "early.start.listeners"
+        | "inter.broker.listener.name"
+        | "metrics.recording.level"
+        | "sasl.enabled.mechanisms"
+        | "sasl.mechanism.controller.protocol"
+        | "sasl.mechanism.inter.broker.protocol" => pattern!(r"^[\w-]+$"),
+        "broker.rack" => pattern!(r"^[\w/-]+$"),
+        key if DIRECTORY_KEYS.contains(&key) => return items().all(is_directory),
+        key if names_classes(key) => pattern!(r"^[\w.$]+$"),
+        key => {
+            return definitions(key)
+                .any(|definition| items().all(|item| has_type(definition, item)));
+        }
+    };
+    items().all(|item| form.is_match(item))
+}
+
+/// Whether an entry of `super.users` is a plain name, or a distinguished name with the attributes that Java knows.
+pub(super) fn is_principal(entry: &str) -> bool {
+    let (kind, name) = entry.trim().split_once(':').unwrap_or(("=", ""));
+    let attribute = pattern!(
+        r"(?i)^\s*(CN|L|ST|O|OU|C|STREET|DC|UID|EMAILADDRESS|SERIALNUMBER|[\d.]+)=(#[0-9a-f]+|[\w.@*-]*|[a-z &'-]+\.?)\s*$"
+    );
+    is_account(kind) && (is_account(name) || name.split(',').all(|part| attribute.is_match(part)))
+}
+
+pub(super) fn is_account(name: &str) -> bool {
+    pattern!(r"^[\w.@/*:+-]+$").is_match(name)
+}
+
+fn is_directory(path: &str) -> bool {
+    !path.contains(['=', '#', ' ', '\t', '\n']) || std::path::Path::new(path).is_dir()
+}
+
+fn definitions(key: &str) -> impl Iterator<Item = &'static Definition> {
+    let releases = Release::ALL.into_iter();
+    releases.filter_map(move |release| Some(Definitions::of(release).get(key)?.1))
+}
+
+fn names_classes(key: &str) -> bool {
+    let suffixes = [
+        ".class",
+        ".class.name",
+        ".reporters",
+        ".assignors",
+        "security.providers",
+    ];
+    suffixes.iter().any(|suffix| key.ends_with(suffix))
+}
+
+/// Whether `item` is a number, a truth value or one of a fixed set of words, as the definition requires. Kafka validates all of these.
+fn has_type(definition: &Definition, item: &str) -> bool {
+    let is_among = |words: &[&str]| words.iter().any(|word| word.eq_ignore_ascii_case(item));
+    match (definition.kind, &definition.valid) {
+        (ValueKind::Boolean, _) => is_among(&["true", "false"]),
+        (ValueKind::Short | ValueKind::Int | ValueKind::Long | ValueKind::Double, _) => {
+            pattern!(r"^[+-]?[\d.]+([eE][+-]?\d+)?[dDfF]?$").is_match(item)
+        }
+        (_, Validator::MetadataVersion) => pattern!(r"^[\d.]+(-IV\d+)?$").is_match(item),
+        (
+            _,
+            Validator::OneOf(words)
+            | Validator::OneOfAnyCase(words)
+            | Validator::ListOf(words)
+            | Validator::Distinct { words, .. },
+        ) => is_among(words),
+        _ => false,
+    }
+}
