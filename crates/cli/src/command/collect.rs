@@ -8,7 +8,7 @@ use clap::Args;
 use files::new_folder::{Access, check_new_file, write_error};
 use node_input::collect::{Collector, Report};
 use terminal::diagnosis::MAX_LISTED;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use terminal::{CommandError, Console, Diagnosis, Exit, Interrupt};
 
 /// The number of partition folders to read between two progress lines. A progress bar needs a TTY, which `kubectl exec` may lack.
 const PROGRESS_INTERVAL: usize = 4000;
@@ -16,8 +16,8 @@ const PROGRESS_INTERVAL: usize = 4000;
 const AFTER_HELP: &str = "\
 Run it on each Kafka host, as a user who can read the log directories. The server may be running: collect only reads, and takes \
 no lock. Then: kraftsim diagnose --on RELEASE host-1.tar.gz host-2.tar.gz ...\n\n\
-The archive has the configuration without its passwords, the metadata log, and the offsets and leader epochs of each replica. It has \
-no messages. The metadata log can hold secrets, such as SCRAM keys.\n\n\
+The archive has the values of the configuration that a check reads, the metadata log, and the offsets and leader epochs of each replica. It has \
+no messages. The metadata log can hold secrets, such as SCRAM keys and the passwords in dynamic configs.\n\n\
 Exit status: 0 the archive is written, and what could not be read is recorded in it as unknown; 2 bad usage or input, or the archive \
 could not be written.";
 
@@ -49,15 +49,20 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
     let report = if path != Path::new("-") {
         check_outside_log_dirs(path, collector.directories())?;
         check_new_file(path, "--output")?;
-        let mut file = Access::OwnerOnly.new_file(path, "--output")?;
+        let interrupt = Interrupt::install();
+        let mut file = InterruptibleFile(Access::OwnerOnly.new_file(path, "--output")?, interrupt);
         let result = collector.write(&mut file, &mut progress);
-        result
-            .and_then(|report| file.sync_all().map(|()| report))
-            .map_err(|error| {
-                // Ignore a failed cleanup, so that the write error is reported.
-                let _ = fs::remove_file(path);
-                write_error(path, &error)
-            })?
+        let result = result.and_then(|report| file.0.sync_all().map(|()| report));
+        if interrupt.is_received() {
+            fs::remove_file(path).map_err(|error| write_error(path, &error))?;
+            writeln!(console.err, "interrupted; no archive was written")?;
+            return Ok(Exit::Interrupted);
+        }
+        result.map_err(|error| {
+            // Ignore a failed cleanup, so that the write error is reported.
+            let _ = fs::remove_file(path);
+            write_error(path, &error)
+        })?
     } else if io::stdout().is_terminal() {
         return Err(Diagnosis::new("an archive cannot be written to a terminal")
             .at("--output -")
@@ -71,6 +76,22 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
     };
     print_summary(&report, console.err)?;
     Ok(Exit::SUCCESS)
+}
+
+/// Fails every write after Ctrl-C, which ends the collection.
+struct InterruptibleFile(fs::File, Interrupt);
+
+impl Write for InterruptibleFile {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.1.is_received() {
+            return Err(io::Error::other("interrupted"));
+        }
+        self.0.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
 }
 
 fn check_outside_log_dirs(path: &Path, dirs: &[String]) -> Result<(), Diagnosis> {
@@ -100,6 +121,19 @@ fn print_summary(report: &Report, err: &mut dyn Write) -> io::Result<()> {
         "collected node {} ({state}); replicas: {}",
         report.node, report.replicas
     )?;
+    for dir in report
+        .configured
+        .iter()
+        .filter(|dir| !report.missing.contains(dir))
+    {
+        writeln!(err, "packed {dir}")?;
+    }
+    for dir in &report.found {
+        writeln!(
+            err,
+            "packed {dir}, which is not configured, and seems to belong to this node"
+        )?;
+    }
     for dir in &report.missing {
         writeln!(
             err,
@@ -112,8 +146,14 @@ fn print_summary(report: &Report, err: &mut dyn Write) -> io::Result<()> {
     if let more @ 1.. = report.unknown.len().saturating_sub(MAX_LISTED) {
         writeln!(err, "warning: recorded as unknown: {more} more")?;
     }
+    if report.has_checksums {
+        writeln!(
+            err,
+            "note: the PLAIN password between the nodes is stored as a checksum, which helps to guess a weak one"
+        )?;
+    }
     writeln!(
         err,
-        "note: the archive has no messages, but its metadata log can hold secrets, such as SCRAM keys"
+        "note: the archive has no messages, but its metadata log can hold secrets, such as SCRAM keys and the passwords in dynamic configs"
     )
 }

@@ -62,7 +62,13 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
     for dir in dirs.iter().flat_map(|dir| with_link_target(dir)) {
         let (parent, name) = (path::parent(&dir), path::file_name(&dir));
         let disks = (search == Search::AllDisks).then(|| children(path::parent(parent)));
-        let parallel_dirs = disks.iter().flatten().map(|disk| path::join(disk, name));
+        // A node has one metadata log, so a disk with another one belongs to another cluster, even if all ids are equal.
+        let is_foreign = |disk: &&String| {
+            dirs.iter().any(|dir| has_metadata_log(dir))
+                && children(disk).iter().any(|dir| has_metadata_log(dir))
+        };
+        let own_disks = disks.iter().flatten().filter(|disk| !is_foreign(disk));
+        let parallel_dirs = own_disks.map(|disk| path::join(disk, name));
         let nearby = surroundings(&dir).into_iter().map(|folder| (folder, false));
         for (candidate, is_parallel) in nearby.chain(parallel_dirs.map(|folder| (folder, true))) {
             let is_sibling = path::parent(&candidate) == parent;
@@ -181,6 +187,10 @@ fn differ_only_in_number(first: &str, second: &str) -> bool {
     let stems = names.map(|name| name.trim_end_matches(char::is_numeric));
     let stems = stems.map(|stem| stem.trim_end_matches(['-', '_']));
     stems[0] == stems[1] && names[0].len().abs_diff(names[1].len()) <= MAX_SUFFIX_LEN
+}
+
+fn has_metadata_log(dir: &str) -> bool {
+    Path::new(dir).join(METADATA_LOG_DIR_NAME).is_dir()
 }
 
 fn has_log(folder: &str) -> bool {

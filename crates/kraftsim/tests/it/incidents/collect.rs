@@ -234,3 +234,26 @@ fn archives_of_two_nodes_that_share_a_directory_are_refused() {
     let output = incident.0.run(&format!("{REHEARSE} {ARCHIVES}"));
     assert_eq!(output.status.code(), Some(2));
 }
+
+#[test]
+fn a_cluster_with_the_same_ids_at_a_parallel_path_is_not_collected() {
+    let incident = collect_after(
+        "mkdir -p srv/a srv/b; mv data-1 srv/a/data; cp -r srv/a/data srv/b; sed -i s#data-1#srv/a/data# 1.properties
+        sed -i s/^directory.id=.*/directory.id=ZmFrZS1kaXJlY3RvcnktMQ/ srv/b/data/meta.properties",
+    );
+    assert_eq!(
+        super::strings_at(&manifest(&incident, 1)["directories"], "path"),
+        ["srv/a/data"]
+    );
+}
+
+#[test]
+fn an_interrupt_leaves_no_file() {
+    collect_after("").0.shell(&format!(
+        "(cd data-11; seq -f t-%g 20000 | xargs mkdir)
+        '{PROGRAM}' collect -c 11.properties -o new.tar.gz & pid=$!
+        until [ -e new.tar.gz ] || ! kill -0 $pid; do sleep 0.01; done
+        kill $pid; status=0; wait $pid || status=$?
+        [ $status = 130 ] && [ ! -e new.tar.gz ] || exit 1"
+    ));
+}
