@@ -243,6 +243,15 @@ mod tests {
             assert_eq!(stored[key], value);
         }
         assert_eq!(stored["ssl.keystore.pasword"], REDACTED);
+        for line in [
+            "sasl.enabled.mechanisms=PLAIN,hunter2",
+            "sasl.jaas.config=a.PlainLoginModule required username=\"admin:hunter2\";",
+        ] {
+            assert!(
+                !format!("{:?}", redacted(line)).contains("hunter2"),
+                "{line}"
+            );
+        }
         let with_checksum = stored.iter().filter(|(_, value)| has_checksum(value));
         assert!(
             with_checksum

@@ -45,10 +45,12 @@ pub(super) fn is_expected(key: &str, value: &str) -> bool {
         | "controller.listener.names"
         | "early.start.listeners"
         | "inter.broker.listener.name"
-        | "metrics.recording.level"
-        | "sasl.enabled.mechanisms"
+        | "metrics.recording.level" => pattern!(r"^[\w-]+$"),
+        "sasl.enabled.mechanisms"
         | "sasl.mechanism.controller.protocol"
-        | "sasl.mechanism.inter.broker.protocol" => pattern!(r"^[\w-]+$"),
+        | "sasl.mechanism.inter.broker.protocol" => {
+            pattern!(r"^([A-Z\d_-]{1,20}|(?i:plain|gssapi|oauthbearer|scram-sha-\d+))$")
+        }
         "broker.rack" => pattern!(r"^[\w/-]+$"),
         key if DIRECTORY_KEYS.contains(&key) => return items().all(is_directory),
         key if names_classes(key) => pattern!(r"^[\w.$]+$"),
@@ -70,7 +72,7 @@ pub(super) fn is_principal(entry: &str) -> bool {
 }
 
 pub(super) fn is_account(name: &str) -> bool {
-    pattern!(r"^[\w.@/*:+-]+$").is_match(name)
+    pattern!(r"^[\w.@/*+-]+$").is_match(name)
 }
 
 fn is_directory(path: &str) -> bool {
