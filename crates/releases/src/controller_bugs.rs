@@ -26,8 +26,8 @@ known_bugs! {
             replicas. The partition loses them.",
         workaround: "Start the brokers that have their data first, or upgrade the controllers to 4.3.",
     }
-    /// A reassignment completes when the added replicas are in sync, even if it removes more in-sync replicas than it adds. The ISR can
-    /// shrink to one member.
+    /// A reassignment that lowers the replication factor completes while remaining replicas are out of sync. The ISR can shrink to one
+    /// member.
     KAFKA_15665 = "KAFKA-15665" {
         sets: replication.reassignment_end = ReassignmentEnd::OnlyAddedInSync,
         affects: &[Release::V3_7_2],

@@ -203,3 +203,12 @@ fn a_list_of_accepted_causes_is_exact_and_needs_only_the_real_ones() {
         assert_eq!(report(&options)["passed"], has_passed, "{cause}");
     }
 }
+
+#[test]
+fn a_pass_with_an_injected_bug_says_if_only_pedantic_would_report_it() {
+    let warns = |bug: &str| {
+        let line = format!("explore --profile tiny --seeds 1..2 --no-failures --with {bug}");
+        run_line(&line).err.contains("`pedantic`")
+    };
+    assert!(warns("KAFKA-19975") && !warns("KAFKA-15665"));
+}

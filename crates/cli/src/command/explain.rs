@@ -320,6 +320,9 @@ fn print_known_bug(bug: &KnownBug, console: &mut Console) -> io::Result<()> {
     if let Some(workaround) = bug.workaround {
         writeln!(console.out, "  workaround: {workaround}")?;
     }
+    if bug.is_pedantic() {
+        writeln!(console.out, "  {}", super::outcomes::NEEDS_PEDANTIC)?;
+    }
     if let Some(scenario) = bug.scenario {
         writeln!(console.out, "  reproduced by {scenario}")?;
     }

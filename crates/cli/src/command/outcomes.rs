@@ -250,6 +250,23 @@ pub(crate) fn revert_rule(options: &Options, id: &str) -> Options {
     options
 }
 
+pub(crate) const NEEDS_PEDANTIC: &str =
+    "it loses no data, so only a run that declares `pedantic` reports it";
+
+/// Warns that a passing result may say nothing about an injected bug, because only `pedantic` checks it.
+pub(crate) fn warn_pedantic_bugs(
+    console: &mut Console,
+    injected: &[impl AsRef<str>],
+) -> io::Result<()> {
+    let is_injected = |bug: &&releases::KnownBug| {
+        let mut ids = injected.iter();
+        ids.any(|id| releases::Rules::known_bug(id.as_ref()).is_ok_and(|id| id == bug.id))
+    };
+    let bugs = releases::KNOWN_BUGS.iter().filter(is_injected);
+    bugs.filter(|bug| bug.is_pedantic())
+        .try_for_each(|bug| writeln!(console.err, "warning: {bug}: {NEEDS_PEDANTIC}"))
+}
+
 /// Warns about rule changes without effect. `subject`, such as "every run is", completes "… the same without it".
 pub(crate) fn warn_unused_rules(
     console: &mut Console,

@@ -155,6 +155,9 @@ pub(crate) fn run_sources(
     jvm_guard.print_notes(console)?;
     let unused_rules = seeds::unused_rules(&reports, args.seeds.filter(|_| !is_interrupted));
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
+    if RunStatus::Failed.count(&reports) == 0 {
+        outcomes::warn_pedantic_bugs(console, &options.bug_overrides().with)?;
+    }
     if args.deny_warnings && !unused_rules.is_empty() {
         writeln!(console.err, "this fails because of --deny-warnings")?;
     }

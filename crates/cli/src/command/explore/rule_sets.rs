@@ -26,6 +26,9 @@ pub(super) fn warn(
             point.what
         )?;
     }
+    if summary.failed == 0 {
+        outcomes::warn_pedantic_bugs(console, args.override_args().injected_bugs())?;
+    }
     // The first line of the result names injected bugs too.
     let mut rules = summary.without_effect.clone();
     rules.retain(|id| id.parse::<releases::RuleChange>().is_ok());
