@@ -64,6 +64,16 @@ pub(crate) struct SegmentEnd {
     pub(crate) last_batch_at: u64,
     pub(crate) first_batch: Option<Fingerprint>,
     pub(crate) last_batch: Option<Fingerprint>,
+    /// The highest timestamp in the last batch, if it has one.
+    pub(crate) timestamp: Option<i64>,
+    pub(crate) size: u64,
+}
+
+/// Which batches of a segment are read and verified.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Batches {
+    FromLastIndexEntry,
+    All,
 }
 
 /// A batch's `((base offset, leader epoch), top 16 bits of the CRC)`: see [`raft_log::SegmentOffsets::samples`].
@@ -78,8 +88,8 @@ fn fingerprint(header: &[u8]) -> Fingerprint {
 
 /// What a header and the bytes after it turn out to be.
 enum Frame {
-    /// A batch of this size, with a valid checksum.
-    Batch(u64),
+    /// A batch with a valid checksum: its size and its highest timestamp.
+    Batch(u64, i64),
     /// A complete batch by its checksum, which covers neither the length nor the magic. One of these is wrong.
     Unframed,
     /// The start of a batch, or garbage.
@@ -98,11 +108,15 @@ fn read_frame(
     let size = u64::try_from(length).unwrap_or(0) + LOG_OVERHEAD as u64;
     let is_framed = (BATCH_OVERHEAD as u64..=remaining).contains(&size);
     if is_framed {
-        let mut crc = Crc32cWriter::new_with_seed(io::sink(), crc32c(&header[ATTRIBUTES_AT..]));
-        io::copy(&mut input.take(size - HEADER_BYTES as u64), &mut crc)?;
+        let mut timestamps = [0; 16];
+        input.read_exact(&mut timestamps)?;
+        let seed = crc32c_append(crc32c(&header[ATTRIBUTES_AT..]), &timestamps);
+        let mut crc = Crc32cWriter::new_with_seed(io::sink(), seed);
+        let rest = size - (HEADER_BYTES + timestamps.len()) as u64;
+        io::copy(&mut input.take(rest), &mut crc)?;
         if crc.crc32c() == (&header[CRC_AT..]).get_u32() {
             return Ok(match header[MAGIC_AT] {
-                2 => Frame::Batch(size),
+                2 => Frame::Batch(size, (&timestamps[8..]).get_i64()),
                 _ => Frame::Unframed,
             });
         }
@@ -150,6 +164,7 @@ fn scan(
 ) -> Result<SegmentEnd, UnreadableReason> {
     let mut summary = SegmentEnd {
         offset: segment_base,
+        size: positions.end,
         ..SegmentEnd::default()
     };
     while !positions.is_empty() {
@@ -159,7 +174,7 @@ fn scan(
         let ((base, epoch), _) = fingerprint(&header);
         let delta = (&header[LAST_OFFSET_DELTA_AT..]).get_i32().max(0);
         let frame = read_frame(&header, input, remaining, end)?;
-        let Frame::Batch(size) = frame else {
+        let Frame::Batch(size, timestamp) = frame else {
             // Trust the offset delta of a torn batch only if its magic and base offset are right; otherwise assume one record.
             let is_trusted = (header[MAGIC_AT], base) == (2, end);
             let count = 1 + if is_trusted { i64::from(delta) } else { 0 };
@@ -184,6 +199,7 @@ fn scan(
         (summary.last_batch, summary.last_batch_at) = (Some(fingerprint(&header)), at);
         summary.first_batch = summary.first_batch.or(summary.last_batch);
         summary.offset = base.saturating_add(i64::from(delta) + 1);
+        summary.timestamp = (timestamp > 0).then_some(timestamp);
         on_batch(summary.offset);
         positions.start += size;
     }
@@ -191,8 +207,12 @@ fn scan(
     Ok(summary)
 }
 
-/// Finds the end of a segment file. The scan starts at the last offset index entry, so a full segment needs only a few reads.
-pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, UnreadableReason> {
+/// Finds the end of a segment file. From the last offset index entry, even a full segment needs only a few reads.
+pub(crate) fn scan_file(
+    path: &Path,
+    base: i64,
+    batches: Batches,
+) -> Result<SegmentEnd, UnreadableReason> {
     // Read the index first. A broker writes the segment before the index, so the entry then points inside the segment.
     let entry = last_index_entry(&path.with_extension("index"));
     let RegularFile { file, metadata } = regular::open(path)?;
@@ -212,7 +232,8 @@ pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, Unreadable
         tail => tail.ok().filter(|tail| tail.offset > indexed),
     };
     let tail_base = tail.and_then(|tail| Some(tail.first_batch?.0.0));
-    if let Some((tail, tail_base)) = tail.zip(tail_base).filter(|_| ends_a_batch) {
+    let is_enough = ends_a_batch && batches == Batches::FromLastIndexEntry;
+    if let Some((tail, tail_base)) = tail.zip(tail_base).filter(|_| is_enough) {
         let mut header = [0; HEADER_BYTES];
         file.read_exact_at(&mut header, 0)?;
         let first @ ((first_base, _), _) = fingerprint(&header);
@@ -231,6 +252,11 @@ pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, Unreadable
     Ok(SegmentEnd {
         has_wrong_index: tail.is_none() && position < metadata.len() - end.trailing_bytes,
         misordered_at: end.misordered_at.or(contradicts_index.then_some(position)),
+        // Valid batches can follow damage, at which Kafka's recovery ends the log.
+        torn_end: end.torn_end.max(
+            tail.map(|tail| tail.offset)
+                .filter(|offset| *offset > end.offset),
+        ),
         ..end
     })
 }
@@ -289,7 +315,7 @@ mod tests {
                 let mut bytes = [batch(20), batch(25), batch(30)].concat();
                 bytes[intact..].fill(0);
                 std::fs::write(&segment, &bytes).unwrap();
-                match scan_file(&segment, 20) {
+                match scan_file(&segment, 20, Batches::FromLastIndexEntry) {
                     Ok(end) => assert_eq!(end.offset, 20 + 5 * (intact as i64 / 100)),
                     Err(_) => assert_ne!(intact % 100, 0),
                 }
@@ -315,7 +341,7 @@ mod tests {
                 let mut bytes = [batch(20), batch(25), batch(30)].concat();
                 bytes[at + bit / 8] ^= 1 << (bit % 8);
                 std::fs::write(&segment, &bytes).unwrap();
-                let is_seen = scan_file(&segment, 20).map_or_else(
+                let is_seen = scan_file(&segment, 20, Batches::FromLastIndexEntry).map_or_else(
                     |reason| reason == UnreadableReason::WrongChecksum,
                     |end| {
                         let mut ends = end.first_batch.iter().chain(&end.last_batch);
@@ -328,6 +354,22 @@ mod tests {
                 );
                 assert!(is_seen, "bit {bit} of the batch at {at}, index {index:?}");
             }
+        }
+    }
+
+    #[test]
+    fn damage_before_the_last_index_entry_is_seen_only_if_all_batches_are_read() {
+        let folder = tempfile::tempdir().unwrap();
+        let segment = folder.path().join("0.log");
+        std::fs::write(segment.with_extension("index"), [0, 0, 0, 14, 0, 0, 0, 200]).unwrap();
+        let (mut flipped, wrong) = (batch(25), Err(UnreadableReason::WrongChecksum));
+        flipped[70] ^= 1;
+        for (middle, expected) in [(flipped, wrong), (vec![0; 100], Ok((25, Some(35))))] {
+            std::fs::write(&segment, [batch(20), middle, batch(30)].concat()).unwrap();
+            let ends = [Batches::FromLastIndexEntry, Batches::All].map(|batches| {
+                scan_file(&segment, 20, batches).map(|end| (end.offset, end.torn_end))
+            });
+            assert_eq!(ends, [Ok((35, None)), expected]);
         }
     }
 
@@ -365,6 +407,8 @@ mod tests {
                     last_batch_at: (size as u64 / 100).saturating_sub(1) * 100,
                     first_batch: (size >= 100).then(|| fingerprint(&content)),
                     last_batch: content[..size].chunks_exact(100).last().map(fingerprint),
+                    timestamp: (size >= 100).then_some(i64::from_be_bytes([1; 8])),
+                    size: size as u64,
                     ..SegmentEnd::default()
                 };
                 let has_wrong_index = index == [9, 57] && size >= 100;
@@ -372,7 +416,11 @@ mod tests {
                     has_wrong_index,
                     ..end
                 });
-                assert_eq!(scan_file(&segment, 20), expected, "{size} {index:?}");
+                assert_eq!(
+                    scan_file(&segment, 20, Batches::FromLastIndexEntry),
+                    expected,
+                    "{size} {index:?}"
+                );
                 assert_eq!(scan_stream(&mut &content[..size], size as u64, 20), Ok(end));
             }
         }

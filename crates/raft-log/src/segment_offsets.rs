@@ -29,6 +29,12 @@ pub struct SegmentOffsets {
     pub misordered_batch: Option<(String, u64)>,
     /// Fingerprints of the first and the last batch, as `((base offset, leader epoch), 16 bits of the checksum)`.
     pub samples: Vec<((i64, i32), u16)>,
+    /// Whether batches were left unread that Kafka verifies at its next start, because the broker has not shut down cleanly.
+    pub has_unverified_batches: bool,
+    /// The timestamps of the last batch of the oldest segment and of the last batch of the log, in ms since 1970.
+    pub timestamps: Option<(i64, i64)>,
+    /// The size of all segments but the oldest.
+    pub later_segment_bytes: Option<u64>,
 }
 
 impl From<Range<i64>> for SegmentOffsets {

@@ -5,9 +5,6 @@ use disk::path;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 
-/// The suffix of an empty file that stands for an unloaded copy on a simulated disk: `orders-0/orders-0.not-loaded`.
-pub const UNLOADED_MARKER: &str = ".not-loaded";
-
 /// Whether a folder is the metadata log, or a renamed one such as `__cluster_metadata-0.bak`.
 pub fn is_metadata_log(folder: &str) -> bool {
     folder.starts_with(METADATA_LOG_DIR_NAME)
@@ -32,29 +29,25 @@ pub fn is_partition_name(name: &str) -> bool {
         .is_some_and(|(_, partition)| partition.parse::<u32>().is_ok())
 }
 
-/// The path of the marker for the unloaded copy that is or contains `file`, if any. Both paths are relative to the log directory.
+/// The unloaded copy that is or contains `file`, if any. Both paths are relative to the log directory.
 ///
 /// Every segment and snapshot is an unloaded copy, at any depth, unless it is in a place from which kraftsim reads it.
-pub fn marker(file: &str) -> Option<String> {
-    if file.ends_with(UNLOADED_MARKER) {
-        return Some(file.to_owned());
-    }
+pub fn copy_of(file: &str) -> Option<&str> {
     let (folder, name) = (path::parent(file), path::file_name(file));
-    let copy = if !may_hold_records(file) {
-        return None;
+    if !may_hold_records(file) {
+        None
     } else if folder.contains('/') {
-        folder
+        Some(folder)
     } else if is_metadata_log(folder) {
         // The files that begin with an offset are compared with the log, whatever their suffix.
-        (offset_position(name) != Some(0)).then_some(file)?
+        (offset_position(name) != Some(0)).then_some(file)
     } else if is_partition_name(folder) {
-        (FileKind::from_name(name) != FileKind::Segment).then_some(file)?
+        (FileKind::from_name(name) != FileKind::Segment).then_some(file)
     } else if folder.is_empty() {
-        file
+        Some(file)
     } else {
-        folder
-    };
-    Some(format!("{copy}{UNLOADED_MARKER}"))
+        Some(folder)
+    }
 }
 
 /// Whether a file may be a segment or a snapshot that is not marked as deleted. Its name may have any prefix or suffix.
@@ -76,12 +69,9 @@ fn offset_position(name: &str) -> Option<usize> {
     windows.position(|window| window[0] == b'0' && window.iter().all(u8::is_ascii_digit))
 }
 
-/// Whether `entry` of `dir` is in another of the `log_dirs` below `dir`, and is therefore read as a part of that one.
+/// Whether the full path `entry` is in another of the `log_dirs` below `dir`, and is therefore read as a part of that one.
 pub fn is_in_nested_log_dir(dir: &str, entry: &str, log_dirs: &[String]) -> bool {
-    let (dir, entry) = (
-        path::normalize(dir),
-        path::normalize(&path::join(dir, entry)),
-    );
+    let (dir, entry) = (path::normalize(dir), path::normalize(entry));
     let others = log_dirs.iter().map(|other| path::normalize(other));
     let mut nested = others.filter(|other| other.len() > dir.len());
     nested.any(|other| entry.starts_with(&(other + "/")))

@@ -9,6 +9,7 @@ use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeCont
 use disk::{EntryKind, Via, path};
 use serde::de::DeserializeOwned;
 use terminal::Diagnosis;
+use world::unloaded_copies::is_in_nested_log_dir;
 
 use super::collect_format::{self as format, Collection, Directory, Folder, Log, Manifest};
 use super::host_copy::missing_directory;
@@ -152,9 +153,19 @@ impl CollectArchive {
         self.manifest.unreadable()
     }
 
-    pub(super) fn unowned_folders(&self) -> Vec<String> {
-        let dirs = self.manifest.directories.iter();
-        dirs.flat_map(|dir| dir.unowned_folders.clone()).collect()
+    pub(super) fn unloaded_copies(&self) -> Vec<String> {
+        let (log_dirs, mut copies) = (self.paths(Vec::new()), Vec::new());
+        for dir in &self.manifest.directories {
+            let marked = dir
+                .listed
+                .keys()
+                .filter_map(|file| file.strip_suffix(format::COPY_MARKER));
+            let all = marked
+                .map(|copy| path::join(&dir.path, copy))
+                .chain(dir.unloaded_copies.clone());
+            copies.extend(all.filter(|copy| !is_in_nested_log_dir(&dir.path, copy, &log_dirs)));
+        }
+        copies
     }
 
     /// The configuration, with each property's file and line on the host.
@@ -273,6 +284,7 @@ impl Content {
         let listed = directory
             .listed
             .iter()
+            .filter(|(path, _)| !path.ends_with(format::COPY_MARKER))
             .map(|(path, size)| (path.clone(), *size, Bytes::new()));
         for (path, size, content) in copied.chain(listed) {
             if let ReadPolicy::Whole | ReadPolicy::File = select(&path, EntryKind::File { size }) {

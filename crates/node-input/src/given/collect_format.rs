@@ -16,6 +16,9 @@ pub(super) const VERSION_MEMBER: &str = "kraftsim-collect-version";
 /// The last member, which holds the [`Manifest`].
 pub(super) const MANIFEST_MEMBER: &str = "manifest.json";
 
+/// Up to kraftsim 0.1.3, a listed file with this suffix stands for an unloaded copy.
+pub(super) const COPY_MARKER: &str = ".not-loaded";
+
 /// The tar member name of a copied file. `directory` is an index into [`Manifest::directories`].
 pub(super) fn file_member(directory: usize, path: &str) -> String {
     format!("directories/{directory}/{path}")
@@ -94,9 +97,17 @@ pub(super) struct Directory {
     /// Why a file that a server needs could not be read. The empty path is the directory itself.
     #[serde(rename = "unread")]
     pub(super) unreadable: BTreeMap<String, String>,
-    /// The host paths of the folders around the directory that may hold its records, but were not collected.
-    #[serde(default)]
-    pub(super) unowned_folders: Vec<String>,
+    /// The host paths of the files and folders in or around the directory that may hold its records, but were not collected.
+    #[serde(default, rename = "unowned_folders")]
+    pub(super) unloaded_copies: Vec<String>,
+}
+
+impl Directory {
+    /// Adds copies by their paths in this directory.
+    pub(super) fn add_unloaded_copies(&mut self, copies: impl IntoIterator<Item = String>) {
+        let on_host = copies.into_iter().map(|copy| path::join(&self.path, &copy));
+        self.unloaded_copies.extend(on_host);
+    }
 }
 
 /// A folder other than a metadata log.
@@ -132,6 +143,12 @@ pub(super) enum Log {
         misordered_batch: Option<(String, u64)>,
         #[serde(default)]
         samples: Vec<((i64, i32), u16)>,
+        #[serde(default)]
+        is_verified: bool,
+        #[serde(default)]
+        timestamps: Option<(i64, i64)>,
+        #[serde(default)]
+        later_segment_bytes: Option<u64>,
     },
     Unknown(UnreadableReason),
 }
@@ -150,6 +167,9 @@ impl From<Result<SegmentOffsets, UnreadableReason>> for Log {
             unframed_batch: summary.unframed_batch,
             misordered_batch: summary.misordered_batch,
             samples: summary.samples,
+            is_verified: !summary.has_unverified_batches,
+            timestamps: summary.timestamps,
+            later_segment_bytes: summary.later_segment_bytes,
         })
     }
 }
@@ -170,6 +190,9 @@ impl From<Log> for Result<SegmentOffsets, UnreadableReason> {
                 unframed_batch,
                 misordered_batch,
                 samples,
+                is_verified,
+                timestamps,
+                later_segment_bytes,
             } => {
                 let mut summary = SegmentOffsets::from(offsets);
                 (summary.gaps, summary.truncated, summary.torn_end) = (gaps, truncated, torn_end);
@@ -178,6 +201,9 @@ impl From<Log> for Result<SegmentOffsets, UnreadableReason> {
                 summary.batch_after_gap = batch_after_gap;
                 summary.unframed_batch = unframed_batch;
                 summary.misordered_batch = misordered_batch;
+                summary.has_unverified_batches = !is_verified;
+                (summary.timestamps, summary.later_segment_bytes) =
+                    (timestamps, later_segment_bytes);
                 Ok(summary)
             }
         }

@@ -12,8 +12,9 @@ use terminal::Diagnosis;
 use super::collect_archive::CollectArchive;
 use super::container::mounts::Mount;
 use super::host_copy::{HostCopy, LocatedDir, missing_directory};
-use super::metadata_logs;
 use super::node_source::NodeSource;
+use super::ownership::{Ids, Owner, Place, owner};
+use super::{metadata_logs, neighbours};
 
 /// A node's configured log directories, followed by any unconfigured directories in which it has a metadata log.
 pub(super) enum Directories {
@@ -81,26 +82,45 @@ impl Directories {
         }
         let with_mount = |dir: &String| (dir.clone(), source.storage_of(dir));
         let mut dir_mounts: Vec<_> = dirs.iter().map(with_mount).collect();
-        for (target, mount) in dir_mounts.clone().into_iter().chain(mounts) {
-            let Mount::Bind(root) = mount else {
-                continue;
-            };
-            for (relative_path, owner) in metadata_logs::find_all(Path::new(&root)) {
-                let dir = path::clean(&path::join(&target, &relative_path));
-                // Without a meta.properties, a log in an arbitrary mount could belong to any node.
-                let belongs_to_node =
-                    owner.map_or(dirs.contains(&target), |owner| owner == config.node_id);
-                let (candidate_dir, candidate_mount) = with_mount(&dir);
-                if belongs_to_node
-                    && dir_mounts.iter().all(|(known, mount)| {
-                        path::clean(known) != dir && *mount != candidate_mount
-                    })
-                {
-                    dir_mounts.push((candidate_dir, candidate_mount));
-                }
+        for (dir, owner) in mounted_logs(source, config) {
+            let (dir, mount) = with_mount(&dir);
+            let is_known =
+                |(known, other): &(String, Mount)| path::clean(known) == dir || *other == mount;
+            if owner == Owner::Own && !dir_mounts.iter().any(is_known) {
+                dir_mounts.push((dir, mount));
             }
         }
         Ok(Self::Local(dir_mounts))
+    }
+
+    /// The folders that may hold records of the node, but that the walk of its directories does not meet.
+    pub(super) fn copies_outside(&self, source: &NodeSource, config: &ServerConfig) -> Vec<String> {
+        let mounts = match self {
+            Self::Copied(host, located_dirs) => return host.unloaded_folders(located_dirs),
+            Self::Archive(archive, _) => return archive.unloaded_copies(),
+            Self::Local(mounts) => mounts,
+        };
+        let (paths, mut copies) = (self.paths(), Vec::new());
+        for (dir, mount) in mounts {
+            if matches!(mount, Mount::Bind(path) if path == dir) {
+                copies.extend(neighbours::unowned_folders(dir, &paths, config.node_id));
+            }
+        }
+        if source.service().is_some()
+            && mounts
+                .iter()
+                .any(|(_, mount)| matches!(mount, Mount::Bind(_)))
+        {
+            let is_read = |dir: &String| {
+                mounts
+                    .iter()
+                    .any(|(_, mount)| *mount == source.storage_of(dir))
+            };
+            let unknown = mounted_logs(source, config).into_iter();
+            let unknown = unknown.filter(|(dir, owner)| *owner == Owner::Unknown && !is_read(dir));
+            copies.extend(unknown.map(|(dir, _)| dir));
+        }
+        copies
     }
 
     pub(super) fn archive(&self) -> Option<&CollectArchive> {
@@ -197,4 +217,27 @@ impl Directories {
         });
         results.collect()
     }
+}
+
+/// The log directories in the node's configured directories and bind mounts, by their paths in its file system.
+fn mounted_logs(source: &NodeSource, config: &ServerConfig) -> Vec<(String, Owner)> {
+    let dirs = config.all_directories();
+    let configured = dirs.iter().map(|dir| (dir.clone(), source.storage_of(dir)));
+    let mounts = source.service().map(|service| service.mounts.0.clone());
+    let mut logs = Vec::new();
+    for (target, mount) in configured.chain(mounts.unwrap_or_default()) {
+        let Mount::Bind(root) = mount else {
+            continue;
+        };
+        let place = if dirs.contains(&target) {
+            Place::Given
+        } else {
+            Place::OtherMount
+        };
+        for (relative_path, node) in metadata_logs::find_all(Path::new(&root)) {
+            let owner = owner(config.node_id, &[], place, node.map(Ids::of_node).as_ref());
+            logs.push((path::clean(&path::join(&target, &relative_path)), owner));
+        }
+    }
+    logs
 }

@@ -14,6 +14,7 @@ use terminal::Diagnosis;
 use world::unloaded_copies::may_hold_records;
 
 use super::metadata_logs::{self, MetadataLogs};
+use super::ownership::{Ids, Owner, Place, owner};
 use super::subfolders;
 use files::limits::MAX_CONFIG_BYTES;
 use files::{archive, server_log};
@@ -180,8 +181,8 @@ impl HostCopy {
         located_dirs: &[LocatedDir],
         node: NodeId,
     ) -> Vec<LocatedDir> {
-        let others = self.logs.iter().filter(|(subpath, owner)| {
-            owner.is_none_or(|owner| owner == node)
+        let others = self.logs.iter().filter(|(subpath, id)| {
+            owner(node, &[], Place::Given, id.map(Ids::of_node).as_ref()) == Owner::Own
                 && located_dirs
                     .iter()
                     .all(|directory| directory.subpath != **subpath)

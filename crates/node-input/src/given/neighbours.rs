@@ -15,6 +15,7 @@ use world::unloaded_copies::may_hold_records;
 use super::conflicts::Node;
 use super::container::mounts::Mount;
 use super::directories::Directories;
+use super::ownership::{Ids, Owner, Place, owner};
 use files::limits::MAX_CONFIG_BYTES;
 
 /// Where [`find`] looks.
@@ -45,50 +46,31 @@ pub(super) fn add_to_local_nodes(nodes: &mut [Node]) {
 
 /// Searches for more directories of `node` near `dirs`.
 pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String> {
-    let configured_meta: Vec<Properties> = dirs
-        .iter()
-        .filter_map(|dir| read_meta_properties(dir))
-        .collect();
-    let matches_configured = |other: &Properties, key| {
-        configured_meta
-            .iter()
-            .any(|meta| meta.get(key) == other.get(key))
-    };
-    let has_node_id = |other: &Properties| other.get("node.id") == Some(&node.to_string());
-    // If a configured directory has another node id, disks were swapped, and nearby directories may belong to another server.
-    let is_swapped = !configured_meta.iter().all(has_node_id);
+    let configured: Vec<Ids> = dirs.iter().filter_map(|dir| read_ids(dir)).collect();
+    let has_own_log = dirs.iter().any(|dir| has_metadata_log(dir));
     let mut seen: Vec<_> = dirs.iter().flat_map(fs::canonicalize).collect();
     let mut neighbours = Vec::new();
     for dir in dirs.iter().flat_map(|dir| with_link_target(dir)) {
-        let (parent, name) = (path::parent(&dir), path::file_name(&dir));
-        let disks = (search == Search::AllDisks).then(|| children(path::parent(parent)));
-        // A node has one metadata log, so a disk with another one belongs to another cluster, even if all ids are equal.
-        let is_foreign = |disk: &&String| {
-            dirs.iter().any(|dir| has_metadata_log(dir))
-                && children(disk).iter().any(|dir| has_metadata_log(dir))
-        };
-        let own_disks = disks.iter().flatten().filter(|disk| !is_foreign(disk));
-        let parallel_dirs = own_disks.map(|disk| path::join(disk, name));
-        let nearby = surroundings(&dir).into_iter().map(|folder| (folder, false));
-        for (candidate, is_parallel) in nearby.chain(parallel_dirs.map(|folder| (folder, true))) {
-            let is_sibling = path::parent(&candidate) == parent;
-            // A name such as `data.old` shows where a directory came from, even if its `meta.properties` does not.
-            let is_renamed = is_sibling
-                && is_named_after(&candidate, &dir)
-                && !differ_only_in_number(&candidate, &dir);
-            let belongs_to_node = match read_meta_properties(&candidate) {
-                None => is_renamed && children(&candidate).iter().any(|folder| has_log(folder)),
-                Some(other) if is_renamed => has_node_id(&other),
-                Some(other) => {
-                    // With a configured `directory.id`, `data-3` next to `data-2` is another server's clone, and a parallel path a backup.
-                    let is_foreign = (is_parallel || is_numbered_peer(&candidate, &dir))
-                        && matches_configured(&other, "directory.id");
-                    let is_same_cluster = matches_configured(&other, "cluster.id")
-                        || (is_sibling && configured_meta.is_empty());
-                    has_node_id(&other) && is_same_cluster && !is_swapped && !is_foreign
-                }
-            };
-            if belongs_to_node
+        let disks =
+            (search == Search::AllDisks).then(|| children(path::parent(path::parent(&dir))));
+        let parallel = disks.iter().flatten().map(|disk| {
+            let has_second_metadata_log =
+                has_own_log && children(disk).iter().any(|dir| has_metadata_log(dir));
+            (
+                path::join(disk, path::file_name(&dir)),
+                Place::ParallelDisk {
+                    has_second_metadata_log,
+                },
+            )
+        });
+        let nearby = surroundings(&dir).into_iter().map(|folder| {
+            let place = place_of(&folder, &dir);
+            (folder, place)
+        });
+        for (candidate, place) in nearby.chain(parallel) {
+            let ids = read_ids(&candidate);
+            if owner(node, &configured, place, ids.as_ref()) == Owner::Own
+                && (ids.is_some() || children(&candidate).iter().any(|folder| has_log(folder)))
                 && let Ok(canonical_path) = fs::canonicalize(&candidate)
                 && !seen.contains(&canonical_path)
             {
@@ -109,7 +91,7 @@ pub(super) fn unowned_folders(dir: &str, dirs: &[String], node: NodeId) -> Vec<S
     let is_outside = |folder: PathBuf| !read_folders.iter().any(|read| folder.starts_with(read));
     let is_unread = |folder: &str| fs::canonicalize(folder).is_ok_and(is_outside);
     let holds_records = |entry: DirEntry| may_hold_records(&entry.file_name().to_string_lossy());
-    let mut folders = Vec::new();
+    let (mut folders, configured) = (Vec::new(), Vec::from_iter(read_ids(dir)));
     for dir in with_link_target(dir) {
         let nearby = surroundings(&dir);
         let is_unlisted_log = |log: &String| {
@@ -118,7 +100,12 @@ pub(super) fn unowned_folders(dir: &str, dirs: &[String], node: NodeId) -> Vec<S
         let may_be_copy = |folder: &&String| match fs::read_dir(folder) {
             Ok(entries) => {
                 entries.flatten().any(holds_records)
-                    || (!has_other_owner(folder, &dir, node)
+                    || (owner(
+                        node,
+                        &configured,
+                        place_of(folder, &dir),
+                        read_ids(folder).as_ref(),
+                    ) != Owner::Foreign
                         && children(folder).iter().any(is_unlisted_log))
             }
             Err(_) => is_named_after(folder, &dir),
@@ -129,16 +116,22 @@ pub(super) fn unowned_folders(dir: &str, dirs: &[String], node: NodeId) -> Vec<S
     folders
 }
 
-/// Whether the name or the `meta.properties` of `folder` shows that it belongs to another server than `node`, which uses `dir`.
-fn has_other_owner(folder: &str, dir: &str, node: NodeId) -> bool {
-    let is_foreign = |other: Properties| {
-        let is_other_cluster = |own: Properties| own.get("cluster.id") != other.get("cluster.id");
-        // A new format changes the cluster id, so a backup can have another one.
-        other.get("node.id") != Some(&node.to_string())
-            || (!is_named_after(folder, dir)
-                && read_meta_properties(dir).is_some_and(is_other_cluster))
-    };
-    is_numbered_peer(folder, dir) || read_meta_properties(folder).is_some_and(is_foreign)
+/// The place of one of the [`surroundings`] of `dir`.
+fn place_of(folder: &str, dir: &str) -> Place {
+    let (is_sibling, has_same_name) = (
+        path::parent(folder) == path::parent(dir),
+        is_named_after(folder, dir),
+    );
+    if is_numbered_peer(folder, dir) {
+        Place::NumberedPeer
+    } else if is_sibling && has_same_name && !differ_only_in_number(folder, dir) {
+        Place::Renamed
+    } else {
+        Place::Nearby {
+            is_sibling,
+            has_same_name,
+        }
+    }
 }
 
 fn is_named_after(folder: &str, dir: &str) -> bool {
@@ -201,11 +194,15 @@ fn has_log(folder: &str) -> bool {
 }
 
 /// `None` if the file is missing, or so damaged that it has no node id.
-fn read_meta_properties(dir: &str) -> Option<Properties> {
+fn read_ids(dir: &str) -> Option<Ids> {
     let file = Path::new(dir).join(meta_properties::FILE_NAME);
     let content = regular::read(&file, MAX_CONFIG_BYTES).ok()?;
-    let properties = Properties::parse(meta_properties::FILE_NAME, &content).ok();
-    properties.filter(|properties| properties.get("node.id").is_some())
+    let properties = Properties::parse(meta_properties::FILE_NAME, &content).ok()?;
+    Some(Ids {
+        node: NodeId(properties.get("node.id")?.parse().ok()?),
+        cluster: properties.get("cluster.id").map(str::to_owned),
+        directory: properties.get("directory.id").map(str::to_owned),
+    })
 }
 
 /// The subfolders of `dir`, including links to folders.

@@ -10,7 +10,8 @@ use disk::{EntryKind, path};
 use raft_log::{FileKind, SegmentOffsets};
 
 use super::directories::Directories;
-use crate::segment_end::{self, SegmentEnd, UnreadableReason};
+use super::log_recovery::LogRecovery;
+use crate::segment_end::{self, Batches, SegmentEnd, UnreadableReason};
 use files::archive;
 use files::topic_data::is_partition_file_name;
 
@@ -62,6 +63,7 @@ pub(super) struct PartitionFiles {
     misnamed: Vec<String>,
     /// Whether a compaction left a `.swap` file, with which a broker replaces segments at startup.
     has_swap_file: bool,
+    has_unverified_batches: bool,
 }
 
 impl SegmentCollector {
@@ -102,16 +104,19 @@ impl SegmentCollector {
             let folders = archive.logs().map(|(folder, log)| (folder, log.into()));
             return Summaries::new(folders, archive.has_segments());
         }
-        let (mut members, mut archive) = (BTreeMap::new(), None);
+        let (mut members, mut archive, mut recoveries) = (BTreeMap::new(), None, BTreeMap::new());
         for ((dir, folder), files) in &mut self.0 {
             let Some((archive_path, dir_path)) = directories.location(dir) else {
                 continue;
             };
-            let dir_path = path::join(&dir_path, folder);
             if archive_path.is_none() {
-                files.scan_segments(Path::new(&dir_path));
+                let recovery = recoveries
+                    .entry(dir)
+                    .or_insert_with(|| LogRecovery::of(&dir_path, false));
+                files.scan_segments(&dir_path, folder, recovery);
                 continue;
             }
+            let dir_path = path::join(&dir_path, folder);
             for (base, end) in &mut files.segments {
                 archive = archive_path;
                 members.insert(
@@ -178,12 +183,18 @@ impl PartitionFiles {
         !self.segments.is_empty() || self.has_index_or_snapshot
     }
 
-    /// Reads the ends of the segments from a folder on this machine.
-    pub(super) fn scan_segments(&mut self, dir_path: &Path) {
-        let mut next_base = 0;
+    /// Reads the ends of the segments of `folder` on this machine, and every batch that Kafka will verify at its start.
+    pub(super) fn scan_segments(&mut self, dir: &str, folder: &str, recovery: &LogRecovery) {
+        self.has_unverified_batches = matches!(recovery, LogRecovery::Running);
+        let (mut next_base, mut verified_from) = (0, recovery.verifies_from(folder));
         for (base, end) in self.segments.iter_mut().rev() {
-            let segment = dir_path.join(format!("{base:020}.log"));
-            *end = segment_end::scan_file(&segment, *base);
+            let segment = Path::new(dir).join(folder).join(format!("{base:020}.log"));
+            let batches = verified_from.map_or(Batches::FromLastIndexEntry, |_| Batches::All);
+            verified_from = verified_from.filter(|offset| offset < base);
+            *end = segment_end::scan_file(&segment, *base, batches).map(|end| SegmentEnd {
+                has_wrong_index: end.has_wrong_index && recovery.trusts_index(),
+                ..end
+            });
             if let Ok(end) = end
                 && end.offset < next_base
             {
@@ -225,6 +236,11 @@ impl PartitionFiles {
         let gaps = pairs.filter_map(|(end, next)| Some(end.ok()?.offset..*next));
         offsets.gaps = gaps.filter(|gap| !gap.is_empty()).collect();
         self.describe_headers(&mut offsets);
+        let ends = || self.segments.values().flatten();
+        let times = || ends().filter_map(|end| end.timestamp);
+        offsets.timestamps = times().next().zip(times().next_back());
+        offsets.later_segment_bytes = Some(ends().skip(1).map(|end| end.size).sum());
+        offsets.has_unverified_batches = self.has_unverified_batches;
         // `torn_end` is evidence that the log once ended later. For example, an index without its segment shows a lost segment.
         let orphan_end = self
             .last_index

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use disk::tree::{Budget, Candidate, ReadPolicy, read_tree};
 use disk::{EntryKind, ReadOnlyDisk, Special, StdDisk, Via, path};
-use world::unloaded_copies::{UNLOADED_MARKER, may_hold_records};
+use world::unloaded_copies::may_hold_records;
 
-/// Finds the folders with segments or snapshots in `subfolder` of the local log directory `dir`. Returns their relative paths with the
-/// suffix [`UNLOADED_MARKER`]. A link counts as such a folder.
-pub(super) fn unloaded_markers(dir: &str, subfolder: &str) -> BTreeSet<String> {
+/// Finds the folders with segments or snapshots in `subfolder` of the local log directory `dir`. Returns their relative paths.
+/// A link counts as such a folder.
+pub(super) fn unloaded_copies(dir: &str, subfolder: &str) -> BTreeSet<String> {
     let location = path::join(dir, subfolder);
     // With a link such as `current -> .`, the folders of the log directory also appear as subfolders.
     let top_level = path::join(dir, path::file_name(subfolder));
@@ -21,8 +21,8 @@ pub(super) fn unloaded_markers(dir: &str, subfolder: &str) -> BTreeSet<String> {
     } else {
         record_folders(&location, |_| true)
     };
-    let marker = |folder: &String| path::clean(&path::join(subfolder, folder)) + UNLOADED_MARKER;
-    folders.iter().map(marker).collect()
+    let in_log_dir = |folder: &String| path::clean(&path::join(subfolder, folder));
+    folders.iter().map(in_log_dir).collect()
 }
 
 /// The folders below `root` that hold segments or snapshots, or that cannot be searched for them. It enters only the folders that

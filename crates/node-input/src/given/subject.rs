@@ -23,7 +23,7 @@ use super::node_source::{NodeSource, Participation};
 use super::not_checked::UncheckedInput;
 use super::segments::SegmentCollector;
 use super::setting::Setting;
-use super::{entry_point, formats, neighbours, subfolders, validation};
+use super::{entry_point, formats, subfolders, validation};
 use crate::segment_end::UnreadableReason;
 
 #[doc(hidden)]
@@ -37,6 +37,8 @@ pub struct InputNode {
     pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
     /// The partition folders whose offsets could not be determined, with the reasons.
     pub unreadable_folders: BTreeMap<String, UnreadableReason>,
+    /// The paths of the files and folders that may hold records, but that neither Kafka nor kraftsim reads.
+    pub unloaded_copies: BTreeSet<String>,
     /// Set if the node's directories come from a `kraftsim collect` archive.
     pub collection: Option<Collection>,
     /// The node's initial files, before any entry point or start script has run.
@@ -68,7 +70,7 @@ impl InputNode {
         let (mut segment_collector, mut has_links) = (SegmentCollector::default(), false);
         let is_broker = config.has_role(config::ProcessRole::Broker);
         let (mut unmodelled_paths, mut has_lock_file) = (Vec::new(), false);
-        let (mut index_stems, mut unloaded_markers) = (Vec::new(), BTreeSet::new());
+        let (mut index_stems, mut copies) = (Vec::new(), BTreeSet::new());
         let mut loaded = load(config, |_, select| {
             let contents = directories.read(budget, &mut |dir, entry| {
                 segment_collector.add(dir, entry);
@@ -79,7 +81,7 @@ impl InputNode {
                     let stem = entry.path.strip_suffix(".index");
                     index_stems.extend(stem.map(|stem| disk::path::join(dir, stem)));
                 }
-                unloaded_markers.extend(markers_in_entry(directories, dir, entry));
+                copies.extend(copies_in_entry(directories, dir, entry));
                 has_lock_file |= entry.path == ".lock";
                 has_links |= entry.via == Via::Link;
                 select(dir, entry)
@@ -99,9 +101,19 @@ impl InputNode {
             add_empty_file(format!("{stem}.index"));
         }
         let summaries = segment_collector.summaries(directories);
-        let (node, unreadable) = (loaded.config.node_id(), summaries.unreadable.keys());
-        unloaded_markers.extend(markers_of_unread_folders(directories, node, unreadable));
-        unloaded_markers.into_iter().for_each(&mut add_empty_file);
+        copies.extend(directories.copies_outside(&source, loaded.config.server()));
+        // An unreadable partition folder is an unknown replica instead.
+        copies.extend(
+            summaries
+                .unreadable
+                .keys()
+                .filter(|folder| {
+                    let name = disk::path::file_name(folder);
+                    !unloaded_copies::is_partition_name(name)
+                        && !subfolders::is_normally_unreadable(name)
+                })
+                .cloned(),
+        );
         // Create placeholders for misnamed files, so that a recovery procedure can move them on the simulated disk.
         for (folder, offsets) in &summaries.known {
             for name in &offsets.misnamed {
@@ -117,6 +129,7 @@ impl InputNode {
             loaded,
             segments: summaries.known,
             unreadable_folders: summaries.unreadable,
+            unloaded_copies: copies.iter().map(|copy| disk::path::clean(copy)).collect(),
             collection: directories.archive().map(CollectArchive::collection),
             found: initial_files,
             has_links,
@@ -255,46 +268,20 @@ impl InputNode {
     }
 }
 
-/// Finds the segments and snapshots in an entry of `dir` that Kafka does not load. Returns the full paths of the empty marker files that
-/// stand for them on the simulated disk: see [`unloaded_copies`].
-fn markers_in_entry(directories: &Directories, dir: &str, entry: &Candidate) -> Vec<String> {
-    let markers = if entry.kind != EntryKind::Directory {
-        BTreeSet::from_iter(unloaded_copies::marker(entry.path))
+/// The full paths of the segments and snapshots in an entry of `dir` that Kafka does not load: see [`unloaded_copies`].
+fn copies_in_entry(directories: &Directories, dir: &str, entry: &Candidate) -> Vec<String> {
+    let copies = if entry.kind != EntryKind::Directory {
+        BTreeSet::from_iter(unloaded_copies::copy_of(entry.path).map(str::to_owned))
     } else if entry.path.contains('/')
         && let Some((None, local_dir)) = directories.location(dir)
     {
         // An archive lists its files at every depth, but the walk of a local directory does not enter subfolders.
-        subfolders::unloaded_markers(&local_dir, entry.path)
+        subfolders::unloaded_copies(&local_dir, entry.path)
     } else {
         return Vec::new();
     };
-    let own = markers
-        .iter()
-        .filter(|marker| !unloaded_copies::is_in_nested_log_dir(dir, marker, &directories.paths()));
-    own.map(|marker| disk::path::join(dir, marker)).collect()
-}
-
-/// The paths of the marker files for segments and snapshots outside the log directories, and for `unreadable` folders that may hold some.
-fn markers_of_unread_folders<'a>(
-    directories: &Directories,
-    node: NodeId,
-    unreadable: impl Iterator<Item = &'a String>,
-) -> Vec<String> {
-    let mut folders = match directories {
-        Directories::Copied(host, located_dirs) => host.unloaded_folders(located_dirs),
-        Directories::Archive(archive, _) => archive.unowned_folders(),
-        Directories::Local(mounts) => mounts
-            .iter()
-            .filter(|(dir, mount)| matches!(mount, Mount::Bind(path) if path == dir))
-            .flat_map(|(dir, _)| neighbours::unowned_folders(dir, &directories.paths(), node))
-            .collect(),
-    };
-    for folder in unreadable {
-        let name = disk::path::file_name(folder);
-        if !unloaded_copies::is_partition_name(name) && !subfolders::is_normally_unreadable(name) {
-            folders.push(folder.clone());
-        }
-    }
-    let marker = |folder| folder + unloaded_copies::UNLOADED_MARKER;
-    folders.into_iter().map(marker).collect()
+    let copies = copies.iter().map(|copy| disk::path::join(dir, copy));
+    copies
+        .filter(|copy| !unloaded_copies::is_in_nested_log_dir(dir, copy, &directories.paths()))
+        .collect()
 }

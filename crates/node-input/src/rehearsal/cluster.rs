@@ -195,6 +195,7 @@ fn node_input(source: &mut InputNode, unverified_services: &[String]) -> NodeInp
     node.unread_folders = unreadable
         .map(|(folder, reason)| (folder, to_unread_folder(reason)))
         .collect();
+    node.unloaded_copies = std::mem::take(&mut source.unloaded_copies);
     // A copy with a leftover lock file counts as complete: an unclean stop, not a partial copy, explains its missing clean-shutdown marker.
     node.is_complete = source.collection.is_some() || source.has_lock_file;
     node.was_stopped = source

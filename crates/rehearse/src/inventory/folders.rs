@@ -6,7 +6,7 @@ use image::MetadataImage;
 use raft_log::partition_metadata;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
-use world::{Machine, World, is_metadata_log, unloaded_copies};
+use world::{Machine, World, is_metadata_log};
 
 use super::contents::Contents;
 use super::entity::Entity;
@@ -55,10 +55,9 @@ pub(super) fn list(node: &PlannedNode, dirs: &[String], copies: &CopySummaries) 
 
 /// Whether a folder has unloaded copies but no segment of its own, as `backup-20261231` may. The copies are reported separately.
 fn holds_only_copies(node: &PlannedNode, folder: &str, copies: &CopySummaries) -> bool {
-    let (segments, name) = (copies.segments.get(&node.id()), path::file_name(folder));
-    let mut files = node.disk.files_in(folder);
+    let segments = copies.segments.get(&node.id());
     segments.is_none_or(|folders| !folders.contains_key(folder))
-        && files.any(|file| unloaded_copies::marker(&path::join(name, file.name)).is_some())
+        && copies.unloaded_in(node.id(), folder).is_some()
 }
 
 /// The node and the name of each folder whose partition the metadata does not have.

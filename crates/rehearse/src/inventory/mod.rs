@@ -33,7 +33,6 @@ use config::{ProcessRole, meta_properties};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::{NodeId, Uuid};
 use world::is_metadata_log;
-use world::unloaded_copies::UNLOADED_MARKER;
 
 pub use self::audit::Audit;
 pub(super) use self::audit::{Auditor, losses};
@@ -86,7 +85,7 @@ fn logs_of(node: &PlannedNode) -> BTreeSet<(String, String)> {
     let mut logs: BTreeSet<_> = dirs.iter().map(|dir| default_log(dir)).collect();
     for file in node.disk.files_in("") {
         let folder = parent(file.name);
-        if is_metadata_log(file_name(folder)) && !file.name.ends_with(UNLOADED_MARKER) {
+        if is_metadata_log(file_name(folder)) {
             logs.insert((parent(folder).to_owned(), file_name(folder).to_owned()));
         } else if file_name(file.name) == meta_properties::FILE_NAME {
             logs.insert(default_log(folder));
@@ -121,14 +120,14 @@ impl Inventory {
 
     /// Like [`Self::of`], with the log end offsets of the partition folders.
     pub fn with_segments(plan: &Plan, segments: &Segments) -> Self {
-        let copies = CopySummaries {
+        let mut copies = CopySummaries {
             segments: segments.clone(),
             ..CopySummaries::default()
         };
-        Self::of_copies(plan, &copies)
+        Self::of_copies(plan, &mut copies)
     }
 
-    pub(crate) fn of_copies(plan: &Plan, copies: &CopySummaries) -> Self {
+    pub(crate) fn of_copies(plan: &Plan, copies: &mut CopySummaries) -> Self {
         let (mut sources, mut directories) = (Vec::new(), Vec::new());
         let (mut folders, mut strays, mut renamed) = (Vec::new(), BTreeSet::new(), Vec::new());
         let mut unloaded = Vec::new();
@@ -139,11 +138,13 @@ impl Inventory {
             }
             let mut dirs: Vec<String> = logs.into_iter().map(|(dir, _)| dir).collect();
             dirs.dedup();
+            let all_copies = copies.unloaded.entry(node.id()).or_default();
+            all_copies.extend(unloaded_copies::on_disk(node, &dirs));
+            let paths = unloaded_copies::of_metadata(node, &dirs, all_copies);
+            unloaded.extend(paths.map(|path| (node.id(), path.clone())));
             folders.extend(folders::list(node, &dirs, copies));
             strays.extend(folders::node_with_strays(node, &dirs));
             renamed.extend(folders::renamed_logs(node, &sources));
-            let paths = unloaded_copies::of(node, &dirs).into_iter();
-            unloaded.extend(paths.map(|path| (node.id(), path)));
             directories.push((node, dirs));
         }
         let mut servers = plan.servers();

@@ -6,38 +6,39 @@ use disk::path;
 use raft_log::partition_metadata;
 use records::Uuid;
 use world::is_metadata_log;
-use world::unloaded_copies::{UNLOADED_MARKER, is_in_nested_log_dir, marker};
+use world::unloaded_copies::{copy_of, is_in_nested_log_dir};
 
 use crate::plan::PlannedNode;
 
-/// The paths of the unloaded copies in and next to the log directories `dirs`, except copies of topic partitions, which `messages` reports.
-pub(super) fn of(node: &PlannedNode, dirs: &[String]) -> BTreeSet<String> {
-    let markers = node
-        .disk
-        .files_in("")
-        .filter_map(|file| file.name.strip_suffix(UNLOADED_MARKER));
-    let outside = markers.filter(|copy| {
-        !dirs
-            .iter()
-            .any(|dir| copy.starts_with(&path::join(dir, "")))
-    });
-    let mut copies: BTreeSet<String> = outside.map(str::to_owned).collect();
+/// The unloaded copies on the simulated disk, in the log directories `dirs`.
+pub(super) fn on_disk(node: &PlannedNode, dirs: &[String]) -> Vec<String> {
+    let mut copies = Vec::new();
     for dir in dirs {
         for file in node.disk.files_in(dir) {
-            if let Some(marker) = marker(file.name)
-                && !is_in_nested_log_dir(dir, file.name, dirs)
+            if let Some(copy) = copy_of(file.name)
+                && !is_in_nested_log_dir(dir, &path::join(dir, file.name), dirs)
             {
-                let copy = path::join(dir, marker.trim_end_matches(UNLOADED_MARKER));
-                copies.extend((!is_of_topic(node, dir, &copy)).then_some(copy));
+                copies.push(path::join(dir, copy));
             } else if let Some((folder, partition_metadata::FILE_NAME)) = file.name.split_once('/')
                 && !is_metadata_log(folder)
                 && node.topic_id_in(&path::join(dir, folder)) == Some(Uuid::METADATA_TOPIC_ID)
             {
-                copies.insert(path::join(dir, folder));
+                copies.push(path::join(dir, folder));
             }
         }
     }
     copies
+}
+
+/// The `copies` that may hold metadata. The others are of topic partitions, which `messages` reports.
+pub(super) fn of_metadata<'a>(
+    node: &PlannedNode,
+    dirs: &[String],
+    copies: &'a BTreeSet<String>,
+) -> impl Iterator<Item = &'a String> {
+    copies
+        .iter()
+        .filter(|copy| !dirs.iter().any(|dir| is_of_topic(node, dir, copy)))
 }
 
 /// Whether `copy` is a topic's folder in `dir`, a renamed segment in it, or the folder's own copy that `cp -r` has put into it.

@@ -16,6 +16,8 @@ pub(crate) struct CopySummaries {
     pub(crate) segments: Segments,
     /// For each node and folder path, why the log end offset could not be read from the segments.
     pub(crate) unread: BTreeMap<NodeId, BTreeMap<String, UnreadFolder>>,
+    /// For each node, the paths of the files and folders that may hold records, but that Kafka does not load.
+    pub(crate) unloaded: BTreeMap<NodeId, BTreeSet<String>>,
     /// The nodes whose copies are known to omit no file.
     pub(crate) complete: BTreeSet<NodeId>,
     /// The nodes that are known to have been stopped when they were copied.
@@ -23,6 +25,13 @@ pub(crate) struct CopySummaries {
 }
 
 impl CopySummaries {
+    /// The first unloaded copy inside a folder.
+    pub(crate) fn unloaded_in(&self, node: NodeId, folder: &str) -> Option<&String> {
+        let prefix = disk::path::join(folder, "");
+        let first = self.unloaded.get(&node)?.range(prefix.clone()..).next();
+        first.filter(|copy| copy.starts_with(&prefix))
+    }
+
     /// Whether the copy is known to be complete, or includes topic segments.
     pub(super) fn is_assumed_complete(&self, node: NodeId) -> bool {
         let (read, unread) = (self.segments.get(&node), self.unread.get(&node));

@@ -8,7 +8,7 @@ use raft_log::offset_checkpoint::{
 };
 use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
 use records::{NodeId, Uuid};
-use world::unloaded_copies::{is_renamed_by_kafka, marker};
+use world::unloaded_copies::is_renamed_by_kafka;
 
 use super::batch_headers::SuspectHeader;
 use super::copies::CopySummaries;
@@ -212,12 +212,9 @@ impl DirectoryReader<'_> {
     }
 
     fn add_unloaded_copies(&self, partition: &mut Partition, folder: &str) {
-        let folder_path = path::join(self.dir, folder);
-        let files = self.node.disk.files_in(&folder_path);
-        let mut markers = files.filter_map(|file| marker(&path::join(folder, file.name)));
-        // A marker without a slash stands for the folder itself.
-        if markers.any(|marker| marker.contains('/')) {
-            partition.strays.push((self.node.id(), UNKNOWN.clone()));
+        let (id, folder) = (self.node.id(), path::join(self.dir, folder));
+        if self.copies.unloaded_in(id, &folder).is_some() {
+            partition.strays.push((id, UNKNOWN.clone()));
         }
     }
 

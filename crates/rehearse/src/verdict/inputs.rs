@@ -24,6 +24,8 @@ pub struct NodeInput {
     pub segments: BTreeMap<String, SegmentOffsets>,
     /// The partition folders whose segments exist but could not be read, by path.
     pub unread_folders: BTreeMap<String, crate::UnreadFolder>,
+    /// The paths of the files and folders that may hold records, but are not on its disk because Kafka does not load them.
+    pub unloaded_copies: BTreeSet<String>,
     /// Whether the copy omits none of the node's files, as with `kraftsim collect`. A copy with segments counts as complete.
     pub is_complete: bool,
     /// Whether the node is known to have been stopped when it was copied.
@@ -110,10 +112,11 @@ impl Inputs {
         for (id, node) in &mut nodes {
             copies.segments.insert(*id, take(&mut node.segments));
             copies.unread.insert(*id, take(&mut node.unread_folders));
+            copies.unloaded.insert(*id, take(&mut node.unloaded_copies));
             copies.stopped.extend(node.was_stopped.then_some(*id));
             copies.complete.extend(node.is_complete.then_some(*id));
         }
-        let mut inventory = Inventory::of_copies(&plans[0], &copies);
+        let mut inventory = Inventory::of_copies(&plans[0], &mut copies);
         if inventory.is_new_cluster() {
             let planned_nodes = || plans[0].nodes.iter();
             let mut voters =

@@ -27,6 +27,7 @@ use crate::given::collect_format::{
     self as format, Collection, Configuration, Directory, Log, Manifest, Property,
 };
 use crate::given::directories::Directories;
+use crate::given::log_recovery::LogRecovery;
 use crate::given::value_forms::{DIRECTORY_KEYS, is_expected};
 use crate::given::{formats, neighbours, redaction, validation};
 use crate::system_draws::SystemEntropy;
@@ -139,6 +140,7 @@ impl Collector {
         progress: &mut dyn FnMut(usize, usize),
     ) -> io::Result<Report> {
         let activity = Activity::sample(&self.dirs);
+        let is_running = activity.has_run_since(&self.dirs);
         let mut writer = Writer::new(out, &self.dirs, self.node)?;
         let mut seen_folders = vec![BTreeSet::new(); self.dirs.len()];
         let mut scanned_count = 0;
@@ -158,8 +160,10 @@ impl Collector {
             }
             let total = scanned_count + pending.iter().map(Vec::len).sum::<usize>();
             for (index, names) in pending.iter().enumerate() {
+                let dir = &self.dirs[index];
+                let recovery = LogRecovery::of(dir, is_running);
                 for chunk in names.chunks(FOLDERS_PER_CHUNK) {
-                    writer.write_chunk(index, scan_all(&self.dirs[index], chunk, &activity))?;
+                    writer.write_chunk(index, scan_all(dir, chunk, &activity, &recovery))?;
                     scanned_count += chunk.len();
                     progress(scanned_count, total);
                 }
@@ -171,15 +175,15 @@ impl Collector {
             }
         }
         let collection = Collection {
-            was_running: activity.has_run_since(&self.dirs),
+            was_running: is_running || activity.has_run_since(&self.dirs),
             time_ms: SystemEntropy.now_ms(),
         };
         writer.finish(self, collection)
     }
 }
 
-fn scan_all(dir: &str, names: &[String], activity: &Activity) -> Vec<Scan> {
-    let scan = |name: &String| folder::scan(dir, name, activity.has_lock_file);
+fn scan_all(dir: &str, names: &[String], activity: &Activity, recovery: &LogRecovery) -> Vec<Scan> {
+    let scan = |name: &String| folder::scan(dir, name, activity.has_lock_file, recovery);
     thread::scope(|scope| {
         let chunks = names.chunks(names.len().div_ceil(SCAN_THREADS));
         let workers: Vec<_> = chunks
@@ -218,7 +222,7 @@ impl<'a> Writer<'a> {
         let directory = |dir: &String| Directory {
             path: dir.clone(),
             identity: directory_identity(dir),
-            unowned_folders: neighbours::unowned_folders(dir, dirs, node),
+            unloaded_copies: neighbours::unowned_folders(dir, dirs, node),
             ..Directory::default()
         };
         let mut writer = Writer {
@@ -272,9 +276,7 @@ impl<'a> Writer<'a> {
         for scan in scans {
             directory.has_links |= scan.has_links;
             directory.has_segments |= scan.has_segments;
-            directory
-                .listed
-                .extend(scan.unloaded_markers.into_iter().map(|marker| (marker, 0)));
+            directory.add_unloaded_copies(scan.unloaded_copies);
             let folder = scan.folder;
             self.replica_count += usize::from(folder.log.is_some());
             if let Some(Log::Unknown(reason)) = folder.log {
@@ -307,6 +309,7 @@ impl<'a> Writer<'a> {
         let directory = &mut self.directories[index];
         directory.listed.append(&mut files.listed);
         directory.unreadable.append(&mut files.unreadable);
+        directory.add_unloaded_copies(files.unloaded_copies);
         directory.has_links |= files.has_links;
         Ok(())
     }

@@ -5,11 +5,12 @@ use std::path::Path;
 use std::{fs, io};
 
 use disk::regular;
-use world::unloaded_copies::marker;
+use world::unloaded_copies::copy_of;
 
 use crate::given::collect_format::{Folder, Log};
+use crate::given::log_recovery::LogRecovery;
 use crate::given::segments::PartitionFiles;
-use crate::given::subfolders::unloaded_markers;
+use crate::given::subfolders::unloaded_copies;
 use crate::segment_end::UnreadableReason;
 use files::limits::MAX_CONFIG_BYTES;
 
@@ -21,7 +22,7 @@ pub(super) struct Scan {
     pub(super) folder: Folder,
     pub(super) has_links: bool,
     pub(super) has_segments: bool,
-    pub(super) unloaded_markers: BTreeSet<String>,
+    pub(super) unloaded_copies: BTreeSet<String>,
 }
 
 /// A folder's file names and the content of its `SMALL_FILES`. An append changes them only if it rolls a segment or starts a leader epoch.
@@ -36,15 +37,16 @@ struct Listing {
 }
 
 /// Summarizes the partition folder `name`. If `may_change` is set, the scan is retried when the listing changes during it.
-pub(super) fn scan(dir: &str, name: &str, may_change: bool) -> Scan {
+pub(super) fn scan(dir: &str, name: &str, may_change: bool, recovery: &LogRecovery) -> Scan {
     let path = Path::new(dir).join(name);
-    scan_with(dir, name, may_change, || Listing::read(&path))
+    scan_with(dir, name, may_change, recovery, || Listing::read(&path))
 }
 
 fn scan_with(
     dir: &str,
     name: &str,
     may_change: bool,
+    recovery: &LogRecovery,
     mut list: impl FnMut() -> io::Result<Listing>,
 ) -> Scan {
     let mut previous = Scan::default();
@@ -55,7 +57,7 @@ fn scan_with(
             partition_files.add(name, *is_regular);
         }
         partition_files.has_unreadable_file = listing.has_unreadable_file;
-        partition_files.scan_segments(&Path::new(dir).join(name));
+        partition_files.scan_segments(dir, name, recovery);
         let summary = partition_files.summary();
         // A batch that is being appended looks torn, so damage is reported only if two scans agree.
         let is_intact = summary
@@ -63,11 +65,12 @@ fn scan_with(
             .all(|summary| summary.as_ref().is_ok_and(|log| log.torn_end.is_none()));
         let is_stable = !may_change || list().is_ok_and(|after| after == listing);
         let (files, folders) = (listing.names.iter(), listing.subfolders.iter());
-        let of_files = files.filter_map(|(file, _)| marker(&format!("{name}/{file}")));
+        let of_files =
+            files.filter_map(|(file, _)| copy_of(&format!("{name}/{file}")).map(str::to_owned));
         let of_folders =
-            folders.flat_map(|folder| unloaded_markers(dir, &format!("{name}/{folder}")));
+            folders.flat_map(|folder| unloaded_copies(dir, &format!("{name}/{folder}")));
         let scan = Scan {
-            unloaded_markers: of_files.chain(of_folders).collect(),
+            unloaded_copies: of_files.chain(of_folders).collect(),
             folder: Folder {
                 name: name.to_owned(),
                 files: listing.small_files,
@@ -150,12 +153,18 @@ mod tests {
         let path = temp.path().join("orders-0");
         fs::create_dir(&path).unwrap();
         write_segment(&path, 0, 200);
-        let scan = scan_with(temp.path().to_str().unwrap(), "orders-0", true, || {
-            let listing = Listing::read(&path)?;
-            call_count += 1;
-            change(&path, call_count);
-            Ok(listing)
-        });
+        let scan = scan_with(
+            temp.path().to_str().unwrap(),
+            "orders-0",
+            true,
+            &LogRecovery::Running,
+            || {
+                let listing = Listing::read(&path)?;
+                call_count += 1;
+                change(&path, call_count);
+                Ok(listing)
+            },
+        );
         assert_eq!(scan.folder.name, "orders-0");
         match scan.folder.log.unwrap() {
             Log::Known {

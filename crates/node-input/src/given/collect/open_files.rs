@@ -10,7 +10,8 @@ use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use super::folder::MAX_READ_ATTEMPTS;
-use crate::given::subfolders::unloaded_markers;
+use crate::given::collect_format::COPY_MARKER;
+use crate::given::subfolders::unloaded_copies;
 use files::limits::MAX_CONFIG_BYTES;
 
 const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
@@ -23,6 +24,7 @@ pub(super) struct OpenFiles {
     pub(super) listed: BTreeMap<String, u64>,
     /// The error message for each file that could not be opened.
     pub(super) unreadable: BTreeMap<String, String>,
+    pub(super) unloaded_copies: Vec<String>,
     pub(super) has_links: bool,
 }
 
@@ -83,8 +85,7 @@ impl OpenFiles {
                     path::join(folder, &entry.name),
                 );
                 if entry.kind == EntryKind::Directory && matches!(kind, Unknown | Producers) {
-                    let markers = unloaded_markers(dir, &path).into_iter();
-                    files.listed.extend(markers.map(|marker| (marker, 0)));
+                    files.unloaded_copies.extend(unloaded_copies(dir, &path));
                     continue;
                 }
                 let is_copied = !matches!(kind, Index | Lock | Properties | Unknown)
@@ -104,6 +105,10 @@ impl OpenFiles {
     }
 
     fn add(&mut self, dir: &str, path: String, kind: EntryKind, is_copied: bool) {
+        // A reader would take this file for a marker.
+        if path.ends_with(COPY_MARKER) {
+            return;
+        }
         if !is_copied {
             let size = if let EntryKind::File { size } = kind {
                 size
