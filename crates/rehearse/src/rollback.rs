@@ -67,7 +67,9 @@ fn rollback_obstacle(
     {
         return Some(format!("broker {id} is fenced: {why}"));
     }
-    let missing = auditor.compare(run, &mut Vec::new()).missing;
+    let missing = auditor
+        .compare(run, &runner.replication, &mut Vec::new())
+        .missing;
     if !missing.is_empty() {
         return Some(format!("it loses {}", entity_list(&missing)));
     }

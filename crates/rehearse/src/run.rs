@@ -197,7 +197,7 @@ fn run_phase(
             && changes.is_some_and(|changes| !changes.configs.is_empty()),
         leftovers: runner.leftovers(step),
         messages: runner.replication.compare(&runner.cluster.run),
-        ..auditor.compare(runner.run(), &mut outcome.losses)
+        ..auditor.compare(runner.run(), &runner.replication, &mut outcome.losses)
     };
     auditor.add_unverified_folders(&mut outcome.audit.messages);
     if outcome.leader.is_none() || !outcome.audit.brokers.not_serving.is_empty() {

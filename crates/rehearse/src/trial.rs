@@ -22,7 +22,7 @@ pub struct Trial {
     pub losses: Vec<Loss>,
     /// The metadata entities, such as topics and configs, that are lost in some run.
     pub missing: BTreeSet<Entity>,
-    /// The topic messages that any run loses, or leaves unchecked. A partition that is offline only before the last phase is checked.
+    /// The topic messages that any phase of a run loses, or that are unknown at its end.
     pub messages: Messages,
     /// The largest number of partitions without a leader at the end of a run.
     pub offline: usize,
@@ -46,7 +46,10 @@ impl Trial {
         let mut messages = Messages::default();
         for (last, earlier) in runs().filter_map(|phases| phases.split_last()) {
             for phase in earlier {
-                messages.add(&phase.audit.messages.without_offline_partitions());
+                messages
+                    .losses
+                    .extend(phase.audit.messages.losses.iter().cloned());
+                messages.has_cleared_elr |= phase.audit.messages.has_cleared_elr;
             }
             messages.add(&last.audit.messages);
         }

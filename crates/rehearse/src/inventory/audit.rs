@@ -16,7 +16,7 @@ use crate::broker_outcome::{BrokerOutcome, OldBroker};
 use crate::facts::requested_levels;
 use crate::leftover::LeftoverRegistration;
 use crate::loss::{LogsByNode, Loss, LossCause};
-use crate::messages::{Messages, UnknownReason, UnknownReplica};
+use crate::messages::{Messages, Replication, UnknownReason, UnknownReplica};
 use crate::plan::{Plan, Step};
 
 /// The data loss and unavailability that a phase (the first start, or one step of a plan) causes.
@@ -55,8 +55,6 @@ pub(crate) struct Auditor<'a> {
     plan: &'a Plan,
     /// Entities that were reported, or that a step changed on purpose.
     reported_or_changed: BTreeSet<Entity>,
-    /// The folders that a step has wiped, and that their brokers have not yet fetched again.
-    wiped: BTreeSet<&'a Folder>,
     has_compared_logs: bool,
     /// Whether a step since the last comparison has requested eligible leader replicas.
     requests_elr: bool,
@@ -68,7 +66,6 @@ impl<'a> Auditor<'a> {
             inventory,
             plan,
             reported_or_changed: BTreeSet::new(),
-            wiped: BTreeSet::new(),
             has_compared_logs: false,
             requests_elr: false,
         }
@@ -84,17 +81,17 @@ impl<'a> Auditor<'a> {
                 }
             }
             Step::UnregisterBroker(id) => _ = self.reported_or_changed.insert(Entity::Broker(*id)),
-            Step::Reformat(id) => {
-                let is_on_node = |folder: &&Folder| self.plan.renumbered(folder.node) == *id;
-                let folders = self.inventory.folders.iter();
-                self.wiped.extend(folders.filter(is_on_node));
-            }
             _ => {}
         }
     }
 
     /// Finds the missing entities, and adds the input records that the leader lacks to `losses`.
-    pub(crate) fn compare(&mut self, run: &Run, losses: &mut Vec<Loss>) -> Audit {
+    pub(crate) fn compare(
+        &mut self,
+        run: &Run,
+        replicas: &Replication,
+        losses: &mut Vec<Loss>,
+    ) -> Audit {
         // A combined node's broker can exit the process after its controller has lost metadata, so fall back to such a former leader.
         let exited_by_broker = |machine: &&Machine| {
             matches!(
@@ -119,14 +116,12 @@ impl<'a> Auditor<'a> {
         let entities = entities.filter_map(|(entity, expected)| lookup.missing(entity, expected));
         let (all_folders, world) = (&self.inventory.folders, run.world());
         let broker = |folder: &Folder| self.plan.renumbered(folder.node);
-        self.wiped
-            .retain(|folder| !folder.has_caught_up(broker(folder), image));
+        let is_wiped = |folder: &Folder| replicas.is_wiped(broker(folder), &folder.name());
         let is_kept = |folder: &Folder| {
-            let machine = world.machine(broker(folder));
-            let machine = machine.filter(|_| !self.wiped.contains(folder));
-            folder.is_kept(image, machine, world)
+            let machine = world.machine(broker(folder)).filter(|_| !is_wiped(folder));
+            folder.is_kept(image, machine, world, replicas)
         };
-        let is_copy = |other: &Folder| !self.wiped.contains(other) && is_kept(other);
+        let is_copy = |other: &Folder| !is_wiped(other) && is_kept(other);
         let is_lost = |folder: &&Folder| !is_kept(folder) && !folder.has_copy(all_folders, is_copy);
         let missing = entities.chain(all_folders.iter().filter(is_lost).map(Folder::entity));
         let enables_elr = std::mem::take(&mut self.requests_elr)

@@ -12,7 +12,7 @@ use super::contents::Contents;
 use super::entity::Entity;
 use super::salvage::{DamageKind, FileDamage};
 use super::stored_log::StoredLog;
-use crate::messages::{CopySummaries, Partitions, owner_of};
+use crate::messages::{CopySummaries, Partitions, Replication, meta_properties_of};
 use crate::plan::PlannedNode;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -124,19 +124,33 @@ impl Folder {
         image: &MetadataImage,
         machine: Option<&Machine>,
         world: &World,
+        replicas: &Replication,
     ) -> bool {
         let Some(partition) = self.record_in(image) else {
             return false;
         };
         let Some(server) = machine.map(|machine| machine.config().server()) else {
-            return partition.isr.iter().any(|id| *id != self.node.0);
+            let mut in_sync = partition.isr.iter().map(|id| NodeId(*id));
+            return in_sync.any(|id| id != self.node && !replicas.is_wiped(id, &self.name()));
         };
         let is_own_dir = |dir: &String| *dir == self.dir || path::clean(dir) == self.dir;
         if server.has_role(ProcessRole::Broker) && server.log_dirs.iter().any(is_own_dir) {
-            // A broker exits without touching a directory that has another node's id.
-            let owner = machine.and_then(|machine| owner_of(machine.disk(), &self.dir));
-            let is_replica = |id: NodeId| partition.replicas.contains(&id.0);
-            is_replica(server.node_id) || owner.is_some_and(is_replica)
+            // A broker never loads a directory with another node's id, or one that another broker has registered.
+            let meta = machine.and_then(|machine| meta_properties_of(machine.disk(), &self.dir));
+            let has_directory = |id: NodeId| {
+                let registered = image
+                    .cluster()
+                    .broker(id)
+                    .map_or(&[][..], |broker| &broker.log_dirs);
+                meta.as_ref().is_some_and(|meta| {
+                    meta.node_id == Some(id)
+                        || meta
+                            .directory_id
+                            .is_some_and(|dir| registered.contains(&dir))
+                })
+            };
+            let mut replicas = partition.replicas.iter().map(|id| NodeId(*id));
+            replicas.any(|id| id == server.node_id || has_directory(id))
         } else {
             // The partition needs a replica on another broker. A node that is not in the input is assumed to be a broker.
             let is_broker = |id: &i32| {
@@ -149,12 +163,6 @@ impl Folder {
                 .iter()
                 .any(|id| *id != server.node_id.0 && is_broker(id))
         }
-    }
-
-    /// Whether `broker` is in sync with another replica. The last in-sync replica stays in the ISR even with an empty disk.
-    pub(super) fn has_caught_up(&self, broker: NodeId, image: &MetadataImage) -> bool {
-        self.record_in(image)
-            .is_some_and(|partition| partition.isr.len() > 1 && partition.isr.contains(&broker.0))
     }
 
     fn record_in<'a>(&self, image: &'a MetadataImage) -> Option<&'a PartitionRecord> {
@@ -178,7 +186,7 @@ impl Folder {
         self.topic_id.is_some() && same.any(is_kept)
     }
 
-    fn name(&self) -> String {
+    pub(super) fn name(&self) -> String {
         format!("{}-{}", self.topic, self.partition)
     }
 

@@ -8,6 +8,7 @@ mod batch_headers;
 mod comparison;
 mod copies;
 mod directory;
+mod disks;
 mod elections;
 mod first_image;
 mod log;
@@ -26,10 +27,9 @@ use records::NodeId;
 
 pub(crate) use self::copies::CopySummaries;
 pub use self::copies::Segments;
+pub(crate) use self::disks::{has_new_disks, meta_properties_of, mismatched_disk_owner};
 pub(crate) use self::elections::{Candidacy, Stage, UnsafeStart};
-pub(crate) use self::partitions::{
-    Metadata, Partitions, has_new_disks, mismatched_disk_owner, owner_of,
-};
+pub(crate) use self::partitions::{Metadata, Partitions};
 pub(crate) use self::placement::Placement;
 pub(crate) use self::replication::Replication;
 pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};
@@ -91,7 +91,7 @@ impl Messages {
         }
     }
 
-    /// Adds the result of another run or phase.
+    /// Adds the result of another run.
     pub(crate) fn add(&mut self, other: &Messages) {
         self.losses.extend(other.losses.iter().cloned());
         MessageLoss::dedup(&mut self.losses);
@@ -100,20 +100,6 @@ impl Messages {
         self.is_compared |= other.is_compared;
         self.has_cleared_elr |= other.has_cleared_elr;
         self.lacks_broker |= other.lacks_broker;
-    }
-
-    /// What remains of this result after a later phase. That phase compares each partition with the input again, so it does not matter
-    /// that one has no leader now.
-    pub(crate) fn without_offline_partitions(&self) -> Messages {
-        let partition_count = |unknown: &BTreeSet<UnknownReplica>| {
-            let names = unknown.iter().map(|replica| &replica.partition);
-            names.collect::<BTreeSet<_>>().len()
-        };
-        let mut rest = self.clone();
-        rest.unknown
-            .retain(|replica| replica.reason != UnknownReason::NoLeader);
-        rest.unchecked -= partition_count(&self.unknown) - partition_count(&rest.unknown);
-        rest
     }
 
     /// The number of partitions that lose records which an input directory still holds.

@@ -2,15 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use config::meta_properties::{self, MetaProperties};
 use disk::path;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
-use world::SimDisk;
 
 use super::batch_headers::SuspectHeader;
 use super::copies::CopySummaries;
 use super::directory::{FileAnomalies, read_directory};
+use super::disks::{displaced_brokers, has_new_disks, mismatched_disk_owner};
 use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::placement::Placement;
 use super::shutdown::{CLEAN_SHUTDOWN_FILE, Shutdown};
@@ -436,64 +435,4 @@ impl Partitions {
         is_empty.retain(|_, is_empty| *is_empty);
         is_empty.into_keys().collect()
     }
-}
-
-fn displaced_brokers(
-    addresses: &BTreeMap<NodeId, Vec<(String, u16)>>,
-    directories: &BTreeMap<NodeId, Vec<Uuid>>,
-    input_nodes: &[(&PlannedNode, Vec<String>)],
-) -> BTreeSet<NodeId> {
-    let nodes = || input_nodes.iter().map(|(node, _)| *node);
-    let is_taken = |(host, port): &(String, u16)| {
-        nodes()
-            .filter(|node| has_new_disks(node, directories))
-            .any(|node| {
-                let server = node.server();
-                let mut listeners = server
-                    .advertised_listeners
-                    .iter()
-                    .flatten()
-                    .chain(&server.listeners);
-                listeners.any(|listener| {
-                    listener.port == i32::from(*port) && listener.host.as_deref() == Some(host)
-                })
-            })
-    };
-    let absent = addresses
-        .iter()
-        .filter(|(id, _)| nodes().all(|node| node.id() != **id));
-    absent
-        .filter(|(_, all)| all.iter().any(is_taken))
-        .map(|(id, _)| *id)
-        .collect()
-}
-
-/// The node id in the `meta.properties` of `dir`, or `None` if that file is missing or unreadable.
-pub(crate) fn owner_of(disk: &SimDisk, dir: &str) -> Option<NodeId> {
-    let file = path::join(dir, meta_properties::FILE_NAME);
-    MetaProperties::parse(&file, &disk.peek(&file)?)
-        .ok()?
-        .node_id
-}
-
-/// The node id in the first readable `meta.properties`, if it differs from the configured id.
-pub(crate) fn mismatched_disk_owner(node: &PlannedNode) -> Option<NodeId> {
-    let mut dirs = node.server().log_dirs.iter();
-    let owner = dirs.find_map(|dir| owner_of(&node.disk, dir))?;
-    (owner != node.id()).then_some(owner)
-}
-
-/// Whether none of the node's log directories is one that its broker has registered.
-pub(crate) fn has_new_disks(node: &PlannedNode, registered: &BTreeMap<NodeId, Vec<Uuid>>) -> bool {
-    let known = registered.get(&node.id()).map_or(&[][..], Vec::as_slice);
-    node.server().log_dirs.iter().all(|dir| {
-        let file = path::join(dir, meta_properties::FILE_NAME);
-        let Some(bytes) = node.disk.peek(&file) else {
-            return node.disk.files_in(dir).next().is_none();
-        };
-        let id = MetaProperties::parse(&file, &bytes)
-            .ok()
-            .and_then(|meta| meta.directory_id);
-        id.is_some_and(|id| !known.is_empty() && !known.contains(&id))
-    })
 }

@@ -15,11 +15,13 @@ use releases::replication::EligibleLeadersAtAssignment;
 
 use super::comparison::Comparison;
 use super::first_image::FirstImages;
+use super::log::EMPTY;
 use super::partition::{Origin, Partition};
 use super::partitions::Partitions;
 use super::placement::Placement;
 use super::{Candidacy, MessageLoss, Messages};
 
+/// The ledger of a run: where the log of each replica has come from. Lost folders and lost messages both follow from it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Replication {
     initial_partitions: Arc<Partitions>,
@@ -71,6 +73,19 @@ impl Replication {
     pub(crate) fn record_wipe(&mut self, id: NodeId) {
         self.placement.emptied.insert(id);
         self.forget_fetched(id);
+    }
+
+    /// Whether a step has wiped the broker's replica of a partition that may have had records, and it has not fetched them again.
+    pub(crate) fn is_wiped(&self, broker: NodeId, name: &str) -> bool {
+        let all = &self.initial_partitions.all;
+        let is_restored = |index: usize| {
+            let mut logs = all[index].on_disk.iter().map(|replica| &replica.log);
+            self.origin(index, broker) != Origin::Empty || logs.all(|log| log.is_equivalent(&EMPTY))
+        };
+        self.placement.emptied.contains(&broker)
+            && !all
+                .binary_search_by(|partition| partition.name().as_str().cmp(name))
+                .is_ok_and(is_restored)
     }
 
     fn forget_fetched(&mut self, id: NodeId) {
