@@ -78,12 +78,14 @@ fn availability(unavailable: &UnavailablePartitions) -> Availability {
         let all = unavailable
             .iter()
             .filter(|(_, is_offline)| **is_offline == offline);
+        let mut all: Vec<_> = all.map(|(partition, _)| partition).collect();
+        all.sort_by_key(|(topic, _)| crate::text::is_internal(topic));
         let first = all
-            .clone()
+            .iter()
             .take(MAX_LISTED)
-            .map(|((topic, number), _)| format!("{topic}-{number}"));
+            .map(|(topic, number)| format!("{topic}-{number}"));
         PartitionList {
-            count: all.count(),
+            count: all.len(),
             first: first.collect(),
         }
     };

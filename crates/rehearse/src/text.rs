@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use engine::describe::nodes;
+use engine::describe::{counted, nodes};
 use records::NodeId;
 use releases::Release;
 use scenario::action::UpgradeType;
@@ -88,8 +88,24 @@ pub fn join_ids(ids: &[NodeId]) -> String {
     ids.join(", ")
 }
 
+/// Whether a partition, or the path of its folder, is of one of Kafka's own topics. Their many partitions would hide the users'.
+pub(crate) fn is_internal(partition: &str) -> bool {
+    disk::path::file_name(partition).starts_with("__")
+}
+
 pub(crate) fn truncated_list(names: &[String]) -> String {
     const MAX_LISTED: usize = 6;
+    let mut names: Vec<&str> = names.iter().map(String::as_str).collect();
+    names.sort_by_key(|name| is_internal(name));
     let (listed, rest) = names.split_at(names.len().min(MAX_LISTED));
     listed.join(", ") + if rest.is_empty() { "" } else { ", …" }
+}
+
+/// Formats partitions as `2 partitions (orders-0, orders-1)`.
+pub(crate) fn partition_list(names: &[String]) -> String {
+    format!(
+        "{} ({})",
+        counted(names.len() as u64, "partition"),
+        truncated_list(names)
+    )
 }

@@ -59,9 +59,15 @@ impl LoadedCluster {
             _ => None,
         });
         let unverified_services: Vec<String> = unverified_services.collect();
+        let now_ms = files.nodes.now.map(|_| files.nodes.clock_ms());
         let nodes = sources
             .iter_mut()
-            .map(|source| (source.node(), node_input(source, &unverified_services)))
+            .map(|source| {
+                (
+                    source.node(),
+                    node_input(source, &unverified_services, now_ms),
+                )
+            })
             .collect();
         let mut collections = sources.iter().filter_map(|source| source.collection);
         let copied_while_running =
@@ -188,8 +194,13 @@ fn to_unread_folder(reason: UnreadableReason) -> UnreadFolder {
 
 /// Converts a node's files to input for the verdict. `unverified_services` are the Docker Compose services whose host name may not match
 /// their address in the quorum configuration.
-fn node_input(source: &mut InputNode, unverified_services: &[String]) -> NodeInput {
+fn node_input(
+    source: &mut InputNode,
+    unverified_services: &[String],
+    now_ms: Option<i64>,
+) -> NodeInput {
     let mut node = NodeInput::default();
+    node.start_ms = now_ms.or(source.collection.map(|collection| collection.time_ms));
     node.segments = std::mem::take(&mut source.segments);
     let unreadable = std::mem::take(&mut source.unreadable_folders).into_iter();
     node.unread_folders = unreadable

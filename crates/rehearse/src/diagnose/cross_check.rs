@@ -13,14 +13,13 @@ use super::directories::resync;
 use super::facts::{NodeFacts, Position};
 use super::finding::Finding;
 use super::partition_folders::{
-    damaged_files, damaged_replica, folders_without_topic_id, renamed_folders, replicas_behind,
-    replicas_with_holes,
+    damaged_files, damaged_replica, deleting_retention, folders_without_topic_id, renamed_folders,
+    replicas_behind, replicas_with_holes,
 };
 use super::quorum::{Quorum, directory_id};
 use super::shared_procedures::write_meta_properties;
 use super::{addresses, connections, epoch_checkpoint};
 use crate::inventory::Inventory;
-use crate::messages::UnknownReason;
 use crate::plan::{Plan, Step};
 use crate::plan_runner::PlanRunner;
 use crate::text::join_ids;
@@ -84,13 +83,14 @@ impl CrossCheck {
         let mut warnings = renamed_folders(inventory);
         warnings.extend(replicas_with_holes(inventory));
         warnings.extend(folders_without_topic_id(inventory));
-        for ((node, reason), names) in inventory.partitions.damaged_replicas() {
-            let finding = damaged_replica(node, reason, &names);
-            // A crash can leave an outdated log start in a healthy cluster.
-            match reason {
-                UnknownReason::WrongLogStart => warnings.push(finding),
-                _ => faults.push(finding),
-            }
+        warnings.extend(deleting_retention(plan, inventory));
+        for ((node, reason, is_harmless), names) in inventory.partitions.damaged_replicas() {
+            let findings = if is_harmless {
+                &mut warnings
+            } else {
+                &mut faults
+            };
+            findings.push(damaged_replica(node, reason, &names));
         }
         for (node, (names, header)) in inventory.partitions.damaged_headers() {
             faults.push(damaged_replica(node, header, &names));

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use disk::path;
-use engine::describe::counted;
 use raft_log::Corrupt;
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use records::NodeId;
@@ -14,7 +13,7 @@ use super::finding::{Finding, RecoveryProcedure};
 use crate::inventory::Inventory;
 use crate::messages::{Candidacy, Placement};
 use crate::plan::{Edit, Plan};
-use crate::text::truncated_list;
+use crate::text::{partition_list, truncated_list};
 
 /// Reports electable replicas that lack records. A run can miss them: which replica is elected depends on the order of fencing.
 pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
@@ -27,9 +26,8 @@ pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding
             Candidacy::EligibleIfClean => ("an eligible leader replica", "; it stays eligible only after a clean shutdown, which the copy does not show"),
         };
         let fact = format!(
-            "is {role} of {} ({}), but lacks records that other replicas have: if it is elected, they truncate their logs{condition}",
-            counted(names.len() as u64, "partition"),
-            truncated_list(&names)
+            "is {role} of {}, but lacks records that other replicas have: if it is elected, they truncate their logs{condition}",
+            partition_list(&names)
         );
         Finding::for_node(Cause::ReplicaBehind, id, &fact).with_procedures([RecoveryProcedure::default()])
     });
@@ -74,6 +72,22 @@ pub(super) fn damaged_replica(
     Finding::for_node(Cause::DamagedFile, node, &fact)
         .with_node_and_tag(Some(node), Finding::DAMAGED_REPLICA)
         .with_procedures([RecoveryProcedure::default()])
+}
+
+/// Reports the retention settings of configuration files that delete messages. Dynamic ones were in force before the stop.
+pub(super) fn deleting_retention(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+    let deleted = inventory
+        .partitions
+        .deleted_by_retention(&Placement::of(plan), None);
+    let in_files = deleted
+        .into_iter()
+        .filter(|((_, setting), _)| !setting.is_dynamic);
+    let findings = in_files.map(|((node, setting), names)| {
+        let partitions = partition_list(&Vec::from_iter(names));
+        let fact = format!("deletes messages of {partitions} soon after its start, because of {setting}: raise it first, unless that is intended");
+        Finding::for_node(Cause::Configuration, node, &fact).with_headline(format!("{setting} deletes messages after the start"))
+    });
+    findings.collect()
 }
 
 pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {

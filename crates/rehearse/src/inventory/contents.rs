@@ -17,7 +17,8 @@ use records::metadata::{
 use records::{NodeId, Uuid};
 
 use super::entity::{Entity, State, Value};
-use crate::messages::Metadata;
+use super::recorded::Liveness;
+use crate::messages::{LogConfigs, Metadata};
 
 /// The expected state of an entity in the cluster's metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,8 +48,10 @@ pub(super) struct Contents {
     /// The partitions by topic id and index. `None` if they are not tracked, which saves time on a large cluster.
     pub(super) partitions: Option<BTreeMap<(Uuid, i32), PartitionRecord>>,
     registrations: BTreeMap<NodeId, RegisterBrokerRecord>,
-    compacted_topics: BTreeSet<String>,
-    tiered_topics: BTreeSet<String>,
+    /// The offset of the last change of each tracked partition.
+    changed_at: BTreeMap<(Uuid, i32), i64>,
+    log_configs: LogConfigs,
+    pub(super) liveness: Liveness,
     /// The records of an open transaction. The next active controller aborts it.
     transaction: Option<Vec<MetadataRecord>>,
 }
@@ -97,7 +100,7 @@ impl Contents {
                 metadata
                     .partitions
                     .entry((name.clone(), number))
-                    .or_insert(record);
+                    .or_insert((record, self.changed_at[&(id, number)]));
             }
         }
         for (broker, record) in std::mem::take(&mut self.registrations) {
@@ -118,8 +121,9 @@ impl Contents {
                 .entry(broker)
                 .or_insert(record.broker_epoch);
         }
-        metadata.compacted.append(&mut self.compacted_topics);
-        metadata.tiered.append(&mut self.tiered_topics);
+        metadata
+            .configs
+            .add_missing(std::mem::take(&mut self.log_configs));
     }
 
     /// The entities that changed at `offset` or later, and that have not expired.
@@ -187,22 +191,10 @@ impl Contents {
     }
 
     fn apply(&mut self, offset: i64, record: MetadataRecord) {
-        if let MetadataRecord::Config(r) = &record
-            && r.resource_type == TOPIC
-        {
-            let (topic, value) = (&r.resource_name, r.value.as_deref().unwrap_or_default());
-            match r.name.as_str() {
-                // The gaps that compaction leaves remain after the policy changes.
-                "cleanup.policy" if value.contains("compact") => {
-                    self.compacted_topics.insert(topic.clone());
-                }
-                "remote.storage.enable" if value.trim().eq_ignore_ascii_case("true") => {
-                    self.tiered_topics.insert(topic.clone());
-                }
-                "remote.storage.enable" => _ = self.tiered_topics.remove(topic),
-                _ => {}
-            }
+        if let MetadataRecord::Config(config) = &record {
+            self.log_configs.apply(config);
         }
+        self.liveness.apply(offset, &record);
         if let Some((entity, expected)) = self.update(offset, record) {
             self.entities.insert(entity, (offset, expected));
         }
@@ -220,15 +212,16 @@ impl Contents {
             MetadataRecord::Partition(r) => {
                 let last = self.last_partitions.entry(r.topic_id).or_default();
                 *last = (offset, last.1.max(r.partition_id));
-                self.partitions
-                    .as_mut()?
-                    .insert((r.topic_id, r.partition_id), r);
+                let key = (r.topic_id, r.partition_id);
+                self.partitions.as_mut()?.insert(key, r);
+                self.changed_at.insert(key, offset);
                 return None;
             }
             MetadataRecord::PartitionChange(r) => {
                 let partitions = self.partitions.as_mut()?;
                 let known = partitions.get_mut(&(r.topic_id, r.partition_id))?;
                 *known = merge(known, &r);
+                self.changed_at.insert((r.topic_id, r.partition_id), offset);
                 return None;
             }
             MetadataRecord::RemoveTopic(r) => (self.remove_topic(r.topic_id)?, Deleted),
@@ -278,8 +271,7 @@ impl Contents {
     fn remove_topic(&mut self, id: Uuid) -> Option<Entity> {
         self.deleted_topics.insert(id);
         let name = self.topic_names.remove(&id)?;
-        self.compacted_topics.remove(&name);
-        self.tiered_topics.remove(&name);
+        self.log_configs.remove_topic(&name);
         let [from, to] =
             [name.clone(), format!("{name}\0")].map(|name| config(TOPIC, name, String::new()));
         self.entities

@@ -2,7 +2,7 @@
 //!
 //! Reading order: `salvage` (the valid batches of a file, including those after damage), `stored_log` (one metadata log), `history`
 //! (logs that continue each other), `contents` (records replayed into entities), `bootstrap` (records from formatting),
-//! `folders` (topic data), `state` (a log at one offset), `obligation` (what must survive), `comparison` (kept or lost),
+//! `recorded` (brokers and leaders), `folders` (topic data), `state` (a log at one offset), `obligation` (what must survive), `comparison` (kept or lost),
 //! `audit` (each phase of a run), `log_end` (records that all logs lack), `live` (copies of running nodes).
 //!
 //! Apart from `replay_hazards`, the inventory does not use the code with which a node opens its log or builds its image, because it
@@ -19,6 +19,7 @@ mod history;
 mod live;
 mod log_end;
 mod obligation;
+mod recorded;
 mod relation;
 pub(crate) mod replay_hazards;
 mod salvage;
@@ -44,6 +45,7 @@ use self::folders::Folder;
 use self::history::History;
 pub use self::live::{Skew, catch_up};
 pub(crate) use self::obligation::{Obligation, ObligationScope};
+pub(crate) use self::recorded::Recorded;
 pub(crate) use self::relation::Relation;
 pub use self::salvage::{DamageKind, FileDamage};
 pub(super) use self::stored_log::{StoredLog, meta_property_in};
@@ -73,6 +75,7 @@ pub struct Inventory {
     pub(crate) unverified_folders: BTreeSet<Entity>,
     nodes_with_strays: BTreeSet<NodeId>,
     damage: Vec<FileDamage>,
+    pub(crate) recorded: Recorded,
     pub(crate) partitions: Arc<Partitions>,
     pub(crate) registered_directories: BTreeMap<NodeId, Vec<Uuid>>,
 }
@@ -156,10 +159,17 @@ impl Inventory {
             .collect();
         let unverified_folders = drop_deleted(&mut folders, &sources, &histories, &mut contents);
         let voters = obligation::voters(plan, &sources, &contents);
+        let newest = histories.first().zip(contents.first());
+        let mut recorded = newest.map_or_else(Recorded::default, |(history, contents)| {
+            Recorded::of(plan, &sources, history, contents)
+        });
+        recorded
+            .missing_voters
+            .extend(voters.iter().filter(|id| plan.node(**id).is_none()));
         let metadata = merged_metadata(&mut contents, &sources);
         let registered_directories = metadata.directories.clone();
         let mut partitions = if has_broker {
-            Partitions::read(metadata, &directories, copies)
+            Partitions::read(metadata, &recorded, &directories, copies)
         } else {
             let counts = contents.iter().map(Contents::partition_count);
             Partitions::without_brokers(counts.max().unwrap_or(0))
@@ -185,6 +195,7 @@ impl Inventory {
             sources,
             histories,
             expected,
+            recorded,
             folders,
             partitions: Arc::new(partitions),
             registered_directories,

@@ -50,6 +50,8 @@ pub(crate) struct StoredLog {
     /// The epoch in `quorum-state`, if that file records another node as the leader.
     pub(super) followed_epoch: Option<i32>,
     pub(super) last_append_ms: i64,
+    /// The times of the first and the last batch of each epoch.
+    pub(super) epoch_times: BTreeMap<i32, (i64, i64)>,
     pub(super) snapshots: Vec<(OffsetAndEpoch, Snapshot)>,
     /// `bootstrap.checkpoint`, and the snapshot file at offset 0, which also holds bootstrap records.
     pub(super) bootstrap: Vec<Snapshot>,
@@ -326,6 +328,8 @@ impl StoredLog {
         }
         self.end = self.end.max(next);
         self.last_append_ms = batch.max_timestamp();
+        let times = self.epoch_times.entry(batch.leader_epoch());
+        times.or_insert((self.last_append_ms, 0)).1 = self.last_append_ms;
         if batch.bytes()[BATCH_OVERHEAD..] == no_op[..] {
             self.no_ops.push((offset, batch.stored_checksum()));
         } else if is_no_op(&batch) {

@@ -12,7 +12,6 @@ use super::log::{EMPTY, Log};
 use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::partitions::Partitions;
 use super::placement::Placement;
-use super::shutdown::Shutdown;
 use super::{Candidacy, MessageLoss, Messages, UnknownReason, UnknownReplica, UnreadFolder};
 
 /// The state of one partition at the end of a phase, for comparing its leader's log with the replicas that were on disk before the run.
@@ -113,9 +112,20 @@ impl Comparison<'_> {
             "records that a leader lacks are reported"
         );
         if losses.is_empty() && unknown.is_empty() {
-            for (id, _) in self.behind {
-                unknown.insert((*id, UnknownReason::ReplicaBehind));
-            }
+            let is_any_order = self.allows_unclean_election() && !self.placement.has_start_order;
+            let unclean = self.initial_logs().filter(|(id, origin)| {
+                is_any_order
+                    && !self.placement.emptied.contains(id)
+                    && self::losses(partition, partition.log(*origin))
+                        .iter()
+                        .any(|loss| loss.certain)
+            });
+            let behind = self
+                .behind
+                .iter()
+                .map(|(id, _)| *id)
+                .chain(unclean.map(|(id, _)| id));
+            unknown.extend(behind.map(|id| (id, UnknownReason::ReplicaBehind)));
         }
         if marker_dependent.is_empty() {
             losses.extend(self.losses_after_another_election());
@@ -153,13 +163,26 @@ impl Comparison<'_> {
 
     fn check_replica(&self, broker: NodeId, origin: Origin) -> Result<Containment, UnknownReason> {
         let placement = self.placement;
+        let expires = |log| {
+            self.input
+                .deleting_retention((self.partition, log), (broker, placement), None)
+                .is_some()
+        };
         match origin {
+            Origin::Unknown
+                if placement.brokers.contains_key(&broker)
+                    && self.input.is_copied_before(self.partition, broker) =>
+            {
+                Err(UnknownReason::CopiedEarlier)
+            }
             Origin::Unknown if placement.brokers.contains_key(&broker) => {
                 Err(UnknownReason::FolderNotGiven)
             }
             Origin::Unknown => Err(UnknownReason::BrokerNotGiven),
             _ if self.leader.is_none() => Err(UnknownReason::NoLeader),
-            _ if placement.retention_changed.contains(&broker) => {
+            _ if placement.retention_changed.contains(&broker)
+                || self.leader.is_some_and(expires) =>
+            {
                 Err(UnknownReason::RetentionChanges)
             }
             _ if self.partition.is_tiered && placement.without_tiered_storage.contains(&broker) => {
@@ -198,9 +221,28 @@ impl Comparison<'_> {
             Err(UnknownReason::UncommittedRecords)
         } else if self.are_all_empty() && self.input.shutdown(replica.node).is_unknown() {
             Err(UnknownReason::ShutdownMarkerNotGiven)
+        } else if replica.is_unverified
+            && !replica.log.is_live_copy
+            && replica.log.has_records()
+            && self.can_lead(replica.node)
+        {
+            Err(UnknownReason::UnverifiedBatches)
         } else {
             Ok(containment)
         }
+    }
+
+    fn allows_unclean_election(&self) -> bool {
+        self.input.configs.allows_unclean_election(
+            &self.partition.topic,
+            self.placement.allows_unclean_election,
+        )
+    }
+
+    fn can_lead(&self, broker: NodeId) -> bool {
+        self.partition.can_be_elected_cleanly(broker)
+            || self.allows_unclean_election()
+            || self.leader == Some(self.input.origin(self.partition, broker, self.placement))
     }
 
     /// The lagging replicas that can lead only after a clean shutdown, and for which it is unknown whether they had one.
@@ -282,7 +324,7 @@ impl Comparison<'_> {
         }
         // After an unclean shutdown the checkpointed high watermark can be stale, so it does not prove that a missing folder was empty.
         let is_outdated = |replica: &ReplicaFiles| {
-            replica.folder == Folder::Gone && self.input.shutdown(replica.node) == Shutdown::Unclean
+            replica.folder == Folder::Gone && self.input.shutdown(replica.node).is_unclean()
         };
         if result.is_empty()
             && self.are_all_empty()

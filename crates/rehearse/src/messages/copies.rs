@@ -18,6 +18,8 @@ pub(crate) struct CopySummaries {
     pub(crate) unread: BTreeMap<NodeId, BTreeMap<String, UnreadFolder>>,
     /// For each node, the paths of the files and folders that may hold records, but that Kafka does not load.
     pub(crate) unloaded: BTreeMap<NodeId, BTreeSet<String>>,
+    /// When the nodes start, if that is known.
+    pub(crate) start_ms: Option<i64>,
     /// The nodes whose copies are known to omit no file.
     pub(crate) complete: BTreeSet<NodeId>,
     /// The nodes that are known to have been stopped when they were copied.

@@ -131,6 +131,12 @@ impl DirectoryReader<'_> {
             .ok()
     }
 
+    fn is_clean(&self) -> bool {
+        self.node
+            .disk
+            .has_entry(&path::join(self.dir, CLEAN_SHUTDOWN_FILE))
+    }
+
     fn topic_id(&self, folder: &str) -> Option<Uuid> {
         self.node.topic_id_in(&path::join(self.dir, folder))
     }
@@ -241,10 +247,7 @@ impl DirectoryReader<'_> {
             self.anomalies.damaged.push((self.node.id(), path, damage));
         }
         // Recovery truncates the last segment, but it runs only after an unclean shutdown.
-        let is_clean = self
-            .node
-            .disk
-            .has_entry(&path::join(self.dir, CLEAN_SHUTDOWN_FILE));
+        let is_clean = self.is_clean();
         // `excess` lists the segments that end in invalid bytes. After a misordered batch, they are valid batches.
         for (file, bytes, is_last) in &segments.excess {
             if (!is_last || is_clean) && segments.misordered_batch.is_none() {
@@ -255,11 +258,12 @@ impl DirectoryReader<'_> {
         }
     }
 
-    fn add_replica(&mut self, partition: &mut Partition, name: &str, folder: Folder) {
-        let epochs = self.parse_file(
-            &path::join(name, leader_epochs::FILE_NAME),
-            leader_epochs::parse,
-        );
+    /// Like [`Self::segments`], but empty for a folder that is known to have none.
+    fn replica_segments(
+        &self,
+        name: &str,
+        folder: Folder,
+    ) -> Result<SegmentOffsets, UnknownReason> {
         let mut segments = self.segments(name);
         let has_other_segments = self
             .copies
@@ -274,6 +278,15 @@ impl DirectoryReader<'_> {
             empty.torn_end = (folder != Folder::Gone).then_some(1);
             segments = Ok(empty);
         }
+        segments
+    }
+
+    fn add_replica(&mut self, partition: &mut Partition, name: &str, folder: Folder) {
+        let epochs = self.parse_file(
+            &path::join(name, leader_epochs::FILE_NAME),
+            leader_epochs::parse,
+        );
+        let mut segments = self.replica_segments(name, folder);
         let (partition_name, server) = (partition.name(), self.node.server());
         let [high_watermark, mut start, cleaned] = [HIGH_WATERMARKS, LOG_STARTS, CLEANER_OFFSETS]
             .map(|file| self.checkpoints[file].get(&partition_name).copied());
@@ -307,7 +320,11 @@ impl DirectoryReader<'_> {
         let is_contradicted = flushed
             .zip(end)
             .is_some_and(|(flushed, end)| *flushed > end);
+        let read = segments.as_ref().ok();
         partition.on_disk.push(ReplicaFiles {
+            is_unverified: read.is_some_and(|read| read.has_unverified_batches) && !self.is_clean(),
+            timestamps: read.and_then(|read| read.timestamps),
+            later_segment_bytes: read.and_then(|read| read.later_segment_bytes),
             node: server.node_id,
             dir: self.dir.to_owned(),
             // A file that could not be read is not missing.

@@ -181,7 +181,7 @@ impl Partitions {
                     _ if !partition.is_in_elr(id) => Candidacy::InSync,
                     Shutdown::Clean => Candidacy::Eligible,
                     Shutdown::Unknown(_) => Candidacy::EligibleIfClean,
-                    Shutdown::Unclean => continue,
+                    Shutdown::Unclean | Shutdown::Earlier => continue,
                 };
                 names
                     .entry((id, candidacy))

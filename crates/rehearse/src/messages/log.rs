@@ -85,8 +85,17 @@ impl Log {
             })
         };
         let has_epochs = epochs.as_ref().is_some_and(|epochs| !epochs.is_empty());
-        let epochs =
-            epochs.filter(|epochs| !has_records || !(epochs.is_empty() || is_start_wrong(epochs)));
+        // After all records were deleted on request, the segments stay for a while, and a restart empties the epoch file.
+        let is_purged =
+            high_watermark <= start && segments.as_ref().is_some_and(|stored| stored.end == start);
+        let is_plausible = |epochs: &Vec<EpochEntry>| {
+            if epochs.is_empty() {
+                is_purged
+            } else {
+                !is_start_wrong(epochs)
+            }
+        };
+        let epochs = epochs.filter(|epochs| !has_records || is_plausible(epochs));
         let known = match read_error {
             Some(reason) => Err(reason),
             None if epochs.is_some() || segments.as_ref().is_some_and(Range::is_empty) => Ok(()),
@@ -176,6 +185,18 @@ impl Log {
 
     pub(super) fn is_end_unknown(&self) -> bool {
         self.end().is_none()
+    }
+
+    /// Whether some file shows a record that retention has not deleted.
+    pub(super) fn has_records(&self) -> bool {
+        self.max_known_offset() > self.start
+    }
+
+    /// Whether Kafka deletes all segments at its start (`4.4:storage/…/log/LogLoader.java`, `deleteSegmentsIfLogStartGreaterThanLogEnd`).
+    pub(super) fn starts_after_its_end(&self) -> bool {
+        self.segments
+            .as_ref()
+            .is_some_and(|stored| self.start > stored.end)
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -1,7 +1,7 @@
 //! Tracks whether topic messages survive a run. No message is read, produced or consumed: each replica is modelled by a log summary.
 //!
 //! Reading order: `log` (the summary, and log truncation), `batch_headers`, `partition`, `directory`, `shutdown` and `partitions` (the input replicas),
-//! `placement` (each broker's directories), `replication` (followers take their leader's log), `comparison` (kept or lost),
+//! `placement` (each broker's directories), `log_configs` (retention), `replication` (followers take their leader's log), `comparison` (kept or lost),
 //! `unknown` (why neither is proven), [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
 
 mod batch_headers;
@@ -11,7 +11,9 @@ mod directory;
 mod disks;
 mod elections;
 mod first_image;
+mod irregular;
 mod log;
+mod log_configs;
 mod partition;
 mod partitions;
 mod placement;
@@ -29,6 +31,7 @@ pub(crate) use self::copies::CopySummaries;
 pub use self::copies::Segments;
 pub(crate) use self::disks::{has_new_disks, meta_properties_of, mismatched_disk_owner};
 pub(crate) use self::elections::{Candidacy, Stage, UnsafeStart};
+pub(crate) use self::log_configs::LogConfigs;
 pub(crate) use self::partitions::{Metadata, Partitions};
 pub(crate) use self::placement::Placement;
 pub(crate) use self::replication::Replication;

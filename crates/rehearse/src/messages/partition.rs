@@ -13,6 +13,8 @@ use super::log::{EMPTY, Log, UNKNOWN};
 pub(super) struct Partition {
     pub(super) topic: String,
     pub(super) record: PartitionRecord,
+    /// The offset of its last change in the metadata log.
+    pub(super) changed_at: i64,
     pub(super) is_compacted: bool,
     pub(super) is_tiered: bool,
     pub(super) on_disk: Vec<ReplicaFiles>,
@@ -33,6 +35,10 @@ pub(super) struct ReplicaFiles {
     pub(super) compacted_gaps: Vec<Range<i64>>,
     /// The offset, leader epoch and checksum of some batches. Empty if compaction may have rewritten them.
     pub(super) samples: Vec<((i64, i32), u16)>,
+    /// Whether Kafka will verify batches at its start that were not read.
+    pub(super) is_unverified: bool,
+    pub(super) timestamps: Option<(i64, i64)>,
+    pub(super) later_segment_bytes: Option<u64>,
     pub(super) suspect_header: Option<SuspectHeader>,
     /// The offset up to which the cleaner has compacted the log.
     pub(super) cleaned: i64,

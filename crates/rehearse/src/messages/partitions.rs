@@ -6,20 +6,21 @@ use disk::path;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 
-use super::batch_headers::SuspectHeader;
 use super::copies::CopySummaries;
 use super::directory::{FileAnomalies, read_directory};
 use super::disks::{displaced_brokers, has_new_disks, mismatched_disk_owner};
+use super::log_configs::{Downtime, LogConfigs};
 use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::placement::Placement;
 use super::shutdown::{CLEAN_SHUTDOWN_FILE, Shutdown};
-use super::{UnknownReason, UnreadFolder};
+use crate::inventory::Recorded;
 use crate::plan::{Plan, PlannedNode};
 
 /// The partitions and broker registrations in the input metadata logs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Metadata {
-    pub(crate) partitions: BTreeMap<(String, i32), PartitionRecord>,
+    /// Each partition, with the offset of its last change.
+    pub(crate) partitions: BTreeMap<(String, i32), (PartitionRecord, i64)>,
     /// The directory ids in the registration of each broker.
     pub(crate) directories: BTreeMap<NodeId, Vec<Uuid>>,
     pub(crate) addresses: BTreeMap<NodeId, Vec<(String, u16)>>,
@@ -27,9 +28,7 @@ pub(crate) struct Metadata {
     pub(crate) broker_epochs: BTreeMap<NodeId, i64>,
     /// The end of the undamaged metadata log of each input node.
     pub(crate) log_ends: BTreeMap<NodeId, i64>,
-    /// The topics whose own `cleanup.policy` contains or once contained `compact`.
-    pub(crate) compacted: BTreeSet<String>,
-    pub(crate) tiered: BTreeSet<String>,
+    pub(crate) configs: LogConfigs,
 }
 
 /// All partitions with their replicas on the input disks, and what those disks show about each broker.
@@ -53,6 +52,11 @@ pub(crate) struct Partitions {
     pub(crate) restored: BTreeSet<NodeId>,
     /// The brokers whose metadata logs end before their own registration records.
     with_outdated_log: BTreeSet<NodeId>,
+    /// The brokers whose disks do not show that they are as new as the controllers' last record of them.
+    undated: BTreeSet<NodeId>,
+    log_ends: BTreeMap<NodeId, i64>,
+    pub(super) configs: LogConfigs,
+    pub(super) downtime: Downtime,
     shutdowns: BTreeMap<NodeId, Shutdown>,
     /// The nodes that were not running when they were copied, as their shutdown markers or their archives show.
     stopped: BTreeSet<NodeId>,
@@ -70,14 +74,16 @@ impl Partitions {
     /// Reads the replicas in `dirs`, which lists all directories of each node, including unconfigured ones.
     pub(crate) fn read(
         metadata: Metadata,
+        recorded: &Recorded,
         dirs: &[(&PlannedNode, Vec<String>)],
         copies: &CopySummaries,
     ) -> Self {
         let mut by_name: BTreeMap<String, Partition> = BTreeMap::new();
-        for ((topic, _), record) in metadata.partitions {
+        for ((topic, _), (record, changed_at)) in metadata.partitions {
             let partition = Partition {
-                is_compacted: metadata.compacted.contains(&topic),
-                is_tiered: metadata.tiered.contains(&topic),
+                is_compacted: metadata.configs.was_compacted(&topic),
+                is_tiered: metadata.configs.is_tiered(&topic),
+                changed_at,
                 topic,
                 record,
                 on_disk: Vec::new(),
@@ -124,15 +130,8 @@ impl Partitions {
             let end = metadata.log_ends.get(id);
             end.is_some_and(|end| (1..=*epoch).contains(end))
         });
-        let clean = shutdowns
-            .iter()
-            .filter(|(_, shutdown)| **shutdown == Shutdown::Clean);
         let mut partitions = Partitions {
-            stopped: clean
-                .map(|(id, _)| id)
-                .chain(&copies.stopped)
-                .copied()
-                .collect(),
+            stopped: copies.stopped.clone(),
             displaced: displaced_brokers(&metadata.addresses, &metadata.directories, dirs),
             only_metadata: without_partitions.clone().filter(has_log).collect(),
             not_copied: without_partitions
@@ -143,10 +142,36 @@ impl Partitions {
             all: by_name.into_values().collect(),
             anomalies,
             misplaced_disks: misplaced,
+            log_ends: metadata.log_ends,
+            configs: metadata.configs,
             ..Partitions::default()
         };
-        partitions.mark_restored();
+        partitions.date_disks(recorded, copies.start_ms);
         partitions
+    }
+
+    fn date_disks(&mut self, recorded: &Recorded, start_ms: Option<i64>) {
+        for (id, shutdown) in &self.shutdowns {
+            let is_dated = match shutdown {
+                // The marker is the last file that the registered process has written.
+                Shutdown::Clean => {
+                    self.stopped.insert(*id);
+                    true
+                }
+                Shutdown::Unknown(_) => !recorded.outdated.contains(id),
+                Shutdown::Unclean => {
+                    !recorded.outdated.contains(id) && !recorded.shutting_down.contains(id)
+                }
+                Shutdown::Earlier => false,
+            };
+            self.undated.extend((!is_dated).then_some(*id));
+        }
+        let from_ms = recorded.time_ms.unwrap_or(0);
+        self.downtime = Downtime {
+            from_ms,
+            to_ms: from_ms.max(start_ms.unwrap_or(0)),
+        };
+        self.mark_restored();
     }
 
     pub(crate) fn keys(&self) -> BTreeSet<(Uuid, i32)> {
@@ -175,7 +200,9 @@ impl Partitions {
 
     fn mark_restored(&mut self) {
         let (mut distrusted, mut possibly_restored) =
-            (self.with_outdated_log.clone(), BTreeSet::new());
+            (self.with_outdated_log.clone(), self.undated.clone());
+        // A running broker has gone on after it was copied.
+        possibly_restored.retain(|id| !self.was_running(*id));
         for partition in &self.all {
             for node in partition.lagging_nodes() {
                 if partition.is_electable(node) {
@@ -232,10 +259,27 @@ impl Partitions {
         self.mark_restored();
     }
 
-    /// Whether all replicas of a partition are on restored disks, so that records written after the backup leave no trace.
+    fn was_running(&self, node: NodeId) -> bool {
+        self.is_live && !self.stopped.contains(&node)
+    }
+
+    /// Whether all replicas that should have every record are on restored disks, so that records written after the backup leave no trace.
     pub(super) fn has_only_restored_replicas(&self, partition: &Partition) -> bool {
-        let mut nodes = partition.on_disk.iter().map(|replica| replica.node);
-        !partition.on_disk.is_empty() && nodes.all(|node| self.restored.contains(&node))
+        let nodes = || partition.on_disk.iter().map(|replica| replica.node);
+        let has_electable = nodes().any(|node| partition.is_electable(node));
+        let mut witnesses = nodes().filter(|node| partition.is_electable(*node) || !has_electable);
+        !partition.on_disk.is_empty() && witnesses.all(|node| self.restored.contains(&node))
+    }
+
+    /// Whether a running broker has no trace of a partition, and may have been copied before it learnt of it.
+    pub(super) fn is_copied_before(&self, partition: &Partition, node: NodeId) -> bool {
+        let is_behind = self
+            .log_ends
+            .get(&node)
+            .is_some_and(|end| *end <= partition.changed_at);
+        self.was_running(node)
+            && !partition.has_files_on(node)
+            && (is_behind || partition.record.partition_epoch == 0)
     }
 
     /// The log with which a broker starts. The broker renames a folder without a topic id to `-stray`, and creates an empty log.
@@ -268,11 +312,7 @@ impl Partitions {
                 && (replica.folder == Folder::Present || is_in(&placement.repaired))
                 && !is_in(&placement.removed)
         };
-        // A running broker may have been copied just before the partition was created.
-        let is_too_new = self.is_live
-            && !self.stopped.contains(node)
-            && partition.record.partition_epoch == 0
-            && !partition.has_files_on(*node);
+        let is_too_new = self.is_copied_before(partition, *node);
         // If the node's disk belongs to an absent broker and its `node.id` is wrong, the disk of `broker` is not in the input.
         let has_wrong_id = self.misplaced_disks.iter().any(|(owner, holder)| {
             holder == node && *owner != broker && self.absent_brokers.contains(owner)
@@ -348,79 +388,6 @@ impl Partitions {
                 .map(|id| (id, partition.name()))
         });
         absent.collect()
-    }
-
-    /// The folders of assigned replicas without a readable `partition.metadata`: node, path, and the id of the topic with this name.
-    pub(crate) fn folders_without_topic_id(&self) -> Vec<(NodeId, String, Uuid)> {
-        let folders = self.all.iter().flat_map(|partition| {
-            let on_disk = partition.on_disk.iter().filter(|replica| {
-                replica.folder == Folder::WithoutTopicId
-                    && partition.record.replicas.contains(&replica.node.0)
-            });
-            on_disk.map(|replica| {
-                let folder = path::join(&replica.dir, &partition.name());
-                (replica.node, folder, partition.record.topic_id)
-            })
-        });
-        folders.collect()
-    }
-
-    /// The node and the path of a replica with a leader epoch that the metadata has not reached.
-    pub(crate) fn newer_than_metadata(&self) -> Option<(NodeId, String)> {
-        self.all.iter().find_map(|partition| {
-            let replica = partition.on_disk.iter().find(|replica| {
-                replica.folder == Folder::Present
-                    && replica.log.has_epoch_after(partition.record.leader_epoch)
-            })?;
-            Some((replica.node, path::join(&replica.dir, &partition.name())))
-        })
-    }
-
-    /// The names of the partitions whose files are damaged, by node and kind of damage.
-    pub(crate) fn damaged_replicas(&self) -> BTreeMap<(NodeId, UnknownReason), Vec<String>> {
-        let mut names: BTreeMap<_, Vec<String>> = BTreeMap::new();
-        for partition in &self.all {
-            for files in &partition.on_disk {
-                let reason = match files.log.ensure_known() {
-                    // The files of a running broker can contradict each other without any damage.
-                    Err(reason @ UnknownReason::WrongLogStart) if !files.log.is_live_copy => reason,
-                    Err(reason @ UnknownReason::Unread(UnreadFolder::WrongChecksum)) => reason,
-                    _ => continue,
-                };
-                let damaged = names.entry((files.node, reason)).or_default();
-                damaged.push(partition.name());
-            }
-        }
-        names
-    }
-
-    /// For each node with damaged batch headers: the names of the partitions, and the first of the headers.
-    pub(crate) fn damaged_headers(&self) -> BTreeMap<NodeId, (Vec<String>, &SuspectHeader)> {
-        let mut by_node = BTreeMap::new();
-        for partition in &self.all {
-            for replica in &partition.on_disk {
-                if let Some(header) = &replica.suspect_header
-                    && replica.log.has_damaged_header()
-                {
-                    let (names, _) = by_node.entry(replica.node).or_insert((Vec::new(), header));
-                    names.push(partition.name());
-                }
-            }
-        }
-        by_node
-    }
-
-    /// The folders of replicas with an offset gap that another replica can fill: node and path.
-    pub(crate) fn replicas_with_holes(&self) -> Vec<(NodeId, String)> {
-        let folders = self.all.iter().flat_map(|partition| {
-            let has_copy = move |hole| partition.on_disk.iter().any(|other| other.log.holds(&hole));
-            let on_disk = partition.on_disk.iter().filter(move |replica| {
-                partition.record.replicas.contains(&replica.node.0)
-                    && replica.log.holes().any(has_copy)
-            });
-            on_disk.map(|replica| (replica.node, path::join(&replica.dir, &partition.name())))
-        });
-        folders.collect()
     }
 
     /// The brokers that have replicas, and start with none of them.

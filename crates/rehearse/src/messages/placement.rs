@@ -6,6 +6,7 @@ use config::{ProcessRole, ServerConfig};
 use disk::path;
 use records::NodeId;
 
+use super::log_configs::{UNCLEAN_ELECTION, is_true};
 use crate::plan::{Edit, Plan};
 
 /// Which broker reads which of the input directories.
@@ -16,13 +17,15 @@ pub(crate) struct Placement {
     /// The node and path of the folders that get a new `partition.metadata`, or are renamed to their original name.
     pub(super) repaired: BTreeSet<(NodeId, String)>,
     /// The settings that decide which messages each broker deletes.
-    retention: BTreeMap<NodeId, BTreeMap<String, String>>,
+    pub(super) retention: BTreeMap<NodeId, BTreeMap<String, String>>,
     /// The brokers whose retention settings a later configuration changes.
     pub(super) retention_changed: BTreeSet<NodeId>,
     /// The brokers that have tiered storage disabled in at least one of their configurations.
     pub(super) without_tiered_storage: BTreeSet<NodeId>,
     /// The node and path of the files and folders that an edit moves out of the log directories.
     pub(super) removed: BTreeSet<(NodeId, String)>,
+    /// Whether the configuration of a controller allows unclean leader elections.
+    pub(super) allows_unclean_election: bool,
     /// Brokers whose disks were replaced, or that are declared lost.
     pub(crate) emptied: BTreeSet<NodeId>,
     /// Whether a recovery procedure delays the start of the brokers that must not become partition leaders.
@@ -37,6 +40,8 @@ impl Placement {
             let config = plan
                 .edited_config(node)
                 .unwrap_or_else(|| node.config.clone());
+            placement.allows_unclean_election |= config.server().has_role(ProcessRole::Controller)
+                && is_true(config.server().lines.get(UNCLEAN_ELECTION));
             if config.server().has_role(ProcessRole::Broker) {
                 placement.add_broker(node.id(), config.server());
             }
@@ -91,6 +96,5 @@ impl Placement {
 }
 
 pub(super) fn has_tiered_storage(server: &ServerConfig) -> bool {
-    let value = server.lines.get("remote.log.storage.system.enable");
-    value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+    is_true(server.lines.get("remote.log.storage.system.enable"))
 }

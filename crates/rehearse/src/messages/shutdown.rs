@@ -10,8 +10,10 @@ pub(super) const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shutdown {
     Clean,
-    /// The broker was still running or was killed, or a directory lacks a shutdown marker with its last broker epoch.
+    /// The broker was still running or was killed.
     Unclean,
+    /// A directory has the marker of an earlier process than the one that registered last.
+    Earlier,
     /// The copied directories may omit the clean shutdown marker. The value is the broker epoch that the marker would contain.
     Unknown(i64),
 }
@@ -21,21 +23,18 @@ impl Shutdown {
     pub(super) fn of(node: &PlannedNode, epoch: i64, is_complete: bool) -> Self {
         let dirs = || node.server().log_dirs.iter();
         let has_file = |dir: &str, name| node.disk.has_entry(&path::join(dir, name));
-        let epoch_in_marker = |dir: &str| {
-            let bytes = node.disk.peek(&path::join(dir, CLEAN_SHUTDOWN_FILE))?;
-            let (_, rest) = std::str::from_utf8(&bytes)
-                .ok()?
-                .split_once("\"brokerEpoch\":")?;
-            rest.split([',', '}']).next()?.trim().parse::<i64>().ok()
-        };
         // A checkpoint shows that the broker has run, and a missing `.lock` is consistent with a clean shutdown, which deletes it.
         let may_omit_marker = |dir: &String| {
             has_file(dir, HIGH_WATERMARKS)
                 && !has_file(dir, ".lock")
                 && !has_file(dir, CLEAN_SHUTDOWN_FILE)
         };
-        if dirs().all(|dir| epoch_in_marker(dir) == Some(epoch)) {
+        if dirs().all(|dir| epoch_in_marker(node, dir) == Some(epoch)) {
             Shutdown::Clean
+        } else if dirs()
+            .any(|dir| epoch_in_marker(node, dir).is_some_and(|old| (0..epoch).contains(&old)))
+        {
+            Shutdown::Earlier
         } else if !is_complete && dirs().all(may_omit_marker) {
             Shutdown::Unknown(epoch)
         } else {
@@ -43,7 +42,19 @@ impl Shutdown {
         }
     }
 
+    pub(super) fn is_unclean(self) -> bool {
+        matches!(self, Shutdown::Unclean | Shutdown::Earlier)
+    }
+
     pub(super) fn is_unknown(self) -> bool {
         matches!(self, Shutdown::Unknown(_))
     }
+}
+
+fn epoch_in_marker(node: &PlannedNode, dir: &str) -> Option<i64> {
+    let bytes = node.disk.peek(&path::join(dir, CLEAN_SHUTDOWN_FILE))?;
+    let (_, rest) = std::str::from_utf8(&bytes)
+        .ok()?
+        .split_once("\"brokerEpoch\":")?;
+    rest.split([',', '}']).next()?.trim().parse().ok()
 }

@@ -57,6 +57,10 @@ pub enum UnknownReason {
     NoLeader,
     /// The replica is known, but the log with which it must be compared is not.
     LeaderLogUnknown,
+    /// The broker has not shut down cleanly, and the copy does not show whether the batches that Kafka then verifies are intact.
+    UnverifiedBatches,
+    /// The running broker was copied before it got the partition.
+    CopiedEarlier,
     #[serde(untagged)]
     Unread(UnreadFolder),
 }
@@ -90,8 +94,10 @@ impl fmt::Display for UnknownReason {
             Self::NewerThanMetadata => "the replica has a later leader epoch than the given metadata",
             Self::StrayFolder => "a -stray folder, or a copy that the broker does not load, may hold records that the leader lacks",
             Self::DeletedInGap => "the topic is gone, and no given metadata log shows whether it was deleted",
-            Self::RestoredDisks => "all replicas are on disks that may be older than the cluster",
-            Self::RetentionChanges => "a step changes the retention",
+            Self::RestoredDisks => "all in-sync replicas are on disks that may be older than the cluster",
+            Self::RetentionChanges => "the retention changes, or deletes records soon after the start",
+            Self::UnverifiedBatches => "after a crash, Kafka verifies batches that this copy has not: `kraftsim collect` of this version does",
+            Self::CopiedEarlier => "the running broker was copied before it got the partition",
             Self::RemoteStorageDisabled => "the topic uses tiered storage, but the broker has it disabled",
             Self::NoLeader => "the partition has no leader",
             Self::LeaderLogUnknown => "the log of the leader is unknown",

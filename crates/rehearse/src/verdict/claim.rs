@@ -52,7 +52,7 @@ impl Claim {
                 ProblemKind::Fault(fault) => match fault.cause {
                     Cause::OtherVoters => Uncertainty::OtherElection,
                     Cause::UnsafeRestart => Uncertainty::UnsafeRestart,
-                    Cause::ReplicaBehind => {
+                    _ if fault.is_about_replicas() => {
                         messages = messages.max(MessageState::PossiblyLost);
                         continue;
                     }

@@ -30,6 +30,8 @@ pub struct NodeInput {
     pub is_complete: bool,
     /// Whether the node is known to have been stopped when it was copied.
     pub was_stopped: bool,
+    /// When it starts, in ms since 1970. If no node has this, retention is judged at the time of the last metadata record.
+    pub start_ms: Option<i64>,
     /// Notes on how its files were interpreted.
     pub notes: Vec<String>,
     /// The inputs that were not used, each with its name in `--json` and a description.
@@ -113,6 +115,7 @@ impl Inputs {
             copies.segments.insert(*id, take(&mut node.segments));
             copies.unread.insert(*id, take(&mut node.unread_folders));
             copies.unloaded.insert(*id, take(&mut node.unloaded_copies));
+            copies.start_ms = copies.start_ms.max(node.start_ms);
             copies.stopped.extend(node.was_stopped.then_some(*id));
             copies.complete.extend(node.is_complete.then_some(*id));
         }

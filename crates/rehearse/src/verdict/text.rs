@@ -133,7 +133,8 @@ pub(crate) fn message_losses<'a>(losses: impl IntoIterator<Item = &'a MessageLos
         ),
     ];
     let lines = lists.into_iter().filter(|(_, list)| !list.is_empty());
-    let lines = lines.map(|(description, list)| {
+    let lines = lines.map(|(description, mut list)| {
+        list.sort_by_key(|loss| crate::text::is_internal(&loss.partition));
         let mut entries: Vec<String> = list
             .iter()
             .take(MAX_LISTED_LOSSES)

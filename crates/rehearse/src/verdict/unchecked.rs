@@ -9,7 +9,8 @@ use records::NodeId;
 
 use super::inputs::Inputs;
 use crate::inventory::{LogStatus, Obligation, ObligationScope, Uncertainty};
-use crate::text::truncated_list;
+use crate::messages::Placement;
+use crate::text::partition_list;
 use crate::{Messages, RunResults, Step, UnknownReason, entity_list, join_ids};
 
 const MAX_NAMED_BROKERS: usize = 6;
@@ -148,13 +149,7 @@ fn add_messages(
     }
     for (reason, (mut names, ids)) in by_reason {
         names.dedup();
-        // The 50 partitions of the offsets topic would otherwise hide the operator's topics.
-        names.sort_by_key(|name| name.starts_with("__"));
-        let partitions = counted(names.len() as u64, "partition");
-        let description = format!(
-            "the messages of {partitions} ({}): {reason}",
-            truncated_list(&names)
-        );
+        let description = format!("the messages of {}: {reason}", partition_list(&names));
         let kind = match reason {
             UnknownReason::RestoredDisks => "restored-disks",
             _ => "messages",
@@ -162,6 +157,19 @@ fn add_messages(
         for id in ids {
             add(kind, description.clone(), Some(id));
         }
+    }
+    let (plan, partitions) = (&inputs.plans[0], &inputs.inventory.partitions);
+    let deleted = |start_ms| {
+        let by_broker = partitions.deleted_by_retention(&Placement::of(plan), start_ms);
+        by_broker.into_values().flatten().collect::<BTreeSet<_>>()
+    };
+    let later = Vec::from_iter(&deleted(Some(plan.clock_ms)) - &deleted(None));
+    if !later.is_empty() && !inputs.is_live {
+        let description = format!(
+            "a start today instead of after the last record, at which retention deletes messages of {} (see --now)",
+            partition_list(&later)
+        );
+        add("retention", description, None);
     }
     for id in inputs.inventory.nodes_with_strays() {
         let description = "the messages in folders named -stray, which a broker has given up because the metadata did not know them";

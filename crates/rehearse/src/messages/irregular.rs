@@ -1,0 +1,141 @@
+//! Lists the replicas whose files or settings need a finding.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use disk::path;
+use records::{NodeId, Uuid};
+
+use super::batch_headers::SuspectHeader;
+use super::log_configs::{Downtime, Retention};
+use super::partition::{Folder, Origin, Partition};
+use super::partitions::Partitions;
+use super::placement::Placement;
+use super::{UnknownReason, UnreadFolder};
+
+impl Partitions {
+    /// The folders of assigned replicas without a readable `partition.metadata`: node, path, and the id of the topic with this name.
+    pub(crate) fn folders_without_topic_id(&self) -> Vec<(NodeId, String, Uuid)> {
+        let folders = self.all.iter().flat_map(|partition| {
+            let on_disk = partition.on_disk.iter().filter(|replica| {
+                replica.folder == Folder::WithoutTopicId
+                    && partition.record.replicas.contains(&replica.node.0)
+            });
+            on_disk.map(|replica| {
+                let folder = path::join(&replica.dir, &partition.name());
+                (replica.node, folder, partition.record.topic_id)
+            })
+        });
+        folders.collect()
+    }
+
+    /// The node and the path of a replica with a leader epoch that the metadata has not reached.
+    pub(crate) fn newer_than_metadata(&self) -> Option<(NodeId, String)> {
+        self.all.iter().find_map(|partition| {
+            let replica = partition.on_disk.iter().find(|replica| {
+                replica.folder == Folder::Present
+                    && replica.log.has_epoch_after(partition.record.leader_epoch)
+            })?;
+            Some((replica.node, path::join(&replica.dir, &partition.name())))
+        })
+    }
+
+    /// The names of the partitions whose files are damaged: by node, kind of damage, and whether a healthy broker can leave it.
+    pub(crate) fn damaged_replicas(&self) -> BTreeMap<(NodeId, UnknownReason, bool), Vec<String>> {
+        let mut names: BTreeMap<_, Vec<String>> = BTreeMap::new();
+        for partition in &self.all {
+            for files in &partition.on_disk {
+                let reason = match files.log.ensure_known() {
+                    // The files of a running broker can contradict each other without any damage.
+                    Err(reason @ UnknownReason::WrongLogStart) if !files.log.is_live_copy => reason,
+                    Err(reason @ UnknownReason::Unread(UnreadFolder::WrongChecksum)) => reason,
+                    _ => continue,
+                };
+                // A crash can leave an outdated log start.
+                let is_harmless =
+                    reason == UnknownReason::WrongLogStart && !files.log.starts_after_its_end();
+                let damaged = names.entry((files.node, reason, is_harmless)).or_default();
+                damaged.push(partition.name());
+            }
+        }
+        names
+    }
+
+    /// For each node with damaged batch headers: the names of the partitions, and the first of the headers.
+    pub(crate) fn damaged_headers(&self) -> BTreeMap<NodeId, (Vec<String>, &SuspectHeader)> {
+        let mut by_node = BTreeMap::new();
+        for partition in &self.all {
+            for replica in &partition.on_disk {
+                if let Some(header) = &replica.suspect_header
+                    && replica.log.has_damaged_header()
+                {
+                    let (names, _) = by_node.entry(replica.node).or_insert((Vec::new(), header));
+                    names.push(partition.name());
+                }
+            }
+        }
+        by_node
+    }
+
+    /// The folders of replicas with an offset gap that another replica can fill: node and path.
+    pub(crate) fn replicas_with_holes(&self) -> Vec<(NodeId, String)> {
+        let folders = self.all.iter().flat_map(|partition| {
+            let has_copy = move |hole| partition.on_disk.iter().any(|other| other.log.holds(&hole));
+            let on_disk = partition.on_disk.iter().filter(move |replica| {
+                partition.record.replicas.contains(&replica.node.0)
+                    && replica.log.holes().any(has_copy)
+            });
+            on_disk.map(|replica| (replica.node, path::join(&replica.dir, &partition.name())))
+        });
+        folders.collect()
+    }
+
+    /// The setting with which `broker` would delete records of this log, if it started at `start_ms` or else as planned.
+    pub(super) fn deleting_retention(
+        &self,
+        (partition, log): (&Partition, Origin),
+        (broker, placement): (NodeId, &Placement),
+        start_ms: Option<i64>,
+    ) -> Option<Retention> {
+        let Origin::OnDisk(index) = log else {
+            return None;
+        };
+        let file = placement
+            .retention
+            .get(&placement.brokers.get(&broker)?.0)?;
+        let downtime = Downtime {
+            to_ms: start_ms.unwrap_or(self.downtime.to_ms),
+            ..self.downtime
+        };
+        self.configs.deleting_retention(
+            (&partition.topic, &partition.on_disk[index]),
+            (broker, file),
+            downtime,
+        )
+    }
+
+    /// The partitions of which an in-sync replica deletes records, by broker and setting.
+    pub(crate) fn deleted_by_retention(
+        &self,
+        placement: &Placement,
+        start_ms: Option<i64>,
+    ) -> BTreeMap<(NodeId, Retention), BTreeSet<String>> {
+        let mut names: BTreeMap<_, BTreeSet<String>> = BTreeMap::new();
+        for partition in &self.all {
+            for id in partition
+                .replicas()
+                .filter(|id| partition.is_electable(*id))
+            {
+                let log = self.origin(partition, id, placement);
+                if let Some(setting) =
+                    self.deleting_retention((partition, log), (id, placement), start_ms)
+                {
+                    names
+                        .entry((id, setting))
+                        .or_default()
+                        .insert(partition.name());
+                }
+            }
+        }
+        names
+    }
+}

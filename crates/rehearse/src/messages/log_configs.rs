@@ -1,0 +1,174 @@
+//! The configs that decide which messages a broker keeps.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use image::parts::configs::{BROKER, TOPIC};
+use records::NodeId;
+use records::metadata::ConfigRecord;
+
+use super::partition::ReplicaFiles;
+
+pub(crate) const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
+const MINUTE_MS: i64 = 60_000;
+/// By default, a broker applies retention 30 seconds after its start, and then every five minutes.
+const FIRST_CHECKS_MS: i64 = 10 * MINUTE_MS;
+/// A segment that has been expired for this long shows that another retention was in force.
+const OVERDUE_MS: i64 = 60 * MINUTE_MS;
+/// Kafka's smallest segment, which stands for a size that the input does not tell.
+const MIN_SEGMENT_BYTES: u64 = 1 << 20;
+
+type Properties = BTreeMap<String, String>;
+
+/// The dynamic configs of topics and brokers that concern partition logs.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LogConfigs {
+    by_resource: BTreeMap<(i8, String), Properties>,
+    /// The topics that were ever compacted. The gaps that compaction leaves remain after the policy changes.
+    compacted: BTreeSet<String>,
+}
+
+/// A setting with which a broker deletes records.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Retention {
+    key: &'static str,
+    value: i64,
+    /// Whether it is in the metadata, and so was in force before the stop.
+    pub(crate) is_dynamic: bool,
+}
+
+impl fmt::Display for Retention {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}={}", self.key, self.value)
+    }
+}
+
+/// When the input was last written to, and when its nodes start.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Downtime {
+    pub(super) from_ms: i64,
+    pub(super) to_ms: i64,
+}
+
+fn is_retention_key(key: &str) -> bool {
+    key.contains("retention.") || key.ends_with("cleanup.policy")
+}
+
+pub(super) fn is_true(value: Option<&String>) -> bool {
+    value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+}
+
+impl LogConfigs {
+    pub(crate) fn apply(&mut self, record: &ConfigRecord) {
+        let (resource, key) = (&record.resource_name, &record.name);
+        if is_retention_key(key)
+            || [UNCLEAN_ELECTION, "remote.storage.enable"].contains(&key.as_str())
+        {
+            let configs = self
+                .by_resource
+                .entry((record.resource_type, resource.clone()))
+                .or_default();
+            match &record.value {
+                Some(value) => configs.insert(key.clone(), value.clone()),
+                None => configs.remove(key),
+            };
+            if record.resource_type == TOPIC
+                && configs
+                    .get("cleanup.policy")
+                    .is_some_and(|policy| policy.contains("compact"))
+            {
+                self.compacted.insert(resource.clone());
+            }
+        }
+    }
+
+    pub(crate) fn remove_topic(&mut self, name: &str) {
+        self.by_resource.remove(&(TOPIC, name.to_owned()));
+        self.compacted.remove(name);
+    }
+
+    pub(crate) fn add_missing(&mut self, mut other: LogConfigs) {
+        other.by_resource.append(&mut self.by_resource);
+        self.by_resource = other.by_resource;
+        self.compacted.append(&mut other.compacted);
+    }
+
+    fn get(&self, kind: i8, resource: &str, key: &str) -> Option<&String> {
+        self.by_resource.get(&(kind, resource.to_owned()))?.get(key)
+    }
+
+    pub(super) fn was_compacted(&self, topic: &str) -> bool {
+        self.compacted.contains(topic)
+    }
+
+    pub(super) fn is_tiered(&self, topic: &str) -> bool {
+        is_true(self.get(TOPIC, topic, "remote.storage.enable"))
+    }
+
+    /// `by_default` is the setting in the controllers' files.
+    pub(super) fn allows_unclean_election(&self, topic: &str, by_default: bool) -> bool {
+        let value =
+            self.get(TOPIC, topic, UNCLEAN_ELECTION)
+                .or(self.get(BROKER, "", UNCLEAN_ELECTION));
+        value.map_or(by_default, |_| is_true(value))
+    }
+
+    /// The setting with which a broker deletes the newest records of `replica` soon after its start, or older ones that the cluster
+    /// has kept until now. `file` is the broker's `server.properties`.
+    pub(super) fn deleting_retention(
+        &self,
+        (topic, replica): (&str, &ReplicaFiles),
+        (broker, file): (NodeId, &Properties),
+        downtime: Downtime,
+    ) -> Option<Retention> {
+        // A broker's key is that of the topic config, with the prefix `log.`.
+        let lookup = |key: &'static str| {
+            let of_topic = self.get(TOPIC, topic, key.strip_prefix("log.")?);
+            let dynamic = of_topic
+                .or(self.get(BROKER, &broker.to_string(), key))
+                .or(self.get(BROKER, "", key));
+            Some((dynamic.or(file.get(key))?, dynamic.is_some()))
+        };
+        let setting = |key| {
+            let (value, is_dynamic) = lookup(key)?;
+            Some(Retention {
+                key,
+                value: value.trim().parse().ok()?,
+                is_dynamic,
+            })
+        };
+        let is_deleted = lookup("log.cleanup.policy")
+            .is_none_or(|(policy, _)| policy.to_lowercase().contains("delete"));
+        if !is_deleted || !replica.log.has_records() {
+            return None;
+        }
+        let units = [
+            ("log.retention.ms", 1),
+            ("log.retention.minutes", MINUTE_MS),
+            ("log.retention.hours", 60 * MINUTE_MS),
+        ];
+        let default = Retention {
+            key: "log.retention.hours",
+            value: 168,
+            is_dynamic: false,
+        };
+        let mut by_time = units
+            .into_iter()
+            .filter_map(|(key, unit)| Some((setting(key)?, unit)));
+        let (by_time, unit) = by_time.next().unwrap_or((default, 60 * MINUTE_MS));
+        // Without timestamps, only a retention that even the last possible record does not survive is seen.
+        let (oldest, newest) = replica
+            .timestamps
+            .unwrap_or((downtime.from_ms, downtime.from_ms));
+        let expiry = |ms: i64| ms.saturating_add(by_time.value.saturating_mul(unit));
+        let is_expired = expiry(newest) < downtime.to_ms.saturating_add(FIRST_CHECKS_MS)
+            || expiry(oldest) < downtime.from_ms.saturating_sub(OVERDUE_MS);
+        if by_time.value >= 0 && newest > 0 && is_expired {
+            return Some(by_time);
+        }
+        // Between two checks, a log can exceed its limit by a few segments.
+        let bytes = replica.later_segment_bytes.unwrap_or(2 * MIN_SEGMENT_BYTES);
+        setting("log.retention.bytes")
+            .filter(|limit| u64::try_from(limit.value).is_ok_and(|limit| bytes / 2 >= limit))
+    }
+}
