@@ -29,6 +29,10 @@ pub struct BrokerOutcome {
     pub under_replicated: usize,
     /// The release to which each [`OldBroker`] was upgraded before a feature update, although the plan has no step for that.
     pub implied_roll: Option<Release>,
+    /// All partitions in `at_end.offline`.
+    pub(crate) offline_at_end: Vec<String>,
+    /// The registered brokers that do not serve at the end, for whatever reason.
+    pub(crate) down_at_end: Vec<NodeId>,
 }
 
 /// A broker that does not support the feature level that a step requests.
@@ -140,6 +144,14 @@ impl BrokerMonitor {
                 .map(|text| (broker.id(), text.clone()))
         });
         let (implied_roll, old_brokers) = self.implied_roll.take().unzip();
+        let offline = self
+            .at_last_phase_end
+            .iter()
+            .filter(|(_, is_offline)| **is_offline);
+        let is_serving = |id| {
+            run.brokers()
+                .any(|broker| broker.id() == id && run.why_fenced(broker).is_none())
+        };
         let outcome = BrokerOutcome {
             not_serving: fenced.chain(exited).chain(slow_heartbeats(run)).collect(),
             warnings: warnings
@@ -149,14 +161,19 @@ impl BrokerMonitor {
             at_end: availability(&self.at_last_phase_end),
             under_replicated,
             implied_roll,
+            offline_at_end: offline
+                .map(|((topic, number), _)| format!("{topic}-{number}"))
+                .collect(),
+            down_at_end: registered_brokers(run)
+                .filter(|id| !is_serving(*id))
+                .collect(),
         };
         (outcome, old_brokers.unwrap_or_default())
     }
 }
 
-/// Adds the unavailable partitions to `unavailable`, and returns the number of under-replicated partitions. Without an active controller,
-/// it uses the most recent metadata image of any node.
-fn add_unavailable(run: &Run, unavailable: &mut UnavailablePartitions) -> usize {
+/// The active controller, or else the node with the most recent metadata image.
+fn best_informed(run: &Run) -> Option<NodeView<'_>> {
     let offset = |node: &NodeView<'_>| node.loader().map(|loader| loader.offset);
     let newest = || {
         run.world()
@@ -164,15 +181,22 @@ fn add_unavailable(run: &Run, unavailable: &mut UnavailablePartitions) -> usize 
             .filter_map(Machine::last_process)
             .max_by_key(offset)
     };
-    let Some(node) = run.active_process().or_else(newest) else {
+    run.active_process().or_else(newest)
+}
+
+fn registered_brokers(run: &Run) -> impl Iterator<Item = NodeId> {
+    let brokers = best_informed(run)
+        .into_iter()
+        .flat_map(|node| node.image().cluster().brokers());
+    brokers.map(|broker| NodeId(broker.broker_id))
+}
+
+/// Adds the unavailable partitions to `unavailable`, and returns the number of under-replicated partitions.
+fn add_unavailable(run: &Run, unavailable: &mut UnavailablePartitions) -> usize {
+    let Some(node) = best_informed(run) else {
         return 0;
     };
-    let registered = node
-        .image()
-        .cluster()
-        .brokers()
-        .map(|broker| NodeId(broker.broker_id));
-    let down: Vec<NodeId> = registered
+    let down: Vec<NodeId> = registered_brokers(run)
         .filter(|id| run.brokers().all(|broker| broker.id() != *id))
         .collect();
     let mut under_replicated = 0;

@@ -20,11 +20,33 @@ impl PlanRunner<'_> {
         let mut all = BTreeSet::from_iter(self.cluster.ids());
         all.retain(|id| !self.is_controller(*id));
         all.extend(self.run().registered_brokers().keys());
+        all.extend(
+            self.fenced_brokers
+                .iter()
+                .filter(|id| self.is_registered(**id)),
+        );
         all.difference(&self.stopped).copied().collect()
+    }
+
+    fn is_registered(&self, id: NodeId) -> bool {
+        let active = self.run().active_process();
+        active.is_some_and(|node| node.image().cluster().broker(id).is_some())
     }
 
     /// Restarts the brokers one by one, and stops at the first that stays fenced.
     pub(super) fn roll_brokers(&mut self, ids: &[NodeId], release: Release) {
+        // An operator who rolls a broker has it running, whatever the copied metadata says.
+        let returning: Vec<NodeId> = self
+            .fenced_brokers
+            .extract_if(.., |id| ids.contains(id))
+            .collect();
+        if !returning.is_empty() {
+            for id in returning {
+                self.cluster.act(ClientAction::StartBroker(id, None));
+            }
+            self.cluster.run_for(Time::ZERO);
+            self.settle();
+        }
         let changes = NodeChanges::for_release(ids, release);
         self.roll(&changes, &RollOrder::Given(ids.to_vec()));
     }

@@ -79,7 +79,14 @@ impl PlanRunner<'_> {
             let machine = self.run().world().machine(id);
             let lost_role =
                 machine.is_some_and(|machine| !machine.has_role(config::ProcessRole::Broker));
-            if lost_role || self.stopped.contains(&id) || self.unused_brokers.contains(&id) {
+            if lost_role
+                || self.stopped.contains(&id)
+                || self
+                    .unused_brokers
+                    .iter()
+                    .flatten()
+                    .any(|unused| *unused == id)
+            {
                 leftovers.push(leftover(id, NodeKind::Broker, &|name| {
                     max_level(broker, name)
                 }));

@@ -48,10 +48,12 @@ pub(super) struct PlanRunner<'a> {
     pub(super) replication: Replication,
     /// Brokers that are registered in the metadata, but must never be started from their registrations.
     pub(super) abandoned_brokers: Vec<NodeId>,
+    /// Brokers that are fenced and not in the plan. They stay down until a step rolls the brokers.
+    pub(super) fenced_brokers: Vec<NodeId>,
     /// The nodes that are down because the plan has stopped them or not yet started them.
     pub(super) stopped: BTreeSet<NodeId>,
-    /// Brokers that look decommissioned, but are still simulated from their registrations.
-    pub(super) unused_brokers: Vec<NodeId>,
+    /// Brokers that look decommissioned; `None` until an active controller has loaded the registrations.
+    pub(super) unused_brokers: Option<Vec<NodeId>>,
     pub(super) audit: Option<StepAudit>,
 }
 
@@ -98,8 +100,9 @@ impl<'a> PlanRunner<'a> {
             brokers: BrokerMonitor::default(),
             replication: Replication::default(),
             abandoned_brokers: Vec::new(),
+            fenced_brokers: Vec::new(),
             stopped: plan.joins_later().into_iter().collect(),
-            unused_brokers: Vec::new(),
+            unused_brokers: None,
             audit: None,
         };
         runner.schedule_crash();

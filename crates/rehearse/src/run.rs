@@ -66,6 +66,7 @@ fn run_phases(
     let plan = runner.plan;
     let mut auditor = Auditor::new(inventory, plan);
     runner.replication = Replication::new(inventory.partitions.clone(), placement);
+    runner.fenced_brokers = inventory.fenced_absent_brokers();
     let observer = runner.cluster.run.observer_mut();
     observer.check_images_from(inventory.first_checked_image);
     let mut past_releases = std::collections::BTreeSet::new();

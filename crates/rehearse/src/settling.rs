@@ -24,15 +24,23 @@ impl PlanRunner<'_> {
         let (limit, activations_before) = (self.plan.wait_limit(), self.activation_count());
         let planned_ids = self.plan.node_ids();
         let excluded: Vec<NodeId> = planned_ids.chain(self.abandoned_brokers.clone()).collect();
-        let mut is_quiet = false;
+        let to_start = |run: &Run, fenced: &[NodeId]| {
+            let mut ids = brokers_to_start(run, &excluded);
+            ids.retain(|id| !fenced.contains(id));
+            ids
+        };
+        let (mut is_quiet, fenced) = (false, self.fenced_brokers.clone());
         // The registered brokers that are not in the plan can be started only once an active controller has loaded the metadata.
         self.run_until(limit, |run| {
             is_quiet = quiet.observe_and_check_quiet(run);
-            is_quiet || !brokers_to_start(run, &excluded).is_empty()
+            is_quiet || !to_start(run, &fenced).is_empty()
         });
-        let unstarted = brokers_to_start(self.run(), &excluded);
+        let absent = brokers_to_start(self.run(), &excluded);
+        if !absent.is_empty() && self.unused_brokers.is_none() {
+            self.unused_brokers = Some(unused_brokers(self.run(), &absent));
+        }
+        let unstarted = to_start(self.run(), &fenced);
         if !unstarted.is_empty() {
-            self.unused_brokers = unused_brokers(self.run(), &unstarted);
             for id in unstarted {
                 self.cluster.act(ClientAction::StartBroker(id, None));
             }

@@ -38,7 +38,7 @@ pub struct DiagnoseArgs {
     /// Print the commands of the recovery procedure with this number; 0 is the backup alone
     #[arg(long, value_name = "N", conflicts_with_all = ["json", "verbose"])]
     pub procedure: Option<usize>,
-    /// Show every cause and every procedure with its commands, the logs of the nodes, and what Kafka's tools would print
+    /// Show every cause, limit and procedure with its commands, the logs of the nodes, and what Kafka's tools would print
     #[arg(short, long)]
     pub verbose: bool,
     /// Logging of the model crates.

@@ -77,7 +77,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     }
     let summaries: Vec<Summary> = verdicts
         .iter()
-        .map(|verdict| Summary::new(&cluster, verdict, &runs))
+        .map(|verdict| Summary::new(&cluster, verdict, &runs, args.verbose))
         .collect();
     // Write errors are returned only after the results have been printed.
     let write_result = write_outputs(args, console, (&cluster, &builds), &runs, &summaries[0]);

@@ -47,6 +47,7 @@ pub struct InputNode {
     pub has_links: bool,
     /// Whether one of its directories holds `.lock`, which is not copied to the simulated disk.
     pub has_lock_file: bool,
+    pub(crate) locked_directories: Vec<String>,
     /// Directories that have a metadata log but are not in the configuration. They are loaded too.
     pub other_directories: Vec<String>,
     pub not_checked: Vec<UncheckedInput>,
@@ -69,7 +70,7 @@ impl InputNode {
         let (dirs, all_dirs) = (config.all_directories(), directories.paths());
         let (mut segment_collector, mut has_links) = (SegmentCollector::default(), false);
         let is_broker = config.has_role(config::ProcessRole::Broker);
-        let (mut unmodelled_paths, mut has_lock_file) = (Vec::new(), false);
+        let (mut unmodelled_paths, mut locked_directories) = (Vec::new(), Vec::new());
         let (mut index_stems, mut copies) = (Vec::new(), BTreeSet::new());
         let mut loaded = load(config, |_, select| {
             let contents = directories.read(budget, &mut |dir, entry| {
@@ -82,7 +83,7 @@ impl InputNode {
                     index_stems.extend(stem.map(|stem| disk::path::join(dir, stem)));
                 }
                 copies.extend(copies_in_entry(directories, dir, entry));
-                has_lock_file |= entry.path == ".lock";
+                locked_directories.extend((entry.path == ".lock").then(|| dir.to_owned()));
                 has_links |= entry.via == Via::Link;
                 select(dir, entry)
             });
@@ -133,7 +134,8 @@ impl InputNode {
             collection: directories.archive().map(CollectArchive::collection),
             found: initial_files,
             has_links,
-            has_lock_file,
+            has_lock_file: !locked_directories.is_empty(),
+            locked_directories,
             other_directories: all_dirs[dirs.len()..].to_vec(),
             not_checked,
             notes: source.notes.clone(),

@@ -317,6 +317,38 @@ impl Inventory {
         absent.filter_map(Obligation::node).collect()
     }
 
+    /// The nodes whose undamaged logs agree with the newest undamaged one, if any other does, and the other nodes with a log.
+    pub(crate) fn agreeing_logs(&self) -> (Vec<NodeId>, Vec<NodeId>) {
+        let logs = || self.logs_in_use().filter(|log| log.end > 0);
+        let newest = logs()
+            .filter(|log| !log.is_corrupt())
+            .max_by_key(|log| log.position());
+        let agrees = |log: &&StoredLog| {
+            !log.is_corrupt()
+                && newest.is_some_and(|newest| {
+                    log.node == newest.node || Relation::of(log, newest).is_prefix()
+                })
+        };
+        let agreeing = Some(
+            logs()
+                .filter(agrees)
+                .map(|log| log.node)
+                .collect::<BTreeSet<_>>(),
+        );
+        let agreeing = agreeing.filter(|ids| ids.len() > 1).unwrap_or_default();
+        let others = &logs().map(|log| log.node).collect::<BTreeSet<_>>() - &agreeing;
+        (Vec::from_iter(agreeing), Vec::from_iter(others))
+    }
+
+    /// The brokers that are fenced and not given. Nothing shows that they would start.
+    pub(crate) fn fenced_absent_brokers(&self) -> Vec<NodeId> {
+        self.partitions
+            .absent_brokers
+            .intersection(&self.recorded.fenced)
+            .copied()
+            .collect()
+    }
+
     pub(crate) fn has_fork(&self) -> bool {
         self.histories.len() > 1
     }

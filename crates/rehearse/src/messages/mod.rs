@@ -32,6 +32,7 @@ pub use self::copies::Segments;
 pub(crate) use self::disks::{has_new_disks, meta_properties_of, mismatched_disk_owner};
 pub(crate) use self::elections::{Candidacy, Stage, UnsafeStart};
 pub(crate) use self::log_configs::LogConfigs;
+pub(crate) use self::partition::Agreement;
 pub(crate) use self::partitions::{Metadata, Partitions};
 pub(crate) use self::placement::Placement;
 pub(crate) use self::replication::Replication;

@@ -64,7 +64,52 @@ pub(super) enum Origin {
     Unknown,
 }
 
+/// The result of comparing the given replicas of a partition with each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Agreement {
+    /// Each is a prefix of the longest, and those that the controller can elect have all committed records.
+    Agree,
+    Differ,
+    /// Only one is given, or some cannot be read.
+    NotCompared,
+}
+
 impl Partition {
+    pub(super) fn agreement(&self) -> Agreement {
+        let folders = || {
+            self.on_disk
+                .iter()
+                .filter(|replica| replica.folder != Folder::Gone)
+        };
+        let read =
+            || folders().filter(|replica| replica.log.is_known() && !replica.log.is_unreadable());
+        let Some(longest) = read()
+            .map(|replica| &replica.log)
+            .max_by_key(|log| log.position())
+        else {
+            return Agreement::NotCompared;
+        };
+        let differs = |replica: &ReplicaFiles| {
+            let log = &replica.log;
+            let mut lacking = longest.missing_from(log).into_iter();
+            let lacks_committed = lacking
+                .any(|offsets| offsets.start < longest.high_watermark && longest.holds(&offsets));
+            log.missing_from(longest)
+                .iter()
+                .any(|offsets| log.holds(offsets))
+                || self.has_conflicting_batch(replica)
+                || lacks_committed
+                    && self.is_electable(replica.node)
+                    && replica.catches_up_with.is_none()
+        };
+        match read().count() {
+            1 => Agreement::NotCompared,
+            _ if read().any(differs) => Agreement::Differ,
+            count if count < folders().count() => Agreement::NotCompared,
+            _ => Agreement::Agree,
+        }
+    }
+
     pub(super) fn name(&self) -> String {
         format!("{}-{}", self.topic, self.record.partition_id)
     }

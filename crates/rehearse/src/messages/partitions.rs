@@ -10,7 +10,7 @@ use super::copies::CopySummaries;
 use super::directory::{FileAnomalies, read_directory};
 use super::disks::{displaced_brokers, has_new_disks, mismatched_disk_owner};
 use super::log_configs::{Downtime, LogConfigs};
-use super::partition::{Folder, Origin, Partition, ReplicaFiles};
+use super::partition::{Agreement, Folder, Origin, Partition, ReplicaFiles};
 use super::placement::Placement;
 use super::shutdown::{CLEAN_SHUTDOWN_FILE, Shutdown};
 use crate::inventory::Recorded;
@@ -172,6 +172,12 @@ impl Partitions {
             to_ms: from_ms.max(start_ms.unwrap_or(0)),
         };
         self.mark_restored();
+    }
+
+    pub(crate) fn agreement(&self) -> impl Iterator<Item = (String, Agreement)> {
+        self.all
+            .iter()
+            .map(|partition| (partition.name(), partition.agreement()))
     }
 
     pub(crate) fn keys(&self) -> BTreeSet<(Uuid, i32)> {

@@ -29,7 +29,7 @@ use self::search::{Search, VerifiedProcedure, is_healthy};
 pub use self::step::{BackupScope, Condition, ProcedureStep};
 use crate::diagnose::{Cause, Finding, NodeFacts, ProcedureKind, Trial, majority_end};
 use crate::verdict::{
-    Claim, Inputs, LostRange, MetadataState, ProblemKind, Status, Verdict, message_losses,
+    Answer, Claim, Inputs, LostRange, MetadataState, ProblemKind, Status, Verdict, message_losses,
 };
 use crate::{RunResults, ToolOutput, entity_list};
 
@@ -70,6 +70,7 @@ pub struct Procedure {
     /// The brokers whose replicas are all gone.
     pub lost_brokers: Vec<NodeId>,
     claim: Claim,
+    leaves_offline: bool,
 }
 
 impl<'a> Diagnosis<'a> {
@@ -130,6 +131,7 @@ impl<'a> Diagnosis<'a> {
                 commands: commands(&schedule.plan, &steps),
                 steps,
                 trial: trial.clone(),
+                leaves_offline: trial.offline > 0 && inputs.has_broker(),
                 claim: Claim::of(metadata_checks, &trial.messages, remaining),
                 lost_brokers: inputs
                     .inventory
@@ -160,6 +162,11 @@ impl<'a> Diagnosis<'a> {
         self.verdict.headline_with_assumptions(&[self.state()])
     }
 
+    /// What the given metadata records, [`Self::first_line`], and which copies agree. The worst answer comes first.
+    pub fn answers(&self) -> [Answer; 3] {
+        self.verdict.answers_with(self.first_line()).into_lines()
+    }
+
     /// Like [`Self::headline`], but also names the leader and the data that is kept, as far as the runs show them.
     pub fn first_line(&self) -> String {
         let state = self.state();
@@ -183,10 +190,7 @@ impl<'a> Diagnosis<'a> {
 
     fn state(&self) -> String {
         let Some(worst) = self.verdict.worst() else {
-            return match self.verdict.assumptions().next() {
-                Some(_) => "the quorum works".to_owned(),
-                None => "no problem found".to_owned(),
-            };
+            return "the quorum works".to_owned();
         };
         let text = worst.headline(self.verdict.results());
         match worst.kind {
@@ -220,11 +224,12 @@ impl<'a> Diagnosis<'a> {
 }
 
 impl Procedure {
-    /// Whether no run lost anything or left a partition offline, and every input log is shown to be kept. Messages may be unchecked.
+    /// Whether no run lost anything or left a partition offline, and every input log is shown to be kept. Messages may be unchecked,
+    /// and offline partitions count only if a broker is given.
     pub fn is_lossless(&self) -> bool {
         self.claim.finds_no_loss()
             && self.claim.input_uncertainty().is_none()
-            && self.trial.offline == 0
+            && !self.leaves_offline
     }
 
     pub fn metadata(&self) -> MetadataState {

@@ -105,7 +105,7 @@ impl Diagnosis<'_> {
             evidence: finding.evidence.as_ref().map(ToString::to_string),
         });
         Report {
-            verdict: self.verdict.report_with_headline(self.headline()),
+            verdict: self.verdict.report_with(self.headline(), self.first_line()),
             now: trial_report(&self.now),
             findings: findings.collect(),
             ways_out: self.procedures.iter().map(procedure_report).collect(),
@@ -218,6 +218,9 @@ mod tests {
                 notes: Vec::new(),
                 fails_from: Status::Unhealthy,
                 obligations: Vec::new(),
+                minor_notes: Vec::new(),
+                recorded: <_>::default(),
+                compared: <_>::default(),
             },
             facts: Vec::new(),
             now: Trial::of(&results),
@@ -231,6 +234,7 @@ mod tests {
                 commands: Vec::new(),
                 trial: Trial::of(&results),
                 lost_brokers: Vec::new(),
+                leaves_offline: false,
             }],
             unread_replicas: [].into(),
             damaged_replicas: [].into(),

@@ -64,6 +64,15 @@ pub fn named_brokers(ids: &[NodeId]) -> String {
     format!("broker{plural} {}", join_ids(ids))
 }
 
+pub(super) fn fenced_headline(ids: &[NodeId], offline: usize) -> String {
+    let (brokers, ending) = (named_brokers(ids), if ids.len() == 1 { "s" } else { "" });
+    match offline {
+        0 => format!("{brokers} stay{ending} down"),
+        1 => format!("1 partition is offline until {brokers} return{ending}"),
+        _ => format!("{offline} partitions are offline until {brokers} return{ending}"),
+    }
+}
+
 /// Formats one line for each sequence of adjacent brokers with the same message.
 pub(super) fn group_by_message(messages: &[(NodeId, String)]) -> Vec<String> {
     let groups = messages.chunk_by(|a, b| a.1 == b.1);

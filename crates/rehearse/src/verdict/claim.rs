@@ -101,7 +101,7 @@ impl Claim {
     pub(super) fn unmet_reason(&self, requirement: Requirement) -> Option<String> {
         let is_met = match requirement {
             Requirement::Messages if self.messages != MessageState::Kept => {
-                return Some("messages were not checked".to_owned());
+                return Some("not all messages were checked".to_owned());
             }
             Requirement::NoLoss | Requirement::Messages => self.finds_no_loss(),
             Requirement::Metadata => self.finds_no_loss() && self.metadata == MetadataState::Kept,
@@ -116,7 +116,7 @@ impl Claim {
     /// The claim in a few words. Lost messages are omitted, because the caller lists them.
     pub(crate) fn text(&self) -> String {
         if self.keeps_everything() {
-            return "nothing is lost".to_owned();
+            return "the given metadata and messages are kept".to_owned();
         }
         let metadata = match (self.metadata, self.uncertainty) {
             (MetadataState::Kept, _) => "the metadata is kept",
@@ -133,7 +133,7 @@ impl Claim {
             }
         };
         match self.messages {
-            MessageState::Unchecked => format!("{metadata}; messages were not checked"),
+            MessageState::Unchecked => format!("{metadata}; not all messages were checked"),
             _ => metadata.to_owned(),
         }
     }

@@ -55,6 +55,29 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
     kinds.map(Problem::from).chain(volumes).collect()
 }
 
+/// Reports what is down according to the given metadata, unless a start of the given nodes is expected to end that.
+pub(super) fn recorded_outage(inputs: &Inputs, results: &RunResults) -> Option<ProblemKind> {
+    let brokers = inputs.inventory.fenced_absent_brokers();
+    let offline_now = inputs.inventory.recorded.leaderless.len();
+    let is_outage = inputs.is_live && offline_now > 0;
+    if brokers.is_empty() {
+        return is_outage.then_some(ProblemKind::OfflineNow(offline_now));
+    }
+    // If a given node is down too, the absent brokers may not be the reason.
+    let starts = results
+        .phase_outcomes(0)
+        .filter(|phase| phase.leader.is_some() && phase.unhealthy().next().is_none());
+    let offline = starts
+        .map(|phase| phase.audit.brokers.at_end.offline.count)
+        .max()
+        .unwrap_or(0);
+    Some(ProblemKind::FencedBrokers {
+        brokers,
+        offline,
+        is_outage: is_outage && offline > 0,
+    })
+}
+
 /// Reports that every log has a torn tail, unless the nodes were running when they were copied.
 fn all_logs_torn(inputs: &Inputs, plan: &Plan) -> Option<ProblemKind> {
     let is_torn = |id: &NodeId| {

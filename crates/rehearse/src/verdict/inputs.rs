@@ -32,6 +32,8 @@ pub struct NodeInput {
     pub was_stopped: bool,
     /// When it starts, in ms since 1970. If no node has this, retention is judged at the time of the last metadata record.
     pub start_ms: Option<i64>,
+    /// The log directories that have a `.lock`, which is not on its disk.
+    pub locked_directories: Vec<String>,
     /// Notes on how its files were interpreted.
     pub notes: Vec<String>,
     /// The inputs that were not used, each with its name in `--json` and a description.
@@ -211,6 +213,12 @@ impl Inputs {
 
     pub(crate) fn has_node(&self, id: NodeId) -> bool {
         self.plans[0].node(id).is_some()
+    }
+
+    pub(crate) fn has_broker(&self) -> bool {
+        self.plans[0]
+            .servers()
+            .any(|server| server.has_role(ProcessRole::Broker))
     }
 
     pub(crate) fn nodes_with(&self, predicate: impl Fn(&NodeInput) -> bool) -> Vec<NodeId> {

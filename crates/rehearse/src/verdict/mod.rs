@@ -1,11 +1,13 @@
 //! The common verdict of `rehearse` and `diagnose`. Text, JSON, `JUnit`, Markdown, the HTML report and the exit status all derive from
 //! it.
 //!
-//! Reading order: [`Inputs`], [`ProblemKind`] and `detection`, `claim` (kept, unknown or lost), [`Verdict`], [`VerdictReport`] (its JSON).
+//! Reading order: [`Inputs`], [`ProblemKind`] and `detection`, `claim` (kept, unknown or lost), [`Verdict`], [`Answer`], [`VerdictReport`] (its JSON).
 
+mod answers;
 mod brokers;
 mod claim;
 mod detection;
+mod headline;
 mod inputs;
 mod observers;
 mod problem;
@@ -20,6 +22,8 @@ use std::collections::BTreeSet;
 
 use engine::describe::nodes;
 
+pub use self::answers::Answer;
+use self::answers::{Compared, Now};
 pub use self::brokers::{Unavailable, named_brokers};
 pub(crate) use self::claim::Claim;
 pub use self::claim::MetadataState;
@@ -52,10 +56,14 @@ pub struct Verdict<'a> {
     pub not_checked: Vec<Unchecked>,
     /// Notes on how the input was interpreted.
     pub notes: Vec<String>,
+    /// Notes that hold for most inputs, such as those about lock files.
+    pub minor_notes: Vec<String>,
     /// The failure threshold: the lowest status that results in exit status 1.
     pub fails_from: Status,
     /// The parts of the metadata that must survive, each with its worst status in the runs.
     pub(crate) obligations: Vec<Obligation>,
+    pub(crate) recorded: Now,
+    pub(crate) compared: Compared,
 }
 
 impl<'a> Verdict<'a> {
@@ -80,12 +88,16 @@ impl<'a> Verdict<'a> {
             not_checked,
             messages,
             notes: notes(inputs, &obligations),
+            minor_notes: lock_notes(inputs),
+            recorded: Now::of(inputs),
+            compared: Compared::of(inputs),
             obligations,
             fails_from: Status::Failed,
         };
         verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
         verdict.add(detection::run_problems(plan, results, &verdict.messages));
         verdict.add(detection::input_problems(inputs, plan));
+        verdict.add(detection::recorded_outage(inputs, results).map(Problem::from));
         let observers = inputs.observers_finding(plan, results);
         verdict.add(observers.map(|finding| ProblemKind::Irregularity(finding).into()));
         if verdict.is_lossless() {
@@ -143,6 +155,7 @@ impl<'a> Verdict<'a> {
             (Requirement::Available, kind) => matches!(
                 kind,
                 Kind::Partitions(_)
+                    | Kind::OfflineNow(_)
                     | Kind::NoController
                     | Kind::NotCompared
                     | Kind::RollStopped
@@ -305,6 +318,21 @@ impl<'a> Verdict<'a> {
         };
         text::fit_headline(candidates, &suffix)
     }
+}
+
+fn lock_notes(inputs: &Inputs) -> Vec<String> {
+    let dirs: BTreeSet<&String> = inputs
+        .nodes
+        .values()
+        .flat_map(|node| &node.locked_directories)
+        .collect();
+    let note = |dir: &String| {
+        format!(
+            "{} exists: a process uses {dir}, or was killed in it",
+            disk::path::join(dir, ".lock")
+        )
+    };
+    dirs.into_iter().map(note).collect()
 }
 
 fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {

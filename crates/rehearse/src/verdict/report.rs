@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
+use super::answers::AnswersReport;
 use super::claim::{self, Claim, MetadataState};
 use super::{ProblemKind, Status, Verdict};
 use crate::inventory::{LogStatus, ObligationScope, Uncertainty};
@@ -15,6 +16,7 @@ pub struct VerdictReport {
     status: Status,
     exit_status: u8,
     headline: String,
+    answers: AnswersReport,
     runs: usize,
     lossless: bool,
     missing: Vec<EntityReport>,
@@ -139,10 +141,11 @@ impl MessagesReport {
 impl Verdict<'_> {
     /// What `rehearse --json` prints as `verdict`.
     pub fn report(&self) -> VerdictReport {
-        self.report_with_headline(self.headline())
+        self.report_with(self.headline(), self.headline())
     }
 
-    pub(crate) fn report_with_headline(&self, headline: String) -> VerdictReport {
+    /// `prediction` is the text of the answer about a start.
+    pub(crate) fn report_with(&self, headline: String, prediction: String) -> VerdictReport {
         let run_results = self.results();
         let problems = self.problems.iter().filter(|problem| {
             problem.kind.status() > Status::Passed
@@ -177,6 +180,7 @@ impl Verdict<'_> {
             status: self.status(),
             exit_status: self.exit_status(),
             headline,
+            answers: self.answers_with(prediction),
             runs: run_results.count(),
             lossless: self.is_lossless(),
             missing: missing.flatten().map(EntityReport::of).collect(),
@@ -185,7 +189,7 @@ impl Verdict<'_> {
             assumptions: assumptions.collect(),
             problems: problems.collect(),
             not_checked: not_checked.collect(),
-            notes: self.notes.clone(),
+            notes: [self.notes.as_slice(), &self.minor_notes].concat(),
         }
     }
 }

@@ -39,9 +39,9 @@ pub enum Requirement {
     Healthy,
     /// Like `Active`, and no partition is ever offline or below `min.insync.replicas`.
     Available,
-    /// Nothing is lost, and the messages of all partitions were checked.
+    /// No loss was found, and the messages of all partitions were checked.
     Messages,
-    /// Nothing is lost, and the metadata of every voter and broker is shown to be kept.
+    /// No loss was found, and the metadata of every voter and broker is shown to be kept.
     Metadata,
 }
 

@@ -14,6 +14,7 @@ use crate::text::partition_list;
 use crate::{Messages, RunResults, Step, UnknownReason, entity_list, join_ids};
 
 const MAX_NAMED_BROKERS: usize = 6;
+const GENERAL: &str = "environment";
 
 /// A part of the real cluster that can fail although the simulation passes.
 #[derive(Clone, Debug)]
@@ -38,6 +39,11 @@ impl Unchecked {
     /// Its kind in `--json`.
     pub fn name(&self) -> &'static str {
         self.name
+    }
+
+    /// Whether no rehearsal checks this, whatever its input.
+    pub fn is_general(&self) -> bool {
+        self.name == GENERAL
     }
 }
 
@@ -109,8 +115,8 @@ pub(super) fn collect(
         add("other-directories", description.to_owned(), None);
     }
     add(
-        "environment",
-        "message contents and indexes, retention, tuning properties, clients, start scripts (see --cluster-id), DNS, firewalls, file permissions and the Java version"
+        GENERAL,
+        "message contents and indexes, tuning properties, clients, start scripts (see --cluster-id), DNS, firewalls, file permissions and the Java version"
             .to_owned(),
         None,
     );

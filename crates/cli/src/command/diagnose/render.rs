@@ -17,10 +17,11 @@ use crate::command::rehearse::{text, tool_outputs};
 use crate::output::{join, print_line};
 
 /// Without `--verbose`, the output has at most this many lines. The constants below limit its sections.
-const MAX_LINES: usize = 25;
+const MAX_LINES: usize = 30;
 const MAX_CAUSES: usize = 6;
 const MAX_RISKS: usize = 4;
 const MAX_CAVEATS: usize = 3;
+const MAX_UNCHECKED: usize = 6;
 const MAX_PROCEDURES: usize = 3;
 
 const WHERE_TO_RUN: &str = "# Run commands as Kafka's user, in a folder on persistent storage outside the log directories, and stop at the first error.";
@@ -37,10 +38,11 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
             .into_iter()
             .map(|entry| line(entry.tone, format!("  {}", entry.text)))
     };
-    let mut lines = vec![line(
-        summary::tone(verdict.status()),
-        escape_unprintable(&diagnosis.first_line()),
-    )];
+    let mut lines = Vec::from(
+        diagnosis
+            .answers()
+            .map(|answer| summary::answer_line(&answer)),
+    );
     lines.extend(truncate(causes(diagnosis, verbose), MAX_CAUSES, "causes"));
     let mut risks = risks(diagnosis);
     summary::drop_repeated(&mut risks, &[]);
@@ -50,12 +52,18 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
         .into_iter()
         .map(|remedy| line(Tone::Strong, format!("what to do: {remedy}")));
     lines.extend(truncate(remedies.collect(), MAX_CAVEATS, "remedies"));
-    lines.extend(truncate(summary::notes(verdict), MAX_CAVEATS, "notes"));
-    let unchecked = summary::not_checked(verdict);
-    let unchecked = unchecked.chunks(if verbose { 1 } else { unchecked.len().max(1) });
-    lines.extend(
-        unchecked.map(|gaps| line(Tone::Faint, format!("  not checked: {}", gaps.join("; ")))),
-    );
+    lines.extend(truncate(
+        summary::notes(verdict, verbose),
+        MAX_CAVEATS,
+        "notes",
+    ));
+    let unchecked = summary::not_checked(verdict, verbose).into_iter();
+    let unchecked = unchecked.map(|part| line(Tone::Warning, format!("not checked: {part}")));
+    lines.extend(truncate(
+        unchecked.collect(),
+        MAX_UNCHECKED,
+        "unchecked parts",
+    ));
     if verdict.status() >= Status::Unhealthy
         || !diagnosis.procedures.is_empty()
         || !diagnosis.unread_replicas.is_empty()

@@ -9,7 +9,7 @@ use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::Runs;
 use rehearse::diagnose::deduplicate;
-use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, run_noun};
+use rehearse::verdict::{Answer, Problem, ProblemKind, Status, Verdict, named_brokers, run_noun};
 use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, RunGroup, RunResults};
 use terminal::console::Tone;
 
@@ -71,7 +71,12 @@ pub(in crate::command) fn drop_repeated(lines: &mut Vec<SummaryLine>, above: &[S
 }
 
 impl Summary {
-    pub(super) fn new(cluster: &LoadedCluster, verdict: &Verdict, runs: &Runs) -> Self {
+    pub(super) fn new(
+        cluster: &LoadedCluster,
+        verdict: &Verdict,
+        runs: &Runs,
+        verbose: bool,
+    ) -> Self {
         let results = verdict.results();
         let phases = (0..results.active.len()).map(|index| PhaseSummary::new(verdict, runs, index));
         let mut details = details(verdict);
@@ -84,7 +89,10 @@ impl Summary {
         if verdict.is_lossless() {
             details.extend(unused_bootstrap_files(&cluster.sources, results));
         }
-        details.extend(notes(verdict));
+        if !cluster.inputs.inventory().is_new_cluster() {
+            details.extend(verdict.observations().iter().map(answer_line));
+        }
+        details.extend(notes(verdict, verbose));
         drop_repeated(&mut details, &[]);
         let mut phases: Vec<PhaseSummary> = phases.collect();
         for phase in &mut phases {
@@ -97,7 +105,7 @@ impl Summary {
                 escape_unprintable(&verdict.headline()),
             ),
             details,
-            not_checked: not_checked(verdict),
+            not_checked: not_checked(verdict, verbose),
             phases,
             outcomes: outcomes(results),
             advice: advice(verdict),
@@ -194,15 +202,28 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
     lines
 }
 
-pub(in crate::command) fn notes(verdict: &Verdict) -> Vec<SummaryLine> {
-    let notes = verdict.notes.iter();
+pub(in crate::command) fn answer_line(answer: &Answer) -> SummaryLine {
+    line(
+        tone(answer.status),
+        format!("{}: {}", answer.label, escape_unprintable(&answer.text)),
+    )
+}
+
+pub(in crate::command) fn notes(verdict: &Verdict, verbose: bool) -> Vec<SummaryLine> {
+    let notes = verdict
+        .notes
+        .iter()
+        .chain(verdict.minor_notes.iter().filter(|_| verbose));
     notes
         .map(|note| line(Tone::Faint, format!("note: {}", escape_unprintable(note))))
         .collect()
 }
 
-pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
-    let all = verdict.not_checked.iter();
+pub(in crate::command) fn not_checked(verdict: &Verdict, verbose: bool) -> Vec<String> {
+    let all = verdict
+        .not_checked
+        .iter()
+        .filter(|unchecked| verbose || !unchecked.is_general());
     all.map(|unchecked| escape_unprintable(&unchecked.to_string()).into_owned())
         .collect()
 }

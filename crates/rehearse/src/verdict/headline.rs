@@ -1,0 +1,176 @@
+//! Describes each problem in a few words.
+
+use std::collections::BTreeSet;
+
+use engine::describe::{counted, nodes};
+use records::NodeId;
+
+use super::inputs::EarlyExit;
+use super::problem::{Problem, ProblemKind};
+use super::status::Requirement;
+use super::{brokers, text};
+use crate::{DamageKind, FileDamage, MessageLoss, RunResults};
+
+pub(super) fn unmet_headline(requirement: Requirement) -> String {
+    let name = match requirement {
+        Requirement::Rollback => "rollback",
+        _ => requirement.name(),
+    };
+    format!("--require {name} is not met")
+}
+
+fn loss_frequency(results: &RunResults) -> String {
+    let count =
+        results.count_where(|run| run.phases.iter().any(crate::PhaseOutcome::loses_metadata));
+    text::frequency(count, results)
+}
+
+fn message_loss_headline(losses: &BTreeSet<MessageLoss>) -> String {
+    let is_certain = losses.iter().any(|loss| loss.certain);
+    let selected = losses.iter().filter(|loss| loss.certain == is_certain);
+    let names: BTreeSet<&str> = selected.map(|loss| loss.partition.as_str()).collect();
+    let prefix = if is_certain {
+        "LOSS of messages"
+    } else {
+        "messages are possibly lost"
+    };
+    format!("{prefix} in {}", counted(names.len() as u64, "partition"))
+}
+
+/// `step` is the 1-based number of the step that replaces the container, or 0 if there is none.
+fn no_volume_headline(node: NodeId, step: usize) -> String {
+    match step {
+        0 => format!("node {node} keeps its data only as long as its container"),
+        _ => {
+            format!("LOSS: step {step} replaces the container of node {node}, and its data with it")
+        }
+    }
+}
+
+fn majority_behind_headline(ids: &[NodeId]) -> String {
+    let nodes = nodes(ids);
+    format!("loss is possible: {nodes} can elect a leader without another node's records")
+}
+
+fn missing_log_end_headline(node: NodeId, folder: &str) -> String {
+    let name = disk::path::file_name(folder);
+    format!(
+        "a loss cannot be ruled out: {name} of node {node} shows newer metadata than any log has"
+    )
+}
+
+fn interruption_headline(results: &RunResults) -> String {
+    let (count, unit) = (results.count(), text::run_noun(results));
+    format!("interrupted after {count} of the {unit}")
+}
+
+fn early_exit_headline(node: NodeId, exit: &EarlyExit) -> String {
+    let launcher = if exit.is_container {
+        "container"
+    } else {
+        "start script"
+    };
+    format!("the {launcher} of node {node} exits before Kafka starts")
+}
+
+impl Problem {
+    /// The problem in a few words.
+    pub fn headline(&self, results: &RunResults) -> String {
+        use ProblemKind as Kind;
+        let in_runs = self.runs.map(|runs| text::frequency(runs, results));
+        let in_runs = in_runs.unwrap_or_default();
+        let step = self.step.map_or(0, |index| index + 1);
+        let when = if step == results.active.len() {
+            "at the end".to_owned()
+        } else {
+            format!("after step {step}")
+        };
+        match &self.kind {
+            Kind::Loss { .. } => format!("LOSS{}", loss_frequency(results)),
+            Kind::Messages(losses) => format!("{}{in_runs}", message_loss_headline(losses)),
+            Kind::NoVolume { node, .. } => no_volume_headline(*node, step),
+            Kind::Fault(finding) | Kind::Irregularity(finding) => finding.headline().to_owned(),
+            Kind::Assumption(assumption) => format!("it is assumed that {assumption}"),
+            Kind::Damage(FileDamage { kind, node, .. }) => match kind {
+                DamageKind::TornTail => {
+                    format!("the log of node {node} ends in an incomplete batch")
+                }
+                DamageKind::Corrupt => format!("DAMAGE in the files of node {node}"),
+            },
+            Kind::UnknownLogs(ids) => text::unknown_logs(ids),
+            Kind::AllLogsTorn(ids) => format!(
+                "a loss cannot be ruled out: the logs of {} all end in an incomplete batch",
+                nodes(ids)
+            ),
+            Kind::MissingLogEnd(node, folder) => missing_log_end_headline(*node, folder),
+            Kind::EntryPoint(id, exit) => early_exit_headline(*id, exit),
+            Kind::IgnoredProperty(property) => {
+                format!("Kafka ignores {} since {}", property.key, property.since)
+            }
+            Kind::KnownBug(bug, _) => format!("{bug} occurs{in_runs}"),
+            Kind::Violation(_) => format!("an invariant does not hold{in_runs}"),
+            Kind::Unmet(requirement, _) => unmet_headline(*requirement),
+            Kind::NoController => format!("no controller is active {when}{in_runs}"),
+            Kind::NoMetadataVersion => {
+                format!("the leader knows no metadata.version {when}{in_runs}")
+            }
+            Kind::MajorityBehind(ids) => majority_behind_headline(ids),
+            Kind::RollStopped => format!("a rolling restart stops halfway{in_runs}"),
+            Kind::NodesDown(ids) => {
+                let verb = if ids.len() == 1 { "is" } else { "are" };
+                let nodes = nodes(ids);
+                format!("{nodes} {verb} down or without a leader {when}{in_runs}")
+            }
+            Kind::NotCompared => {
+                format!("the active controller has not loaded its metadata {when}{in_runs}")
+            }
+            Kind::FencedBrokers {
+                brokers, offline, ..
+            } => brokers::fenced_headline(brokers, *offline),
+            Kind::OfflineNow(count) => format!(
+                "the metadata shows {} offline",
+                counted(*count as u64, "partition")
+            ),
+            Kind::Leftover(leftover) => leftover.headline(step),
+            Kind::DynamicQuorum { .. } => {
+                format!("step {step} makes the quorum dynamic, which cannot be undone")
+            }
+            Kind::RemovedConfigs(_) => format!("step {step} removes settings of brokers"),
+            Kind::NoEffect(effect) => format!("step {step} lacks its effect{in_runs}: {effect}"),
+            Kind::Refused => format!("the request is refused{in_runs}"),
+            Kind::Degraded(cause) => {
+                let cause = cause.description();
+                format!("the quorum is degraded {when}{in_runs}: {cause}")
+            }
+            Kind::Unstable(why) => why.headline(&format!("{when}{in_runs}")),
+            Kind::Interrupted => interruption_headline(results),
+            Kind::BrokersDown(all) => format!(
+                "no client is served by {} {when}{in_runs}",
+                brokers::named_brokers(&all.iter().map(|(id, _)| *id).collect::<Vec<_>>())
+            ),
+            Kind::BrokerWarnings(_) => format!("a broker logs an error in step {step}"),
+            Kind::Partitions(unavailable) => unavailable.headline(step),
+            Kind::OldBrokers { .. } => format!("step {step} needs upgraded brokers"),
+            Kind::Outage(_) | Kind::Downtime => {
+                format!("the quorum is unavailable during step {step}")
+            }
+            Kind::NoRollback(release) => {
+                format!("there is no rollback to {release} after step {step}")
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Requirement, unmet_headline};
+
+    #[test]
+    fn an_unmet_requirement_has_its_standard_name() {
+        assert_eq!(
+            unmet_headline(Requirement::Rollback),
+            "--require rollback is not met"
+        );
+        assert_eq!(Requirement::Rollback.name(), "way-back");
+    }
+}
