@@ -2,6 +2,7 @@
 
 mod deployment;
 mod render;
+mod script;
 
 use std::path::PathBuf;
 

@@ -366,6 +366,7 @@ fn loss(
         first_offset: offsets.as_ref().map(|offsets| offsets.start),
         last_offset: offsets.map(|offsets| offsets.end - 1),
         certain,
+        has_unloaded_copy: !partition.unloaded.is_empty(),
     }
 }
 

@@ -219,7 +219,8 @@ impl DirectoryReader<'_> {
 
     fn add_unloaded_copies(&self, partition: &mut Partition, folder: &str) {
         let (id, folder) = (self.node.id(), path::join(self.dir, folder));
-        if self.copies.unloaded_in(id, &folder).is_some() {
+        if let Some(copy) = self.copies.unloaded_in(id, &folder) {
+            partition.unloaded.push((id, copy.clone()));
             partition.strays.push((id, UNKNOWN.clone()));
         }
     }

@@ -89,6 +89,42 @@ impl Partitions {
         folders.collect()
     }
 
+    /// The node and the path of unloaded copies in the folders of these partitions.
+    pub(crate) fn unloaded_copies(&self, names: &[String]) -> Vec<(NodeId, String)> {
+        let named = self.all.iter().filter(|partition| {
+            !partition.unloaded.is_empty() && names.contains(&partition.name())
+        });
+        named
+            .flat_map(|partition| partition.unloaded.clone())
+            .collect()
+    }
+
+    /// The partitions for which the controller can elect a replica that is out of sync.
+    pub(crate) fn with_unclean_election(&self, placement: &Placement) -> BTreeSet<String> {
+        let allowed = self.all.iter().filter(|partition| {
+            self.configs
+                .allows_unclean_election(&partition.topic, placement.allows_unclean_election)
+                && !partition.replicas().all(|id| partition.is_electable(id))
+        });
+        allowed.map(Partition::name).collect()
+    }
+
+    /// The directory id to which the metadata assigns the node's replicas in `dir`, if it is the same for all.
+    pub(crate) fn assigned_directory(&self, node: NodeId, dir: &str) -> Option<Uuid> {
+        let in_dir = self.all.iter().filter(|partition| {
+            let mut replicas = partition.on_disk.iter();
+            replicas.any(|replica| {
+                (replica.node, &*replica.dir, replica.folder) == (node, dir, Folder::Present)
+            })
+        });
+        let ids = in_dir.filter_map(|partition| {
+            let index = partition.replicas().position(|id| id == node)?;
+            partition.record.directories.get(index).copied()
+        });
+        let mut ids: BTreeSet<Uuid> = ids.filter(|id| !id.is_reserved()).collect();
+        ids.pop_first().filter(|_| ids.is_empty())
+    }
+
     /// The setting with which `broker` would delete records of this log, if it started at `start_ms` or else as planned.
     pub(super) fn deleting_retention(
         &self,

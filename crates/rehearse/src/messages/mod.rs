@@ -31,7 +31,7 @@ pub(crate) use self::copies::CopySummaries;
 pub use self::copies::Segments;
 pub(crate) use self::disks::{has_new_disks, meta_properties_of, mismatched_disk_owner};
 pub(crate) use self::elections::{Candidacy, Stage, UnsafeStart};
-pub(crate) use self::log_configs::LogConfigs;
+pub(crate) use self::log_configs::{LogConfigs, UNCLEAN_ELECTION};
 pub(crate) use self::partition::Agreement;
 pub(crate) use self::partitions::{Metadata, Partitions};
 pub(crate) use self::placement::Placement;
@@ -81,6 +81,9 @@ pub struct MessageLoss {
     /// `true` if a run lost committed records: those below a checkpointed high watermark. `false` if the records may be uncommitted, or if
     /// only a different election result would lose them.
     pub certain: bool,
+    /// Whether a copy that was not read may hold the records.
+    #[serde(skip)]
+    pub(crate) has_unloaded_copy: bool,
 }
 
 impl Messages {
@@ -136,6 +139,9 @@ impl fmt::Display for MessageLoss {
             None => {}
         }
         match self.held_by.as_slice() {
+            [] if self.has_unloaded_copy => {
+                f.write_str(" (perhaps in a copy that Kafka does not load)")
+            }
             [] => f.write_str(" (on no given replica)"),
             ids => write!(f, " (in the given files of {})", nodes(ids)),
         }

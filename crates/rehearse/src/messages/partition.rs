@@ -20,6 +20,8 @@ pub(super) struct Partition {
     pub(super) on_disk: Vec<ReplicaFiles>,
     /// The node and the log of each `-stray` folder of the partition, and of each copy that an operator has left in a log directory.
     pub(super) strays: Vec<(NodeId, Log)>,
+    /// The node and the path of a renamed segment or nested copy in each of its folders that has any.
+    pub(super) unloaded: Vec<(NodeId, String)>,
 }
 
 /// A replica in one log directory: its folder, or only its checkpointed high watermark if the folder is gone.

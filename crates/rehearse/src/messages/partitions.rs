@@ -88,6 +88,7 @@ impl Partitions {
                 record,
                 on_disk: Vec::new(),
                 strays: Vec::new(),
+                unloaded: Vec::new(),
             };
             by_name.insert(partition.name(), partition);
         }

@@ -1,14 +1,17 @@
 //! Collects the findings about the input nodes, the root causes first.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use engine::describe::{counted, nodes};
-use records::NodeId;
+use engine::describe::nodes;
+use records::{NodeId, Uuid};
 
 use super::search::{findings_of, is_healthy};
 use crate::diagnose::{self, Cause, Finding, RecoveryProcedure, Trial};
-use crate::messages::{Placement, has_new_disks};
-use crate::text::truncated_list;
+use crate::messages::{
+    MessageLoss, Placement, UNCLEAN_ELECTION, has_new_disks, meta_properties_of,
+    mismatched_disk_owner,
+};
+use crate::text::{partition_list, truncated_list};
 use crate::verdict::{Inputs, ProblemKind, Status, Verdict};
 
 /// Returns the findings, and whether all nodes have the same undamaged log. `baseline` summarizes the runs without any repair.
@@ -32,6 +35,7 @@ pub(super) fn collect(
         Some(Finding::for_node(Cause::DamagedFile, *id, &fact))
     }));
     findings.extend(new_disk_findings(inputs).filter(|_| verdict.status() >= Status::Unhealthy));
+    findings.extend(swapped_disks(inputs));
     findings.extend(findings_of(results).cloned());
     let file_findings = diagnose::before_start(plan, inventory);
     let logs_agree = file_findings.is_empty() && inventory.differences().is_empty();
@@ -47,7 +51,7 @@ pub(super) fn collect(
     if baseline.messages.lossy_partition_count() > 0 {
         findings.extend(diagnose::brokers_without_log(plan, inventory));
     }
-    findings.extend(lost_messages(baseline, &findings));
+    findings.extend(lost_messages(inputs, baseline, &findings));
     if findings
         .iter()
         .all(|other| other.cause == Cause::LOGS_DIFFER)
@@ -142,27 +146,39 @@ fn stray_folders(baseline: &Trial) -> Option<Finding> {
     (!names.is_empty()).then(|| Finding::new(Cause::PartitionsElsewhere, description))
 }
 
-fn lost_messages(baseline: &Trial, known: &[Finding]) -> Vec<Finding> {
-    let losses = baseline.messages.losses.iter();
-    let (gone, held): (Vec<_>, Vec<_>) = losses.partition(|loss| loss.held_by.is_empty());
-    let partition_list = |losses: &[&crate::MessageLoss]| {
-        let mut names: Vec<String> = losses.iter().map(|loss| loss.partition.clone()).collect();
+fn lost_messages(inputs: &Inputs, baseline: &Trial, known: &[Finding]) -> Vec<Finding> {
+    let (partitions, losses) = (&inputs.inventory.partitions, &baseline.messages.losses);
+    let names = |is_selected: &dyn Fn(&MessageLoss) -> bool| {
+        let selected = losses.iter().filter(|loss| is_selected(loss));
+        let mut names: Vec<String> = selected.map(|loss| loss.partition.clone()).collect();
         names.dedup();
-        let count = counted(names.len() as u64, "partition");
-        format!("{count} ({})", truncated_list(&names))
+        Some(names).filter(|names| !names.is_empty())
     };
     let mut findings = Vec::new();
+    let unclean = partitions.with_unclean_election(&Placement::of(&inputs.plans[0]));
+    if let Some(names) =
+        names(&|loss| !loss.held_by.is_empty() && unclean.contains(&loss.partition))
+    {
+        let description = format!(
+            "{UNCLEAN_ELECTION}=true lets a replica that lacks records lead {}: take that setting back before the start",
+            partition_list(&names)
+        );
+        findings.push(Finding::new(Cause::Configuration, description));
+    }
     let is_explained = known.iter().any(|finding| {
         matches!(
             finding.cause,
             Cause::ReplicaBehind | Cause::PartitionWithoutTopicId
         )
     });
-    if !held.is_empty() && !is_explained {
-        let holders: BTreeSet<NodeId> = held.iter().flat_map(|loss| loss.held_by.clone()).collect();
+    if let Some(names) = names(&|loss| !loss.held_by.is_empty()).filter(|_| !is_explained) {
+        let holders: BTreeSet<NodeId> = losses
+            .iter()
+            .flat_map(|loss| loss.held_by.clone())
+            .collect();
         let description = format!(
             "the leaders of {} lack records that are on {}",
-            partition_list(&held),
+            partition_list(&names),
             nodes(&Vec::from_iter(holders))
         );
         findings.push(
@@ -170,12 +186,58 @@ fn lost_messages(baseline: &Trial, known: &[Finding]) -> Vec<Finding> {
                 .with_procedures([RecoveryProcedure::default()]),
         );
     }
-    if !gone.is_empty() {
+    if let Some(names) = names(&|loss| loss.held_by.is_empty() && loss.has_unloaded_copy) {
+        let (ids, paths): (BTreeSet<NodeId>, Vec<String>) =
+            partitions.unloaded_copies(&names).into_iter().unzip();
+        let description = format!(
+            "the missing records of {} may be in files that Kafka does not load, such as {} of {}: give those their names back before any start",
+            partition_list(&names),
+            paths[0],
+            nodes(&Vec::from_iter(ids))
+        );
+        findings.push(Finding::new(Cause::DamagedFile, description));
+    }
+    if let Some(names) = names(&|loss| loss.held_by.is_empty() && !loss.has_unloaded_copy) {
         let description = format!(
             "records of {} are on no replica: folders or segments are missing or truncated",
-            partition_list(&gone)
+            partition_list(&names)
         );
         findings.push(Finding::new(Cause::ReplicasGone, description));
     }
     findings
+}
+
+/// Reports the brokers that have a directory which another broker has registered and no longer has.
+fn swapped_disks(inputs: &Inputs) -> Option<Finding> {
+    let mut holders: BTreeMap<Uuid, Vec<NodeId>> = BTreeMap::new();
+    // An exit explains a directory that still has the other node's id.
+    for node in inputs.plans[0]
+        .nodes
+        .iter()
+        .filter(|node| mismatched_disk_owner(node).is_none())
+    {
+        for dir in &node.server().log_dirs {
+            if let Some(id) = meta_properties_of(&node.disk, dir).and_then(|meta| meta.directory_id)
+            {
+                holders.entry(id).or_default().push(node.id());
+            }
+        }
+    }
+    let mut moves = BTreeSet::new();
+    for (owner, dirs) in &inputs.inventory.registered_directories {
+        let elsewhere = dirs
+            .iter()
+            .filter_map(|id| holders.get(id))
+            .filter(|ids| !ids.contains(owner));
+        moves.extend(elsewhere.map(|ids| (ids[0], *owner)));
+    }
+    let moves: Vec<String> = moves
+        .iter()
+        .map(|(holder, owner)| format!("node {holder} has the disk of broker {owner}"))
+        .collect();
+    let description = format!(
+        "{}, as directory.id shows: put each disk back, and restore node.id in its meta.properties",
+        moves.join(", and ")
+    );
+    (!moves.is_empty()).then(|| Finding::new(Cause::OtherDirectoryId, description))
 }

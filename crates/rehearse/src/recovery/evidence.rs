@@ -93,11 +93,14 @@ pub(super) fn remove_unverifiable(
         }
         is_verifiable
     });
+    // Another collection of a stopped node would show no more than this one.
     let unreadable = partitions.unreadable_replicas();
     damaged.extend(
         unread
             .iter()
-            .filter(|replica| unreadable.contains(replica))
+            .filter(|replica| {
+                unreadable.contains(replica) || inputs.inventory.stopped.contains(&replica.0)
+            })
             .cloned(),
     );
     Obstacles {
@@ -119,7 +122,17 @@ pub(super) fn precondition(verified: &VerifiedProcedure, baseline: &Trial) -> Op
             named_brokers(&Vec::from_iter(brokers))
         )
     });
-    let all = verified.procedure.only_if.iter().cloned().chain(undamaged);
+    let mut losses = verified.trial.messages.losses.iter();
+    let has_copy = losses.any(|loss| loss.held_by.is_empty() && loss.has_unloaded_copy);
+    let copies = has_copy
+        .then(|| "the files that Kafka does not load cannot restore the lost messages".to_owned());
+    let all = verified
+        .procedure
+        .only_if
+        .iter()
+        .cloned()
+        .chain(undamaged)
+        .chain(copies);
     all.reduce(|first, second| format!("{first}, and {second}"))
 }
 

@@ -16,8 +16,9 @@ pub(super) struct KnownIds {
     ids: BTreeSet<String>,
     /// Nodes that the simulator has formatted, so that their files do not exist on the real hosts.
     in_memory: Vec<NodeId>,
-    /// Registered directory ids that no input file has, by broker and `meta.properties` path. Only for brokers with one data directory.
+    /// Registered directory ids that no input file has, by broker and `meta.properties` path.
     registered: BTreeMap<(NodeId, String), Uuid>,
+    voters: BTreeSet<Uuid>,
 }
 
 fn ids_in(content: &bytes::Bytes) -> Vec<String> {
@@ -32,7 +33,7 @@ impl KnownIds {
     pub(super) fn of(inputs: &Inputs, facts: &[NodeFacts]) -> Self {
         let in_memory = inputs.nodes_with(|node| node.is_formatted_in_memory);
         let mut ids = BTreeSet::from([UNKNOWN_CLUSTER_ID.to_owned()]);
-        let mut in_files = BTreeSet::new();
+        let (mut in_files, mut voters) = (BTreeSet::new(), BTreeSet::new());
         let nodes = inputs.plans[0].nodes.iter().zip(facts);
         for (node, facts) in nodes.filter(|(_, facts)| !in_memory.contains(&facts.node)) {
             let files = node
@@ -40,29 +41,32 @@ impl KnownIds {
                 .files_in("")
                 .filter(|file| file_name(file.name) == FILE_NAME);
             in_files.extend(files.flat_map(|file| ids_in(&file.content())));
-            let voters = facts.voters.iter().flat_map(|(_, voters)| voters);
-            ids.extend(voters.map(|voter| voter.voter_directory_id.to_string()));
+            let listed = facts.voters.iter().flat_map(|(_, voters)| voters);
+            voters.extend(listed.map(|voter| voter.voter_directory_id));
         }
-        let directories = &inputs.inventory.registered_directories;
-        let registered = directories.iter().filter_map(|(node, known)| {
-            let dirs = Vec::from_iter(inputs.inventory.partition_dirs(*node));
-            let ([dir], [id]) = (dirs.as_slice(), known.as_slice()) else {
-                return None;
-            };
-            (!in_files.contains(&id.to_string()))
-                .then(|| ((*node, path::join(dir, FILE_NAME)), *id))
-        });
-        let registered = registered.collect();
-        ids.append(&mut in_files);
+        let (inventory, mut registered) = (&inputs.inventory, BTreeMap::new());
+        for (node, known) in &inventory.registered_directories {
+            let dirs = inventory.partition_dirs(*node);
+            for dir in &dirs {
+                let id = match known.as_slice() {
+                    [only] if dirs.len() == 1 => Some(*only),
+                    _ => inventory.partitions.assigned_directory(*node, dir),
+                };
+                let id = id.filter(|id| known.contains(id) && !in_files.contains(&id.to_string()));
+                registered.extend(id.map(|id| ((*node, path::join(dir, FILE_NAME)), id)));
+            }
+        }
+        ids.extend(voters.iter().map(Uuid::to_string).chain(in_files));
         KnownIds {
             ids,
             in_memory,
             registered,
+            voters,
         }
     }
 
-    /// Adds the registered directory id to each `meta.properties` that `procedure` writes without one. The metadata assigns the
-    /// partitions to that id, and they would stay offline under a new one.
+    /// Puts the registered directory id into each `meta.properties` that `procedure` writes, unless it has the id of a voter. The
+    /// metadata assigns the partitions to that id, and they can stay offline under a new one.
     pub(super) fn with_registered_ids(&self, procedure: &RecoveryProcedure) -> RecoveryProcedure {
         let mut procedure = procedure.clone();
         for edit in &mut procedure.edits {
@@ -73,8 +77,15 @@ impl KnownIds {
             } = edit
                 && let Some(id) = self.registered.get(&(*node, path::clean(file)))
                 && let Ok(mut meta) = MetaProperties::parse(file, content)
+                && !meta
+                    .directory_id
+                    .is_some_and(|id| self.voters.contains(&id))
             {
-                meta.directory_id.get_or_insert(*id);
+                if let Some(replaced) = meta.directory_id.replace(*id) {
+                    procedure.words = procedure
+                        .words
+                        .replace(&replaced.to_string(), &id.to_string());
+                }
                 *content = meta.to_bytes("");
             }
         }

@@ -121,6 +121,7 @@ impl<'a> Diagnosis<'a> {
                 .iter()
                 .filter(|problem| is_unfixable(&problem.kind));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
+            let procedure = search.known_ids.with_registered_ids(procedure);
             let title = Some(procedure.title().to_owned()).filter(|title| !title.is_empty());
             let elections = schedule.describe_elections();
             let title: Vec<_> = title.into_iter().chain(elections).collect();

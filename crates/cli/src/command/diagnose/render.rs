@@ -6,12 +6,13 @@ use std::io;
 use engine::describe::{self, counted, escape_unprintable};
 use records::NodeId;
 use rehearse::diagnose::{Cause, NodeFacts};
-use rehearse::recovery::{Diagnosis, Instruction, Procedure};
+use rehearse::recovery::{Diagnosis, Procedure};
 use rehearse::verdict::{ProblemKind, Status};
 use rehearse::{MessageState, level_name};
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
+use super::script::script_lines;
 use crate::command::rehearse::summary::{self, COUNTS_NOTE, SummaryLine, line, problem_lines};
 use crate::command::rehearse::{text, tool_outputs};
 use crate::output::{join, print_line};
@@ -23,8 +24,6 @@ const MAX_RISKS: usize = 4;
 const MAX_CAVEATS: usize = 3;
 const MAX_UNCHECKED: usize = 6;
 const MAX_PROCEDURES: usize = 3;
-
-const WHERE_TO_RUN: &str = "# Run commands as Kafka's user, in a folder on persistent storage outside the log directories, and stop at the first error.";
 
 pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool) -> io::Result<()> {
     let verdict = &diagnosis.verdict;
@@ -308,32 +307,6 @@ pub(super) fn print_procedure(
     Ok(lines
         .iter()
         .try_for_each(|line| text::print_indented(console, "", line))?)
-}
-
-/// Renders instructions as a shell script, with everything but the commands as comments.
-fn script_lines(instructions: &[Instruction]) -> Vec<SummaryLine> {
-    let share_comment = |a: &Instruction, b: &Instruction| {
-        a.text == b.text && (a.node == b.node || a.shell.is_none())
-    };
-    let mut lines = vec![line(Tone::Faint, WHERE_TO_RUN)];
-    for group in instructions.chunk_by(share_comment) {
-        let mut nodes: Vec<_> = group.iter().filter_map(|step| step.node).collect();
-        nodes.dedup();
-        let location = nodes
-            .first()
-            .map(|_| format!("on {}: ", describe::nodes(&nodes)));
-        lines.push(line(
-            Tone::Faint,
-            format!(
-                "# {}{}",
-                location.unwrap_or_default(),
-                escape_unprintable(&group[0].text)
-            ),
-        ));
-        let commands = group.iter().filter_map(|step| step.shell.as_ref());
-        lines.extend(commands.map(|shell| line(Tone::Strong, escape_unprintable(shell))));
-    }
-    lines
 }
 
 fn print_nodes(console: &mut Console, diagnosis: &Diagnosis) -> io::Result<()> {
