@@ -4,14 +4,18 @@ import copy
 import json
 import re
 import struct
+import subprocess
 import tempfile
 import unittest
 from argparse import Namespace
 from pathlib import Path
+from unittest import mock
 
-from kafka_oracle.incidents import bases, command, draw, judge, runs
+from kafka_oracle import stored
+from kafka_oracle.batch import crc32c
+from kafka_oracle.incidents import bases, command, draw, given, judge, runs
+from kafka_oracle.incidents.answers import Given, Json
 from kafka_oracle.incidents.history import OBSOLETE, Ledger
-from kafka_oracle.incidents.judge import Json
 from kafka_oracle.nodes import Nodes
 from kafka_oracle.procedure import CommandError, Executor
 
@@ -19,12 +23,18 @@ HELD = {"topics": ["orders"], "acls": ["id"], "scram_users": ["alice"], "message
 TRUNCATED = {"messages": {"orders-0": runs.span(list(range(10)))}}
 
 
+def batch(first: int, text: str = "five messages") -> bytes:
+    checked = struct.pack(">2xi34x", 4) + text.encode()
+    return struct.pack(">qi5xI", first, 9 + len(checked), crc32c(checked)) + checked
+
+
 def step(action: str, shell: str | None = None) -> Json:
     return {"node": 1, "action": action, "text": "words", "shell": shell, "release": None}
 
 
 def real_run(state: str = "serving", offline: tuple[str, ...] = (), **found: object) -> Json:
-    return {"nodes": {"1": state}, "offline": list(offline), "lost": judge.lost(HELD, HELD | found)}
+    run = HELD | found
+    return {"nodes": {"1": state}, "leader": 1, "offline": list(offline), "messages": run["messages"], "lost": judge.lost(HELD, run)}
 
 
 def trial(*missing: tuple[str, str], offsets: tuple[int, int] | None = None) -> Json:
@@ -162,6 +172,130 @@ class Judge(unittest.TestCase):
             self.assertEqual(json.loads(Path(folder, command.RESULT).read_text()), self.recording)
 
 
+class Answers(unittest.TestCase):
+    def setUp(self) -> None:
+        """Node 3 is fenced and gone, with the only replica of logs-2. The three lines say so."""
+        partitions = {"orders-0": stored.Partition([1, 2, 3], [1, 2], 1), "logs-2": stored.Partition([3], [3], stored.NO_LEADER)}
+        self.image = stored.Image(partitions=partitions, fenced={1: False, 2: False, 3: True})
+        self.given = Given(
+            controllers={1, 2},
+            brokers={1, 2},
+            absent_voters={3},
+            absent_brokers={3},
+            assignments={name: partition.replicas for name, partition in partitions.items()},
+            replicas={"orders-0": {1: {0: 0, 1: 0}, 2: {0: 0}}},
+            logs={1: {0: 1, 1: 2}, 2: {0: 1}},
+            log_ends={1: 2, 2: 1},
+            image=lambda *_: self.image,
+        )
+        self.recording = {
+            "mistakes": [{"kind": "node-gone", "causes": []}],
+            "acknowledged": HELD["messages"],
+            "held": HELD | {"topics": ["orders", "payments"]},
+            "plain": real_run(offline=("logs-2",)) | {"nodes": {"1": "serving", "2": "serving"}},
+        }
+        self.now = {"node": 1, "offset": 2, "fenced_brokers": [3], "leaderless_partitions": ["logs-2"], "missing_voters": [3]}
+        self.after_start = {"status": "failed", "offline_partitions": ["logs-2"], "brokers_down": [3]}
+        self.compared = {"agreeing_partitions": ["orders-0"], "agreeing_logs": [1, 2]}
+        self.messages = {"state": "unchecked", "unknown": [{"partition": "logs-2", "node": 3}]}
+        answers = {"now": self.now, "after_start": self.after_start, "compared": self.compared}
+        self.verdict = {"status": "failed", "lossless": True, "messages": self.messages, "answers": answers}
+        self.report = {"verdict": self.verdict, "findings": [], "now": trial(), "ways_out": []}
+
+    def assert_judged(self, *kinds: str) -> None:
+        judgement = judge.judge(self.recording, self.report, self.given)
+        self.assertEqual([kind for kind, _ in judgement.failures + judgement.excuses], list(kinds))
+        for kind in set(kinds) & set(judge.EXCUSES):
+            self.assertIn(f"excused, {kind}: 1", judge.summary([judgement])[0])
+
+    def assert_each_is_untrue(self, answer: Json, *changes: Json) -> None:
+        true = dict(answer)
+        for change in changes:
+            with self.subTest(change):
+                answer.update(true | change)
+                self.assert_judged(judge.UNTRUE)
+        answer.update(true)
+
+    def test_true_lines_pass(self) -> None:
+        self.assert_judged()
+
+    def test_now_must_be_what_the_log_records(self) -> None:
+        lists = {"fenced_brokers": 2, "leaderless_partitions": "orders-0", "missing_voters": 2}
+        self.assert_each_is_untrue(self.now, *({key: [*self.now[key], extra]} for key, extra in lists.items()))
+        self.assert_each_is_untrue(self.now, *({key: []} for key in lists), {"offset": 3}, {"node": 3}, {"node": None})
+
+    def test_now_must_have_what_a_running_cluster_had_offline(self) -> None:
+        self.now["leaderless_partitions"], self.image.partitions["logs-2"].leader = [], 3
+        self.assert_judged()
+        self.recording["live_copies"] = [{"node": 1}, {"node": 2}]
+        self.assert_judged(judge.UNTRUE)
+
+    def test_what_stays_down_must_be_listed(self) -> None:
+        self.assert_each_is_untrue(self.after_start, {"offline_partitions": []}, {"brokers_down": []})
+        self.recording["plain"]["nodes"]["2"] = "exited"
+        self.assert_judged(judge.UNTRUE)
+
+    def test_a_named_node_that_is_not_fenced_excuses_only_its_partitions(self) -> None:
+        self.image.fenced[3], self.image.partitions["logs-2"].leader = False, 3
+        self.now.update(fenced_brokers=[], leaderless_partitions=[])
+        self.after_start.update(offline_partitions=[], brokers_down=[])
+        self.assert_judged(judge.ASSUMED)
+        self.given.assignments["logs-2"] = [2]
+        self.assert_judged(judge.UNTRUE)
+        self.given.assignments["logs-2"], self.given.absent_voters = [3], set()
+        self.now["missing_voters"], self.messages["unknown"] = [], []
+        self.assert_judged(judge.UNTRUE)
+
+    def test_without_a_quorum_the_line_must_fail(self) -> None:
+        self.recording["plain"]["leader"], self.after_start["offline_partitions"] = None, []
+        self.assert_judged(judge.NO_QUORUM)
+        self.assert_each_is_untrue(self.after_start, {"status": "passed"})
+
+    def test_nothing_is_down_in_a_healthy_cluster(self) -> None:
+        self.recording["mistakes"], self.recording["plain"]["offline"], self.verdict["status"] = [], [], "passed"
+        self.recording["plain"]["nodes"]["3"] = "serving"
+        for offline, brokers in (["logs-2"], []), ([], [3]), ([], []):
+            self.after_start.update(offline_partitions=offline, brokers_down=brokers)
+            self.assert_judged(*[judge.FALSE_ALARM] * bool(offline or brokers))
+
+    def test_only_given_copies_without_a_conflict_agree(self) -> None:
+        self.assert_each_is_untrue(self.compared, {"agreeing_partitions": ["logs-2"]}, {"agreeing_logs": [1, 3]})
+        for log in self.given.replicas["orders-0"][2], self.given.logs[2]:
+            log[1] = 7
+            self.assert_judged(judge.UNTRUE)
+            del log[1]
+
+    def assert_must_be_named_or_unknown(self) -> None:
+        self.assert_judged(judge.LOSES_MORE)
+        self.messages["unknown"].append({"partition": "orders-0", "node": 1})
+        self.assert_judged(judge.ONLY_UNKNOWN)
+        self.verdict["status"] = "warning"
+        self.assert_judged(judge.ONLY_UNKNOWN_GREEN)
+        self.verdict["status"], self.messages["state"] = "failed", "kept"
+        self.assert_judged(judge.UNTRUE, judge.LOSES_MORE)
+        self.report["now"], self.messages["state"], self.verdict["lossless"] = trial(offsets=(10, 29)), "lost", False
+        self.assert_judged()
+
+    def test_what_the_start_destroys(self) -> None:
+        self.recording["plain"] |= {key: real_run(**TRUNCATED)[key] for key in ("messages", "lost")}
+        self.assert_must_be_named_or_unknown()
+
+    def test_what_the_mistake_has_destroyed(self) -> None:
+        self.recording["acknowledged"] = {"orders-0": runs.span(list(range(30)))}
+        self.assert_must_be_named_or_unknown()
+
+    def test_a_backup_of_the_whole_cluster_is_counted(self) -> None:
+        self.recording |= {"acknowledged": {"orders-0": runs.span(list(range(30)))}, "held": HELD}
+        self.assert_judged(judge.TRACELESS)
+
+    def test_unknown_does_not_excuse_a_procedure(self) -> None:
+        self.messages["unknown"].append({"partition": "orders-0", "node": 1})
+        then = {"missing": [], "messages": self.messages}
+        self.report["ways_out"] = [{"kind": "any", "lossless": False, "commands": [], "then": then}]
+        self.recording["procedure"] = {"commands": [], "failure": None, "result": real_run(**TRUNCATED)}
+        self.assert_judged(judge.LOSES_MORE)
+
+
 class Draw(unittest.TestCase):
     incidents = [draw.drawn(seed) for seed in range(1, 1001)]
 
@@ -179,8 +313,18 @@ class Draw(unittest.TestCase):
         self.assertEqual(len(healthy), 10)
         self.assertEqual({incident.base for incident in healthy if incident.live_copies}, set(bases.BASES))
         self.assertEqual({incident.base for incident in healthy if incident.stops}, set(bases.BASES))
-        for incident in healthy:
-            self.assertEqual(sorted(event.node for event in incident.stops + incident.live_copies), incident.base.nodes)
+
+    def test_thirty_seeds_have_every_quiet_kind(self) -> None:
+        for first in range(0, 900, 7):
+            alone = [one for one in self.incidents[first : first + 30] if one.mistakes and one.stops]
+            found = {(one.mistakes[0].kind.replace("-", "_"), bool(one.live_copies)) for one in alone}
+            self.assertEqual(found, {(kind.__name__, is_running) for kind, is_running in draw.QUIET_KINDS})
+
+    def test_topics_change_between_copies_and_a_running_node_can_be_left_out(self) -> None:
+        running = [one for one in self.incidents if one.live_copies and not one.mistakes]
+        self.assertEqual({len(one.base.nodes) - len(one.live_copies) for one in running}, {0, 1})
+        for change in "follows_creation_of", "follows_deletion_of":
+            self.assertEqual({index > 0 for one in running for index, it in enumerate(one.live_copies) if getattr(it, change)}, {True})
 
     def test_every_mistake_has_a_cause_that_names_it(self) -> None:
         causes = {cause for incident in self.incidents for mistake in incident.mistakes for cause in mistake.causes}
@@ -205,8 +349,27 @@ class Files(unittest.TestCase):
         (self.folder / "1.properties").write_text("node.id=1\nlog.dirs=a,b\n")
         for disk, first, text in ("a", 0, OBSOLETE), ("b", 5, "wanted"):
             (partition := self.folder / disk / "events-0").mkdir(parents=True)
-            (partition / "0.log").write_bytes(struct.pack(">qi11xi34x", first, 49 + len(text), 4) + text.encode())
+            (partition / "0.log").write_bytes(batch(first, text))
         self.assertEqual(runs.held(self.folder, Ledger({"events-0": 8}))["messages"], {"events-0": runs.span([5, 6, 7])})
+
+    def test_damaged_bytes_cost_the_messages_of_their_batch(self) -> None:
+        (partition := self.folder / "data-1" / "a" / "orders-0").mkdir(parents=True)
+        (partition / "15.log").touch()
+        whole, log = batch(0) + batch(5) + batch(10), partition / "0.log"
+        flips = (draw.flip(draw.FIRST_BATCH), [5, 10]), (draw.flip(draw.SECOND_BATCH), [0, 10]), (draw.flip(draw.LAST_BATCH), [0, 5])
+        for damage, left in *flips, (draw.zero(5), [0, 5]), (draw.zero(100), [0]), (draw.zero(1200), []):
+            log.write_bytes(whole)
+            subprocess.run(["sh", "-c", f"{draw.newest_segment(1, 'orders-0')} && {damage}"], cwd=self.folder, check=True)
+            found = judge.offsets(runs.span(runs.wanted_offsets(stored.file_batches([log]))))
+            self.assertEqual((found, log.stat().st_size), ({first + index for first in left for index in range(5)}, len(whole)))
+
+    def test_the_given_nodes_are_read_from_a_recording(self) -> None:
+        recording = json.loads((command.RECORDINGS / "seed-001" / command.RESULT).read_text())
+        (runs.unpack(command.RECORDINGS / "seed-001" / command.ARCHIVE, self.folder) / "3.properties").unlink()
+        found = given.read(recording, self.folder)
+        self.assertEqual((found.controllers, found.absent_brokers, sorted(found.assignments["orders-0"])), ({1, 2}, {3}, [1, 2, 3]))
+        node = max(found.log_ends, key=found.log_ends.get)
+        self.assertEqual(set(found.image(node, found.log_ends[node]).fenced), {1, 2, 3})
 
     def examined(self, script: str) -> judge.Judgement:
         (program := self.folder / "kraftsim").write_text(f"#!/bin/sh\n{script}\n")
@@ -228,6 +391,15 @@ class Pasting(unittest.TestCase):
     def test_other_addresses_are_recognised(self) -> None:
         commands = [step("shell", "echo 1@127.0.0.1:29401:id 127.0.0.1:29500 localhost:29401"), step("start")]
         self.assertEqual(runs.foreign_addresses(bases.named("combined-static-3.9.2-in-turn"), commands), ["127.0.0.1:29500", "localhost:29401"])
+
+    def test_a_wait_with_a_command_is_only_that_command(self) -> None:
+        with tempfile.TemporaryDirectory() as folder, mock.patch("kafka_oracle.home.command", return_value=["false"]):
+            Path(folder, "1.properties").write_text("node.id=1\n")
+            executor = Executor(Nodes(Path(folder)), "4.4.0")
+            executor.run([step("wait", "true") | {"until": "leader"}])
+            with self.assertRaisesRegex(CommandError, "command 1: .* exited with 1"):
+                executor.run([step("wait", "kafka-topics.sh --describe || exit 1"), step("shell", "touch after")])
+            self.assertFalse(Path(folder, "after").exists())
 
     def test_a_step_in_words_fails(self) -> None:
         with tempfile.TemporaryDirectory() as folder:

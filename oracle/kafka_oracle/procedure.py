@@ -27,6 +27,8 @@ TOOLS = {
     "kafka-features.sh": "org.apache.kafka.tools.FeatureCommand",
     ELECTION_TOOL: "org.apache.kafka.tools.LeaderElectionCommand",
     "kafka-metadata-quorum.sh": "org.apache.kafka.tools.MetadataQuorumCommand",
+    "kafka-topics.sh": "org.apache.kafka.tools.TopicCommand",
+    "kafka-cluster.sh": "org.apache.kafka.tools.ClusterTool",
 }
 
 
@@ -96,7 +98,12 @@ class Executor:
             raise CommandError(f"it is for node {node}, which is not given")
         host = self.config(node).parent if is_created else self.nodes.folder
         host.mkdir(exist_ok=True)
-        if command["shell"]:
+        if command["shell"] and action == "wait":
+            # The operator has nothing but this command, so the oracle adds no wait of its own.
+            run_shell(command["shell"], host, release)
+            if command.get("until") == "partition-leaders":
+                self.elected = set()
+        elif command["shell"]:
             self.checkpoints = {one: stored.checkpoint_end(config.metadata) for one, config in self.nodes.configs.items()}
             run_shell(command["shell"], host, release)
             if ELECTION_TOOL in command["shell"]:

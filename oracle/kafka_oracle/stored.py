@@ -5,6 +5,7 @@ import re
 import struct
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
+from functools import lru_cache
 from pathlib import Path
 from typing import TypeVar
 
@@ -64,6 +65,11 @@ class Reader:
 def batches(data: bytes) -> list[bytes]:
     """Leaves out a last batch that is incomplete, because a running server may be writing it."""
     return [one for one in batch.split(data) if len(one) >= 61 and len(one) == 12 + struct.unpack_from(">i", one, 8)[0]]
+
+
+@lru_cache(maxsize=8192)
+def is_intact(one: bytes) -> bool:
+    return batch.crc32c(one[21:]) == int.from_bytes(one[17:21])
 
 
 def offsets(one: bytes) -> range:
@@ -135,7 +141,7 @@ class Image:
         return {broker for broker, is_fenced in self.fenced.items() if not is_fenced}
 
     def replay(self, log: Iterable[bytes]) -> None:
-        for one in log:
+        for one in filter(is_intact, log):
             for value in values(one):
                 record = Reader(value)
                 _, kind, version = (record.unsigned_varint() for _ in range(3))
@@ -191,7 +197,8 @@ class Image:
 
 
 def committed_image(folder: Path, high_watermark: int) -> Image:
-    image, checkpoints = Image(), sorted(folder.glob("0*.checkpoint"))[-1:]
+    image, checkpoints = Image(), sorted(folder.glob("0*.checkpoint"))
+    checkpoints = [path for path in checkpoints if int(path.name[:20]) <= high_watermark][-1:] or checkpoints[:1]
     start = int(checkpoints[0].name[:20]) if checkpoints else 0
     image.replay(file_batches(checkpoints))
     image.replay(one for one in file_batches(folder.glob("*.log")) if start <= offsets(one)[0] < high_watermark)

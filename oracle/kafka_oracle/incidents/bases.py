@@ -16,6 +16,8 @@ SETTINGS = {
     "super.users": "User:ANONYMOUS",
     "auto.create.topics.enable": "false",
     "log.retention.ms": "-1",
+    "log.initial.task.delay.ms": "1000",
+    "log.retention.check.interval.ms": "1000",
     "log.cleaner.dedupe.buffer.size": "2097152",
     "log.cleaner.backoff.ms": "2000",
     "log.index.size.max.bytes": "4096",

@@ -14,9 +14,10 @@ from dataclasses import asdict
 from pathlib import Path
 
 from .. import home, stored
-from . import bases, cache, judge, program, runs
+from . import bases, cache, given, judge, program, runs
+from .answers import Json, listed
 from .draw import Incident, drawn
-from .judge import Json, Judgement
+from .judge import Judgement
 
 RECORDINGS = home.HERE.parent / "tests" / "incidents"
 ARCHIVE, RESULT = "input.tar.gz", "result.json"
@@ -64,19 +65,21 @@ def record(incident: Incident, folder: Path, work: Path, kraftsim: Path) -> Json
     base, archive, copy = incident.base, work / ARCHIVE, work / "plain"
     with cache.reserved(base):
         ledger = cache.ledger(base)
-        continued = runs.prepare(incident, work / "prepared", ledger, kraftsim)
+        acknowledged = runs.stop_and_break(incident, work / "prepared", ledger)
+        continued = runs.collect_running(incident, work / "prepared", ledger, kraftsim) if incident.live_copies else None
         cache.copy_disks(work / "prepared", copy)
         runs.pack(copy, archive)
         now, held = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), runs.held(copy, ledger)
-        held["diminished"] = runs.diminished(base, held)
+        acknowledged = acknowledged if incident.mistakes else held["messages"]
+        held["diminished"] = runs.diminished(acknowledged, held)
         arguments = ["--on", base.release, "--now", now, *whole_arguments(copy)]
-        plain = continued or runs.plain_start(copy, base.release, held)
+        plain = continued or runs.plain_start(copy, base.release, held, incident.late_node)
     folder.mkdir(parents=True, exist_ok=True)
     (folder / RESULT).unlink(missing_ok=True)
     shutil.copy(archive, folder)
     causes = sorted({cause for mistake in incident.mistakes for cause in mistake.causes})
     head = asdict(incident) | {"base": base.name, "release": base.release, "now": now, "arguments": arguments, "collect": True}
-    return head | {"causes": causes, "held": held, "plain": plain, "procedure": None}
+    return head | {"causes": causes, "acknowledged": acknowledged, "held": held, "plain": plain, "procedure": None}
 
 
 def diagnose(kraftsim: Path, recording: Json, copy: Path) -> Json:
@@ -113,7 +116,8 @@ def examine(recording: Json, args: Namespace, work: Path) -> Judgement:
         if way_out and run:
             claims = {key: way_out.get(key) for key in ("kind", "do", "only_if", "lossless", "commands")}
             recording["procedure"] = claims | {"failure": run["failure"], "result": run["result"]}
-    return judge.judge(recording, report)
+    has_answers = "answers" in report["verdict"]
+    return judge.judge(recording, report, given.read(recording, runs.unpack(archive, work / "read")) if has_answers else None)
 
 
 def line(recording: Json, judgement: Judgement | None) -> str:
@@ -122,8 +126,9 @@ def line(recording: Json, judgement: Judgement | None) -> str:
     facts += [f"{len(plain['offline'])} partitions offline"] * bool(plain["offline"] and plain["leader"] is not None)
     facts += [f"loses {' '.join(loss)}" for loss in [[one + "," for one in judge.describe(plain["lost"])]] if loss]
     facts += [f"no replica of {' '.join(gone)}" for gone in [recording["held"]["gone"]] if gone]
-    kinds = " + ".join(mistake["kind"] for mistake in recording["mistakes"])
-    kinds = kinds or ("collected while running" if recording["live_copies"] else "stopped under load")
+    facts += listed("the mistake has destroyed messages in", recording["held"].get("diminished", []))
+    events = [mistake["kind"] for mistake in recording["mistakes"]] + ["collected while running"] * bool(recording.get("live_copies"))
+    kinds = " + ".join(events) or "stopped under load"
     parts = [
         f"{name_of(recording['seed'])} {recording['base']}: {kinds}",
         f"plain start: {'; '.join(fact.rstrip(',') for fact in facts) or 'healthy'}",
@@ -132,6 +137,7 @@ def line(recording: Json, judgement: Judgement | None) -> str:
         cause = f", cause {'found' if any(judgement.explained) else 'NOT FOUND'}" if judgement.is_broken else ""
         parts.append(f"verdict: {judgement.status}{cause}, procedure: {judgement.procedure}")
         parts += [f"{kind.upper()} ({details})" for kind, details in judgement.failures] or ["ok"]
+        parts += [f"excused: {kind} ({details})" for kind, details in judgement.excuses]
     return " | ".join(parts)
 
 

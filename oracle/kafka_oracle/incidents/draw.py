@@ -7,11 +7,17 @@ from fnmatch import fnmatch
 
 from ..servers import CLUSTER_ID
 from ..stored import METADATA_FOLDER
-from .bases import BASES, COMPACTED, HOST, MOVED_OFFSET, OLD_TOPICS, SECOND_SEGMENT, Base
+from .bases import BASES, COMPACTED, HOST, MOVED_OFFSET, OLD_TOPICS, RECREATED, SECOND_SEGMENT, Base
 from .history import Stop
 
 OTHER_CLUSTER_ID = "b3RoZXItY2x1c3Rlci1pZA"
 ID_INCREMENT = 6
+UNCLEAN_ELECTION = "unclean-election-enabled"
+# Hours, seconds and gigabytes, where Kafka expects milliseconds and bytes.
+RETENTION_TYPOS = ("log.retention.ms=168", "log.retention.ms=168", "log.retention.ms=604800", "log.retention.bytes=100")
+FIRST_BATCH, LAST_BATCH = "64", "$(($(stat -c %s $log) - 3))"
+SECOND_BATCH = "$(($(od -An -j8 -N4 -tu4 --endian=big $log) + 12 + 64))"
+"""Positions in the file `$log` that the checksum of a batch covers."""
 
 
 @dataclass(frozen=True)
@@ -27,18 +33,22 @@ class Mistake:
 class LiveCopy:
     node: int
     pause_seconds: float
-    follows_election: bool
+    follows_election: bool = False
+    follows_creation_of: str | None = None
+    follows_deletion_of: str | None = None
 
 
 @dataclass(frozen=True)
 class Incident:
-    """Only one of the lists has entries. Without mistakes, the base runs again under load, and is then stopped or copied."""
+    """With `stops`, the base runs again under load until these. Then the mistakes are made, and then the nodes are started."""
 
     seed: int
     base: Base
     mistakes: list[Mistake] = field(default_factory=list)
     stops: list[Stop] = field(default_factory=list)
     live_copies: list[LiveCopy] = field(default_factory=list)
+    late_node: int | None = None
+    """It starts only when the other nodes have settled."""
 
 
 class NotApplicableError(Exception):
@@ -53,11 +63,27 @@ def set_property(file: str, key: str, value: object) -> str:
     return f"sed -i 's|^{key}=.*|{key}={value}|' {file}"
 
 
+def newest_segment(node: int, partition: str) -> str:
+    return f"log=$(find data-{node}/*/{partition} -name '*.log' -size +0 | sort | tail -1)"
+
+
+def flip(position: str) -> str:
+    byte = "$(printf %o $(($(od -An -j$at -N1 -tu1 $log) ^ 1)))"
+    return f'at={position} && printf "\\\\{byte}" | dd of=$log bs=1 seek=$at conv=notrunc status=none'
+
+
+def zero(count: int) -> str:
+    return f"size=$(stat -c %s $log) && truncate -s -{count} $log && truncate -s $size $log"
+
+
 class Operator:
     """Each disk and each configuration suffers at most one mistake, so that every mistake can be carried out and remains visible."""
 
-    def __init__(self, base: Base, rng: random.Random) -> None:
+    def __init__(self, base: Base, rng: random.Random, stops: Sequence[Stop] = ()) -> None:
         self.base, self.rng = base, rng
+        order = [stop.node for stop in stops] or base.nodes[::-1]
+        self.last_broker = [node for node in order if node in base.brokers][-1]
+        """It was stopped last, so it is in every ISR of its partitions, and often alone."""
         self.disks, self.configs = set(base.nodes), set(base.nodes)
 
     def take(self, intact: set[int], candidates: Sequence[int], count: int = 1) -> list[int]:
@@ -188,6 +214,56 @@ class Operator:
     def newest_metadata_lost(self) -> Mistake:
         return mistake("newest-metadata-lost", self.on_all_replicas(self.base.nodes, METADATA_FOLDER, "tail"), ["damaged-file"])
 
+    def damaged_brokers(self) -> list[int]:
+        return self.take(self.disks, [self.last_broker]) if self.rng.random() < 0.6 else self.some(self.disks, self.base.brokers)
+
+    def damage_replicas(self, kind: str, damage: str) -> Mistake:
+        nodes, partitions = self.damaged_brokers(), self.base.partitions(*self.rng.choice([["orders"], [*OLD_TOPICS, "payments"]]))
+        hit = [(node, name) for name, replicas in partitions.items() for node in nodes if node in replicas]
+        hit = self.rng.choice([hit, [self.rng.choice(hit)]])
+        steps = (f"{newest_segment(node, name)} && {damage}" for node, name in hit)
+        return mistake(kind, steps, ["damaged-file"], *(self.for_replicas(node, name) for node, name in hit))
+
+    def tail_zeroed(self) -> Mistake:
+        return self.damage_replicas("tail-zeroed", zero(self.rng.choice([20, 200, 1200])))
+
+    def byte_flipped(self) -> Mistake:
+        return self.damage_replicas("byte-flipped", flip(self.rng.choice([FIRST_BATCH, SECOND_BATCH, LAST_BATCH])))
+
+    def metadata_bytes_damaged(self) -> Mistake:
+        nodes = self.damaged_brokers() if self.rng.random() < 0.3 else self.some(self.disks, self.base.controllers)
+        damage = self.rng.choice([zero(20), zero(600), "truncate -s +512 $log", flip(FIRST_BATCH), flip(LAST_BATCH)])
+        steps = (f"{newest_segment(node, METADATA_FOLDER)} && {damage}" for node in nodes)
+        return mistake("metadata-bytes-damaged", steps, ["damaged-file", "logs-apart"])
+
+    def brokers_restored(self) -> Mistake:
+        """A combined node keeps its metadata log. Otherwise this would be a backup of the whole cluster, which no file can reveal."""
+        steps = []
+        for node in sorted(self.take(self.disks, self.base.brokers, len(self.base.brokers))):
+            restore = [f"rm -r {disk} && cp -pR ../backup/{disk} {disk}" for disk in self.base.log_dirs(node)]
+            if node in self.base.controllers and self.base.metadata_dir(node) in self.base.log_dirs(node):
+                log = f"{self.base.metadata_dir(node)}/{METADATA_FOLDER}"
+                restore = [f"mv {log} kept", *restore, f"rm -r {log}", f"mv kept {log}"]
+            steps += restore
+        return mistake("brokers-restored", steps, ["replica-behind", "replicas-gone"])
+
+    def node_gone(self) -> Mistake:
+        [node] = self.take(self.disks, self.rng.choice([[self.last_broker], self.any_role()]))
+        self.take(self.configs, [node])
+        causes = self.for_brokers([node], "replicas-gone", "partitions-elsewhere"), self.for_controllers([node], "too-few-voters")
+        return mistake("node-gone", [f"rm -r data-{node} {node}.properties"], *causes)
+
+    def set_on(self, nodes: Sequence[int], setting: str) -> list[str]:
+        key, taken = setting.split("=")[0], sorted(self.take(self.configs, nodes, len(nodes)))
+        return [f"sed -i '/^{key}=/d' {node}.properties && echo {setting} >> {node}.properties" for node in taken]
+
+    def retention_changed(self) -> Mistake:
+        nodes = self.rng.choice([self.base.brokers, self.base.brokers, [self.rng.choice(self.base.brokers)]])
+        return mistake("retention-changed", self.set_on(nodes, self.rng.choice(RETENTION_TYPOS)), ["configuration"])
+
+    def unclean_election_enabled(self) -> Mistake:
+        return mistake(UNCLEAN_ELECTION, self.set_on(self.base.nodes, "unclean.leader.election.enable=true"), ["configuration"])
+
     def checkpoint_damaged(self) -> Mistake:
         node, partition = self.replica()
         names = ["replication-offset", "recovery-point-offset", "log-start-offset", "cleaner-offset", f"{partition}/leader-epoch"]
@@ -291,6 +367,13 @@ KINDS: dict[Callable[[Operator], Mistake], int] = {
     Operator.segment_cut: 2,
     Operator.segment_lost_everywhere: 3,
     Operator.newest_metadata_lost: 4,
+    Operator.tail_zeroed: 2,
+    Operator.byte_flipped: 2,
+    Operator.metadata_bytes_damaged: 2,
+    Operator.brokers_restored: 1,
+    Operator.node_gone: 2,
+    Operator.retention_changed: 1,
+    Operator.unclean_election_enabled: 1,
     Operator.checkpoint_damaged: 2,
     Operator.folder_renamed: 1,
     Operator.topic_id_deleted: 2,
@@ -306,22 +389,50 @@ KINDS: dict[Callable[[Operator], Mistake], int] = {
     Operator.address_changed: 2,
     Operator.id_changed: 2,
 }
+# A start can look healthy after these, so each is also made alone, in turn. The flag collects the nodes while they run again.
+QUIET_KINDS: list[tuple[Callable[[Operator], Mistake], bool]] = [
+    (Operator.byte_flipped, False),
+    (Operator.node_gone, True),
+    (Operator.brokers_restored, False),
+    (Operator.retention_changed, False),
+    (Operator.tail_zeroed, False),
+    (Operator.node_gone, False),
+    (Operator.unclean_election_enabled, False),
+    (Operator.metadata_bytes_damaged, False),
+]
 
 
 def healthy(seed: int, base: Base, rng: random.Random, *, is_running: bool) -> Incident:
     pauses = {node: rng.choice([0, 0.5, 1, 2, 6]) for node in rng.sample(base.nodes, len(base.nodes))}
-    if is_running:
-        late = rng.choice([None, list(pauses)[-1]])
-        return Incident(seed, base, live_copies=[LiveCopy(node, pause, node == late) for node, pause in pauses.items()])
-    return Incident(seed, base, stops=[Stop(node, rng.random() < 0.5, pause) for node, pause in pauses.items()])
+    if not is_running:
+        return Incident(seed, base, stops=[Stop(node, rng.random() < 0.5, pause) for node, pause in pauses.items()])
+    given = list(pauses)[rng.random() < 0.25 :]
+    late, deleting = rng.choice([None, given[-1]]), rng.choice([None, rng.choice(given[1:])])
+    created = {node: f"before{node}" for node in given[1:] if rng.random() < 0.7}
+    copies = [LiveCopy(node, pauses[node], node == late, created.get(node), RECREATED if node == deleting else None) for node in given]
+    return Incident(seed, base, live_copies=copies)
+
+
+def quiet(seed: int, base: Base, rng: random.Random, kind: Callable[[Operator], Mistake], is_running: bool) -> Incident:
+    """The base first runs again, so that the backup is recent, and so that any broker can be the last one, killed or shut down."""
+    order = sorted(rng.sample(base.nodes, len(base.nodes)), key=lambda node: node not in base.brokers)
+    # A killed broker leaves the ISRs only during the longer pause.
+    stops = [Stop(node, rng.random() < 0.5, rng.choice([2, 6, 6]) if node in base.brokers else 0) for node in order]
+    operator = Operator(base, rng, stops)
+    made = kind(operator)
+    copies = [LiveCopy(node, 1) for node in order if is_running and node in operator.configs]
+    # An unclean election needs an ISR without a running member.
+    return Incident(seed, base, [made], stops, copies, operator.last_broker if made.kind == UNCLEAN_ELECTION else None)
 
 
 def drawn(seed: int) -> Incident:
-    """Consecutive seeds take the bases in turn, so that a short range covers all of them. In each round, another one is healthy."""
+    """Consecutive seeds take the bases in turn, so that a short range covers all of them. Each round has a healthy and a quiet one."""
     round_number, index = divmod(seed - 1, len(BASES))
     rng, base = random.Random(seed), BASES[index]
     if index == round_number % len(BASES):
         return healthy(seed, base, rng, is_running=round_number % 2 == 1)
+    if index == (round_number + 1) % len(BASES):
+        return quiet(seed, base, rng, *QUIET_KINDS[round_number % len(QUIET_KINDS)])
     count = rng.choice([1, 1, 2, 2, 3])
     while True:
         kinds, operator = rng.choices(list(KINDS), list(KINDS.values()), k=count), Operator(base, rng)

@@ -26,6 +26,8 @@ class Ledger:
     """For each partition with messages, the offset after the last acknowledged one."""
     topic_ids: dict[str, str] = field(default_factory=dict)
     """The latest id of each topic."""
+    deleted: list[str] = field(default_factory=list)
+    """The topics that were deleted on purpose, and not created again."""
 
 
 @dataclass(frozen=True)
@@ -159,6 +161,16 @@ class History:
         del self.ledger.ends[f"{RECREATED}-0"]
         self.write((RECREATED,), 2)
         self.ledger.topic_ids = {name: topic_id for topic_id, name in self.healthy().image.topics.items()}
+
+    def add_topic(self, topic: str) -> None:
+        client.create_topic(min(self.healthy().brokers.values()), topic, self.base.assignments()[RECREATED], {})
+        self.produce(self.leader(f"{topic}-0"), f"{topic}-0", "late")
+        self.ledger.topic_ids |= {name: topic_id for topic_id, name in self.healthy().image.topics.items()}
+
+    def remove_topic(self, topic: str) -> None:
+        client.delete_topic(min(self.healthy().brokers.values()), topic)
+        self.ledger.ends = {name: end for name, end in self.ledger.ends.items() if name.rpartition("-")[0] != topic}
+        self.ledger.deleted.append(topic)
 
     @contextmanager
     def load(self) -> Iterator[None]:

@@ -3,14 +3,19 @@
 import json
 import re
 from dataclasses import dataclass, field
-from typing import Any
 
-Json = dict[str, Any]
+from . import answers
+from .answers import Given, Json, listed
 
 FALSELY_GREEN, LOSES_MORE = "falsely green", "loses more than the verdict said"
 COMMAND_FAILED, UNHEALTHY, NO_VERDICT = "a pasted command failed", "unhealthy after the procedure", "no verdict"
-FALSE_ALARM, REFUSED = "false alarm", "configuration refused"
-FAILURES = (FALSELY_GREEN, LOSES_MORE, FALSE_ALARM, COMMAND_FAILED, UNHEALTHY, NO_VERDICT)
+FALSE_ALARM, REFUSED, UNTRUE = "false alarm", "configuration refused", "untrue line"
+FAILURES = (FALSELY_GREEN, UNTRUE, LOSES_MORE, FALSE_ALARM, COMMAND_FAILED, UNHEALTHY, NO_VERDICT)
+# These are no failures, but each is printed and counted.
+ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN = "loss named only as unknown", "loss named only as unknown, with exit status 0"
+ASSUMED, NO_QUORUM = "offline because of a node that is assumed to run", "offline without a quorum, and not listed"
+TRACELESS = "loss of which no metadata log has a trace"
+EXCUSES = (ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN, ASSUMED, NO_QUORUM, TRACELESS)
 # The keys of a recording, with the kinds in the `missing` lists of `diagnose`.
 ENTITIES = {"topics": "topic", "acls": "acl", "scram_users": "scram-user"}
 
@@ -19,17 +24,33 @@ def topic_of(partition: str) -> str:
     return partition.rsplit("-", 1)[0]
 
 
+def offsets(span: Json) -> set[int]:
+    holes = span.get("holes", [])
+    return set(range(span["first_offset"], span["first_offset"] + span["count"] + len(holes))) - set(holes)
+
+
+def is_traceless(held: Json) -> bool:
+    """Whether every metadata log is new or from the older backup, so that nothing shows what the cluster had later."""
+    return "payments" not in held["topics"]
+
+
 def lost(held: Json, found: Json) -> Json:
     """What the broken directories held, and a run no longer has."""
-
-    def offsets(span: Json) -> set[int]:
-        return set(range(span["first_offset"], span["first_offset"] + span["count"]))
-
     messages = {}
     for partition, before in held["messages"].items():
         if missing := offsets(before) - offsets(found["messages"][partition]):
             messages[partition] = {"first_offset": min(missing), "last_offset": max(missing)}
     return {key: [name for name in held[key] if name not in found[key]] for key in ENTITIES} | {"messages": messages}
+
+
+def destroyed(recording: Json) -> set[str]:
+    """The partitions that lack an acknowledged message after the plain start, whether the start or a mistake has destroyed it."""
+    held, plain = recording["held"], recording["plain"]
+    found = {*plain["lost"]["messages"], *held["gone"], *held.get("diminished", [])}
+    for partition, span in recording.get("acknowledged", {}).items():
+        if partition not in plain["messages"] or offsets(span) - offsets(plain["messages"][partition]):
+            found.add(partition)
+    return found
 
 
 def describe(loss: Json) -> list[str]:
@@ -46,8 +67,8 @@ def down(run: Json) -> list[str]:
 
 
 def is_broken(recording: Json) -> bool:
-    plain = recording["plain"]
-    return bool(down(plain) or describe(plain["lost"]) or plain["offline"] or recording["held"]["gone"])
+    plain, has_lost = recording["plain"], "acknowledged" in recording and destroyed(recording)
+    return bool(down(plain) or describe(plain["lost"]) or plain["offline"] or recording["held"]["gone"] or has_lost)
 
 
 class Claim:
@@ -66,13 +87,15 @@ class Claim:
         is_missing = ("topic", topic_of(partition)) in self.missing or partition in self.folders
         return is_missing or any(covers(one) for one in self.losses if one["partition"] == partition)
 
+    def covers(self, partition: str, span: Json | None) -> bool:
+        """Without a span, the files do not show which offsets are lost, and any loss in the partition will do."""
+        if not span:
+            return self.names(partition)
+        return all(self.names(partition, offset) for offset in range(span["first_offset"], span["last_offset"] + 1))
+
     def omits(self, loss: Json, gone: list[str]) -> list[str]:
         unnamed: Json = {key: [name for name in loss[key] if (kind, name) not in self.missing] for key, kind in ENTITIES.items()}
-        unnamed["messages"] = {
-            partition: one
-            for partition, one in loss["messages"].items()
-            if not all(self.names(partition, offset) for offset in range(one["first_offset"], one["last_offset"] + 1))
-        }
+        unnamed["messages"] = {partition: one for partition, one in loss["messages"].items() if not self.covers(partition, one)}
         return describe(unnamed) + without_replica([partition for partition in gone if not self.names(partition)])
 
 
@@ -81,6 +104,7 @@ class Judgement:
     is_broken: bool
     status: str = "no verdict"
     failures: list[tuple[str, str]] = field(default_factory=list)
+    excuses: list[tuple[str, str]] = field(default_factory=list)
     explained: list[bool] = field(default_factory=list)
     """For each mistake, whether a finding has one of its causes."""
     procedure: str = "none"
@@ -94,11 +118,14 @@ class Judgement:
         if details:
             self.failures.append((kind, f"{where}: {', '.join(details)}"))
 
-    def check_losses(self, where: str, run: Json, gone: list[str], trial: Json, is_lossless: bool) -> None:
-        unnamed = Claim(trial).omits(run["lost"], gone)
+    def excuse(self, kind: str, partitions: set[str]) -> None:
+        self.excuses += [(kind, details) for details in listed("in", partitions)]
+
+    def check_losses(self, where: str, loss: Json, gone: list[str], trial: Json, is_lossless: bool) -> None:
+        unnamed = Claim(trial).omits(loss, gone)
         self.fail(LOSES_MORE, where, unnamed)
         if is_lossless and not unnamed:
-            self.fail(LOSES_MORE, f"{where}, called lossless", describe(run["lost"]))
+            self.fail(LOSES_MORE, f"{where}, called lossless", describe(loss))
 
 
 def comparable(commands: list[Json]) -> str:
@@ -128,10 +155,50 @@ def alarms(report: Json) -> list[str]:
     found = [f"status {verdict['status']}"] * (not is_green(verdict)) + ["not lossless"] * (not verdict["lossless"])
     found += [f"{kind} {name} missing" for kind, name in sorted(claim.missing)]
     found += [f"loss in {loss['partition']}" for loss in claim.losses]
+    if after_start := verdict.get("answers", {}).get("after_start"):
+        found += listed("offline:", after_start["offline_partitions"]) + listed("brokers down:", after_start["brokers_down"])
     return found + [f"procedure {way_out['kind']}" for way_out in report["ways_out"]]
 
 
-def judge(recording: Json, report: Json) -> Judgement:
+def check_answers(judgement: Judgement, recording: Json, verdict: Json, given: Given) -> set[str]:
+    """Returns the partitions that may be offline without a word, because they depend on a node that is assumed to run."""
+    now, after_start, compared = (verdict["answers"][key] for key in ("now", "after_start", "compared"))
+    judgement.fail(UNTRUE, "now", answers.check_now(now, recording, given))
+    judgement.fail(UNTRUE, "compared", answers.check_compared(compared, recording, given))
+    plain, assumed = recording["plain"], answers.assumed_to_run(verdict, given)
+    unlisted, has_quorum = set(plain["offline"]) - set(after_start["offline_partitions"]), plain["leader"] is not None
+    if not has_quorum and assumed & given.absent_voters:
+        judgement.excuse(ASSUMED, unlisted)
+        return unlisted
+    if not has_quorum and not is_green(after_start):
+        judgement.excuse(NO_QUORUM, unlisted)
+        return set()
+    excused = unlisted & given.partitions_on(assumed)
+    judgement.excuse(ASSUMED, excused)
+    untrue = listed("omits the offline partitions", unlisted - excused)
+    judgement.fail(UNTRUE, "after a start", untrue + listed("omits the brokers", answers.unlisted_brokers(verdict, recording, given)))
+    return excused
+
+
+def check_messages(judgement: Judgement, recording: Json, report: Json) -> set[str]:
+    """Returns the partitions whose loss is named only as unknown."""
+    verdict, claim, held, spans = report["verdict"], Claim(report["now"]), recording["held"], recording["plain"]["lost"]["messages"]
+    partitions, visible = destroyed(recording), {*spans, *held["gone"]}
+    if "acknowledged" in recording and is_traceless(held):
+        judgement.excuse(TRACELESS, partitions - visible)
+        partitions = visible
+    if is_kept := state(verdict, "messages") == "kept":
+        judgement.fail(UNTRUE, "the messages are called kept", listed("acknowledged ones are gone in", partitions))
+    # Older recordings do not show what a mistake has destroyed for good.
+    unnamed = {name for name in (partitions if "acknowledged" in recording else visible) if not claim.covers(name, spans.get(name))}
+    unknown = set() if is_kept else unnamed & {one["partition"] for one in verdict.get("messages", {}).get("unknown", [])}
+    judgement.excuse(ONLY_UNKNOWN_GREEN if is_green(verdict) else ONLY_UNKNOWN, unknown)
+    judgement.fail(LOSES_MORE, "the mistake", listed("has destroyed messages in", unnamed - unknown - visible))
+    return unknown
+
+
+def judge(recording: Json, report: Json, given: Given | None = None) -> Judgement:
+    """`given` is needed for a report with `verdict.answers`."""
     plain, gone, verdict = recording["plain"], recording["held"]["gone"], report["verdict"]
     judgement = Judgement(is_broken(recording), verdict["status"])
     causes = {finding["cause"] for finding in report["findings"]}
@@ -141,16 +208,20 @@ def judge(recording: Json, report: Json) -> Judgement:
     if judgement.is_healthy:
         judgement.fail(FALSE_ALARM, "healthy cluster", alarms(report))
     if state(verdict, "metadata") == "kept":
-        destroyed = [mistake["kind"] for mistake in recording["mistakes"] if mistake.get("kind") == "newest-metadata-lost"]
-        judgement.fail(FALSELY_GREEN, "the metadata is called kept", describe(plain["lost"] | {"messages": {}}) + destroyed)
+        erased = [mistake["kind"] for mistake in recording["mistakes"] if mistake.get("kind") == "newest-metadata-lost"]
+        judgement.fail(FALSELY_GREEN, "the metadata is called kept", describe(plain["lost"] | {"messages": {}}) + erased)
+    excused = check_answers(judgement, recording, verdict, given) if given and "answers" in verdict else set()
+    unknown = check_messages(judgement, recording, report)
+    loss = plain["lost"] | {"messages": {name: span for name, span in plain["lost"]["messages"].items() if name not in unknown}}
+    surely_gone = [partition for partition in gone if partition not in unknown]
     if is_green(verdict):
         # Offline partitions lose nothing, so a warning is enough for them.
-        offline = [f"{partition} offline" for partition in plain["offline"] if verdict["status"] == "passed" and not down(plain)]
-        judgement.fail(FALSELY_GREEN, verdict["status"], down(plain) + describe(plain["lost"]) + without_replica(gone) + offline)
+        offline = listed("offline:", set(plain["offline"]) - excused) if verdict["status"] == "passed" and not down(plain) else []
+        judgement.fail(FALSELY_GREEN, verdict["status"], down(plain) + describe(loss) + without_replica(surely_gone) + offline)
     for trial in [report["now"], *(way_out["then"] for way_out in report["ways_out"][:1])]:
         if state(trial, "messages") == "kept":
             judgement.fail(FALSELY_GREEN, "messages are called kept", recording["held"].get("diminished", []))
-    judgement.check_losses("plain start", plain, gone, report["now"], verdict["lossless"])
+    judgement.check_losses("plain start", loss, surely_gone, report["now"], verdict["lossless"])
     for way_out in report["ways_out"][:1]:
         procedure = stored_run(recording, way_out)
         judgement.procedure = "run" if procedure else "not run"
@@ -161,7 +232,7 @@ def judge(recording: Json, report: Json) -> Judgement:
             # A partition needs a leader even if its messages are lost, because producers cannot write to it otherwise.
             offline = [f"{partition} offline" for partition in run["offline"] if not down(run)]
             judgement.fail(UNHEALTHY, way_out["kind"], down(run) + offline)
-            judgement.check_losses("procedure", run, gone, way_out["then"], way_out["lossless"])
+            judgement.check_losses("procedure", run["lost"], gone, way_out["then"], way_out["lossless"])
     return judgement
 
 
@@ -173,6 +244,7 @@ def summary(judgements: list[Judgement]) -> tuple[list[str], bool]:
     kept = [judgement.is_kept for judgement in judgements if judgement.is_healthy]
     lines = [f"incidents: {len(judgements)}, of which broken: {len(broken)}, healthy: {len(kept)}"]
     lines += [f"{kind}: {sum(kind in dict(one.failures) for one in judgements)}" for kind in FAILURES]
+    lines += [f"excused, {kind}: {sum(kind in dict(one.excuses) for one in judgements)}" for kind in EXCUSES]
     lines += [
         f"cause found: {explained} of {len(broken)} broken incidents{'' if has_enough_causes else ', which is less than four fifths'}"
         f" ({sum(mistakes)} of their {len(mistakes)} mistakes)",

@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 from ..patience import patiently
-from .judge import Json
+from .answers import Json
 
 HOST_ARCHIVES = "host-*.tar.gz"
 

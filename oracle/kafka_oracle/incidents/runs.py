@@ -6,7 +6,7 @@ import shutil
 import tarfile
 import time
 from collections.abc import Iterable
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
@@ -20,30 +20,57 @@ from . import bases, cache, judge, program
 from .draw import Incident
 from .history import OBSOLETE, History, Ledger
 
+RETENTION_SECONDS = 5
+"""Several of the bases' `log.retention.check.interval.ms`."""
 
-def prepare(incident: Incident, folder: Path, ledger: Ledger, kraftsim: Path) -> dict[str, Any] | None:
-    """Leaves the stopped cluster in `folder`. If it was collected while running, returns the count of it as it ran on."""
-    base, healthy = incident.base, cache.cached(incident.base)
+
+def run_again(incident: Incident, nodes: Nodes, ledger: Ledger) -> History:
+    history = History(incident.base, nodes, ledger)
+    history.start(*incident.base.nodes)
+    history.require(lambda view: view.is_replicated() and not view.leaderless())
+    return history
+
+
+def stop_and_break(incident: Incident, folder: Path, ledger: Ledger) -> dict[str, Any]:
+    """Leaves the stopped cluster in `folder`. Returns the acknowledged messages that it had before the mistakes."""
+    healthy, backup = cache.cached(incident.base), folder.parent / "backup"
     shutil.copytree(healthy / "final", folder)
-    if incident.mistakes:
-        (folder.parent / "backup").symlink_to(healthy / "backup")
-        for mistake in incident.mistakes:
-            run_shell(mistake.shell, folder, base.release)
-        return None
-    with Nodes(folder) as nodes:
-        history = History(base, nodes, ledger)
-        history.start(*base.nodes)
-        history.require(lambda view: view.is_replicated() and not view.leaderless())
-        if incident.stops:
+    if incident.stops:
+        with Nodes(folder) as nodes:
+            history = run_again(incident, nodes, ledger)
+            if incident.mistakes:
+                cache.copy_disks(folder, backup, is_running=True)
             history.end(incident.stops)
-            return None
-        with history.load():
-            for copy in incident.live_copies:
-                if copy.follows_election:
-                    history.change_epochs()
-                time.sleep(copy.pause_seconds)
-                program.collect(kraftsim, folder, copy.node)
-        return count(nodes, {node: config.path for node, config in nodes.configs.items()}, held(folder, ledger))
+    else:
+        backup.symlink_to(healthy / "backup")
+    acknowledged: dict[str, Any] = held(folder, ledger)["messages"]
+    for mistake in incident.mistakes:
+        run_shell(mistake.shell, folder, incident.base.release)
+    return acknowledged
+
+
+def collect_running(incident: Incident, folder: Path, ledger: Ledger, kraftsim: Path) -> dict[str, Any]:
+    """Returns the count of the cluster as it ran on. Only a cluster without mistakes is under load."""
+    with Nodes(folder) as nodes, ExitStack() as load:
+        if incident.mistakes:
+            before, history = held(folder, ledger), History(incident.base, nodes, ledger)
+            launch(nodes, incident.base.release)
+            nodes.outcome()
+        else:
+            history = run_again(incident, nodes, ledger)
+            load.enter_context(history.load())
+        for copy in incident.live_copies:
+            if copy.follows_election:
+                history.change_epochs()
+            time.sleep(copy.pause_seconds)
+            if copy.follows_deletion_of:
+                history.remove_topic(copy.follows_deletion_of)
+            if copy.follows_creation_of:
+                history.add_topic(copy.follows_creation_of)
+            program.collect(kraftsim, folder, copy.node)
+        load.close()
+        given = {node: config.path for node, config in nodes.configs.items()}
+        return count(nodes, given, before if incident.mistakes else held(folder, ledger))
 
 
 def pack(folder: Path, archive: Path) -> None:
@@ -62,12 +89,18 @@ def unpack(archive: Path, folder: Path) -> Path:
     return folder
 
 
-def span(offsets: list[int]) -> dict[str, int]:
-    return {"first_offset": min(offsets, default=0), "count": len(offsets)}
+def span(offsets: list[int]) -> dict[str, Any]:
+    holes = sorted(set(range(min(offsets, default=0), max(offsets, default=0))) - set(offsets))
+    return {"first_offset": min(offsets, default=0), "count": len(offsets)} | ({"holes": holes} if holes else {})
+
+
+def is_wanted(batch: bytes) -> bool:
+    """A consumer rejects a batch with a wrong checksum, even if a broker serves it."""
+    return OBSOLETE.encode() not in batch and stored.is_intact(batch)
 
 
 def wanted_offsets(batches: Iterable[bytes]) -> list[int]:
-    return [offset for batch in batches if OBSOLETE.encode() not in batch for offset in stored.offsets(batch)]
+    return [offset for batch in filter(is_wanted, batches) for offset in stored.offsets(batch)]
 
 
 def replicas(configs: dict[int, Config], partition: str) -> dict[int, list[int]]:
@@ -97,15 +130,15 @@ def held(folder: Path, ledger: Ledger) -> dict[str, Any]:
             messages[partition] = span(offsets)
         elif ledger.topic_ids[judge.topic_of(partition)] in image.topics:
             gone.append(partition)
-    return entities(image) | {"messages": messages, "gone": gone}
+    topics = [name for name in entities(image)["topics"] if name not in ledger.deleted]
+    return entities(image) | {"topics": topics, "messages": messages, "gone": gone}
 
 
-def diminished(base: bases.Base, now: dict[str, Any]) -> list[str]:
-    """The partitions that the mistakes themselves have left with fewer messages. A whole backup shows nothing of later ones."""
-    if "payments" not in now["topics"]:
+def diminished(acknowledged: dict[str, Any], now: dict[str, Any]) -> list[str]:
+    """The partitions that the mistakes themselves have left with fewer messages."""
+    if judge.is_traceless(now):
         return []
-    healthy = held(cache.cached(base) / "final", cache.ledger(base))["messages"]
-    return [name for name, span in now["messages"].items() if span["count"] < healthy[name]["count"]]
+    return [name for name, span in acknowledged.items() if name in now["messages"] and now["messages"][name]["count"] < span["count"]]
 
 
 def consumed(nodes: Nodes, view: View, partition: str) -> list[int] | None:
@@ -128,7 +161,12 @@ def consumed(nodes: Nodes, view: View, partition: str) -> list[int] | None:
         return not configs or offsets == on_disks(configs, partition)
 
     wait_until(is_complete, patiently(8))
-    return offsets
+    if offsets is None:
+        return None
+    # What the leader has only with a wrong checksum is unavailable, and not lost while another replica has it.
+    logs = [log for config in configs.values() for path in config.log_dirs for log in path.glob(f"{partition}/*.log")]
+    corrupt = {offset for batch in stored.file_batches(logs) if not stored.is_intact(batch) for offset in stored.offsets(batch)}
+    return sorted({*offsets, *corrupt.intersection(on_disks(nodes.configs, partition))})
 
 
 def served(view: View) -> dict[str, list[str]]:
@@ -145,9 +183,16 @@ def served(view: View) -> dict[str, list[str]]:
     return found
 
 
+def has_retention(config: Config) -> bool:
+    return any(config.properties.get(key, "-1") != "-1" for key in ("log.retention.ms", "log.retention.bytes"))
+
+
 def count(nodes: Nodes, given: dict[int, Path], before: dict[str, Any]) -> dict[str, Any]:
     """What clients cannot reach is counted on the disks, because it is unavailable and not yet lost."""
     view = nodes.outcome()
+    if any(map(has_retention, nodes.configs.values())):
+        time.sleep(patiently(RETENTION_SECONDS))
+        view = nodes.outcome()
     configs = {node: Config.read(path) for node, path in given.items() if path.exists()}
     found: dict[str, Any] = served(view) if view.quorum else entities(stored.every_record(one.metadata for one in configs.values()))
     messages, offline = {}, []
@@ -172,11 +217,19 @@ def count(nodes: Nodes, given: dict[int, Path], before: dict[str, Any]) -> dict[
     }
 
 
-def plain_start(folder: Path, release: str, before: dict[str, Any]) -> dict[str, Any]:
-    given = {node: config.path for node, config in stored.configs(folder).items()}
+def launch(nodes: Nodes, release: str, without: int | None = None) -> None:
+    for node, config in stored.configs(nodes.folder).items():
+        if node != without:
+            nodes.launch(node, release, config.path)
+
+
+def plain_start(folder: Path, release: str, before: dict[str, Any], late_node: int | None) -> dict[str, Any]:
     with Nodes(folder) as nodes:
-        for node, config in given.items():
-            nodes.launch(node, release, config)
+        launch(nodes, release, late_node)
+        given = {node: config.path for node, config in stored.configs(folder).items()}
+        if late_node is not None:
+            nodes.outcome()
+            nodes.launch(late_node, release, given[late_node])
         return count(nodes, given, before)
 
 
