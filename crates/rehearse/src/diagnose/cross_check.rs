@@ -14,7 +14,7 @@ use super::facts::{NodeFacts, Position};
 use super::finding::Finding;
 use super::partition_folders::{
     damaged_files, damaged_replica, deleting_retention, folders_without_topic_id, renamed_folders,
-    replicas_behind, replicas_with_holes,
+    replicas_behind, replicas_with_holes, restored_disks,
 };
 use super::quorum::{Quorum, directory_id};
 use super::shared_procedures::write_meta_properties;
@@ -84,6 +84,7 @@ impl CrossCheck {
         warnings.extend(replicas_with_holes(inventory));
         warnings.extend(folders_without_topic_id(inventory));
         warnings.extend(deleting_retention(plan, inventory));
+        warnings.extend(restored_disks(inventory));
         for ((node, reason, is_harmless), names) in inventory.partitions.damaged_replicas() {
             let findings = if is_harmless {
                 &mut warnings

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use disk::path;
+use engine::describe::nodes;
 use raft_log::Corrupt;
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use records::NodeId;
@@ -88,6 +89,21 @@ pub(super) fn deleting_retention(plan: &Plan, inventory: &Inventory) -> Vec<Find
         Finding::for_node(Cause::Configuration, node, &fact).with_headline(format!("{setting} deletes messages after the start"))
     });
     findings.collect()
+}
+
+/// Reports brokers whose own metadata logs end too early. A missing shutdown marker alone is not reported, because a kill explains it.
+pub(super) fn restored_disks(inventory: &Inventory) -> Option<Finding> {
+    let (ids, names) = inventory
+        .partitions
+        .on_backdated_disks(&inventory.recorded.outdated);
+    let nodes = nodes(&Vec::from_iter(ids));
+    let description = format!(
+        "the controllers have heard from {nodes} after the last record on disk, as after a restore: newer messages of {} may be gone",
+        partition_list(&names)
+    );
+    let headline = format!("the disks of {nodes} look older than the cluster");
+    (!names.is_empty())
+        .then(|| Finding::new(Cause::ReplicasGone, description).with_headline(headline))
 }
 
 pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {

@@ -89,6 +89,27 @@ impl Partitions {
         folders.collect()
     }
 
+    /// The partitions whose newest records may be gone, because they are only on the disks of these brokers, which are too old.
+    pub(crate) fn on_backdated_disks(
+        &self,
+        brokers: &BTreeSet<NodeId>,
+    ) -> (BTreeSet<NodeId>, Vec<String>) {
+        let (mut ids, mut names) = (BTreeSet::new(), Vec::new());
+        for partition in self
+            .all
+            .iter()
+            .filter(|partition| self.has_only_restored_replicas(partition))
+        {
+            let nodes = partition.on_disk.iter().map(|replica| replica.node);
+            let backdated: Vec<NodeId> = nodes
+                .filter(|id| brokers.contains(id) && self.is_backdated(*id))
+                .collect();
+            names.extend((!backdated.is_empty()).then(|| partition.name()));
+            ids.extend(backdated);
+        }
+        (ids, names)
+    }
+
     /// The node and the path of unloaded copies in the folders of these partitions.
     pub(crate) fn unloaded_copies(&self, names: &[String]) -> Vec<(NodeId, String)> {
         let named = self.all.iter().filter(|partition| {

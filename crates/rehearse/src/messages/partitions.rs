@@ -272,10 +272,29 @@ impl Partitions {
 
     /// Whether all replicas that should have every record are on restored disks, so that records written after the backup leave no trace.
     pub(super) fn has_only_restored_replicas(&self, partition: &Partition) -> bool {
-        let nodes = || partition.on_disk.iter().map(|replica| replica.node);
-        let has_electable = nodes().any(|node| partition.is_electable(node));
-        let mut witnesses = nodes().filter(|node| partition.is_electable(*node) || !has_electable);
-        !partition.on_disk.is_empty() && witnesses.all(|node| self.restored.contains(&node))
+        let replicas = || partition.on_disk.iter();
+        let has_electable = replicas().any(|replica| partition.is_electable(replica.node));
+        // The records date a killed broker's disk only to within a session. If it has no more than a disk that is too old, it may be as old.
+        let is_doubtful = |replica: &ReplicaFiles| {
+            let is_as_long = |other: &ReplicaFiles| {
+                self.is_backdated(other.node) && other.log.position() >= replica.log.position()
+            };
+            self.shutdown(replica.node).is_unclean()
+                && !self.was_running(replica.node)
+                && replicas().any(is_as_long)
+        };
+        let mut witnesses =
+            replicas().filter(|replica| partition.is_electable(replica.node) || !has_electable);
+        !partition.on_disk.is_empty()
+            && witnesses
+                .all(|replica| self.restored.contains(&replica.node) || is_doubtful(replica))
+    }
+
+    /// Whether the node has a metadata log, and yet lacks a file that the controllers' last record of its broker implies.
+    pub(super) fn is_backdated(&self, node: NodeId) -> bool {
+        self.undated.contains(&node)
+            && !self.was_running(node)
+            && self.log_ends.get(&node).is_some_and(|end| *end > 0)
     }
 
     /// Whether a running broker has no trace of a partition, and may have been copied before it learnt of it.

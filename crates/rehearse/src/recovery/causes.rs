@@ -12,7 +12,7 @@ use crate::messages::{
     mismatched_disk_owner,
 };
 use crate::text::{partition_list, truncated_list};
-use crate::verdict::{Inputs, ProblemKind, Status, Verdict};
+use crate::verdict::{Inputs, ProblemKind, Status, Verdict, named_brokers};
 
 /// Returns the findings, and whether all nodes have the same undamaged log. `baseline` summarizes the runs without any repair.
 pub(super) fn collect(
@@ -48,6 +48,12 @@ pub(super) fn collect(
         findings.extend(diagnose::causes_of_loss(plan, inventory));
     }
     findings.extend(fenced_brokers(verdict, baseline));
+    findings.extend(
+        verdict
+            .problems
+            .iter()
+            .find_map(|problem| absent_replicas(&problem.kind)),
+    );
     if baseline.messages.lossy_partition_count() > 0 {
         findings.extend(diagnose::brokers_without_log(plan, inventory));
     }
@@ -130,6 +136,22 @@ fn fenced_brokers(verdict: &Verdict<'_>, baseline: &Trial) -> Vec<Finding> {
             Finding::for_node(Cause::BrokerExits, *id, &fact)
         })
         .collect()
+}
+
+fn absent_replicas(problem: &ProblemKind) -> Option<Finding> {
+    let ProblemKind::FencedBrokers {
+        brokers,
+        offline: 1..,
+        ..
+    } = problem
+    else {
+        return None;
+    };
+    let description = format!(
+        "the offline partitions have no in-sync replica without {}: an unclean election would give up the messages that are only there",
+        named_brokers(brokers)
+    );
+    Some(Finding::new(Cause::ReplicasGone, description))
 }
 
 fn stray_folders(baseline: &Trial) -> Option<Finding> {

@@ -220,6 +220,16 @@ fn no_procedure_message(diagnosis: &Diagnosis) -> String {
         || verdict.has(ProblemKind::is_start_script_exit)
     {
         ": change the configuration as described above, and diagnose again"
+    } else if verdict.has(|kind| {
+        matches!(
+            kind,
+            ProblemKind::FencedBrokers {
+                is_outage: true,
+                ..
+            }
+        )
+    }) {
+        ": start the fenced brokers, or give them too"
     } else if !facts
         .iter()
         .all(|facts| facts.voter_ids().iter().all(has_facts))

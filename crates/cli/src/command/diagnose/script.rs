@@ -9,7 +9,7 @@ use terminal::console::Tone;
 
 use crate::command::rehearse::summary::{SummaryLine, line};
 
-const WHERE_TO_RUN: &str = "# Run commands as Kafka's user, on the named node's host, in a folder on persistent storage outside the log directories.";
+const WHERE_TO_RUN: &str = "# Paste each block on the named node's host, as Kafka's user, in a folder on persistent storage outside the log directories.";
 
 /// Everything but the commands is a comment.
 pub(super) fn script_lines(instructions: &[Instruction]) -> Vec<SummaryLine> {
@@ -38,7 +38,14 @@ pub(super) fn script_lines(instructions: &[Instruction]) -> Vec<SummaryLine> {
             );
             lines.push(line(Tone::Strong, guard));
         }
-        lines.extend(commented(block));
+        let by_host: Vec<_> = block.chunk_by(|a, b| a.node == b.node).collect();
+        for part in &by_host {
+            // The operator can then paste the part of one host alone.
+            let is_nested = by_host.len() > 1 && part.iter().any(|step| step.shell.is_some());
+            lines.extend(is_nested.then(|| line(Tone::Strong, "(set -e")));
+            lines.extend(commented(part));
+            lines.extend(is_nested.then(|| line(Tone::Strong, ")")));
+        }
         lines.push(line(Tone::Strong, ")"));
         rest = later;
     }

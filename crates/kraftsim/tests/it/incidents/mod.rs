@@ -1,6 +1,7 @@
 //! Runs `diagnose` and `rehearse` on incidents, the broken clusters in `tests/incidents`, and compares the results with real Kafka.
 #![cfg(feature = "cli")]
 
+mod answers;
 mod archive_equivalence;
 mod brokers;
 mod collect;
@@ -8,6 +9,7 @@ mod damaged_replicas;
 mod evidence;
 mod identical_damage;
 mod incomplete_input;
+mod kept;
 mod library;
 mod offline_partitions;
 mod pitfalls;

@@ -1,0 +1,238 @@
+//! The three answers, the causes and the procedures for the real clusters in `tests/fixtures/collected`.
+
+use serde_json::{Value, json};
+
+use super::{causes, list, repo_root, strings, strings_at};
+use crate::workdir::Workdir;
+
+struct Copies {
+    dir: Workdir,
+    arguments: String,
+}
+
+impl Copies {
+    /// `inputs` is a shell pattern for the archives.
+    fn new(name: &str, release: &str, inputs: &str) -> Self {
+        let (dir, source) = (
+            Workdir::new(),
+            repo_root().join("tests/fixtures/collected").join(name),
+        );
+        dir.shell(&format!(
+            "cp '{}'/* . && echo {inputs} >inputs",
+            source.display()
+        ));
+        let inputs = std::fs::read_to_string(dir.join("inputs")).unwrap();
+        Copies {
+            arguments: format!("--on {release} --seeds 2 {}", inputs.trim()),
+            dir,
+        }
+    }
+
+    fn json(&self, command: &str) -> Value {
+        self.dir.json(&format!("{command} {}", self.arguments))
+    }
+
+    fn text(&self, command: &str) -> String {
+        String::from_utf8(
+            self.dir
+                .run(&format!("{command} {}", self.arguments))
+                .stdout,
+        )
+        .unwrap()
+    }
+}
+
+fn diagnose(name: &str, release: &str) -> Value {
+    Copies::new(name, release, "*.gz").json("diagnose")
+}
+
+fn is_unknown(document: &Value, partition: &str, reason: &str) -> bool {
+    let mut unknown = list(&document["verdict"]["messages"]["unknown"]).iter();
+    unknown.any(|replica| replica["partition"] == partition && replica["reason"] == reason)
+}
+
+#[test]
+fn a_fenced_broker_that_is_not_given_stays_down() {
+    let copies = Copies::new("dead-node", "3.9.2", "*.gz");
+    let verdict = &copies.json("diagnose")["verdict"];
+    let [now, after_start, compared] =
+        ["now", "after_start", "compared"].map(|key| &verdict["answers"][key]);
+    assert_eq!(
+        json!([
+            verdict["exit_status"],
+            now["as_of"],
+            now["fenced_brokers"],
+            now["missing_voters"],
+            after_start["brokers_down"],
+            compared["agreeing_logs"]
+        ]),
+        json!([1, "2027-01-01T01:23:37Z", [1], [1], [1], [2, 3]])
+    );
+    assert_eq!(list(&now["leaderless_partitions"]).len(), 70);
+    assert_eq!(
+        after_start["offline_partitions"],
+        now["leaderless_partitions"]
+    );
+    let problems = &copies.json("rehearse --require available")["verdict"]["problems"];
+    assert!(strings_at(problems, "kind").contains(&"unmet-requirement"));
+}
+
+#[test]
+fn the_worst_answer_comes_first_and_general_limits_need_verbose() {
+    for (name, release, labels) in [
+        ("dead-node", "3.9.2", ["Now", "After a start", "Compared"]),
+        (
+            "swapped-volumes",
+            "4.3.1",
+            ["After a start", "Compared", "Now"],
+        ),
+    ] {
+        let text = Copies::new(name, release, "*.gz").text("diagnose");
+        let first: Vec<&str> = text
+            .lines()
+            .take(3)
+            .map(|line| line.split(':').next().unwrap())
+            .collect();
+        assert_eq!(first, labels);
+    }
+    let copies = Copies::new("corrupt-batch", "4.3.1", "*.gz");
+    for (command, is_shown) in [
+        ("diagnose", false),
+        ("diagnose --verbose", true),
+        ("rehearse", false),
+    ] {
+        let text = copies.text(command);
+        assert_eq!(
+            [text.contains("firewalls"), text.contains(".lock exists")],
+            [is_shown; 2],
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn messages_that_real_kafka_lost_are_not_called_kept() {
+    for (name, release, partition, reason, status) in [
+        (
+            "corrupt-batch",
+            "4.3.1",
+            "metrics-0",
+            "unverified-batches",
+            "passed",
+        ),
+        (
+            "restored-brokers",
+            "4.3.1",
+            "orders-0",
+            "restored-disks",
+            "warning",
+        ),
+        (
+            "retention-typo",
+            "3.9.2",
+            "orders-0",
+            "retention-changes",
+            "warning",
+        ),
+    ] {
+        let document = diagnose(name, release);
+        assert!(is_unknown(&document, partition, reason), "{name}");
+        assert_eq!(document["verdict"]["messages"]["state"], "unchecked");
+        assert_eq!(document["verdict"]["status"], status, "{name}");
+        assert!(
+            !is_unknown(&document, "state-0", "retention-changes"),
+            "it is compacted"
+        );
+    }
+}
+
+#[test]
+fn files_of_a_healthy_cluster_are_no_damage() {
+    let stale_index = Copies::new(
+        "stale-index",
+        "4.4.0",
+        "--live-copies -c n1/server.properties -c n11/server.properties -c n12/server.properties",
+    );
+    stale_index.dir.shell("tar xzf nodes.tar.gz");
+    for copies in [
+        stale_index,
+        Copies::new("purged-partition", "4.4.0", "*.gz"),
+    ] {
+        let verdict = &copies.json("rehearse --require messages")["verdict"];
+        assert_eq!(
+            json!([verdict["exit_status"], verdict["messages"]["state"]]),
+            json!([0, "kept"])
+        );
+    }
+}
+
+#[test]
+fn a_topic_created_between_two_copies_is_no_loss() {
+    for (inputs, partition) in [("a-1.* a-11-earlier.* a-12.*", "tmp0-0"), ("b-*", "big-0")] {
+        let document = Copies::new("topic-created", "4.4.0", inputs).json("diagnose");
+        assert_eq!(document["verdict"]["status"], "passed");
+        assert!(
+            is_unknown(&document, partition, "copied-earlier"),
+            "{document}"
+        );
+    }
+}
+
+#[test]
+fn the_cause_is_the_mistake_and_not_only_its_effect() {
+    let swapped = diagnose("swapped-volumes", "4.3.1");
+    assert_eq!(causes(&swapped)[0], "other-directory-id");
+    assert_eq!(swapped["verdict"]["missing"], json!([]));
+    assert_eq!(
+        causes(&diagnose("unclean-election", "4.3.1"))[0],
+        "configuration"
+    );
+    let rotated = diagnose("rotated-segments", "3.9.2");
+    assert!(!causes(&rotated).contains(&"replicas-gone"));
+    assert!(
+        rotated["findings"]
+            .to_string()
+            .contains("audit-0/00000000000000000000.log.1")
+    );
+    assert!(rotated["procedures"][0]["only_if"].is_string());
+}
+
+#[test]
+fn a_rewritten_meta_properties_gets_the_registered_directory_id() {
+    let procedure = &diagnose("new-directory-ids", "3.9.2")["procedures"][0];
+    // Broker 1 has registered this id for its first disk. The second is the one that the new format drew.
+    for text in [&procedure["do"], &procedure["commands"]].map(Value::to_string) {
+        assert!(
+            text.contains("lS_-34LbfLb860zU58sChA") && !text.contains("v_lIyUpuC_ptTwLxWtkz5A"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_pasted_procedure_stops_at_an_error_and_before_a_wait() {
+    let copies = Copies::new("zeroed-tails", "3.9.2", "*.gz");
+    let document = copies.json("diagnose");
+    assert_eq!(document["procedures"][0]["kind"], "elect-leaders");
+    assert_eq!(document["procedures"][0]["then"]["losses"], json!([]));
+    assert_eq!(document["unread_replicas"], json!({}));
+    copies
+        .dir
+        .write("script", &copies.text("diagnose --procedure 1"));
+    // Every program only records its call, and the first one fails.
+    copies.dir.shell(
+        r#"mkdir bin; for name in mkdir cp sed rm kafka-leader-election.sh; do
+             printf '#!/bin/sh\necho %s >>calls\n[ %s != mkdir ]\n' $name $name >bin/$name; chmod +x bin/$name
+           done"#,
+    );
+    for (done, expected) in [
+        ("", json!(["mkdir"])),
+        ("1", json!(["mkdir", "kafka-leader-election.sh"])),
+    ] {
+        copies.dir.shell(&format!(
+            ": >calls; DONE={done} PATH=$PWD/bin /bin/sh script 2>/dev/null || true"
+        ));
+        let calls = std::fs::read_to_string(copies.dir.join("calls")).unwrap();
+        assert!(calls.lines().eq(strings(&expected)), "{calls}");
+    }
+}
