@@ -113,8 +113,9 @@ impl UpgradePathBuilder {
         self.format(options)
     }
 
-    /// Sets how the initial nodes are formatted.
-    pub fn format(mut self, options: FormatOptions) -> Self {
+    /// Sets how the initial nodes are formatted. Options that name no tool keep that of [`Self::formatted_by`].
+    pub fn format(mut self, mut options: FormatOptions) -> Self {
+        options.release = options.release.or(self.path.setup.format.release);
         self.path.setup.format = options;
         self.choose_version()
     }

@@ -110,10 +110,24 @@ impl Checker {
 
     /// Runs a path. The result is [`Error::Failed`] unless it has passed, or hit only hazards that are accepted.
     pub fn check(&self, path: &UpgradePath) -> Result<Verdict, Error> {
-        let verdict = self.verdict(path)?;
+        let mut verdict = self.verdict(path)?;
         if let Some(reason) = verdict.judgement.driver_failure() {
             Err(Error::DriverFailed(reason.to_owned()))
         } else if verdict.judgement.passed() {
+            let has_no_effect = |id: &&String| {
+                let mut others = self.clone();
+                others.bugs.with.retain(|other| other != *id);
+                others
+                    .execute(path)
+                    .is_ok_and(|rerun| rerun.cluster.run.hash() == verdict.hash)
+            };
+            verdict.without_effect = self
+                .bugs
+                .with
+                .iter()
+                .filter(has_no_effect)
+                .cloned()
+                .collect();
             Ok(verdict)
         } else {
             Err(Error::Failed(Box::new(verdict)))

@@ -10,7 +10,8 @@ use crate::verdict::Verdict;
 #[non_exhaustive]
 pub enum Error {
     /// The path ran, and had a violation that the checker does not accept.
-    #[error("{0}\n  {again}", again = .0.describe_repetition())]
+    // Test frameworks append a period or a parenthesis, which must not become a part of the command.
+    #[error("{0}\n  {again}\n", again = .0.describe_repetition())]
     Failed(Box<Verdict>),
     /// Like `Failed`, for a path that the exploration profile `upgrade` generated.
     #[error("{0}")]

@@ -75,6 +75,8 @@ pub struct Verdict {
     pub messages: u64,
     /// The simulated time.
     pub duration: std::time::Duration,
+    /// The injected bugs without which the run is the same, so that it says nothing about them. Only [`crate::Checker::check`] fills this.
+    pub without_effect: Vec<String>,
     script: Vec<Command>,
     bugs: BugOverrides,
 }
@@ -128,6 +130,7 @@ impl Verdict {
             events: execution.events(),
             messages: execution.cluster.run.world().messages_sent(),
             duration: std::time::Duration::from_micros(execution.cluster.run.now().as_micros()),
+            without_effect: Vec::new(),
             bugs: execution.bugs.clone(),
             script: execution.cluster.into_script().0,
         }
@@ -214,6 +217,9 @@ impl fmt::Display for Verdict {
             self.outcome().name(),
             self.path.describe_cluster()
         )?;
+        if !self.without_effect.is_empty() {
+            write!(f, "; {} changed no run", self.without_effect.join(" and "))?;
+        }
         for (number, planned) in self.path.steps.iter().enumerate() {
             let report = self.steps.get(number);
             let fault = report

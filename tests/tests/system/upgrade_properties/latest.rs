@@ -252,3 +252,32 @@ fn the_summary_separates_the_hazards_of_the_upgrade() {
             .contains(&rejected)
     );
 }
+
+#[test]
+fn a_verdict_names_an_injected_bug_that_changed_nothing() {
+    let path = UpgradePath::builder(Release::V4_3_1)
+        .roll(Release::V4_4_0)
+        .build()
+        .unwrap();
+    let without_effect = |bug| {
+        Checker::accepting_known_hazards()
+            .with_bug(bug)
+            .check(&path)
+            .unwrap()
+            .without_effect
+    };
+    assert_eq!(without_effect("KAFKA-19192"), ["KAFKA-19192"]);
+    assert_eq!(without_effect("KAFKA-17333"), [""; 0]);
+}
+
+#[test]
+fn the_tool_of_a_path_survives_later_format_options() {
+    let builder = || UpgradePath::builder(Release::V4_3_1);
+    let options = FormatOptions::default().with_scram_users(1);
+    let [first, last] = [
+        builder().formatted_by(Release::V3_9_2).format(options),
+        builder().format(options).formatted_by(Release::V3_9_2),
+    ]
+    .map(|builder| builder.build().unwrap().to_text());
+    assert_eq!(first, last);
+}
