@@ -23,9 +23,11 @@ mod startup;
 
 pub use cause::{Cause, Effect};
 pub use fix::{Fix, PropertyChange};
+#[doc(hidden)]
+pub use jaas::{JaasEntry, JaasError, pseudonym};
 pub use not_checked::{NotChecked, not_checked};
 pub use problem::{Problem, problems, problems_with};
 pub use removed::{RemovedProperty, removed_properties};
-pub use requests::{AclMatch, LoadedMetadata, may_reject, rejection};
+pub use requests::{AclMatch, LoadedMetadata, has_unknown_principal, may_reject, rejection};
 pub use start_limits::low_limits;
 pub use startup::exit_causes;

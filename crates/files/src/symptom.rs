@@ -3,7 +3,7 @@
 //! The codes and their exceptions are those of `4.4:clients/…/protocol/Errors.java`. The messages are from `MetaPropertiesEnsemble`,
 //! `KafkaRaftServer`, `MetadataVersion`, `FeatureControlManager`, `BrokerLifecycleManager`, `LogManager`, `MetadataLoader`, `KafkaConfig`,
 //! `KafkaRaftClient`, `QuorumState`, `QuorumConfig`, `JaasConfig`, `SecurityUtils`, `ControllerApis`, `ClusterControlManager`,
-//! `PartitionMetadataReadBuffer` and `UnifiedLog`.
+//! `PartitionMetadataReadBuffer`, `UnifiedLog` and `BrokerJwtValidator`. An exception without a message is known by a method in its trace.
 
 /// An error that a Kafka server or tool prints.
 #[derive(Debug, PartialEq, Eq)]
@@ -54,7 +54,7 @@ const SYMPTOMS: &[Symptom] = symptoms! {
     ["is not routeable"] => ["unroutable-voter"]
         "controller.quorum.voters has the host 0.0.0.0; use the name under which the others reach the node";
     ["AccessDeniedException"] => ["damaged-file"]
-        "Kafka's user cannot read or write this file or its directory";
+        "Kafka's user cannot read or write this file or its directory; Docker creates a missing bind mount for root";
     ["Error while writing the Quorum status", "Error while reading the Quorum status"] => ["damaged-file"]
         "quorum-state cannot be read or written; the cause follows in the log";
     ["did not match the current broker epoch", "but that broker was not registered"] => ["logs-apart", "damaged-file"]
@@ -63,6 +63,16 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "one operation needs more than 10,000 records, and the controller resigns";
     ["JAAS config entry not terminated"] => ["unterminated-jaas-config"]
         "a sasl.jaas.config lacks its final semicolon";
+    ["in JAAS config", "JAAS config property contains", "control flag is not available"] => ["malformed-jaas-config"]
+        "a sasl.jaas.config is not one entry of the form MODULE required NAME=\"VALUE\" …; a value that begins with a digit needs quotes";
+    ["The OAuth validator for the broker requires"] => ["oauth-claim-not-verified"]
+        "since 4.4, a listener that validates OAuth tokens needs sasl.oauthbearer.expected.audience and sasl.oauthbearer.expected.issuer";
+    ["Sensor.RecordingLevel", "size cannot be 0 or negative", "Invalid send size"] => ["invalid-at-start"]
+        "metrics.recording.level or the size of a socket buffer has a value that passes Kafka's validation, but not its start";
+    ["AclAuthorizer.configure"] => ["authorizer-needs-zookeeper"]
+        "AclAuthorizer fails without ZooKeeper, with a NullPointerException; a KRaft cluster uses StandardAuthorizer";
+    ["createRemoteStorageManager"] => ["remote-storage-without-plugin", "missing-class"]
+        "tiered storage is enabled, and remote.log.storage.manager.class.name is not set or cannot be loaded";
     ["expected a string in format principalType:principalName"] => ["malformed-super-user"]
         "an entry of super.users is not TYPE:NAME; the entries are separated by semicolons";
     ["Unknown leader endpoints"] => ["started-too-early"]
@@ -104,7 +114,7 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "a log directory cannot be read or written, and is offline";
     ["AuthorizerNotReadyException"] => ["authorizer-blocks-votes"]
         "until it has loaded the metadata, the authorizer admits only super.users, and loading needs a leader";
-    ["CLUSTER_AUTHORIZATION_FAILED", "ClusterAuthorizationException"] 31 => ["cluster-action-denied"]
+    ["CLUSTER_AUTHORIZATION_FAILED", "ClusterAuthorizationException"] 31 => ["cluster-action-denied", "replication-denied"]
         "the principal of a node is not a super user, and no ACL allows it ClusterAction";
     ["SASL_AUTHENTICATION_FAILED", "SaslAuthenticationException", "due to invalid credentials"] 58
         => ["plain-credentials-rejected", "scram-between-controllers", "unknown-scram-user"]
@@ -117,7 +127,9 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "a property names a class that this release or its class path lacks";
     ["ConfigException"] => ["configuration"]
         "this release refuses a property, or a required one is missing";
-    ["UnknownHostException", "could not be established"] => ["other-address", "too-few-voters"]
+    ["UnknownHostException"] => ["other-address"]
+        "a host name in the configuration or in the stored voters does not resolve";
+    ["could not be established"] => ["other-address", "too-few-voters"]
         "a node is down, or is not at the address that the configuration or the stored voters name";
     ["DUPLICATE_VOTER", "DuplicateVoterException"] 126 => ["other-directory-id"]
         "the node id is already a voter; after a new disk, remove the voter with the old directory id first";

@@ -40,10 +40,9 @@ const REPLACEMENTS: [(&str, &str); 5] = [
     ),
 ];
 
-/// The simulated releases that ship `class`, oldest first; `None` if it is not a known plug-in class of Kafka.
-pub fn releases_with(class: &str) -> Option<&'static [Release]> {
+fn table() -> &'static BTreeMap<&'static str, Vec<Release>> {
     static TABLE: OnceLock<BTreeMap<&str, Vec<Release>>> = OnceLock::new();
-    let table = TABLE.get_or_init(|| {
+    TABLE.get_or_init(|| {
         let mut table = BTreeMap::from(REPLACEMENTS.map(|(removed, _)| (removed, Vec::new())));
         for release in Release::ALL {
             for columns in rows(include_str!("../data/classes.tsv"), release) {
@@ -51,8 +50,19 @@ pub fn releases_with(class: &str) -> Option<&'static [Release]> {
             }
         }
         table
-    });
-    table.get(class).map(Vec::as_slice)
+    })
+}
+
+/// The simulated releases that ship `class`, oldest first; `None` if it is not a known plug-in class of Kafka.
+pub fn releases_with(class: &str) -> Option<&'static [Release]> {
+    table().get(class).map(Vec::as_slice)
+}
+
+/// Whether `name` is a plug-in class of Kafka without its package.
+#[doc(hidden)]
+pub fn lacks_its_package(name: &str) -> bool {
+    let mut classes = table().keys();
+    !name.contains('.') && classes.any(|class| class.rsplit('.').next() == Some(name))
 }
 
 /// The class to use instead of a removed one.

@@ -197,7 +197,7 @@ fn settings_that_depend_on_external_state_are_reported_as_not_checked() {
     for (id, overrides, expected) in [
         (
             anonymous,
-            "listener.security.protocol.map=CONTROLLER:SSL\nlistener.name.controller.ssl.client.auth=required",
+            "listener.security.protocol.map=CONTROLLER:SSL\nlistener.name.controller.ssl.client.auth=required\nsuper.users=User:CN=a",
             "tls controller-principal",
         ),
         (

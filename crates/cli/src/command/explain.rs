@@ -83,22 +83,12 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
     let Some(name) = query else {
         return Ok(Topic::Index);
     };
-    // A log line can begin with a date, which resembles a release.
-    if is_log_line(name) && !scenario::rule_file::is_rule_file(name) {
-        let errors = errors::find(name).map(Topic::Errors);
-        return errors
-            .or_else(|| conditions::find(name).map(Topic::Conditions))
-            .ok_or_else(|| {
-                Diagnosis::new("this line contains no known error")
-                    .found(name)
-                    .advice("`kraftsim explain errors` lists the known ones")
-            });
-    }
     match name.parse::<Release>() {
         Ok(release) => return Ok(Topic::Release(release)),
         Err(unknown)
-            if unknown.not_modelled().is_some()
-                || unknown.rule_error().is_some()
+            // A log line can begin with a date, which resembles a release.
+            if (unknown.not_modelled().is_some() || unknown.rule_error().is_some())
+                && !is_log_line(name)
                 || scenario::rule_file::is_rule_file(name) =>
         {
             return files::rule_files::release(name)
@@ -154,10 +144,15 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
 }
 
 fn is_log_line(text: &str) -> bool {
-    text.split_whitespace().count() > 3
+    text.split_whitespace().count() > 2
 }
 
 fn unknown_name_error(name: &str) -> Diagnosis {
+    if is_log_line(name) {
+        return Diagnosis::new("this line contains no known error")
+            .found(name)
+            .advice("`kraftsim explain errors` lists the known ones");
+    }
     let rows = reference_rules().rows();
     let full_names: Vec<String> = rows.iter().map(RuleRow::full_name).collect();
     let mut names: Vec<&str> = full_names.iter().map(String::as_str).collect();

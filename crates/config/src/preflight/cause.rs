@@ -111,7 +111,7 @@ pub enum Cause {
         "the listener {listener} is not in early.start.listeners, so it accepts no votes until the authorizer is ready, which needs an election"
     )]
     ListenerStartsLate { listener: String },
-    /// The sender is not a super user. `principal` is `None` if it is unknown, which is reported only if `super.users` is empty.
+    /// The sender is not a super user. `principal` is `None` if it is unknown, which is reported only if no entry of `super.users` can match.
     #[error("{}, and the authorizer is not ready before an election, so votes fail whatever \
          the ACLs and allow.everyone.if.no.acl.found say", not_super_user_message(principal.as_deref()))]
     AuthorizerBlocksVotes { principal: Option<String> },
@@ -126,6 +126,48 @@ pub enum Cause {
         "the other brokers connect as {principal}, who is not in super.users, and the ACLs do not allow it ClusterAction, so they cannot replicate"
     )]
     ReplicationDenied { principal: String },
+    /// Kafka cannot parse a JAAS entry.
+    #[error("{key} is not one entry of the form MODULE required NAME=\"VALUE\" …;")]
+    MalformedJaasConfig { key: String },
+}
+
+/// Defines the name and the effect of each variant, and the list of all names.
+macro_rules! causes {
+    ($($variant:ident $name:literal $effect:ident,)+) => {
+        impl Cause {
+            /// Every result of [`Self::name`].
+            pub const NAMES: &[&str] = &[$($name),+];
+
+            fn name_and_effect(&self) -> (&'static str, Effect) {
+                match self {
+                    $(Cause::$variant { .. } => ($name, Effect::$effect),)+
+                }
+            }
+        }
+    };
+}
+
+causes! {
+    MissingClass "missing-class" Exits,
+    AuthorizerNeedsZooKeeper "authorizer-needs-zookeeper" Exits,
+    MalformedSuperUser "malformed-super-user" Exits,
+    UnterminatedJaasConfig "unterminated-jaas-config" Exits,
+    OAuthClaimNotVerified "oauth-claim-not-verified" Exits,
+    RemoteStorageWithoutPlugin "remote-storage-without-plugin" Exits,
+    InvalidAtStart "invalid-at-start" Exits,
+    VoterSetsDiffer "voter-sets-differ" RequestsFail,
+    UnroutableVoter "unroutable-voter" Exits,
+    VotersShareAnAddress "voters-share-an-address" RequestsFail,
+    SecurityProtocolMismatch "security-protocol-mismatch" RequestsFail,
+    SaslMechanismNotEnabled "sasl-mechanism-not-enabled" RequestsFail,
+    PlainCredentialsRejected "plain-credentials-rejected" RequestsFail,
+    ScramBetweenControllers "scram-between-controllers" RequestsFail,
+    UnknownScramUser "unknown-scram-user" RequestsFail,
+    ListenerStartsLate "listener-starts-late" RequestsFail,
+    AuthorizerBlocksVotes "authorizer-blocks-votes" RequestsFail,
+    ClusterActionDenied "cluster-action-denied" RequestsFail,
+    ReplicationDenied "replication-denied" RequestsFail,
+    MalformedJaasConfig "malformed-jaas-config" Exits,
 }
 
 impl Cause {
@@ -136,31 +178,6 @@ impl Cause {
 
     pub fn effect(&self) -> Effect {
         self.name_and_effect().1
-    }
-
-    fn name_and_effect(&self) -> (&'static str, Effect) {
-        use Effect::{Exits, RequestsFail};
-        match self {
-            Cause::MissingClass { .. } => ("missing-class", Exits),
-            Cause::AuthorizerNeedsZooKeeper => ("authorizer-needs-zookeeper", Exits),
-            Cause::MalformedSuperUser => ("malformed-super-user", Exits),
-            Cause::UnterminatedJaasConfig { .. } => ("unterminated-jaas-config", Exits),
-            Cause::OAuthClaimNotVerified { .. } => ("oauth-claim-not-verified", Exits),
-            Cause::RemoteStorageWithoutPlugin => ("remote-storage-without-plugin", Exits),
-            Cause::InvalidAtStart { .. } => ("invalid-at-start", Exits),
-            Cause::VoterSetsDiffer { .. } => ("voter-sets-differ", RequestsFail),
-            Cause::UnroutableVoter => ("unroutable-voter", Exits),
-            Cause::VotersShareAnAddress { .. } => ("voters-share-an-address", RequestsFail),
-            Cause::SecurityProtocolMismatch { .. } => ("security-protocol-mismatch", RequestsFail),
-            Cause::SaslMechanismNotEnabled { .. } => ("sasl-mechanism-not-enabled", RequestsFail),
-            Cause::PlainCredentialsRejected { .. } => ("plain-credentials-rejected", RequestsFail),
-            Cause::ScramBetweenControllers { .. } => ("scram-between-controllers", RequestsFail),
-            Cause::UnknownScramUser { .. } => ("unknown-scram-user", RequestsFail),
-            Cause::ListenerStartsLate { .. } => ("listener-starts-late", RequestsFail),
-            Cause::AuthorizerBlocksVotes { .. } => ("authorizer-blocks-votes", RequestsFail),
-            Cause::ClusterActionDenied { .. } => ("cluster-action-denied", RequestsFail),
-            Cause::ReplicationDenied { .. } => ("replication-denied", RequestsFail),
-        }
     }
 
     /// Whether the rejections stop once the receiver has loaded the metadata. A quorum with such a problem can survive a rolling restart,
@@ -190,6 +207,6 @@ fn describe_missing_class(class: &str, release: Release) -> String {
 fn not_super_user_message(principal: Option<&str>) -> String {
     match principal {
         Some(principal) => format!("controllers connect as {principal}, who is not in super.users"),
-        None => "super.users is empty".to_owned(),
+        None => "no entry of super.users can be a controller (it has no wildcards, and a certificate counts with its distinguished name)".to_owned(),
     }
 }

@@ -15,6 +15,11 @@ pub(super) fn has_remote_storage(config: &ServerConfig) -> bool {
         && enabled.is_some_and(|value| value.eq_ignore_ascii_case("true"))
 }
 
+pub(super) fn is_class_name(text: &str) -> bool {
+    text.chars()
+        .all(|ch| ch.is_alphanumeric() || "._$".contains(ch))
+}
+
 /// Returns a (key, class name) pair for each class that the server loads.
 pub(super) fn loaded_classes(config: &ServerConfig) -> impl Iterator<Item = (&str, &str)> {
     let properties = config

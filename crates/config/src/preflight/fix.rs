@@ -5,7 +5,7 @@ use std::fmt;
 use records::NodeId;
 use releases::classes::{STANDARD_AUTHORIZER, replacement};
 
-use super::lines::{items, property};
+use super::lines::{is_unresolved, items, property};
 use super::security::{
     ANONYMOUS, AUTHORIZER, CONTROLLER_MECHANISM, Channel, EARLY_START, SUPER_USERS, super_users,
 };
@@ -140,7 +140,9 @@ fn super_users_with_controllers(config: &ServerConfig, nodes: &[ServerConfig]) -
         let client = Channel::outbound(sender)?;
         let port = sender.quorum_voter(config.node_id).map(|voter| voter.port);
         let principal = client.server_side(config, port)?.principal_of(client)?;
-        if !users.contains(&principal) {
+        if is_unresolved(&principal) {
+            return None;
+        } else if !users.contains(&principal) {
             users.push(principal);
         }
     }
@@ -159,6 +161,9 @@ fn advice(cause: &Cause) -> String {
         Cause::InvalidAtStart { key, expected } => format!("remove {key}, or make it {expected}"),
         Cause::VoterSetsDiffer { .. } => "list the same voters on every node".to_owned(),
         Cause::UnterminatedJaasConfig { key } => format!("add a semicolon at the end of {key}"),
+        Cause::MalformedJaasConfig { key } => {
+            format!("correct {key}, and put each value in double quotes")
+        }
         Cause::OAuthClaimNotVerified { claim, .. } => {
             format!("set sasl.oauthbearer.expected.{claim} to the {claim} of your tokens")
         }

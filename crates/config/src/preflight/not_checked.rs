@@ -7,9 +7,9 @@ use records::NodeId;
 use releases::classes::{STANDARD_AUTHORIZER, releases_with};
 use releases::split_listener_prefix;
 
-use super::classes;
 use super::lines::{is_unresolved, items};
-use super::security::{Channel, has_standard_authorizer, super_users};
+use super::security::{Channel, has_standard_authorizer};
+use super::{classes, has_unknown_principal};
 use crate::{ProcessRole, ServerConfig};
 
 /// Something that can make a real node fail, and that the simulation assumes to work.
@@ -68,22 +68,22 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
         if channel.uses_sasl() {
             assumptions.insert(NotChecked::SaslCredentials { listener });
             let mechanisms = items(channel.enabled_mechanisms(), ',');
-            let modules = mechanisms.filter_map(|mechanism| Some(channel.jaas(mechanism)?.module));
+            let modules =
+                mechanisms.filter_map(|mechanism| Some(channel.jaas(mechanism).ok()?.module));
             // Report only names that end in `LoginModule`, because the first word of a malformed entry could be part of a secret.
             plugins.extend(modules.filter(|module| {
                 module.ends_with("LoginModule") && releases_with(module).is_none()
             }));
         }
     }
-    plugins.retain(|class| *class != STANDARD_AUTHORIZER);
+    plugins.retain(|class| *class != STANDARD_AUTHORIZER && classes::is_class_name(class));
     assumptions.extend(plugins.into_iter().map(|class| NotChecked::PluginClass {
         class: class.to_owned(),
     }));
-    let principal = Channel::outbound(config).and_then(|channel| channel.principal_of(channel));
     let broker_principal =
         Channel::inter_broker(config).map(|channel| channel.principal_of(channel));
-    if has_standard_authorizer(config)
-        && (principal.and(super_users(config)).is_none() || broker_principal == Some(None))
+    if has_unknown_principal(config)
+        || has_standard_authorizer(config) && broker_principal == Some(None)
     {
         assumptions.insert(NotChecked::ControllerPrincipal);
     }

@@ -38,6 +38,13 @@ pub fn may_reject(config: &ServerConfig) -> bool {
             .any(|(voter, _)| addresses::self_connection_cause(config, *voter).is_some())
 }
 
+/// Whether a controller's authorizer needs to find its peers in `super.users`, and the properties do not show that it does.
+#[doc(hidden)]
+pub fn has_unknown_principal(config: &ServerConfig) -> bool {
+    let principal = Channel::outbound(config).and_then(|channel| channel.principal_of(channel));
+    has_standard_authorizer(config) && principal.and(super_users(config)).is_none()
+}
+
 /// Why a request from `sender` to `port` of `receiver` fails; `None` if it is accepted. `metadata` is `None` until the receiver has
 /// caught up.
 pub fn rejection(
@@ -126,9 +133,10 @@ fn authentication_failure(
         "SCRAM-SHA-512" => 2,
         "PLAIN" => {
             let jaas = server.password_entry(&mechanism)?;
-            let user_key = format!("user_{}", client.credential("username")?);
-            let is_accepted = jaas.options.contains_key(user_key.as_str())
-                && jaas.option(&user_key)? == client.credential("password")?;
+            let is_accepted = jaas.accepts(
+                client.credential("username")?,
+                client.credential("password"),
+            )?;
             return (!is_accepted).then_some(Cause::PlainCredentialsRejected { listener });
         }
         _ => return None,
@@ -137,7 +145,8 @@ fn authentication_failure(
     let Some(metadata) = metadata else {
         return Some(Cause::ScramBetweenControllers { mechanism });
     };
-    let is_known = metadata.has_scram_credential(scram_id, client.credential("username")?);
+    let user = client.credential("username")?;
+    let is_known = is_unresolved(user) || metadata.has_scram_credential(scram_id, user);
     (!is_known).then_some(Cause::UnknownScramUser { mechanism })
 }
 
@@ -157,20 +166,21 @@ fn authorization_failure(
     metadata: Option<&dyn LoadedMetadata>,
 ) -> Option<Cause> {
     let super_users = super_users(server.config)?;
-    let principal = server.principal_of(client);
     if super_users
         .iter()
-        .any(|user| principal.as_ref().is_none_or(|principal| principal == user))
+        .any(|user| server.may_assign(client, user))
     {
         return None;
     }
+    let principal = server.principal_of(client);
     let Some(metadata) = metadata else {
         return Some(Cause::AuthorizerBlocksVotes { principal });
     };
     let principal = principal?;
     let is_allowed = match metadata.cluster_action(&principal) {
         AclMatch::Allowed => true,
-        AclMatch::Denied => false,
+        // The ACLs cannot be searched for a pseudonym.
+        AclMatch::Denied => is_unresolved(&principal),
         AclMatch::NoAcls => property(server.config, "allow.everyone.if.no.acl.found")
             .is_some_and(|value| value.eq_ignore_ascii_case("true") || is_unresolved(value)),
     };

@@ -2,7 +2,7 @@
 
 use releases::classes::{DEFAULT_PRINCIPAL_BUILDER, STANDARD_AUTHORIZER};
 
-use super::jaas::JaasEntry;
+use super::jaas::{JaasEntry, JaasError, is_same_user};
 use super::lines::{is_unresolved, items, property};
 use crate::{Listener, ServerConfig};
 
@@ -99,14 +99,15 @@ impl<'a> Channel<'a> {
         property(self.config, key).unwrap_or(DEFAULT_MECHANISM)
     }
 
-    pub(super) fn jaas(self, mechanism: &str) -> Option<JaasEntry<'a>> {
-        JaasEntry::parse(self.mechanism_property(mechanism, JAAS_CONFIG)?)
+    pub(super) fn jaas(self, mechanism: &str) -> Result<JaasEntry<'a>, JaasError> {
+        let text = self.mechanism_property(mechanism, JAAS_CONFIG);
+        JaasEntry::parse(text.ok_or(JaasError::Unknown)?)
     }
 
     /// The JAAS entry, if it uses Kafka's PLAIN or SCRAM login module.
     pub(super) fn password_entry(self, mechanism: &str) -> Option<JaasEntry<'a>> {
-        self.jaas(mechanism)
-            .filter(|entry| PASSWORD_MODULES.contains(&entry.module))
+        let entry = self.jaas(mechanism).ok();
+        entry.filter(|entry| PASSWORD_MODULES.contains(&entry.module))
     }
 
     /// The `username` or `password` with which this node connects; `None` if it is unknown, or a plug-in or token may replace it.
@@ -128,8 +129,7 @@ impl<'a> Channel<'a> {
     /// The principal that this listener assigns to `client`; `None` if the properties do not determine it
     /// (`4.4:clients/…/authenticator/DefaultKafkaPrincipalBuilder.java`).
     pub(super) fn principal_of(self, client: Channel<'_>) -> Option<String> {
-        let builder = self.get("principal.builder.class");
-        if builder.is_some_and(|class| class != DEFAULT_PRINCIPAL_BUILDER) {
+        if self.has_custom_principals() {
             return None;
         }
         if self.uses_sasl() {
@@ -141,6 +141,37 @@ impl<'a> Channel<'a> {
                 .is_some_and(|auth| !auth.eq_ignore_ascii_case("none"))
                 || self.get("ssl.engine.factory.class").is_some());
         (!may_get_certificate).then(|| ANONYMOUS.to_owned())
+    }
+
+    fn has_custom_principals(self) -> bool {
+        let builder = self.get("principal.builder.class");
+        builder.is_some_and(|class| class != DEFAULT_PRINCIPAL_BUILDER)
+    }
+
+    /// Whether this listener may give `client` the principal `entry` of `super.users`, which has no wildcards.
+    pub(super) fn may_assign(self, client: Channel<'_>, entry: &str) -> bool {
+        let name = entry.strip_prefix("User:");
+        if let Some(principal) = self.principal_of(client) {
+            let names = name.zip(principal.strip_prefix("User:"));
+            return names.is_some_and(|(listed, actual)| is_same_user(listed, actual));
+        }
+        let is_mapped = self.uses_sasl()
+            || self
+                .get("ssl.principal.mapping.rules")
+                .is_some_and(|rules| rules != "DEFAULT");
+        let needs_certificate = self.get("ssl.engine.factory.class").is_none()
+            && self
+                .get("ssl.client.auth")
+                .is_some_and(|auth| auth.eq_ignore_ascii_case("required"));
+        match name {
+            Some("*") => false,
+            _ if self.has_custom_principals() => true,
+            // The principal of a certificate is its distinguished name.
+            Some(name) => {
+                is_mapped || name.contains('=') || entry == ANONYMOUS && !needs_certificate
+            }
+            None => false,
+        }
     }
 }
 

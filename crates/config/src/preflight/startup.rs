@@ -1,22 +1,25 @@
 //! Detects settings that make a server exit during startup.
 
 use releases::Definitions;
-use releases::classes::{OAUTH_VALIDATOR, ZOOKEEPER_AUTHORIZER, releases_with};
+use releases::classes::{OAUTH_VALIDATOR, ZOOKEEPER_AUTHORIZER, lacks_its_package, releases_with};
 
 use super::lines::{items, property};
 use super::security::{AUTHORIZER, Channel, JAAS_CONFIG, SERVER_HANDLER, super_users};
-use super::{Cause, classes, start_limits};
+use super::{Cause, JaasError, classes, start_limits};
 use crate::ServerConfig;
 
 /// The reasons why a server of `config.release` exits at startup with this configuration.
 pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
     let (mut causes, release) = (Vec::new(), config.release);
     for (key, class) in classes::loaded_classes(config) {
-        // A name without a package counts as missing, because a real plug-in class always has one.
-        if !class.contains('.')
+        if !classes::is_class_name(class)
+            || lacks_its_package(class)
             || releases_with(class).is_some_and(|releases| !releases.contains(&release.base()))
         {
-            let (key, class) = (key.to_owned(), class.to_owned());
+            // The rest may be a comment or the next line, with a secret.
+            let cut = class.split_once([' ', '\t', '\n', '=', ':', '#']);
+            let class = cut.map_or_else(|| class.to_owned(), |(name, _)| format!("{name} …"));
+            let key = key.to_owned();
             causes.push(Cause::MissingClass {
                 key,
                 class,
@@ -49,12 +52,11 @@ pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
     }
     for channel in Channel::all(config).filter(|channel| channel.uses_sasl()) {
         for mechanism in items(channel.enabled_mechanisms(), ',') {
-            if channel
-                .jaas(mechanism)
-                .is_some_and(|entry| !entry.is_terminated)
-            {
-                let key = channel.mechanism_key(mechanism, JAAS_CONFIG);
-                causes.push(Cause::UnterminatedJaasConfig { key });
+            let key = channel.mechanism_key(mechanism, JAAS_CONFIG);
+            match channel.jaas(mechanism).map(|entry| entry.is_terminated) {
+                Ok(false) => causes.push(Cause::UnterminatedJaasConfig { key }),
+                Err(JaasError::Malformed) => causes.push(Cause::MalformedJaasConfig { key }),
+                _ => {}
             }
             for claim in ["audience", "issuer"] {
                 if lacks_expected_claim(channel, mechanism, claim) {

@@ -136,6 +136,18 @@ mod tests {
     }
 
     #[test]
+    fn every_configuration_error_is_known_and_every_listed_cause_exists() {
+        let names = config::preflight::Cause::NAMES;
+        for name in names {
+            assert!(find(name).is_some(), "{name}");
+        }
+        for name in Symptom::all().iter().flat_map(|error| error.causes) {
+            let is_cause = Cause::all().any(|cause| cause.name() == *name);
+            assert!(is_cause || names.contains(name), "{name}");
+        }
+    }
+
+    #[test]
     fn every_cause_has_an_error_unless_kafka_reports_none() {
         let has_no_error = |cause: &Cause| find(cause.name()).unwrap().errors.is_empty();
         let silent_causes: Vec<_> = Cause::all().filter(has_no_error).collect();
