@@ -23,7 +23,7 @@ pub use load::{EntryFilter, LoadedNode, ScannedDirectory, load};
 /// Writes the archives of `kraftsim collect`, which [`given`] reads.
 #[cfg(feature = "files")]
 pub mod collect {
-    pub use crate::given::collect::{Collector, Report};
+    pub use crate::given::collect::{Checksums, Collector, Report};
     pub use crate::given::collect_format::Collection;
     pub use crate::segment_end::UnreadableReason;
 }

@@ -5,8 +5,8 @@ use std::io::{self, IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use files::new_folder::{Access, check_new_file, write_error};
-use node_input::collect::{Collector, Report};
+use files::new_folder::{Access, check_new_file, discard_partial_file, write_error};
+use node_input::collect::{Checksums, Collector, Report};
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit, Interrupt};
 
@@ -17,7 +17,7 @@ const AFTER_HELP: &str = "\
 Run it on each Kafka host, as a user who can read the log directories. The server may be running: collect only reads, and takes \
 no lock. Then: kraftsim diagnose --on RELEASE host-1.tar.gz host-2.tar.gz ...\n\n\
 The archive has the values of the configuration that a check reads, the metadata log, and the offsets and leader epochs of each replica. It has \
-no messages. The metadata log can hold secrets, such as SCRAM keys and the passwords in dynamic configs.\n\n\
+no messages. Its checksum of the PLAIN password between the nodes helps to guess a weak one. The metadata log can hold secrets, such as SCRAM keys and the passwords in dynamic configs.\n\n\
 Exit status: 0 the archive is written, and what could not be read is recorded in it as unknown; 2 bad usage or input, or the archive \
 could not be written.";
 
@@ -32,11 +32,26 @@ pub struct CollectArgs {
     /// The new archive, such as host-1.tar.gz, or - for standard output
     #[arg(short, long, value_name = "FILE")]
     pub output: PathBuf,
+    /// Store no checksums of the accounts with which the nodes connect to each other; they are then not compared
+    #[arg(long)]
+    pub no_checksums: bool,
+    /// Leave out a directory that seems to belong to the node, and that its configuration does not name
+    #[arg(long, value_name = "DIR")]
+    pub exclude: Vec<PathBuf>,
 }
 
 /// Runs the command. `console.out` must pass binary data unchanged.
 pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let collector = Collector::new(&args.config)?;
+    let checksums = if args.no_checksums {
+        Checksums::Omitted
+    } else {
+        Checksums::Stored
+    };
+    let mut collector = Collector::new(&args.config, checksums)?;
+    let found_dirs = collector.directories().to_vec();
+    for dir in &args.exclude {
+        collector.exclude(dir)?;
+    }
     let mut last_reported_count = 0;
     let mut progress = |done: usize, total: usize| {
         if done >= last_reported_count + PROGRESS_INTERVAL {
@@ -47,7 +62,7 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
     };
     let path = args.output.as_path();
     let report = if path != Path::new("-") {
-        check_outside_log_dirs(path, collector.directories())?;
+        check_outside_log_dirs(path, &found_dirs)?;
         check_new_file(path, "--output")?;
         let interrupt = Interrupt::install();
         let mut file = InterruptibleFile(Access::OwnerOnly.new_file(path, "--output")?, interrupt);
@@ -58,11 +73,7 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
             writeln!(console.err, "interrupted; no archive was written")?;
             return Ok(Exit::Interrupted);
         }
-        result.map_err(|error| {
-            // Ignore a failed cleanup, so that the write error is reported.
-            let _ = fs::remove_file(path);
-            write_error(path, &error)
-        })?
+        result.map_err(|error| discard_partial_file(path, &error))?
     } else if io::stdout().is_terminal() {
         return Err(Diagnosis::new("an archive cannot be written to a terminal")
             .at("--output -")
@@ -131,7 +142,7 @@ fn print_summary(report: &Report, err: &mut dyn Write) -> io::Result<()> {
     for dir in &report.found {
         writeln!(
             err,
-            "packed {dir}, which is not configured, and seems to belong to this node"
+            "packed {dir}, which is not configured, and seems to belong to this node; --exclude leaves it out"
         )?;
     }
     for dir in &report.missing {
@@ -149,7 +160,7 @@ fn print_summary(report: &Report, err: &mut dyn Write) -> io::Result<()> {
     if report.has_checksums {
         writeln!(
             err,
-            "note: the PLAIN password between the nodes is stored as a checksum, which helps to guess a weak one"
+            "note: the archive has checksums of the accounts between the nodes, which help to guess a weak password; --no-checksums omits them"
         )?;
     }
     writeln!(

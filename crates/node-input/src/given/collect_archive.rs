@@ -164,7 +164,8 @@ impl CollectArchive {
         properties.file = Some(configuration.file.clone());
         for property in &configuration.properties {
             let setting = Setting::property(&property.key, &configuration.file, property.line);
-            properties.set(&property.key, &property.value, Some(setting));
+            let value = super::redaction::stored_value(&property.key, &property.value);
+            properties.set(&property.key, value, Some(setting));
         }
         properties
     }

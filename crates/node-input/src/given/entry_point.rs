@@ -3,9 +3,11 @@
 //! Apache: `4.4:docker/resources/common-scripts/configure`, `4.4:docker/jvm/launch`. Confluent: `configure` and
 //! `ensure` in `confluentinc/kafka-images`. Bitnami: `libkafka.sh` in `bitnami/containers`.
 
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-use config::{ProcessRole, ServerConfig};
+use config::{ProcessRole, ServerConfig, meta_properties};
 use disk::path;
 use world::SimDisk;
 
@@ -43,6 +45,9 @@ pub(super) fn run(
             let (image, cause) = (Some(container.image), Box::new(cause));
             return Some(EntryPointExit { image, cause });
         }
+        source
+            .not_checked
+            .extend(unwritable_mounts(container, config));
         source.not_checked.extend(
             (!unchecked.is_empty()).then_some(UncheckedInput::ComposeParts { parts: unchecked }),
         );
@@ -84,6 +89,33 @@ fn check_writable_paths(
         let path = path.to_owned();
         Some(Cause::ReadOnly { path, target })
     })
+}
+
+/// The bind-mounted directories that the image's user must format, and cannot write. A formatted one may be a copy with another owner.
+fn unwritable_mounts(container: &Container, config: &ServerConfig) -> Vec<UncheckedInput> {
+    let Container { service, image, .. } = container;
+    let user = image
+        .user()
+        .filter(|_| container.runs_entry_point && !service.has_user);
+    let dirs = config.all_directories().into_iter();
+    dirs.filter_map(|dir| {
+        let (uid, gid) = user?;
+        // Kafka creates the rest of the path, if it may write the deepest directory that exists in the mount.
+        let mut existing = Path::new(&dir).ancestors().filter_map(Path::to_str);
+        let (dir, metadata) = existing.find_map(|dir| {
+            let dir = service.host_path(dir)?;
+            fs::metadata(&dir).ok().map(|metadata| (dir, metadata))
+        })?;
+        let write_bit = match metadata {
+            _ if metadata.uid() == uid => 0o200,
+            _ if metadata.gid() == gid => 0o020,
+            _ => 0o002,
+        };
+        let is_formatted = Path::new(&dir).join(meta_properties::FILE_NAME).exists();
+        (metadata.mode() & write_bit == 0 && !is_formatted)
+            .then_some(UncheckedInput::UnwritableMount { dir, uid })
+    })
+    .collect()
 }
 
 /// Runs the checks of Apache's and Confluent's `configure` scripts, and returns the first failure.

@@ -135,6 +135,19 @@ fn may_run_kafka(service: &Service) -> bool {
             .any(|word| word.contains("kafka-server-start"))
 }
 
+/// Rejects a service that has a quorum, and gets its roles in a way that only its image knows.
+fn check_no_quorum_settings(service: &Service, name: &str) -> Result<(), Diagnosis> {
+    let mut variables = service.environment.variables.keys();
+    if !variables.any(|name| name.starts_with("KAFKA_") && name.contains("_CONTROLLER_QUORUM_")) {
+        return Ok(());
+    }
+    Err(Diagnosis::new(format!("service {name} has KRaft settings but no roles, and its image is unknown"))
+        .at(service.file.as_str())
+        .expected("KAFKA_PROCESS_ROLES and KAFKA_NODE_ID")
+        .found(service.image.as_deref().unwrap_or("no image"))
+        .advice("add these, and what else the image sets, to a copy of the file; or run kraftsim collect in the container"))
+}
+
 /// All services of a Compose file, each with the host names of the whole project.
 fn read_project(file: &str, text: &str) -> Result<Vec<compose::ParsedService>, Diagnosis> {
     let mut services = compose::read(file, text, &env_var)?;
@@ -162,7 +175,7 @@ fn compose_nodes(
             continue;
         }
         if !may_run_kafka(&service) {
-            match result {
+            match result.and_then(|()| check_no_quorum_settings(&service, &name)) {
                 Ok(()) => others.push(name),
                 Err(error) => unreadable.push((name, error)),
             }

@@ -215,9 +215,14 @@ impl NodesArgs {
                 .map(|(source, config, _)| (source, &*config));
             storage::plan_new_cluster(&mut sources.collect::<Vec<_>>(), later);
         }
-        let may_format: Vec<bool> = nodes
+        let unknown_scripts: Vec<_> = nodes
             .iter()
-            .map(|(source, ..)| source.may_format_storage())
+            .map(|(source, ..)| {
+                (
+                    source.may_format_storage(),
+                    source.may_get_cluster_id_from_command(),
+                )
+            })
             .collect();
         let mut budget = Budget::default();
         let read = |(source, config, directories)| {
@@ -231,8 +236,8 @@ impl NodesArgs {
         if !self.new_cluster {
             check_directories_exist(&self.unformatted, &inputs)?;
         }
-        for (input, may_format) in inputs.iter().zip(may_format) {
-            if may_format {
+        for (input, (may_format, may_set_id)) in inputs.iter().zip(unknown_scripts) {
+            if may_format || may_set_id && storage::have_different_cluster_ids(&inputs) {
                 check_formatted(input)?;
             }
         }
@@ -405,7 +410,7 @@ fn check_formatted(input: &InputNode) -> Result<(), Diagnosis> {
         return Ok(());
     }
     Err(Diagnosis::new(format!(
-        "node {} is not formatted, and kraftsim cannot tell whether its command or its image formats it",
+        "node {} is not formatted, and kraftsim cannot tell whether its command or its image formats it, and with which id",
         input.id()
     ))
     .at(input.config_path.as_str())

@@ -237,6 +237,15 @@ impl NodeSource {
         })
     }
 
+    /// Whether no cluster id is given, and a command that runs before the image's scripts may export one.
+    pub(super) fn may_get_cluster_id_from_command(&self) -> bool {
+        self.container_with_entry_point().is_some_and(|container| {
+            container.service.startup(container.image) == Startup::Wrapped
+                && container.cluster_id().is_none()
+                && self.cluster_id.is_none()
+        })
+    }
+
     /// The mount behind a path of the node's container; `None` without a container, or if no mount contains the path.
     pub(super) fn mount(&self, path: &str) -> Option<Mount> {
         self.service()?.locate(path)

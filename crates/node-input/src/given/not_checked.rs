@@ -49,6 +49,10 @@ pub enum UncheckedInput {
     LogDirEntries { paths: Vec<String> },
     /// Like [`Self::HostName`], but no service of the Compose project has this unqualified name, so it is almost certainly a mistake.
     UnknownHost { host: String, service: String },
+    /// Properties that a check reads, and whose values `collect` has left out because of their form.
+    WithheldValues { keys: Vec<String> },
+    /// An unformatted directory on the host, whose owner and mode do not let the image's user write. Docker may map the users.
+    UnwritableMount { dir: String, uid: u32 },
 }
 
 impl UncheckedInput {
@@ -73,6 +77,8 @@ impl UncheckedInput {
             UncheckedInput::NoContainer { .. } => "service-without-container",
             UncheckedInput::QuorumFlag => "quorum-flag",
             UncheckedInput::LogDirEntries { .. } => "log-directory-entries",
+            UncheckedInput::WithheldValues { .. } => "withheld-values",
+            UncheckedInput::UnwritableMount { .. } => "unwritable-mount",
         }
     }
 
@@ -90,6 +96,8 @@ impl UncheckedInput {
             | UncheckedInput::AnonymousVolume { .. }
             | UncheckedInput::NoContainer { .. }
             | UncheckedInput::LogDirEntries { .. }
+            | UncheckedInput::WithheldValues { .. }
+            | UncheckedInput::UnwritableMount { .. }
             | UncheckedInput::QuorumFlag => true,
             UncheckedInput::ProviderValues { .. }
             | UncheckedInput::BrokerServices { .. }
@@ -116,6 +124,13 @@ impl fmt::Display for UncheckedInput {
                 list("variables that set no property of Kafka", names)
             }
             Self::LogDirEntries { paths } => list("entries that can stop a broker", paths),
+            Self::WithheldValues { keys } => list(
+                "values of an unusual form, which collect has left out",
+                keys,
+            ),
+            Self::UnwritableMount { dir, uid } => format!(
+                "that the image's user can write {dir}, although its owner and mode forbid it (the container exits otherwise: give it to uid {uid})"
+            ),
             Self::ComposeParts { parts } => list("parts of the Compose project", parts),
             Self::ClusterId { variable, stored } => {
                 format!("that the container gets {variable}={stored} (it exits otherwise)")

@@ -64,6 +64,11 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)], l
     let has_all = added.is_empty() || !has_initial;
     let voters = if has_initial { initial } else { added };
     let voters: Vec<String> = voters.into_iter().filter_map(voter).collect();
+    for (source, _) in nodes.iter_mut() {
+        if source.may_get_cluster_id_from_command() {
+            source.cluster_id = Some(cluster_id.clone());
+        }
+    }
     for (source, config) in nodes
         .iter_mut()
         .filter(|(source, _)| source.container_with_entry_point().is_none())
@@ -249,6 +254,21 @@ fn choose_cluster_id(
             }
             Ok(Some(stored))
         }
-        (configured, None) => Ok(configured.map(|(_, id)| id).or(default)),
+        (configured, None) => {
+            // Such a command is an assumption of the verdict, which includes that it gives all nodes one id.
+            let shared = source.may_get_cluster_id_from_command();
+            let shared = shared.then(|| FALLBACK_CLUSTER_ID.to_owned());
+            Ok(configured.map(|(_, id)| id).or(default).or(shared))
+        }
     }
+}
+
+/// Whether the nodes have several cluster ids, once their entry points have run.
+pub(super) fn have_different_cluster_ids(nodes: &[super::InputNode]) -> bool {
+    let mut ids = nodes.iter().filter_map(|node| {
+        let file = path::join(&node.server().metadata_log_dir, meta_properties::FILE_NAME);
+        let meta = MetaProperties::parse(&file, &node.loaded.disk.peek(&file)?);
+        meta.ok()?.cluster_id
+    });
+    ids.next().is_some_and(|first| ids.any(|id| id != first))
 }

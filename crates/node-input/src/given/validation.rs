@@ -14,6 +14,7 @@ use super::conflicts::is_loopback;
 use super::container::mounts::Mount;
 use super::node_source::NodeSource;
 use super::not_checked::UncheckedInput;
+use super::redaction;
 use crate::config_file::{RealSources, parse_with_first_accepting_release, read_referenced_file};
 use files::misplaced_secret::{check_joined_lines, masked_name};
 
@@ -97,15 +98,20 @@ fn accepted_config(source: &mut NodeSource, releases: &[Rules]) -> Result<Server
     let resolved = resolve_available(source.properties.iter(), &mut &*source);
     let (mut values, mut unresolved) =
         resolved.map_err(|error| config_diagnosis(source, &error))?;
-    if source.hashes_jaas_passwords {
-        super::redaction::redact_jaas_entries(&mut values);
+    if source.hashes_jaas_passwords && source.archive.is_none() {
+        redaction::redact_jaas_entries(&mut values, redaction::Checksums::Stored);
     }
+    let withheld = values
+        .iter()
+        .filter(|(key, value)| source.archive.is_some() && redaction::is_withheld(key, value));
+    let withheld: Vec<String> = withheld.map(|(key, _)| key.clone()).collect();
     let has_unknown_value = |key: &str| {
         let has_unset = source
             .service()
             .is_some_and(|service| !service.environment.unset.is_empty());
         let value = source.properties.get(key).unwrap_or_default();
-        unresolved.iter().any(|other| other == key) || has_unset && value.contains("${")
+        unresolved.iter().chain(&withheld).any(|other| other == key)
+            || has_unset && value.contains("${")
     };
     if has_unknown_value("advertised.listeners") {
         replace_unknown_broker_hosts(&mut values);
@@ -151,9 +157,12 @@ fn accepted_config(source: &mut NodeSource, releases: &[Rules]) -> Result<Server
             .not_checked
             .push(UncheckedInput::ProviderValues { keys: unresolved });
     }
+    let withheld =
+        (!withheld.is_empty()).then_some(UncheckedInput::WithheldValues { keys: withheld });
+    let unknown_host = unknown_voter_host(source, &config);
     source
         .not_checked
-        .extend(unknown_voter_host(source, &config));
+        .extend(withheld.into_iter().chain(unknown_host));
     Ok(config)
 }
 

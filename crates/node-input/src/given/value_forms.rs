@@ -22,23 +22,36 @@ pub(super) const DIRECTORY_KEYS: [&str; 4] = [
     "cordoned.log.dirs",
 ];
 
-/// Whether a check reads the value of `key`, and it has the expected form.
-pub(super) fn is_expected(key: &str, value: &str) -> bool {
-    // An unresolved reference names a secret, and does not contain it.
-    let value = pattern!(r"\$\{[\w./:-]*\}").replace_all(value, "0");
-    let items = || {
-        value
-            .split(',')
-            .map(str::trim)
-            .filter(|item| !item.is_empty())
-    };
-    let form = match split_listener_prefix(key).1 {
-        "listeners" | "advertised.listeners" => pattern!(r"^([\w-]+://[\w.:%\[\]-]*:-?\d+|0)$"),
-        "controller.quorum.voters" => pattern!(r"^(\d+@([\w-]+://)?[\w.:%\[\]-]*:\d+|0)$"),
-        "controller.quorum.bootstrap.servers" | "max.connections.per.ip.overrides" => {
-            pattern!(r"^(([\w-]+://)?[\w.:%\[\]-]*:-?\d+|0)$")
+/// Whether a check reads this value of `key`. Of other values, it matters at most that they are set.
+pub(super) fn is_read(key: &str, value: &str) -> bool {
+    has_form(key, "").is_some()
+        || DIRECTORY_KEYS.contains(&key)
+        || key.ends_with("ssl.principal.mapping.rules") && value.trim() == "DEFAULT"
+}
+
+/// The position of the first list item in `value` that a check reads, and that has an unexpected form.
+pub(super) fn unexpected_from(key: &str, value: &str) -> Option<usize> {
+    let mut start = 0;
+    for item in value.split(',') {
+        // An unresolved reference names a secret, and does not contain it.
+        let text = pattern!(r"\$\{[\w./:-]*\}").replace_all(item.trim(), "0");
+        if !text.is_empty() && text != "0" && !has_form(key, &text)? {
+            return Some(start);
         }
-        "listener.security.protocol.map" => pattern!(r"^([\w-]+\s*:\s*\w+|0)$"),
+        start += item.len() + 1;
+    }
+    None
+}
+
+/// Whether a list item of `key` has the expected form; `None` if there is no such form.
+fn has_form(key: &str, item: &str) -> Option<bool> {
+    let form = match split_listener_prefix(key).1 {
+        "listeners" | "advertised.listeners" => pattern!(r"^[\w.-]+://[\w.:%\[\]-]*:-?\d+$"),
+        "controller.quorum.voters" => pattern!(r"^\d+@([\w-]+://)?[\w.:%\[\]-]*:\d+$"),
+        "controller.quorum.bootstrap.servers" | "max.connections.per.ip.overrides" => {
+            pattern!(r"^([\w-]+://)?[\w.:%\[\]-]*:-?\d+$")
+        }
+        "listener.security.protocol.map" => pattern!(r"^[\w.-]+\s*:\s*\w+$"),
         "allow.everyone.if.no.acl.found"
         | "config.providers"
         | "control.plane.listener.name"
@@ -52,14 +65,15 @@ pub(super) fn is_expected(key: &str, value: &str) -> bool {
             pattern!(r"^([A-Z\d_-]{1,20}|(?i:plain|gssapi|oauthbearer|scram-sha-\d+))$")
         }
         "broker.rack" => pattern!(r"^[\w/-]+$"),
-        key if DIRECTORY_KEYS.contains(&key) => return items().all(is_directory),
         key if names_classes(key) => pattern!(r"^[\w.$]+$"),
         key => {
-            return definitions(key)
-                .any(|definition| items().all(|item| has_type(definition, item)));
+            let definitions = definitions(key);
+            return definitions
+                .filter_map(|definition| has_type(definition, item))
+                .max();
         }
     };
-    items().all(|item| form.is_match(item))
+    Some(form.is_match(item))
 }
 
 /// Whether an entry of `super.users` is a plain name, or a distinguished name with the attributes that Java knows.
@@ -75,8 +89,16 @@ pub(super) fn is_account(name: &str) -> bool {
     pattern!(r"^[\w.@/*+-]+$").is_match(name)
 }
 
-fn is_directory(path: &str) -> bool {
-    !path.contains(['=', '#', ' ', '\t', '\n']) || std::path::Path::new(path).is_dir()
+/// Whether a value of [`DIRECTORY_KEYS`] has only paths. One that does not exist must be on one line of `file`, and not look like a
+/// property or a comment.
+pub(super) fn has_only_paths(value: &str, file: &[u8]) -> bool {
+    let text: String = file.iter().copied().map(char::from).collect();
+    let (has_continuations, text) = (text.contains('\\'), text.replace('\\', ""));
+    value.split(',').map(str::trim).all(|path| {
+        std::path::Path::new(path).is_dir()
+            || !pattern!(r"[=#!\t\n]|: ").is_match(path)
+                && (!has_continuations || text.contains(path))
+    })
 }
 
 fn definitions(key: &str) -> impl Iterator<Item = &'static Definition> {
@@ -96,9 +118,9 @@ fn names_classes(key: &str) -> bool {
 }
 
 /// Whether `item` is a number, a truth value or one of a fixed set of words, as the definition requires. Kafka validates all of these.
-fn has_type(definition: &Definition, item: &str) -> bool {
+fn has_type(definition: &Definition, item: &str) -> Option<bool> {
     let is_among = |words: &[&str]| words.iter().any(|word| word.eq_ignore_ascii_case(item));
-    match (definition.kind, &definition.valid) {
+    Some(match (definition.kind, &definition.valid) {
         (ValueKind::Boolean, _) => is_among(&["true", "false"]),
         (ValueKind::Short | ValueKind::Int | ValueKind::Long | ValueKind::Double, _) => {
             pattern!(r"^[+-]?[\d.]+([eE][+-]?\d+)?[dDfF]?$").is_match(item)
@@ -110,7 +132,7 @@ fn has_type(definition: &Definition, item: &str) -> bool {
             | Validator::OneOfAnyCase(words)
             | Validator::ListOf(words)
             | Validator::Distinct { words, .. },
-        ) => is_among(words),
-        _ => false,
-    }
+        ) if !words.is_empty() => is_among(words),
+        _ => return None,
+    })
 }

@@ -4,6 +4,7 @@
 mod archive_equivalence;
 mod brokers;
 mod collect;
+mod collected_configurations;
 mod damaged_replicas;
 mod evidence;
 mod identical_damage;

@@ -7,28 +7,29 @@ use std::collections::BTreeSet;
 use std::hash::Hash as _;
 use std::io::{self, Read, Write};
 use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
 use std::{fs, panic, thread};
 
-use config::providers::resolve_available;
 use disk::tree::SkippedEntry;
 use disk::{Disk as _, DiskError, Entry, EntryKind, StdDisk, path};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
-use releases::Release;
 use storage_tool::ValueSource as _;
 use terminal::Diagnosis;
 
 use super::activity::Activity;
+use super::configuration;
 use super::folder::{self, Scan};
 use super::open_files::{OpenFiles, is_metadata_log};
 use crate::given::collect_format::{
-    self as format, Collection, Configuration, Directory, Log, Manifest, Property,
+    self as format, Collection, Configuration, Directory, Log, Manifest,
 };
 use crate::given::directories::Directories;
-use crate::given::value_forms::{DIRECTORY_KEYS, is_expected};
-use crate::given::{formats, neighbours, redaction, validation};
+use crate::given::neighbours;
+use crate::given::node_source::NodeSource;
+use crate::given::redaction::{self, Checksums};
 use crate::system_draws::SystemEntropy;
 
 const NOTICE: &str = "The metadata log in this archive can hold secrets, such as SCRAM keys, delegation tokens and dynamically configured passwords.";
@@ -62,39 +63,15 @@ pub struct Report {
     pub configured: Vec<String>,
     /// The other directories of this node that were found near them.
     pub found: Vec<String>,
-    /// Whether the archive has the checksum of a password.
+    /// Whether the archive has the checksum of a password or of a user name.
     pub has_checksums: bool,
 }
 
 impl Collector {
     /// Reads a `server.properties`, and finds the directories of its node.
-    pub fn new(file: &str) -> Result<Self, Diagnosis> {
-        let source = formats::read(file, None)?.pop();
-        let Some(mut source) =
-            source.filter(|source| source.container.is_none() && source.archive.is_none())
-        else {
-            return Err(Diagnosis::new("collect needs the properties file with which the server starts")
-                .at(file)
-                .advice("run it inside the container, on the file that the image has written: see docs/upgrades.md#collecting-the-files"));
-        };
-        let releases: Vec<_> = Release::ALL.into_iter().rev().map(Release::rules).collect();
-        let config = validation::validate(&mut source, &releases)?;
-        // Ignore config provider errors, because the current user may lack access to the provider's files.
-        source.local_provider_error = None;
-        let (properties, _) = resolve_available(source.properties.iter(), &mut &source)
-            .map_err(|error| Diagnosis::new(error.to_string()).at(file))?;
-        // The archive needs these paths, so they cannot be left out like other values.
-        let is_suspect = |key: &&str| {
-            properties
-                .get(*key)
-                .is_some_and(|value| !is_expected(key, value))
-        };
-        if let Some(key) = DIRECTORY_KEYS.into_iter().find(is_suspect) {
-            return Err(Diagnosis::new(format!("{key} names a directory that does not exist, and may contain another line or a comment"))
-                .at(file)
-                .advice("give each property and comment a line of its own, without a backslash at its end"));
-        }
-        let mut dirs = Directories::find(&source, &config, None)?.paths();
+    pub fn new(file: &str, checksums: Checksums) -> Result<Self, Diagnosis> {
+        let (config, configuration) = configuration::read(file, checksums)?;
+        let mut dirs = Directories::find(&NodeSource::default(), &config, None)?.paths();
         let configured_count = dirs.len();
         let search = neighbours::Search::AllDisks;
         dirs.extend(neighbours::find(&dirs, config.node_id, search));
@@ -105,26 +82,35 @@ impl Collector {
                     .advice("run collect as the user and with the environment of the server"),
             );
         }
-        let property = |(key, value): (String, String)| Property {
-            line: source.setting(&key).line,
-            key,
-            value,
-        };
-        let configuration = Configuration {
-            file: std::path::absolute(file)
-                .map_or_else(|_| file.to_owned(), |file| file.display().to_string()),
-            has_continuations: source.has_continuations(file),
-            properties: redaction::redact(properties)
-                .into_iter()
-                .map(property)
-                .collect(),
-        };
         Ok(Collector {
             node: config.node_id,
             configuration,
             dirs,
             configured_count,
         })
+    }
+
+    /// Leaves out `dir`, which the configuration must not name.
+    pub fn exclude(&mut self, dir: &Path) -> Result<(), Diagnosis> {
+        let error = |message: String| {
+            Diagnosis::new(message)
+                .at(format!("--exclude {}", dir.display()))
+                .advice("name a directory that collect reports as not configured")
+        };
+        let excluded = fs::canonicalize(dir)
+            .map_err(|cause| error(format!("cannot find the directory: {cause}")))?;
+        let is_excluded =
+            |dir: &String| fs::canonicalize(dir).is_ok_and(|dir| dir.starts_with(&excluded));
+        if let Some(needed) = self.dirs[..self.configured_count]
+            .iter()
+            .find(|dir| is_excluded(dir))
+        {
+            return Err(error(format!(
+                "the configuration names {needed}, so it cannot be left out"
+            )));
+        }
+        self.dirs.retain(|dir| !is_excluded(dir));
+        Ok(())
     }
 
     /// The log directories to collect.

@@ -102,6 +102,15 @@ impl Image {
         }
     }
 
+    /// The uid and gid with which the image runs.
+    pub(crate) fn user(self) -> Option<(u32, u32)> {
+        match self {
+            Image::Apache | Image::Confluent | Image::ConfluentLocal => Some((1000, 1000)),
+            Image::Bitnami => Some((1001, 0)),
+            Image::Other => None,
+        }
+    }
+
     /// The properties file that the image's scripts read if the user mounts one.
     pub(crate) fn mounted_config_path(self) -> Option<&'static str> {
         match self {

@@ -128,7 +128,12 @@ impl Reader<'_> {
                     .items()
                     .iter()
                     .for_each(|item| self.read_config_or_secret(key, item)),
-                "user" if matches!(node.text(), Some("root" | "0" | "0:0" | "root:root")) => {}
+                "user" => {
+                    self.service.has_user = true;
+                    if !matches!(node.text(), Some("root" | "0" | "0:0" | "root:root")) {
+                        self.report_unsupported(key, node);
+                    }
+                }
                 "network_mode" if node.text() == Some("none") => {}
                 "network_mode" | "extra_hosts" | "links" | "external_links" | "dns" => {
                     self.service.has_custom_network = true;

@@ -1,0 +1,217 @@
+//! Tests that `kraftsim collect` keeps secrets out of archives and errors, and that what it leaves out counts as unknown.
+
+use std::fs;
+use std::io::Read as _;
+
+use determinism::Rng;
+use serde_json::Value;
+
+use crate::common::strings_at;
+use crate::workdir::Workdir;
+
+const SECRET: &str = "ZQXJ4711";
+const JAAS_KEY: &str = "listener.name.controller.plain.sasl.jaas.config";
+const MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
+const BASE: &str = "process.roles=controller\nnode.id=1\nlisteners=CONTROLLER://c1:9093\ncontroller.listener.names=CONTROLLER\n\
+    controller.quorum.voters=1@c1:9093\nlistener.security.protocol.map=CONTROLLER:SASL_PLAINTEXT\n\
+    sasl.mechanism.controller.protocol=PLAIN\nsasl.enabled.mechanisms=PLAIN\nlog.dirs=data\n";
+const LINES: &str = r#"broker.rack=eu-1
+super.users=User:admin;User:CN=node,O=example
+log.retention.hours=168
+log.dirs=data,lost disk
+metric.reporters=org.example.Reporter
+compression.type=lz4
+sasl.enabled.mechanisms=PLAIN,GSSAPI
+ssl.keystore.location=/etc/k.jks
+ssl.key.password=ZQXJ4711
+ssl.keystore.pasword=ZQXJ4711
+rsm.config.storage.access.key=ZQXJ4711
+confluent.license=header.ZQXJ4711.signature
+config.providers.vault.param.token=ZQXJ4711
+# password ZQXJ4711
+sasl.oauthbearer.token.endpoint.url=user:ZQXJ4711@example.invalid/t
+listener.name.client.plain.sasl.jaas.config=a.PlainLoginModule required user_b="ZQXJ4711" token="ZQXJ4711";"#;
+
+/// Runs `collect` on `text`. Returns the unpacked archive, which is empty after an error, and the standard error.
+fn collect(folder: &Workdir, text: &str, options: &str) -> (String, String) {
+    fs::write(folder.join("s.properties"), text).unwrap();
+    let output = folder.run(format!("collect -c s.properties -o - {options}").trim());
+    let mut unpacked = Vec::new();
+    if output.status.code() != Some(2) {
+        let mut decoder = flate2::read::GzDecoder::new(output.stdout.as_slice());
+        decoder.read_to_end(&mut unpacked).unwrap();
+    }
+    fs::write(folder.join("s.tar.gz"), output.stdout).unwrap();
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    (text(&unpacked), text(&output.stderr))
+}
+
+/// Replaces a separator, or deletes the text between two separators of one line.
+fn damage(text: &mut String, rng: &mut Rng) {
+    let separators = text.match_indices(['\n', '=', '"', '\\', ';', ' ']);
+    let positions: Vec<_> = separators
+        .map(|(at, _)| at)
+        .filter(|at| *at >= BASE.len() - 1)
+        .collect();
+    let index = rng.below(positions.len() as u64) as usize;
+    let (start, end) = (
+        positions[index],
+        positions.get(index + rng.range(1, 4) as usize),
+    );
+    match end.filter(|end| rng.chance(1, 3) && !text[start..=**end].contains('\n')) {
+        Some(end) => text.replace_range(start..=*end, ""),
+        None => text.replace_range(
+            start..=start,
+            rng.pick(&["", "", " ", "\\\n", "=\n", "\n"]).unwrap(),
+        ),
+    }
+}
+
+#[test]
+fn no_typing_error_moves_a_secret_into_an_archive_or_an_error() {
+    let (folder, mut archive_count, seed_count) = (Workdir::new(), 0, 200);
+    let account = format!(
+        r#"{JAAS_KEY}={MODULE} required username="n" password="{SECRET}" user_n="{SECRET}";"#
+    );
+    let key = format!("ssl.keystore.key=-----BEGIN KEY----- \\\n{SECRET} \\\n-----END KEY-----");
+    for seed in 0..seed_count {
+        let (mut rng, mut lines) = (Rng::from_seed(seed), Vec::from_iter(LINES.lines()));
+        rng.shuffle(&mut lines);
+        lines.truncate(4);
+        lines.push(if rng.chance(2, 3) { &account } else { &key });
+        rng.shuffle(&mut lines);
+        let mut text = format!("{BASE}{}", lines.join("\n"));
+        for _ in 0..rng.range(1, 3) {
+            damage(&mut text, &mut rng);
+        }
+        let (archive, error) = collect(&folder, &text, "");
+        assert!(
+            !archive.contains(SECRET) && !error.contains(SECRET),
+            "seed {seed}:\n{text}\n{error}"
+        );
+        archive_count += u64::from(archive.contains("controller.quorum.voters"));
+    }
+    assert!(
+        (seed_count / 2..seed_count).contains(&archive_count),
+        "{archive_count}"
+    );
+}
+
+#[test]
+fn a_secret_in_a_user_name_or_in_a_refused_value_is_left_out() {
+    let folder = Workdir::new();
+    let jaas = |options: &str| format!("{JAAS_KEY}={MODULE} required {options};");
+    for (line, is_collected) in [
+        (jaas(r#"username="adminZQXJ4711" user_admin="a""#), true),
+        (
+            jaas(r#"username="ZQXJ4711" password="admin" user_bZQXJ4711="a""#),
+            true,
+        ),
+        (
+            "sasl.enabled.mechanisms=PLAIN,key=a,ZQXJ4711".to_owned(),
+            true,
+        ),
+        ("log.dirs=lost disk".to_owned(), true),
+        ("log.dirs=lost \\\nZQXJ4711".to_owned(), false),
+        ("num.io.threads=8 ZQXJ4711".to_owned(), false),
+        ("listeners=CONTROLLER://c1:9093 ZQXJ4711".to_owned(), false),
+    ] {
+        let (archive, error) = collect(&folder, &format!("{BASE}{line}"), "");
+        assert_eq!(!archive.is_empty(), is_collected, "{line}: {error}");
+        assert!(
+            !archive.contains(SECRET) && !error.contains(SECRET),
+            "{line}: {error}"
+        );
+        assert!(is_collected || error.contains("s.properties:10"), "{error}");
+    }
+}
+
+/// The verdicts of the file with this additional line, and of its archive.
+fn verdicts(line: &str, options: &str) -> [Value; 2] {
+    let folder = Workdir::new();
+    fs::write(folder.join("s.properties"), BASE).unwrap();
+    folder.run_ok("format --kafka 4.4.0 -c s.properties -t a3JhZnRzaW0tb3JhY2xlMQ");
+    collect(&folder, &format!("{BASE}{line}"), options);
+    ["-c s.properties", "s.tar.gz"]
+        .map(|node| folder.json(&format!("diagnose --on 4.4.0 --seeds 1 {node}"))["verdict"].take())
+}
+
+#[test]
+fn an_archive_shows_the_mistakes_in_a_jaas_entry() {
+    for (options, exit_status) in [
+        (r#"required username="a b" password="p" "user_a b"="p";"#, 0),
+        (r#"required username="a b" password="p" "user_a b"="q";"#, 1),
+        (r#"required username="a b" password="p" user_a="p";"#, 1),
+        (r#"requried username="a" password="p" user_a="p";"#, 1),
+        (r#"required username="a" password=12345 user_a=12345;"#, 1),
+        (r#"required username="a" password="p" user_a="p""#, 1),
+    ] {
+        for verdict in verdicts(&format!("{JAAS_KEY}={MODULE} {options}"), "") {
+            assert_eq!(verdict["exit_status"], exit_status, "{options}: {verdict}");
+        }
+    }
+}
+
+#[test]
+fn what_an_archive_leaves_out_is_not_checked() {
+    let wrong_password =
+        format!(r#"{JAAS_KEY}={MODULE} required username="a" password="p" user_a="q";"#);
+    for (line, options, kind) in [
+        (
+            wrong_password.as_str(),
+            "--no-checksums",
+            "unresolved-value",
+        ),
+        (
+            "metrics.recording.level=INFO # a comment",
+            "",
+            "withheld-values",
+        ),
+        (
+            "metric.reporters=a.Reporter # a comment",
+            "",
+            "withheld-values",
+        ),
+    ] {
+        let [file, archive] = verdicts(line, options);
+        assert_eq!(
+            [&file["exit_status"], &archive["exit_status"]],
+            [1, 0],
+            "{line}"
+        );
+        assert!(
+            strings_at(&archive["not_checked"], "kind").contains(&kind),
+            "{line}: {archive}"
+        );
+    }
+    for (options, has_checksums) in [("", true), ("--no-checksums", false)] {
+        let (archive, note) = collect(&Workdir::new(), &format!("{BASE}{wrong_password}"), options);
+        assert_eq!(
+            [archive.contains("checksum"), note.contains("checksum")],
+            [has_checksums; 2]
+        );
+    }
+    let client = wrong_password.replace("name.controller", "name.client");
+    assert!(
+        !collect(&Workdir::new(), &format!("{BASE}{client}"), "")
+            .0
+            .contains("checksum")
+    );
+}
+
+#[test]
+fn only_a_directory_that_is_not_configured_can_be_excluded() {
+    let folder = Workdir::new();
+    fs::write(folder.join("s.properties"), BASE).unwrap();
+    folder.run_ok("format --kafka 4.4.0 -c s.properties -t a3JhZnRzaW0tb3JhY2xlMQ");
+    folder.shell("cp -r data data.old");
+    for (options, count) in [
+        ("", 2),
+        ("--exclude ./data.old/", 1),
+        ("--exclude data", 0),
+        ("--exclude typo", 0),
+    ] {
+        let (archive, _) = collect(&folder, BASE, options);
+        assert_eq!(archive.matches("directory.id=").count(), count, "{options}");
+    }
+}

@@ -1,0 +1,101 @@
+//! Reads the configuration that `kraftsim collect` stores. Its errors often end up in tickets and in logs, so they quote only what an
+//! archive would hold.
+
+use config::ServerConfig;
+use config::providers::resolve_available;
+use files::misplaced_secret::check_joined_lines;
+use releases::Release;
+use terminal::Diagnosis;
+
+use crate::config_file::read_referenced_file;
+use crate::given::collect_format::{Configuration, Property};
+use crate::given::node_source::NodeSource;
+use crate::given::redaction::{self, Checksums};
+use crate::given::value_forms::{DIRECTORY_KEYS, has_only_paths};
+use crate::given::{formats, validation};
+
+const LINE_ADVICE: &str =
+    "give each property and comment a line of its own, without a backslash at its end";
+
+/// Returns the configuration in `file`, and the part of it that is stored.
+pub(super) fn read(
+    file: &str,
+    checksums: Checksums,
+) -> Result<(ServerConfig, Configuration), Diagnosis> {
+    let source = formats::read(file, None)?.pop();
+    let Some(mut source) =
+        source.filter(|source| source.container.is_none() && source.archive.is_none())
+    else {
+        return Err(Diagnosis::new("collect needs the properties file with which the server starts")
+            .at(file)
+            .advice("run it inside the container, on the file that the image has written: see docs/upgrades.md#collecting-the-files"));
+    };
+    check_joined_lines(source.properties.iter()).map_err(|error| error.at(file))?;
+    check_directories(&source)?;
+    let refused = || {
+        Diagnosis::new(
+            "Kafka would refuse this configuration, for a reason that may quote a secret",
+        )
+        .at(file)
+        .advice(
+            "to see it, run `kraftsim diagnose` on this host; then give collect a corrected copy",
+        )
+    };
+    let (properties, _) =
+        resolve_available(source.properties.iter(), &mut &source).map_err(|_| refused())?;
+    let properties = redaction::redact(properties, checksums);
+    let mut stored = NodeSource {
+        file: source.file.clone(),
+        invisible: source.invisible.clone(),
+        notes: source.properties.notes.clone(),
+        ..NodeSource::default()
+    };
+    stored.properties.file = Some(source.file.clone());
+    for (key, value) in &properties {
+        stored.properties.set(key, value, Some(source.setting(key)));
+    }
+    let releases: Vec<_> = Release::ALL.into_iter().rev().map(Release::rules).collect();
+    let config = validation::validate(&mut source, &releases).ok();
+    let config = match (config, validation::validate(&mut stored, &releases)) {
+        (Some(config), Ok(_)) => config,
+        (None, Ok(_)) => return Err(refused()),
+        (None, Err(error)) => return Err(error),
+        (Some(_), Err(error)) => {
+            return Err(error.advice(format!(
+                "collect has replaced a value of an unusual form, which may contain a secret: {LINE_ADVICE}"
+            )));
+        }
+    };
+    let property = |(key, value): (String, String)| Property {
+        line: source.setting(&key).line,
+        key,
+        value,
+    };
+    let configuration = Configuration {
+        file: std::path::absolute(file)
+            .map_or_else(|_| file.to_owned(), |file| file.display().to_string()),
+        has_continuations: source.has_continuations(file),
+        properties: properties.into_iter().map(property).collect(),
+    };
+    Ok((config, configuration))
+}
+
+/// The archive needs these paths, so they cannot be left out like other values.
+fn check_directories(source: &NodeSource) -> Result<(), Diagnosis> {
+    let content = read_referenced_file(&source.file).unwrap_or_default();
+    let is_suspect = |key: &&str| {
+        let value = source.properties.get(key);
+        value.is_some_and(|value| !has_only_paths(value, &content))
+    };
+    let Some(key) = DIRECTORY_KEYS.into_iter().find(is_suspect) else {
+        return Ok(());
+    };
+    let message = format!(
+        "{key} names a directory that does not exist, and may contain another line or a comment"
+    );
+    Err(Diagnosis::new(message)
+        .at(source.setting(key).location())
+        .advice(format!(
+            "{LINE_ADVICE}; if the path is right, create the directory"
+        )))
+}
