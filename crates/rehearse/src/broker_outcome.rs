@@ -11,6 +11,8 @@ use releases::Release;
 use scenario::condition::PartitionState;
 use world::Machine;
 
+use crate::facts::QuorumFacts;
+
 const MAX_LISTED: usize = 5;
 
 /// The state of brokers and partitions in one phase.
@@ -126,7 +128,24 @@ impl BrokerMonitor {
         let under_replicated = add_unavailable(run, &mut self.at_last_phase_end);
         let fenced = run.brokers().filter_map(|broker| {
             let why = run.why_fenced(broker)?;
-            Some((broker.id(), format!("fenced, because {why}")))
+            let leader = run.active_process();
+            let is_unregistered =
+                leader.is_some_and(|node| node.image().cluster().broker(broker.id()).is_none());
+            let state = if is_unregistered {
+                "not registered"
+            } else {
+                "fenced"
+            };
+            // The controller's response has only the level, without its feature.
+            let refused = run
+                .world()
+                .machine(broker.id())
+                .filter(|_| broker.refusal().is_some());
+            let level = leader.zip(refused).and_then(|(node, machine)| {
+                QuorumFacts::of_node(node).unsupported_by(machine.rules())
+            });
+            let why = level.map_or(why, |level| format!("the cluster has {level}"));
+            Some((broker.id(), format!("{state}, because {why}")))
         });
         let exited = run.registered_brokers().iter().filter_map(|(id, broker)| {
             Some((*id, format!("exited, because {}", broker.fault.as_ref()?)))

@@ -41,7 +41,10 @@ pub struct QuorumFacts {
 impl QuorumFacts {
     /// Reads the facts from the leader of the highest epoch. Returns `None` if there is no leader.
     pub(super) fn of(run: &Run) -> Option<Self> {
-        let node = run.leading_process()?;
+        run.leading_process().map(Self::of_node)
+    }
+
+    pub(crate) fn of_node(node: NodeView<'_>) -> Self {
         let features = node.image().features();
         let levels = features
             .levels()
@@ -49,11 +52,11 @@ impl QuorumFacts {
         let mut levels: BTreeMap<String, i16> = levels.collect();
         levels.insert(KRAFT_VERSION.to_owned(), node.log_kraft_version());
         levels.retain(|_, level| *level > 0);
-        Some(QuorumFacts {
+        QuorumFacts {
             metadata_version: features.metadata_version().map(|version| version.0),
             features: levels,
             voters: voters(node),
-        })
+        }
     }
 
     /// The level of a feature, or 0 if it is not finalized.

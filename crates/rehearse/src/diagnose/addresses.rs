@@ -33,7 +33,7 @@ pub(super) fn voter_addresses(node: NodeView<'_>) -> Vec<(NodeId, Address)> {
 }
 
 /// The voters that the node reads at startup, from its log or from its configuration.
-fn voters_at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Address)> {
+pub(super) fn voters_at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Address)> {
     let server = config.server();
     let Some((_, voters)) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0) else {
         let voters = server.quorum_voters.iter();

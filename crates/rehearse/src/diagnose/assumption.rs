@@ -38,6 +38,8 @@ pub enum Assumption {
     /// The unusually low values of these configuration keys, which the simulation ignores, still let the nodes start.
     #[non_exhaustive]
     LowLimits { keys: Vec<&'static str> },
+    /// The principals of the controllers, which only their certificates or JAAS files show, are in `super.users`.
+    Principals,
 }
 
 impl Assumption {
@@ -50,6 +52,7 @@ impl Assumption {
         "deployment",
         "broker-addresses",
         "low-limits",
+        "principals",
         Self::HOST_NAMES,
         Self::OBSERVERS,
     ];
@@ -62,6 +65,7 @@ impl Assumption {
             Self::Deployment { .. } => 2,
             Self::BrokerAddresses { .. } => 3,
             Self::LowLimits { .. } => 4,
+            Self::Principals => 5,
         }]
     }
 
@@ -76,7 +80,8 @@ impl Assumption {
             Self::VoterAddresses { decides_leader, .. }
             | Self::Deployment { decides_leader, .. } => *decides_leader,
             Self::LowLimits { .. } => true,
-            Self::MachineNames { .. } | Self::BrokerAddresses { .. } => false,
+            // No file that kraftsim reads can prove the principals, so they would make every secured cluster fail.
+            Self::MachineNames { .. } | Self::BrokerAddresses { .. } | Self::Principals => false,
         }
     }
 
@@ -127,6 +132,9 @@ impl fmt::Display for Assumption {
                 f,
                 "the unusually low {} still lets the nodes start",
                 keys.join(", ")
+            ),
+            Self::Principals => f.write_str(
+                "the principals of the controllers are in super.users (there is no leader after a full restart otherwise)",
             ),
             Self::BrokerAddresses { addresses } => {
                 write!(

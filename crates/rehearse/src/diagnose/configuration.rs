@@ -1,12 +1,14 @@
 //! Findings that follow from the configurations alone.
 
-use config::preflight::{Effect, Fix};
+use config::ProcessRole;
+use config::preflight::{Effect, Fix, has_unknown_principal, rejection};
 use records::NodeId;
 use world::World;
 
+use super::assumption::Assumption;
 use super::cause::Cause;
 use super::finding::Finding;
-use crate::plan::Edit;
+use crate::plan::{Edit, Plan};
 
 /// Returns the configuration findings, and the nodes that exit because of their configuration.
 pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
@@ -29,4 +31,16 @@ pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
         findings.collect(),
         exits.flat_map(|problem| problem.nodes.clone()).collect(),
     )
+}
+
+/// A single controller needs no votes, so its principal does not decide an election.
+pub(super) fn principals_assumption(plan: &Plan) -> Option<Assumption> {
+    let is_controller = |server: &&config::ServerConfig| server.has_role(ProcessRole::Controller);
+    let servers = plan.all_configs().map(node::NodeConfig::server);
+    let is_unknown = servers.filter(is_controller).any(|server| {
+        // A rejection is a finding, and needs no assumption.
+        has_unknown_principal(server) && rejection(server, server, None, None).is_none()
+    });
+    (is_unknown && plan.servers().filter(is_controller).count() > 1)
+        .then_some(Assumption::Principals)
 }

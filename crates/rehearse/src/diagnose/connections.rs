@@ -7,12 +7,14 @@ use config::{HostAndPort, Listener, ProcessRole, ServerConfig};
 use node::{AddressMatch, NodeConfig};
 use raft::Address;
 use records::NodeId;
+use releases::config::UnadvertisedController;
 
 use super::assumption::Assumption;
 use super::cause::Cause;
 use super::created_node::listeners_with_address;
 use super::finding::{Finding, RecoveryProcedure};
-use crate::plan::Edit;
+use super::quorum::Quorum;
+use crate::plan::{Edit, Plan, Step};
 
 /// Finds nodes that cannot connect to a peer. The `isolated` nodes, such as containers, each have their own loopback interface.
 pub(super) fn findings(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding> {
@@ -84,6 +86,46 @@ fn advertised_loopback(
             .with_headline("a controller advertises a loopback address to other hosts".to_owned())
             .with_procedures(procedure),
     )
+}
+
+/// Warns of voters whose stored address is, or becomes, a loopback address in a quorum that is reached by other addresses. Without a
+/// host in the listener, `add-controller` stores `localhost` (`4.4:tools/…/MetadataQuorumCommand.java`).
+pub(super) fn loopback_voters(plan: &Plan, quorum: &Quorum<'_>) -> Vec<Finding> {
+    let newest = quorum.newest_log().filter(|facts| facts.kraft_version > 0);
+    let stored = newest.and_then(|facts| facts.voters.as_ref());
+    let stored = stored
+        .iter()
+        .flat_map(|(_, voters)| voters.iter().filter(|_| voters.len() > 1));
+    let stored = stored.filter(|voter| {
+        voter
+            .endpoints
+            .first()
+            .is_some_and(|first| is_loopback(&first.host))
+    });
+    let stored = stored.map(|voter| (NodeId(voter.voter_id), "is"));
+    let lacks_host = |config: &NodeConfig| {
+        let listeners = config
+            .server()
+            .effective_advertised_controller_listeners(UnadvertisedController::AtMachineName);
+        listeners
+            .first()
+            .is_some_and(|listener| listener.host.as_deref().is_none_or(is_loopback))
+    };
+    let added = plan.nodes.iter().filter(|node| {
+        let mut steps = plan.steps.iter().zip(plan.starts(node));
+        steps.any(|(step, (config, _))| {
+            matches!(step, Step::AddVoter(id) if *id == node.id()) && lacks_host(config)
+        })
+    });
+    let voters = stored.chain(added.map(|node| (node.id(), "gets")));
+    let findings = voters.filter(|_| !plan.servers().all(has_loopback_quorum)).map(|(id, verb)| {
+        let fact = format!(
+            "{verb} stored as a voter at a loopback address, where nodes on other hosts reach themselves: give its controller listener a host in advertised.listeners"
+        );
+        Finding::for_node(Cause::OtherAddress, id, &fact)
+            .with_headline("a voter has a loopback address".to_owned())
+    });
+    findings.collect()
 }
 
 /// Explains why controller `to` rejects broker `from` regardless of ACLs; `None` if it does not. `preflight` covers controller pairs.

@@ -69,6 +69,7 @@ impl CrossCheck {
             });
         }
         assumptions.extend(low_limits_assumption(plan));
+        assumptions.extend(super::configuration::principals_assumption(plan));
         faults.extend(duplicate_directories(&quorum, inventory));
         for facts in quorum.facts.values() {
             faults.extend(separate_quorum(&quorum, facts));
@@ -79,11 +80,18 @@ impl CrossCheck {
         }));
         faults.extend(missing_roles(&quorum, inventory));
         faults.extend(quorum.world.machines().filter_map(undersized_index));
+        faults.extend(
+            quorum
+                .world
+                .machines()
+                .filter_map(super::exits::lone_truncated_topic_id),
+        );
         faults.extend(replicas_behind(plan, inventory));
         faults.extend(damaged_files(plan, inventory));
         let mut warnings = renamed_folders(inventory);
         warnings.extend(replicas_with_holes(inventory));
         warnings.extend(folders_without_topic_id(inventory));
+        warnings.extend(connections::loopback_voters(plan, &quorum));
         for ((node, reason), names) in inventory.partitions.damaged_replicas() {
             let finding = damaged_replica(node, reason, &names);
             // A crash can leave an outdated log start in a healthy cluster.

@@ -1,13 +1,22 @@
 //! Findings about processes that exited, did not start, or hang.
 
+use std::collections::BTreeSet;
+
 use config::ProcessRole;
 use disk::path;
-use node::{DirectoryRefusal, ExitReason, StartRefusal, Termination};
+use engine::describe::nodes;
+use node::{DirectoryRefusal, ExitReason, NodeView, StartRefusal, Termination};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
-use raft_log::{FileKind, legacy};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::partition_metadata::{self, PartitionMetadata};
+use raft_log::quorum_state::{self, QuorumStateFile, QuorumStateVersion};
+use raft_log::{Damage, FileKind, legacy};
+use records::NodeId;
 use records::feature::METADATA_VERSION;
-use world::{DownReason, Machine};
+use releases::raft::StoredElection;
+use world::{DownReason, Machine, World};
 
+use super::addresses::{set_static_voters, voters_at_start};
 use super::cause::Cause;
 use super::directories::{
     LOG_DIRS, format_procedures, mismatched_node_id, reformat, remove_foreign_folders,
@@ -20,7 +29,7 @@ use super::shared_procedures::{
     missing_version_procedures, move_away, newer_release, raise_level_on_older_release,
     write_meta_properties,
 };
-use crate::facts::unsupported;
+use crate::facts::{QuorumFacts, unsupported};
 use crate::plan::Edit;
 
 /// Explains why a machine's process is down, unless it was stopped on purpose.
@@ -55,6 +64,14 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     {
         return Some(finding);
     }
+    if let Some(former) = former_voters(machine).filter(|_| {
+        facts.damage.is_empty() && !matches!(down, DownReason::Refused(StartRefusal::Config(_)))
+    }) {
+        let procedures = changed_voters_procedures(quorum, &former);
+        return Some(
+            exit_finding(Cause::OtherVoters, &down.to_string()).with_procedures(procedures),
+        );
+    }
     let log = facts.log_location();
     let (cause, why, evidence) = match classify_exit(quorum, machine, facts, down) {
         Reason::Damage(location, why) => {
@@ -77,6 +94,107 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     };
     let finding = exit_finding(cause, &why).with_evidence(evidence.cloned());
     Some(finding.with_procedures(recovery_procedures(quorum, machine, facts, down)))
+}
+
+/// Reports the brokers that the controller refuses because their releases lack a finalized feature level.
+pub(super) fn outdated_brokers(world: &World) -> Option<Finding> {
+    let mut running = world.machines().filter_map(Machine::process);
+    let leader = running.find(|node| node.role() == raft::Role::Leader)?;
+    let is_outdated = |machine: &&Machine| {
+        let broker = machine.last_process().and_then(NodeView::broker);
+        broker.is_some_and(|broker| broker.refusal().is_some())
+            && QuorumFacts::of_node(leader)
+                .unsupported_by(machine.rules())
+                .is_some()
+    };
+    let ids: Vec<_> = world
+        .machines()
+        .filter(is_outdated)
+        .map(Machine::id)
+        .collect();
+    let releases = world.machines().map(|machine| machine.rules().release);
+    let release = releases.max().filter(|_| !ids.is_empty())?;
+    let description = format!(
+        "the release of {} is too old for the finalized features",
+        nodes(&ids)
+    );
+    let procedure = RecoveryProcedure::new(format!("start all nodes on {release}"), Vec::new());
+    Some(
+        Finding::new(Cause::UnsupportedMetadataVersion, description)
+            .with_procedures([procedure.starting_on(release)]),
+    )
+}
+
+/// Reports a truncated `partition.metadata` that is the only loaded file of its folder. A real broker exits on it. A simulated one goes
+/// on, because it writes that file in place, and so can leave such a folder behind.
+pub(super) fn lone_truncated_topic_id(machine: &Machine) -> Option<Finding> {
+    let (disk, dirs) = (machine.disk(), &machine.config().server().log_dirs);
+    let dirs = dirs
+        .iter()
+        .filter(|_| machine.has_role(ProcessRole::Broker));
+    let mut files = dirs.flat_map(|dir| disk.files_in(dir).map(move |file| (dir, file)));
+    let file = files.find_map(|(dir, file)| {
+        let (folder, name) = file.name.split_once('/')?;
+        let is_loaded = name == partition_metadata::FILE_NAME
+            && folder != METADATA_LOG_DIR_NAME
+            && folder.ends_with(|last: char| last.is_ascii_digit());
+        let corrupt =
+            is_loaded.then(|| PartitionMetadata::parse(name, &file.content()).err())??;
+        let is_alone = disk.files_in(&path::join(dir, folder)).count() == 1;
+        (corrupt.damage == Damage::Torn && is_alone).then(|| path::join(dir, file.name))
+    })?;
+    let fact = format!("exits on the truncated {file}: copy that file from another replica");
+    Some(Finding::for_node(Cause::BrokerExits, machine.id(), &fact))
+}
+
+/// The voters in `quorum-state`, if the machine's release refuses to start because the configured ones differ.
+fn former_voters(machine: &Machine) -> Option<Vec<NodeId>> {
+    let file = path::join(machine.partition_dir(), quorum_state::FILE_NAME);
+    let state = QuorumStateFile::parse(&file, &machine.disk().peek(&file)?).ok()?;
+    let QuorumStateVersion::V0 {
+        mut current_voters, ..
+    } = state.version
+    else {
+        return None;
+    };
+    current_voters.sort_unstable();
+    let configured = machine.config().server().quorum_voters.iter();
+    let configured: BTreeSet<NodeId> = configured.map(|(id, _)| *id).collect();
+    (machine.rules().raft.stored_election == StoredElection::SameVoters
+        && !current_voters.is_empty()
+        && !configured.iter().eq(&current_voters))
+    .then_some(current_voters)
+}
+
+/// The procedures after a change of the static voters: return to `former`, or let all nodes forget them.
+fn changed_voters_procedures(quorum: &Quorum<'_>, former: &[NodeId]) -> Vec<RecoveryProcedure> {
+    let affected = quorum
+        .world
+        .machines()
+        .filter(|machine| former_voters(machine).is_some());
+    let (ids, removals): (Vec<_>, Vec<_>) = affected
+        .map(|machine| {
+            let (node, file) = (
+                machine.id(),
+                path::join(machine.partition_dir(), quorum_state::FILE_NAME),
+            );
+            (node, Edit::Remove { node, file })
+        })
+        .unzip();
+    let title = format!(
+        "move quorum-state of {} away: it has the former voters, and the last vote",
+        nodes(&ids)
+    );
+    let addresses: Vec<_> = quorum
+        .world
+        .machines()
+        .flat_map(|machine| voters_at_start(&quorum.facts[&machine.id()], machine.config()))
+        .collect();
+    let restore = set_static_voters(quorum, &addresses, former);
+    restore
+        .into_iter()
+        .chain([RecoveryProcedure::new(title, removals)])
+        .collect()
 }
 
 fn directory_finding(

@@ -28,6 +28,7 @@ mod next_restart;
 mod partition_folders;
 mod procedure;
 mod quorum;
+mod removed_configs;
 mod shared_procedures;
 mod stuck;
 
@@ -74,5 +75,6 @@ pub fn findings(world: &World) -> Vec<Finding> {
         findings.extend(leaderless::findings(&quorum));
     }
     findings.extend(leaderless::replaced_voters(world));
+    findings.extend(exits::outdated_brokers(world));
     findings
 }

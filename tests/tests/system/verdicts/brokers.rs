@@ -208,7 +208,7 @@ fn a_broker_cannot_roll_back_below_a_finalized_level() {
     let phrases = [
         "stops halfway",
         "broker 11: fenced",
-        "finalized at level 33",
+        "metadata.version 4.4-IV2",
         "wrong metadata",
     ];
     env.check(&line, 0, &phrases);

@@ -12,5 +12,6 @@ mod errors;
 mod formatting;
 mod invisible;
 mod mistakes;
+mod named_causes;
 mod next_restart;
 mod step_effects;
