@@ -5,6 +5,7 @@ mod answers;
 mod archive_equivalence;
 mod brokers;
 mod collect;
+mod collected_configurations;
 mod damaged_replicas;
 mod evidence;
 mod identical_damage;
