@@ -144,7 +144,7 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
 }
 
 fn is_log_line(text: &str) -> bool {
-    text.split_whitespace().count() > 2
+    text.split_whitespace().count() > 1
 }
 
 fn unknown_name_error(name: &str) -> Diagnosis {

@@ -51,7 +51,9 @@ fn has_form(key: &str, item: &str) -> Option<bool> {
         "controller.quorum.bootstrap.servers" | "max.connections.per.ip.overrides" => {
             pattern!(r"^([\w-]+://)?[\w.:%\[\]-]*:-?\d+$")
         }
-        "listener.security.protocol.map" => pattern!(r"^[\w.-]+\s*:\s*\w+$"),
+        "listener.security.protocol.map" => {
+            pattern!(r"(?i)^[\w.-]+\s*:\s*((SASL_)?(PLAINTEXT|SSL)|0)$")
+        }
         "allow.everyone.if.no.acl.found"
         | "config.providers"
         | "control.plane.listener.name"

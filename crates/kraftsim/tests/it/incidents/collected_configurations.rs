@@ -75,7 +75,7 @@ fn no_typing_error_moves_a_secret_into_an_archive_or_an_error() {
     );
     let key = format!("ssl.keystore.key=-----BEGIN KEY----- \\\n{SECRET} \\\n-----END KEY-----");
     for seed in 0..seed_count {
-        let (mut rng, mut lines) = (Rng::from_seed(seed), Vec::from_iter(LINES.lines()));
+        let (mut rng, mut lines) = (Rng::from_seed(seed), LINES.lines().collect::<Vec<_>>());
         rng.shuffle(&mut lines);
         lines.truncate(4);
         lines.push(if rng.chance(2, 3) { &account } else { &key });
@@ -114,6 +114,10 @@ fn a_secret_in_a_user_name_or_in_a_refused_value_is_left_out() {
         ("log.dirs=lost disk".to_owned(), true),
         ("log.dirs=lost \\\nZQXJ4711".to_owned(), false),
         ("num.io.threads=8 ZQXJ4711".to_owned(), false),
+        (
+            "listener.security.protocol.map=CONTROLLER:SSLZQXJ4711".to_owned(),
+            false,
+        ),
         ("listeners=CONTROLLER://c1:9093 ZQXJ4711".to_owned(), false),
     ] {
         let (archive, error) = collect(&folder, &format!("{BASE}{line}"), "");

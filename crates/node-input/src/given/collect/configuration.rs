@@ -50,6 +50,13 @@ pub(super) fn read(
         notes: source.properties.notes.clone(),
         ..NodeSource::default()
     };
+    if properties
+        .iter()
+        .any(|(key, value)| redaction::is_withheld(key, value))
+    {
+        let note = "stands for a value of an unusual form, which may contain a secret";
+        stored.notes.push(format!("{} {note}", redaction::UNKNOWN));
+    }
     stored.properties.file = Some(source.file.clone());
     for (key, value) in &properties {
         stored.properties.set(key, value, Some(source.setting(key)));
@@ -61,9 +68,7 @@ pub(super) fn read(
         (None, Ok(_)) => return Err(refused()),
         (None, Err(error)) => return Err(error),
         (Some(_), Err(error)) => {
-            return Err(error.advice(format!(
-                "collect has replaced a value of an unusual form, which may contain a secret: {LINE_ADVICE}"
-            )));
+            return Err(error.advice(format!("collect needs this value: {LINE_ADVICE}")));
         }
     };
     let property = |(key, value): (String, String)| Property {
