@@ -96,7 +96,7 @@ fn unwritable_mounts(container: &Container, config: &ServerConfig) -> Vec<Unchec
     let Container { service, image, .. } = container;
     let user = image
         .user()
-        .filter(|_| container.runs_entry_point && !service.has_user);
+        .filter(|_| container.runs_entry_point && service.user.is_none());
     let dirs = config.all_directories().into_iter();
     dirs.filter_map(|dir| {
         let (uid, gid) = user?;

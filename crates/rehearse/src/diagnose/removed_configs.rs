@@ -38,9 +38,9 @@ pub(super) fn warnings(log: &StoredLog, disk: &SimDisk, release: Release) -> Vec
             MetadataRecord::Topic(topic) => _ = names.insert(topic.topic_id, topic.name),
             MetadataRecord::RemoveTopic(removal) => {
                 let name = names.remove(&removal.topic_id).unwrap_or_default();
-                topics_by_key
-                    .values_mut()
-                    .for_each(|topics| _ = topics.remove(&name));
+                for topics in topics_by_key.values_mut() {
+                    topics.remove(&name);
+                }
             }
             MetadataRecord::Config(config)
                 if config.resource_type == TOPIC && removed_in.contains_key(&*config.name) =>

@@ -148,7 +148,11 @@ fn a_removed_topic_config_is_named_before_the_upgrade() {
         (create.to_owned(), "3.9.2", false),
         (create.to_owned(), "4.0.2", true),
         (create.to_owned(), "4.3.1", true),
-        (format!("{create}\ndelete-topic orders"), "4.0.2", false),
+        (
+            format!("{create}\nrun 2s\ndelete-topic orders"),
+            "4.0.2",
+            false,
+        ),
     ] {
         let output = stopped_node("3.9.2", &commands).sh(&format!(
             "kraftsim rehearse --on 3.9.2 --roll {release} --seeds 1 -c k/s/node-1/server.properties --json || [ $? = 1 ]"

@@ -20,8 +20,8 @@ pub(crate) struct Service {
     pub(crate) mounts: Mounts,
     pub(crate) read_only_targets: BTreeSet<String>,
     pub(crate) has_read_only_root: bool,
-    /// Whether `user` replaces the user of the image.
-    pub(crate) has_user: bool,
+    /// Replaces the user of the image.
+    pub(crate) user: Option<String>,
     pub(crate) working_dir: Option<String>,
     pub(crate) entrypoint: Option<Vec<String>>,
     pub(crate) command: Vec<String>,

@@ -129,7 +129,7 @@ impl Reader<'_> {
                     .iter()
                     .for_each(|item| self.read_config_or_secret(key, item)),
                 "user" => {
-                    self.service.has_user = true;
+                    self.service.user = node.text().map(str::to_owned);
                     if !matches!(node.text(), Some("root" | "0" | "0:0" | "root:root")) {
                         self.report_unsupported(key, node);
                     }
