@@ -35,6 +35,7 @@ mod value_forms;
 use std::str::FromStr;
 
 use clap::Args;
+use config::meta_properties::{self, MetaProperties};
 use disk::tree::{Budget, SkippedEntry};
 use records::NodeId;
 use rehearse::planning::LaterNodes;
@@ -237,7 +238,7 @@ impl NodesArgs {
             check_directories_exist(&self.unformatted, &inputs)?;
         }
         for (input, (may_format, may_set_id)) in inputs.iter().zip(unknown_scripts) {
-            if may_format || may_set_id && storage::have_different_cluster_ids(&inputs) {
+            if may_format || may_set_id && have_different_cluster_ids(&inputs) {
                 check_formatted(input)?;
             }
         }
@@ -402,6 +403,16 @@ fn check_directories_exist(unformatted: &[i32], inputs: &[InputNode]) -> Result<
         }
     }
     Ok(())
+}
+
+/// Whether the nodes have several cluster ids, once their entry points have run.
+fn have_different_cluster_ids(inputs: &[InputNode]) -> bool {
+    let mut ids = inputs.iter().filter_map(|input| {
+        let file = disk::path::join(&input.server().metadata_log_dir, meta_properties::FILE_NAME);
+        let meta = MetaProperties::parse(&file, &input.loaded.disk.peek(&file)?);
+        meta.ok()?.cluster_id
+    });
+    ids.next().is_some_and(|first| ids.any(|id| id != first))
 }
 
 /// Rejects an unformatted node, unless it exits before Kafka starts. Only for nodes that an unknown command or image may format.

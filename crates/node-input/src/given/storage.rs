@@ -262,13 +262,3 @@ fn choose_cluster_id(
         }
     }
 }
-
-/// Whether the nodes have several cluster ids, once their entry points have run.
-pub(super) fn have_different_cluster_ids(nodes: &[super::InputNode]) -> bool {
-    let mut ids = nodes.iter().filter_map(|node| {
-        let file = path::join(&node.server().metadata_log_dir, meta_properties::FILE_NAME);
-        let meta = MetaProperties::parse(&file, &node.loaded.disk.peek(&file)?);
-        meta.ok()?.cluster_id
-    });
-    ids.next().is_some_and(|first| ids.any(|id| id != first))
-}
