@@ -241,3 +241,20 @@ fn mounted_logs(source: &NodeSource, config: &ServerConfig) -> Vec<(String, Owne
     }
     logs
 }
+
+/// Adds its sibling directories to each node that is read from its configured paths, except those that another node uses. Parallel paths
+/// are not searched, because this machine may hold copies of many clusters.
+pub(super) fn add_siblings(nodes: &mut [(NodeSource, ServerConfig, Directories)]) {
+    let in_use: Vec<_> = nodes
+        .iter()
+        .flat_map(|(.., directories)| directories.real_paths())
+        .collect();
+    for (source, config, directories) in nodes {
+        let dirs = directories.paths();
+        if let (None, Directories::Local(mounts)) = (&source.container, directories) {
+            let mut found = neighbours::find(&dirs, config.node_id, neighbours::Search::Siblings);
+            found.retain(|dir| !in_use.contains(&std::fs::canonicalize(dir).ok()));
+            mounts.extend(found.into_iter().map(|dir| (dir.clone(), Mount::Bind(dir))));
+        }
+    }
+}

@@ -203,7 +203,7 @@ impl NodesArgs {
         self.check_node_options(&known_ids)?;
         drop_incomplete_nodes(&mut nodes);
         if !self.new_cluster {
-            neighbours::add_to_local_nodes(&mut nodes);
+            directories::add_siblings(&mut nodes);
         }
         // Check the sizes of all nodes before loading any, so that oversized input is rejected early.
         let mut size_budget = Budget::default();

@@ -12,9 +12,6 @@ use raft_log::partition_metadata;
 use records::NodeId;
 use world::unloaded_copies::may_hold_records;
 
-use super::conflicts::Node;
-use super::container::mounts::Mount;
-use super::directories::Directories;
 use super::ownership::{Ids, Owner, Place, owner};
 use files::limits::MAX_CONFIG_BYTES;
 
@@ -25,23 +22,6 @@ pub(super) enum Search {
     Siblings,
     /// Also at parallel paths: `/disk2/kafka` for `/disk1/kafka`.
     AllDisks,
-}
-
-/// Adds its sibling directories to each node that is read from its configured paths, except those that another node uses. Parallel paths
-/// are not searched, because this machine may hold copies of many clusters.
-pub(super) fn add_to_local_nodes(nodes: &mut [Node]) {
-    let in_use: Vec<_> = nodes
-        .iter()
-        .flat_map(|(.., directories)| directories.real_paths())
-        .collect();
-    for (source, config, directories) in nodes {
-        let dirs = directories.paths();
-        if let (None, Directories::Local(mounts)) = (&source.container, directories) {
-            let mut found = find(&dirs, config.node_id, Search::Siblings);
-            found.retain(|dir| !in_use.contains(&fs::canonicalize(dir).ok()));
-            mounts.extend(found.into_iter().map(|dir| (dir.clone(), Mount::Bind(dir))));
-        }
-    }
 }
 
 /// Searches for more directories of `node` near `dirs`.

@@ -23,6 +23,15 @@ pub(super) struct Summaries {
 }
 
 impl Summaries {
+    /// The unreadable folders that may hide a copy. An unreadable partition folder is an unknown replica instead.
+    pub(super) fn unsearched_folders(&self) -> impl Iterator<Item = &String> {
+        self.unreadable.keys().filter(|folder| {
+            let name = path::file_name(folder);
+            !world::unloaded_copies::is_partition_name(name)
+                && !super::subfolders::is_normally_unreadable(name)
+        })
+    }
+
     /// Splits the folders into known and unreadable. If the node has no segments, they were probably not copied, so `known` stays empty.
     fn new(
         folders: impl Iterator<Item = (String, Result<SegmentOffsets, UnreadableReason>)>,

@@ -103,18 +103,7 @@ impl InputNode {
         }
         let summaries = segment_collector.summaries(directories);
         copies.extend(directories.copies_outside(&source, loaded.config.server()));
-        // An unreadable partition folder is an unknown replica instead.
-        copies.extend(
-            summaries
-                .unreadable
-                .keys()
-                .filter(|folder| {
-                    let name = disk::path::file_name(folder);
-                    !unloaded_copies::is_partition_name(name)
-                        && !subfolders::is_normally_unreadable(name)
-                })
-                .cloned(),
-        );
+        copies.extend(summaries.unsearched_folders().cloned());
         // Create placeholders for misnamed files, so that a recovery procedure can move them on the simulated disk.
         for (folder, offsets) in &summaries.known {
             for name in &offsets.misnamed {

@@ -95,7 +95,7 @@ pub(super) fn deleting_retention(plan: &Plan, inventory: &Inventory) -> Vec<Find
 pub(super) fn restored_disks(inventory: &Inventory) -> Option<Finding> {
     let (ids, names) = inventory
         .partitions
-        .on_backdated_disks(&inventory.recorded.outdated);
+        .on_backdated_disks(&inventory.recorded.dates.outdated);
     let nodes = nodes(&Vec::from_iter(ids));
     let description = format!(
         "the controllers have heard from {nodes} after the last record on disk, as after a restore: newer messages of {} may be gone",

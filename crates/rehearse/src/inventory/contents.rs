@@ -17,7 +17,7 @@ use records::metadata::{
 use records::{NodeId, Uuid};
 
 use super::entity::{Entity, State, Value};
-use super::recorded::Liveness;
+use super::liveness::Liveness;
 use crate::messages::{LogConfigs, Metadata};
 
 /// The expected state of an entity in the cluster's metadata.

@@ -39,7 +39,7 @@ pub(super) fn list(node: &PlannedNode, dirs: &[String], copies: &CopySummaries) 
             let topic_id = node.topic_id_in(&folder);
             let is_partition = match topic_id {
                 Some(id) => id != Uuid::METADATA_TOPIC_ID,
-                None => !holds_only_copies(node, &folder, copies),
+                None => !holds_only_copies(node, &folder, dirs, copies),
             };
             is_partition.then_some(Folder {
                 node: node.id(),
@@ -53,11 +53,17 @@ pub(super) fn list(node: &PlannedNode, dirs: &[String], copies: &CopySummaries) 
     folders
 }
 
-/// Whether a folder has unloaded copies but no segment of its own, as `backup-20261231` may. The copies are reported separately.
-fn holds_only_copies(node: &PlannedNode, folder: &str, copies: &CopySummaries) -> bool {
-    let segments = copies.segments.get(&node.id());
+/// Whether a folder has copies or log directories, but no segment of its own, as `backup-20261231` may. They are reported separately.
+fn holds_only_copies(
+    node: &PlannedNode,
+    folder: &str,
+    dirs: &[String],
+    copies: &CopySummaries,
+) -> bool {
+    let (segments, prefix) = (copies.segments.get(&node.id()), path::join(folder, ""));
     segments.is_none_or(|folders| !folders.contains_key(folder))
-        && copies.unloaded_in(node.id(), folder).is_some()
+        && (copies.unloaded_in(node.id(), folder).is_some()
+            || dirs.iter().any(|dir| dir.starts_with(&prefix)))
 }
 
 /// The node and the name of each folder whose partition the metadata does not have.

@@ -17,6 +17,7 @@ mod entity;
 mod folders;
 mod history;
 mod live;
+mod liveness;
 mod log_end;
 mod obligation;
 mod recorded;
@@ -159,17 +160,17 @@ impl Inventory {
             .collect();
         let unverified_folders = drop_deleted(&mut folders, &sources, &histories, &mut contents);
         let voters = obligation::voters(plan, &sources, &contents);
-        let newest = histories.first().zip(contents.first());
-        let mut recorded = newest.map_or_else(Recorded::default, |(history, contents)| {
-            Recorded::of(plan, &sources, history, contents)
-        });
-        recorded
-            .missing_voters
-            .extend(voters.iter().filter(|id| plan.node(**id).is_none()));
-        let metadata = merged_metadata(&mut contents, &sources);
+        let recorded = Recorded::of(
+            plan,
+            &sources,
+            histories.first().zip(contents.first()),
+            &voters,
+        );
+        let mut metadata = merged_metadata(&mut contents, &sources);
+        metadata.dates = recorded.dates.clone();
         let registered_directories = metadata.directories.clone();
         let mut partitions = if has_broker {
-            Partitions::read(metadata, &recorded, &directories, copies)
+            Partitions::read(metadata, &directories, copies)
         } else {
             let counts = contents.iter().map(Contents::partition_count);
             Partitions::without_brokers(counts.max().unwrap_or(0))

@@ -1,97 +1,26 @@
 //! What the given metadata itself records about brokers and partition leaders, without any simulation.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use records::metadata::MetadataRecord;
 use records::{NodeId, Uuid};
 
 use super::contents::Contents;
 use super::history::History;
+use super::liveness::Session;
 use super::stored_log::StoredLog;
 use crate::Plan;
+use crate::messages::Dates;
 
 /// The state of the cluster at the end of its newest metadata log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Recorded {
     /// The node that has that log, and the log's end offset. `None` if all logs are empty.
     pub(crate) end: Option<(NodeId, i64)>,
-    /// The time of the last record, unless only a snapshot is left.
-    pub(crate) time_ms: Option<i64>,
+    pub(crate) dates: Dates,
     pub(crate) fenced: BTreeSet<NodeId>,
-    /// The brokers that have begun a controlled shutdown since their registration.
-    pub(crate) shutting_down: BTreeSet<NodeId>,
-    /// The brokers whose own logs end before the controllers last heard from them.
-    pub(crate) outdated: BTreeSet<NodeId>,
     pub(crate) leaderless: Vec<String>,
     /// The voters that are not given.
     pub(crate) missing_voters: Vec<NodeId>,
-}
-
-/// The replayed sessions of brokers, and the partitions without a leader.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Liveness {
-    sessions: BTreeMap<NodeId, Session>,
-    leaderless: BTreeSet<(Uuid, i32)>,
-}
-
-#[derive(Clone, Debug, Default)]
-struct Session {
-    is_fenced: bool,
-    is_shutting_down: bool,
-    /// The offset of the last record that the broker itself has asked for.
-    heard_at: i64,
-    /// The offset at which it was fenced, if the log still shows it.
-    fenced_at: Option<i64>,
-}
-
-impl Liveness {
-    pub(super) fn apply(&mut self, offset: i64, record: &MetadataRecord) {
-        match record {
-            MetadataRecord::RegisterBroker(r) => {
-                let session = Session {
-                    is_fenced: r.fenced,
-                    is_shutting_down: r.in_controlled_shutdown,
-                    heard_at: r.broker_epoch,
-                    fenced_at: None,
-                };
-                self.sessions.insert(NodeId(r.broker_id), session);
-            }
-            MetadataRecord::UnregisterBroker(r) => _ = self.sessions.remove(&NodeId(r.broker_id)),
-            MetadataRecord::FenceBroker(r) => self.change(r.id, offset, 1, false),
-            MetadataRecord::UnfenceBroker(r) => self.change(r.id, offset, -1, false),
-            MetadataRecord::BrokerRegistrationChange(r) => {
-                self.change(r.broker_id, offset, r.fenced, r.in_controlled_shutdown == 1);
-            }
-            MetadataRecord::Partition(r) => self.set_leader((r.topic_id, r.partition_id), r.leader),
-            // -1 stands for no leader, and -2 for no change.
-            MetadataRecord::PartitionChange(r) if r.leader >= -1 => {
-                self.set_leader((r.topic_id, r.partition_id), r.leader);
-            }
-            _ => {}
-        }
-    }
-
-    /// `fenced` is 1 to fence the broker, and -1 to unfence it.
-    fn change(&mut self, id: i32, offset: i64, fenced: i8, begins_shutdown: bool) {
-        if let Some(session) = self.sessions.get_mut(&NodeId(id)) {
-            if fenced != 0 {
-                (session.is_fenced, session.fenced_at) =
-                    (fenced > 0, (fenced > 0).then_some(offset));
-            }
-            if fenced < 0 || begins_shutdown {
-                session.heard_at = offset;
-            }
-            session.is_shutting_down |= begins_shutdown;
-        }
-    }
-
-    fn set_leader(&mut self, partition: (Uuid, i32), leader: i32) {
-        if leader < 0 {
-            self.leaderless.insert(partition);
-        } else {
-            self.leaderless.remove(&partition);
-        }
-    }
 }
 
 impl Recorded {
@@ -99,9 +28,20 @@ impl Recorded {
     pub(super) fn of(
         plan: &Plan,
         logs: &[StoredLog],
-        history: &History,
-        contents: &Contents,
+        newest: Option<(&History, &Contents)>,
+        voters: &BTreeSet<NodeId>,
     ) -> Self {
+        let missing_voters = voters
+            .iter()
+            .copied()
+            .filter(|id| plan.node(*id).is_none())
+            .collect();
+        let Some((history, contents)) = newest else {
+            return Recorded {
+                missing_voters,
+                ..Recorded::default()
+            };
+        };
         let (newest, liveness) = (&logs[history.members[0]], &contents.liveness);
         let brokers = |is_selected: &dyn Fn(NodeId, &Session) -> bool| {
             let sessions = liveness
@@ -134,12 +74,14 @@ impl Recorded {
         leaderless.sort();
         Recorded {
             end: Some((newest.node, newest.end)),
-            time_ms: Some(newest.last_append_ms).filter(|ms| *ms > 0),
+            dates: Dates {
+                time_ms: Some(newest.last_append_ms).filter(|ms| *ms > 0),
+                shutting_down: brokers(&|_, session| session.is_shutting_down),
+                outdated: brokers(&is_outdated),
+            },
             fenced: brokers(&|_, session| session.is_fenced),
-            shutting_down: brokers(&|_, session| session.is_shutting_down),
-            outdated: brokers(&is_outdated),
             leaderless,
-            missing_voters: Vec::new(),
+            missing_voters,
         }
     }
 }

@@ -132,6 +132,7 @@ impl Comparison<'_> {
         }
         messages.losses.extend(losses);
         messages.unchecked += usize::from(!unknown.is_empty());
+        messages.has_checked_partition |= unknown.is_empty();
         messages
             .unknown
             .extend(unknown.into_iter().map(|(node, reason)| UnknownReplica {

@@ -33,7 +33,7 @@ pub(crate) use self::disks::{has_new_disks, meta_properties_of, mismatched_disk_
 pub(crate) use self::elections::{Candidacy, Stage, UnsafeStart};
 pub(crate) use self::log_configs::{LogConfigs, UNCLEAN_ELECTION};
 pub(crate) use self::partition::Agreement;
-pub(crate) use self::partitions::{Metadata, Partitions};
+pub(crate) use self::partitions::{Dates, Metadata, Partitions};
 pub(crate) use self::placement::Placement;
 pub(crate) use self::replication::Replication;
 pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};
@@ -51,6 +51,8 @@ pub struct Messages {
     pub lacks_broker: bool,
     /// Whether the replicas were compared with their leaders. The state cannot be [`MessageState::Kept`] otherwise.
     is_compared: bool,
+    /// Whether any partition was compared without an unknown replica.
+    pub(crate) has_checked_partition: bool,
     /// Whether a partition lost records in the phase in which a directory assignment emptied its eligible leader replicas.
     pub(crate) has_cleared_elr: bool,
 }
@@ -105,6 +107,7 @@ impl Messages {
         self.unchecked = self.unchecked.max(other.unchecked);
         self.unknown.extend(other.unknown.iter().cloned());
         self.is_compared |= other.is_compared;
+        self.has_checked_partition |= other.has_checked_partition;
         self.has_cleared_elr |= other.has_cleared_elr;
         self.lacks_broker |= other.lacks_broker;
     }

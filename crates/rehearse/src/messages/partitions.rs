@@ -13,7 +13,6 @@ use super::log_configs::{Downtime, LogConfigs};
 use super::partition::{Agreement, Folder, Origin, Partition, ReplicaFiles};
 use super::placement::Placement;
 use super::shutdown::{CLEAN_SHUTDOWN_FILE, Shutdown};
-use crate::inventory::Recorded;
 use crate::plan::{Plan, PlannedNode};
 
 /// The partitions and broker registrations in the input metadata logs.
@@ -29,6 +28,18 @@ pub(crate) struct Metadata {
     /// The end of the undamaged metadata log of each input node.
     pub(crate) log_ends: BTreeMap<NodeId, i64>,
     pub(crate) configs: LogConfigs,
+    pub(crate) dates: Dates,
+}
+
+/// What the metadata shows about the age of the input.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Dates {
+    /// The time of the last record, unless only a snapshot is left.
+    pub(crate) time_ms: Option<i64>,
+    /// The brokers that have begun a controlled shutdown since their registration.
+    pub(crate) shutting_down: BTreeSet<NodeId>,
+    /// The brokers whose own logs end before the controllers last heard from them.
+    pub(crate) outdated: BTreeSet<NodeId>,
 }
 
 /// All partitions with their replicas on the input disks, and what those disks show about each broker.
@@ -74,7 +85,6 @@ impl Partitions {
     /// Reads the replicas in `dirs`, which lists all directories of each node, including unconfigured ones.
     pub(crate) fn read(
         metadata: Metadata,
-        recorded: &Recorded,
         dirs: &[(&PlannedNode, Vec<String>)],
         copies: &CopySummaries,
     ) -> Self {
@@ -147,11 +157,11 @@ impl Partitions {
             configs: metadata.configs,
             ..Partitions::default()
         };
-        partitions.date_disks(recorded, copies.start_ms);
+        partitions.date_disks(&metadata.dates, copies.start_ms);
         partitions
     }
 
-    fn date_disks(&mut self, recorded: &Recorded, start_ms: Option<i64>) {
+    fn date_disks(&mut self, dates: &Dates, start_ms: Option<i64>) {
         for (id, shutdown) in &self.shutdowns {
             let is_dated = match shutdown {
                 // The marker is the last file that the registered process has written.
@@ -159,15 +169,15 @@ impl Partitions {
                     self.stopped.insert(*id);
                     true
                 }
-                Shutdown::Unknown(_) => !recorded.outdated.contains(id),
+                Shutdown::Unknown(_) => !dates.outdated.contains(id),
                 Shutdown::Unclean => {
-                    !recorded.outdated.contains(id) && !recorded.shutting_down.contains(id)
+                    !dates.outdated.contains(id) && !dates.shutting_down.contains(id)
                 }
                 Shutdown::Earlier => false,
             };
             self.undated.extend((!is_dated).then_some(*id));
         }
-        let from_ms = recorded.time_ms.unwrap_or(0);
+        let from_ms = dates.time_ms.unwrap_or(0);
         self.downtime = Downtime {
             from_ms,
             to_ms: from_ms.max(start_ms.unwrap_or(0)),
@@ -302,7 +312,7 @@ impl Partitions {
         let is_behind = self
             .log_ends
             .get(&node)
-            .is_some_and(|end| *end <= partition.changed_at);
+            .is_some_and(|end| (1..=partition.changed_at).contains(end));
         self.was_running(node)
             && !partition.has_files_on(node)
             && (is_behind || partition.record.partition_epoch == 0)

@@ -111,23 +111,19 @@ impl<'a> Diagnosis<'a> {
         let obstacles = evidence::remove_unverifiable(inputs, &baseline, &mut verified);
         let procedures = verified.iter().map(|candidate| {
             let VerifiedProcedure {
-                procedure,
                 schedule,
                 trial,
                 obligations: metadata_checks,
+                ..
             } = candidate;
             let remaining = verdict
                 .problems
                 .iter()
                 .filter(|problem| is_unfixable(&problem.kind));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
-            let procedure = search.known_ids.with_registered_ids(procedure);
-            let title = Some(procedure.title().to_owned()).filter(|title| !title.is_empty());
-            let elections = schedule.describe_elections();
-            let title: Vec<_> = title.into_iter().chain(elections).collect();
             Procedure {
                 kind: candidate.kind(),
-                title: title.join("; "),
+                title: search.title(candidate),
                 only_if: evidence::precondition(candidate, &baseline),
                 commands: commands(&schedule.plan, &steps),
                 steps,

@@ -304,6 +304,16 @@ impl Search<'_> {
         })
     }
 
+    pub(super) fn title(&self, candidate: &VerifiedProcedure) -> String {
+        let procedure = self.known_ids.with_registered_ids(&candidate.procedure);
+        let edits = Some(procedure.title().to_owned()).filter(|title| !title.is_empty());
+        let parts: Vec<_> = edits
+            .into_iter()
+            .chain(candidate.schedule.describe_elections())
+            .collect();
+        parts.join("; ")
+    }
+
     /// The stop and the backup that precede a procedure. Other nodes may keep running if the runs show that this is harmless, and if the
     /// procedure can destroy nothing on them.
     pub(super) fn preparation(&self, candidate: &VerifiedProcedure) -> Vec<ProcedureStep> {

@@ -27,6 +27,7 @@ pub(crate) struct Claim {
     /// The most serious reason why one of `obligations` could not be verified.
     uncertainty: Option<Uncertainty>,
     messages: MessageState,
+    has_checked_messages: bool,
 }
 
 impl Claim {
@@ -36,6 +37,7 @@ impl Claim {
         messages: &Messages,
         problems: impl IntoIterator<Item = &'a Problem>,
     ) -> Self {
+        let has_checked_messages = messages.has_checked_partition;
         let (mut obligations, mut messages) = (obligations.to_vec(), messages.state());
         for problem in problems {
             let uncertainty = match &problem.kind {
@@ -76,6 +78,7 @@ impl Claim {
             uncertainty: obligations.iter().filter_map(Obligation::uncertainty).max(),
             obligations,
             messages,
+            has_checked_messages,
         }
     }
 
@@ -101,7 +104,7 @@ impl Claim {
     pub(super) fn unmet_reason(&self, requirement: Requirement) -> Option<String> {
         let is_met = match requirement {
             Requirement::Messages if self.messages != MessageState::Kept => {
-                return Some("not all messages were checked".to_owned());
+                return Some(self.unchecked_messages().to_owned());
             }
             Requirement::NoLoss | Requirement::Messages => self.finds_no_loss(),
             Requirement::Metadata => self.finds_no_loss() && self.metadata == MetadataState::Kept,
@@ -111,6 +114,14 @@ impl Claim {
             self.uncertainty
                 .map_or_else(|| self.text(), |uncertainty| uncertainty.to_string())
         })
+    }
+
+    fn unchecked_messages(&self) -> &'static str {
+        if self.has_checked_messages {
+            "some messages were not checked"
+        } else {
+            "messages were not checked"
+        }
     }
 
     /// The claim in a few words. Lost messages are omitted, because the caller lists them.
@@ -133,7 +144,7 @@ impl Claim {
             }
         };
         match self.messages {
-            MessageState::Unchecked => format!("{metadata}; not all messages were checked"),
+            MessageState::Unchecked => format!("{metadata}; {}", self.unchecked_messages()),
             _ => metadata.to_owned(),
         }
     }

@@ -7,17 +7,9 @@ use records::NodeId;
 
 use super::inputs::EarlyExit;
 use super::problem::{Problem, ProblemKind};
-use super::status::Requirement;
+use super::status::unmet_headline;
 use super::{brokers, text};
 use crate::{DamageKind, FileDamage, MessageLoss, RunResults};
-
-pub(super) fn unmet_headline(requirement: Requirement) -> String {
-    let name = match requirement {
-        Requirement::Rollback => "rollback",
-        _ => requirement.name(),
-    };
-    format!("--require {name} is not met")
-}
 
 fn loss_frequency(results: &RunResults) -> String {
     let count =
@@ -44,6 +36,13 @@ fn no_volume_headline(node: NodeId, step: usize) -> String {
         _ => {
             format!("LOSS: step {step} replaces the container of node {node}, and its data with it")
         }
+    }
+}
+
+fn damage_headline(FileDamage { kind, node, .. }: &FileDamage) -> String {
+    match kind {
+        DamageKind::TornTail => format!("the log of node {node} ends in an incomplete batch"),
+        DamageKind::Corrupt => format!("DAMAGE in the files of node {node}"),
     }
 }
 
@@ -91,12 +90,7 @@ impl Problem {
             Kind::NoVolume { node, .. } => no_volume_headline(*node, step),
             Kind::Fault(finding) | Kind::Irregularity(finding) => finding.headline().to_owned(),
             Kind::Assumption(assumption) => format!("it is assumed that {assumption}"),
-            Kind::Damage(FileDamage { kind, node, .. }) => match kind {
-                DamageKind::TornTail => {
-                    format!("the log of node {node} ends in an incomplete batch")
-                }
-                DamageKind::Corrupt => format!("DAMAGE in the files of node {node}"),
-            },
+            Kind::Damage(damage) => damage_headline(damage),
             Kind::UnknownLogs(ids) => text::unknown_logs(ids),
             Kind::AllLogsTorn(ids) => format!(
                 "a loss cannot be ruled out: the logs of {} all end in an incomplete batch",
@@ -158,19 +152,5 @@ impl Problem {
                 format!("there is no rollback to {release} after step {step}")
             }
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{Requirement, unmet_headline};
-
-    #[test]
-    fn an_unmet_requirement_has_its_standard_name() {
-        assert_eq!(
-            unmet_headline(Requirement::Rollback),
-            "--require rollback is not met"
-        );
-        assert_eq!(Requirement::Rollback.name(), "way-back");
     }
 }

@@ -9,9 +9,8 @@ use records::NodeId;
 use releases::{KnownBug, Release};
 
 use super::brokers::{self, OutagePeriod, Unavailable, describe_old_brokers};
-use super::headline::unmet_headline;
 use super::inputs::EarlyExit;
-use super::status::{Requirement, Status};
+use super::status::{Requirement, Status, unmet_headline};
 use super::text::{self, LostRange};
 use crate::diagnose::{Assumption, Cause, Finding};
 use crate::effect::MissingEffect;

@@ -59,3 +59,25 @@ impl Requirement {
         }
     }
 }
+
+pub(super) fn unmet_headline(requirement: Requirement) -> String {
+    let name = match requirement {
+        Requirement::Rollback => "rollback",
+        _ => requirement.name(),
+    };
+    format!("--require {name} is not met")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Requirement, unmet_headline};
+
+    #[test]
+    fn an_unmet_requirement_has_its_standard_name() {
+        assert_eq!(
+            unmet_headline(Requirement::Rollback),
+            "--require rollback is not met"
+        );
+        assert_eq!(Requirement::Rollback.name(), "way-back");
+    }
+}

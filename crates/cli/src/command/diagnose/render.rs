@@ -18,11 +18,10 @@ use crate::command::rehearse::{text, tool_outputs};
 use crate::output::{join, print_line};
 
 /// Without `--verbose`, the output has at most this many lines. The constants below limit its sections.
-const MAX_LINES: usize = 30;
+const MAX_LINES: usize = 25;
 const MAX_CAUSES: usize = 6;
 const MAX_RISKS: usize = 4;
 const MAX_CAVEATS: usize = 3;
-const MAX_UNCHECKED: usize = 6;
 const MAX_PROCEDURES: usize = 3;
 
 pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool) -> io::Result<()> {
@@ -57,19 +56,24 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
         "notes",
     ));
     let unchecked = summary::not_checked(verdict, verbose).into_iter();
-    let unchecked = unchecked.map(|part| line(Tone::Warning, format!("not checked: {part}")));
-    lines.extend(truncate(
-        unchecked.collect(),
-        MAX_UNCHECKED,
-        "unchecked parts",
-    ));
-    if verdict.status() >= Status::Unhealthy
+    let unchecked: Vec<_> = unchecked
+        .map(|part| line(Tone::Warning, format!("not checked: {part}")))
+        .collect();
+    let needs_advice = verdict.status() >= Status::Unhealthy
         || !diagnosis.procedures.is_empty()
-        || !diagnosis.unread_replicas.is_empty()
-    {
-        let line_budget = MAX_LINES.saturating_sub(lines.len() + 1);
-        lines.extend(advice(diagnosis, verbose, line_budget));
-    }
+        || !diagnosis.unread_replicas.is_empty();
+    let line_budget = MAX_LINES.saturating_sub(lines.len() + 1);
+    let advice = needs_advice.then(|| {
+        advice(
+            diagnosis,
+            verbose,
+            line_budget.saturating_sub(unchecked.len()),
+        )
+    });
+    let advice = advice.unwrap_or_default();
+    let limit = line_budget.saturating_sub(advice.len()).max(MAX_CAVEATS);
+    lines.extend(truncate(unchecked, limit, "unchecked parts"));
+    lines.extend(advice);
     lines
         .iter()
         .try_for_each(|line| text::print_indented(console, "", line))?;

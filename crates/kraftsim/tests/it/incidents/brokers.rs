@@ -302,7 +302,7 @@ fn dangling_links_and_swap_files_are_reported_and_backups_follow_links() {
     let procedure = incident.text(&format!("diagnose {OPTIONS} --procedure 1"));
     procedure
         .lines()
-        .filter(|line| line.starts_with("mkdir"))
+        .filter(|line| line.starts_with("(mkdir"))
         .for_each(|line| incident.shell(line));
     incident.shell("find . -path '*backup*' -name __cluster_metadata-0 | grep -q . && ! find . -path '*backup*' -type l | grep .");
 }

@@ -58,7 +58,7 @@ impl Cluster {
             .map(|id| format!("-c k/c/node-{id}/server.properties"))
             .join(" ");
         self.0
-            .json(&format!("rehearse --on 4.4.0 --seeds 1 {nodes} {options}"))["verdict"]
+            .json(format!("rehearse --on 4.4.0 --seeds 1 {nodes} {options}").trim_end())["verdict"]
             .clone()
     }
 
@@ -85,7 +85,7 @@ fn retention_must_spare_the_newest_records_and_have_been_in_force() {
         ("log.retention.ms=168", "", &deleted),
         (
             "log.retention.ms=-1 log.retention.hours=1",
-            "--now 2026-01-01",
+            "--now 2025-01-07",
             &kept(),
         ),
         (

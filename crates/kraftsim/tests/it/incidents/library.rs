@@ -129,7 +129,7 @@ fn a_step_that_recreates_a_deleted_topic_makes_the_restart_unsafe() {
     let incident = Incident(Workdir::new());
     // The seed differs from the rehearsal's, because otherwise the recreated topic would get the id of the deleted one.
     let scenario = "version 3\nseed 77\nrelease 4.4.0\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
-                    create-topic orders config retention.ms 1000\nrun 1s\ndelete-topic orders\nrun 1s\nstop 11\nstop 1\n";
+                    create-topic orders config retention.ms 1000\nrun 1s\ndelete-topic orders\nrun 1s\nstop 1\n";
     incident.0.write("a.scenario", scenario);
     incident.0.run_ok("run a.scenario --keep kept");
     let folder = incident.0.path().join("kept/a/node-1");

@@ -44,7 +44,12 @@ fn start_order(procedure: &Value) -> String {
 /// Executes the first procedure except for its elections, which need a running cluster. Returns the diagnosis after its edits.
 fn repair_and_diagnose(incident: &Incident, options: &str) -> Value {
     let script = incident.text(&format!("diagnose {options} --procedure 1"));
-    incident.shell(&script.replace("kafka-leader-election.sh", "true"));
+    incident.shell(
+        &script
+            .replace("kafka-leader-election.sh", "true")
+            .replace("# only then type DONE=", "DONE=")
+            .replace(", and paste the next block", ""),
+    );
     incident.json(&format!("diagnose {options}"))
 }
 

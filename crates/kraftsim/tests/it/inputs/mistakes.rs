@@ -70,7 +70,10 @@ fn an_unknown_host_name_passes_only_with_the_host_names_assumption() {
         "unhealthy",
         &["c2 for kafka-2"],
     );
-    assert!(text.starts_with("no service is named kafka-1"), "{text}");
+    assert!(
+        text.starts_with("After a start: no service is named kafka-1"),
+        "{text}"
+    );
     diagnose(
         &case,
         &format!("{options} --assume host-names"),

@@ -72,13 +72,14 @@ fn an_upgrade_warns_about_a_broker_missing_from_the_input() {
         1_000_000,
         &[RESTART, CREATE_WITH_CONFIG, DELETE, CREATE],
     );
-    let status = |steps: &str| {
+    let warns = |steps: &str| {
         let command = format!(
             "kraftsim rehearse --on 3.7.2 {steps} --seeds 1 -c kept/before/node-1/server.properties --json 2>/dev/null"
         );
-        case.json(&command, 0)["verdict"]["status"].clone()
+        let problems = &case.json(&command, 0)["verdict"]["problems"];
+        crate::common::strings_at(problems, "kind").contains(&"irregularity")
     };
-    assert_eq!([status(""), status("--roll 3.9.2")], ["passed", "warning"]);
+    assert_eq!([warns(""), warns("--roll 3.9.2")], [false, true]);
 }
 
 #[test]
