@@ -34,12 +34,12 @@ fn rehearse_does_not_modify_its_input() {
 }
 
 #[test]
-fn a_locked_directory_is_read_with_a_warning() {
+fn a_locked_directory_is_read_with_a_note() {
     let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
     let config = tmp.config("phase-1/node-1");
     let lock = tmp.write("phase-1/node-1/data/.lock", "");
     let mut session = Session::in_folder(&tmp);
-    session.run(&["rehearse", "-c", &config, "--on", "4.4.0"]);
+    session.run(&["rehearse", "-c", &config, "--on", "4.4.0", "--verbose"]);
     let printed = session.finish();
     assert_contains(&printed, "note: <work>/phase-1/node-1/data/.lock");
     assert!(Path::new(&lock).is_file());

@@ -181,5 +181,5 @@ fn an_interrupted_rehearsal_prints_a_partial_result() {
     assert_eq!(status, Some(130), "{output}");
     assert_contains(&output, "interrupted after");
     assert_contains(&output, "start on 3.9.2");
-    assert!(!output.contains("nothing is lost"), "{output}");
+    assert!(!output.contains(" kept"), "{output}");
 }

@@ -267,7 +267,7 @@ fn a_verdict_names_an_injected_bug_that_changed_nothing() {
             .without_effect
     };
     assert_eq!(without_effect("KAFKA-19192"), ["KAFKA-19192"]);
-    assert_eq!(without_effect("KAFKA-17333"), [""; 0]);
+    assert_eq!(without_effect("KAFKA-17030"), [""; 0]);
 }
 
 #[test]

@@ -15,7 +15,7 @@ fn assert_repaired_by(env: &TestEnv, kind: &str) {
         env.run(DIAGNOSE).out
     );
     env.apply_procedure(first);
-    env.check(DIAGNOSE, 0, &["no problem found"]);
+    env.check(DIAGNOSE, 0, &["the quorum works"]);
 }
 
 #[test]

@@ -162,15 +162,15 @@ fn a_registered_broker_is_rolled_even_without_its_config() {
         "offline while a broker is down: 1 partition (single-0)",
         "below min.insync.replicas while a broker is down: 3 partitions",
     ];
-    for configs in [&env.configs[..], &env.configs[..1]] {
+    env.check(&format!("{line} --require healthy"), 0, &phrases);
+    env.check(&format!("{line} --require available"), 1, &phrases);
+    // The brokers are fenced in this copy, so without their files they are down until the roll.
+    for (requirement, status) in [("healthy", 0), ("available", 1)] {
+        let line = format!("{line} --require {requirement}");
+        let phrases = ["offline at the end of this step: 4 partitions", phrases[0]];
         assert_output(
-            &env.run_with(&format!("{line} --require healthy"), configs, &[]),
-            0,
-            &phrases,
-        );
-        assert_output(
-            &env.run_with(&format!("{line} --require available"), configs, &[]),
-            1,
+            &env.run_with(&line, &env.configs[..1], &[]),
+            status,
             &phrases,
         );
     }
@@ -220,7 +220,7 @@ fn suspicious_broker_settings_and_directories_are_reported() {
     let env = TestEnv::with_brokers("path-002");
     let output = env.run(line);
     assert!(
-        output.code == 0 && output.out.matches("not checked").count() == 1,
+        output.code == 0 && !output.out.contains("not checked"),
         "{output:?}"
     );
     // Also remove the clean shutdown marker. With it, the offset checkpoints would prove that the deleted partition was empty.

@@ -2,11 +2,11 @@
 
 use super::env::{TestEnv, VOTERS_KEY, assert_output, get_property, list, strings_at};
 
-/// Applies the proposed recovery procedure at `index`, and asserts that `diagnose` then finds no problem.
+/// Applies the proposed recovery procedure at `index`, and asserts that `diagnose` then passes.
 fn assert_repairs(case: &str, release: &str, index: usize) -> TestEnv {
     let (env, line) = (TestEnv::from_case(case), format!("diagnose --on {release}"));
     env.apply_procedure(&env.json(&line)["procedures"][index]);
-    env.check(&line, 0, &["no problem found", "not checked: "]);
+    env.check(&line, 0, &["the quorum works"]);
     env
 }
 

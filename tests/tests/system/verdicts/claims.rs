@@ -33,7 +33,7 @@ fn a_gap_between_logs_is_not_reported_as_lossless() {
     for command in ["rehearse --require no-loss", "diagnose"] {
         let output = env.run(&format!("{command} --on 4.4.0 --seeds 2"));
         assert_output(&output, 0, &["a loss cannot be ruled out"]);
-        assert!(!output.out.contains("nothing is lost"), "{}", output.out);
+        assert!(!output.out.contains(" kept"), "{}", output.out);
     }
     // With this seed, the diverged logs have different leaders for the same epoch, so a node exits.
     let env = TestEnv::from_scenario(&DIVERGED_LOGS_WITH_GAP.replace("seed 2", "seed 6"));
@@ -56,9 +56,13 @@ fn a_lossless_verdict_requires_the_logs_of_all_voters() {
     );
     for command in ["rehearse --require no-loss", "diagnose"] {
         let line = format!("{command} --on 4.4.0 --seeds 2");
-        env.check(&line, 0, &["nothing is lost"]);
+        env.check(&line, 0, &["metadata and messages are kept"]);
         let output = env.run_with(&line, &env.configs[..2], &[]);
         assert_output(&output, 0, &["the given metadata is kept"]);
-        assert!(!output.out.contains("nothing is lost"), "{}", output.out);
+        assert!(
+            !output.out.contains("metadata and messages are kept"),
+            "{}",
+            output.out
+        );
     }
 }

@@ -121,10 +121,13 @@ fn a_partition_folder_without_its_topic_or_broker_is_a_loss() {
     let renumbered = TestEnv::from_case("changed-node-id");
     set_property(renumbered.path("data-1/meta.properties"), "node.id", "2");
     fs::remove_file(renumbered.log_path(0).join("quorum-state")).unwrap();
-    // In `renumbered`, the broker has id 2, but its directory id is still registered to broker 1.
+    // The directory id is still registered to broker 1, so broker 2 is refused before it touches a partition.
+    renumbered.check("rehearse --on 3.9.2 --require no-loss", 0, &[]);
+    renumbered.check("diagnose --on 3.9.2", 1, &["broker 1 has such a directory"]);
+    renumbered.shell("sed -i /directory.id/d data-1/meta.properties");
     for (env, message_after_deletion) in [
         (wiped, "starts as a new cluster"),
-        (renumbered, "broker 1 has such a directory"),
+        (renumbered, "1 partition (orders-0)"),
     ] {
         env.check(
             "rehearse --on 3.9.2",
@@ -241,7 +244,7 @@ fn three_hosts() -> TestEnv {
         set_property(config, "advertised.listeners", &broker_listener);
         set_property(config, VOTERS_KEY, voters);
     }
-    env.check("diagnose --on 3.9.2 --seeds 1", 0, &["no problem found"]);
+    env.check("diagnose --on 3.9.2 --seeds 1", 0, &["the quorum works"]);
     env
 }
 
@@ -340,7 +343,7 @@ fn messages_are_unchecked_if_a_registered_broker_is_missing_from_the_input() {
     let saved_configs = env.shell("find \"$PWD/kept\" -name server.properties | sort");
     env.configs = saved_configs.lines().map(str::to_owned).collect();
     let line = format!("{line} --require messages");
-    env.check(&line, 0, &["nothing is lost"]);
+    env.check(&line, 0, &["metadata and messages are kept"]);
     let output = env.run_with(&line, &env.configs[..1], &[]);
     assert_output(&output, 1, &["messages were not checked", "broker 2"]);
 }

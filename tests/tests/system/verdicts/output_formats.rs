@@ -34,7 +34,9 @@ fn all_formats_and_the_exit_status_agree() {
             (&status.into(), &code.into()),
             "{steps}"
         );
+        // Only `--verbose` prints the limits that are the same for every cluster.
         let mut parts = strings_at(&verdict["not_checked"], "text");
+        parts.pop();
         assert!(!parts.is_empty());
         parts.insert(0, verdict["headline"].as_str().unwrap());
         let [text, markdown, junit] = ["", " --markdown", " --junit"]

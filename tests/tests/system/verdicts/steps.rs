@@ -63,7 +63,12 @@ fn report(env: &TestEnv, path: &str) -> Value {
 /// The kinds of problems in a report, except for the outages that a single voter or replica causes.
 fn problems(report: &Value) -> Vec<&str> {
     let mut kinds = strings_at(&report["verdict"]["problems"], "kind");
-    kinds.retain(|kind| !["quorum-unavailable", "partitions-unavailable"].contains(kind));
+    let downtime = [
+        "quorum-unavailable",
+        "partitions-unavailable",
+        "fenced-brokers",
+    ];
+    kinds.retain(|kind| !downtime.contains(kind));
     kinds
 }
 
