@@ -77,9 +77,10 @@ pub(super) fn damaged_replica(
 
 /// Reports the retention settings of configuration files that delete messages. Dynamic ones were in force before the stop.
 pub(super) fn deleting_retention(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
-    let deleted = inventory
-        .partitions
-        .deleted_by_retention(&Placement::of(plan), None);
+    let deleted: BTreeMap<_, _> = Placement::all_of(plan)
+        .iter()
+        .flat_map(|placement| inventory.partitions.deleted_by_retention(placement, None))
+        .collect();
     let in_files = deleted
         .into_iter()
         .filter(|((_, setting), _)| !setting.is_dynamic);

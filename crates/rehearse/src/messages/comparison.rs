@@ -304,10 +304,24 @@ impl Comparison<'_> {
                 .all(|(id, origin)| is_displaced(*id) || *origin == Origin::Empty)
     }
 
+    /// Whether an unclean election has replaced in-sync replicas that are not in the input. They truncate their logs when they return.
+    fn is_led_past_absent_replicas(&self) -> bool {
+        let mut in_sync = self
+            .initial_logs()
+            .filter(|(id, _)| self.partition.is_electable(*id));
+        self.allows_unclean_election()
+            && self.leader.is_some_and(|log| log != Origin::Unknown)
+            && in_sync.all(|(_, log)| log == Origin::Unknown)
+    }
+
     fn losses(&self) -> Vec<MessageLoss> {
         let partition = self.partition;
-        if self.is_only_on_displaced_brokers() {
-            return vec![loss(partition, Vec::new(), None, false)];
+        let has_absent_holder = self.is_led_past_absent_replicas();
+        if has_absent_holder || self.is_only_on_displaced_brokers() {
+            return vec![MessageLoss {
+                has_absent_holder,
+                ..loss(partition, Vec::new(), None, false)
+            }];
         }
         // If all replicas have the same log, it does not matter who will lead.
         let mut logs = self.logs.iter().map(|(_, origin)| *origin);
@@ -368,6 +382,7 @@ fn loss(
         last_offset: offsets.map(|offsets| offsets.end - 1),
         certain,
         has_unloaded_copy: !partition.unloaded.is_empty(),
+        has_absent_holder: false,
     }
 }
 

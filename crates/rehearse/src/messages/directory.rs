@@ -131,10 +131,12 @@ impl DirectoryReader<'_> {
             .ok()
     }
 
+    fn has_file(&self, name: &str) -> bool {
+        self.node.disk.has_entry(&path::join(self.dir, name))
+    }
+
     fn is_clean(&self) -> bool {
-        self.node
-            .disk
-            .has_entry(&path::join(self.dir, CLEAN_SHUTDOWN_FILE))
+        self.has_file(CLEAN_SHUTDOWN_FILE)
     }
 
     fn topic_id(&self, folder: &str) -> Option<Uuid> {
@@ -322,8 +324,11 @@ impl DirectoryReader<'_> {
             .zip(end)
             .is_some_and(|(flushed, end)| *flushed > end);
         let read = segments.as_ref().ok();
+        let is_flushed = !self.has_file(RECOVERY_POINTS)
+            || folder != Folder::Gone && end.is_none_or(|end| flushed == Some(&end));
         partition.on_disk.push(ReplicaFiles {
             is_unverified: read.is_some_and(|read| read.has_unverified_batches) && !self.is_clean(),
+            is_flushed,
             timestamps: read.and_then(|read| read.timestamps),
             later_segment_bytes: read.and_then(|read| read.later_segment_bytes),
             node: server.node_id,

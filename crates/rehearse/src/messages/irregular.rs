@@ -100,8 +100,8 @@ impl Partitions {
             .iter()
             .filter(|partition| self.has_only_restored_replicas(partition))
         {
-            let nodes = partition.on_disk.iter().map(|replica| replica.node);
-            let backdated: Vec<NodeId> = nodes
+            let holders = partition.on_disk.iter().map(|replica| replica.node);
+            let backdated: Vec<NodeId> = holders
                 .filter(|id| brokers.contains(id) && self.is_backdated(*id))
                 .collect();
             names.extend((!backdated.is_empty()).then(|| partition.name()));
@@ -112,10 +112,10 @@ impl Partitions {
 
     /// The node and the path of unloaded copies in the folders of these partitions.
     pub(crate) fn unloaded_copies(&self, names: &[String]) -> Vec<(NodeId, String)> {
-        let named = self.all.iter().filter(|partition| {
+        let selected = self.all.iter().filter(|partition| {
             !partition.unloaded.is_empty() && names.contains(&partition.name())
         });
-        named
+        selected
             .flat_map(|partition| partition.unloaded.clone())
             .collect()
     }

@@ -41,6 +41,7 @@ pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};
 /// The comparison of each partition's leader with the replicas that were on disk before the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
+#[allow(clippy::struct_excessive_bools, reason = "independent observations")]
 pub struct Messages {
     pub losses: BTreeSet<MessageLoss>,
     /// The number of partitions without a leader, or with a replica whose log end or epochs are not in the input.
@@ -86,6 +87,9 @@ pub struct MessageLoss {
     /// Whether a copy that was not read may hold the records.
     #[serde(skip)]
     pub(crate) has_unloaded_copy: bool,
+    /// Whether the records are on an in-sync replica that is not in the input.
+    #[serde(skip)]
+    pub(crate) has_absent_holder: bool,
 }
 
 impl Messages {
@@ -142,6 +146,7 @@ impl fmt::Display for MessageLoss {
             None => {}
         }
         match self.held_by.as_slice() {
+            [] if self.has_absent_holder => f.write_str(" (on a broker that is not given)"),
             [] if self.has_unloaded_copy => {
                 f.write_str(" (perhaps in a copy that Kafka does not load)")
             }

@@ -39,6 +39,8 @@ pub(super) struct ReplicaFiles {
     pub(super) samples: Vec<((i64, i32), u16)>,
     /// Whether Kafka will verify batches at its start that were not read.
     pub(super) is_unverified: bool,
+    /// Whether the recovery point is the log end, as a clean shutdown leaves it. True if either is not in the input.
+    pub(super) is_flushed: bool,
     pub(super) timestamps: Option<(i64, i64)>,
     pub(super) later_segment_bytes: Option<u64>,
     pub(super) suspect_header: Option<SuspectHeader>,

@@ -164,10 +164,11 @@ impl Partitions {
     fn date_disks(&mut self, dates: &Dates, start_ms: Option<i64>) {
         for (id, shutdown) in &self.shutdowns {
             let is_dated = match shutdown {
-                // The marker is the last file that the registered process has written.
+                // The marker is the last file that the registered process has written, but a restore can leave it among older ones.
                 Shutdown::Clean => {
                     self.stopped.insert(*id);
-                    true
+                    let mut replicas = self.all.iter().flat_map(|partition| &partition.on_disk);
+                    replicas.all(|replica| replica.node != *id || replica.is_flushed)
                 }
                 Shutdown::Unknown(_) => !dates.outdated.contains(id),
                 Shutdown::Unclean => {

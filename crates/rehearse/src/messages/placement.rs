@@ -59,6 +59,20 @@ impl Placement {
         placement
     }
 
+    /// The first placement, and the one after each configuration that a step gives to a broker.
+    pub(crate) fn all_of(plan: &Plan) -> Vec<Self> {
+        let mut placement = Placement::of(plan);
+        let mut all = vec![placement.clone()];
+        for config in plan.all_configs().skip(plan.nodes.len()) {
+            let server = config.server();
+            if server.has_role(ProcessRole::Broker) {
+                placement.add_broker(placement.original_id(server.node_id), server);
+                all.push(placement.clone());
+            }
+        }
+        all
+    }
+
     /// Whether a broker starts with this file of an input node.
     pub(crate) fn reads(&self, node: NodeId, file: &str) -> bool {
         let mut dirs = self

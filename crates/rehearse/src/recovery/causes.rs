@@ -178,9 +178,8 @@ fn lost_messages(inputs: &Inputs, baseline: &Trial, known: &[Finding]) -> Vec<Fi
     };
     let mut findings = Vec::new();
     let unclean = partitions.with_unclean_election(&Placement::of(&inputs.plans[0]));
-    if let Some(names) =
-        names(&|loss| !loss.held_by.is_empty() && unclean.contains(&loss.partition))
-    {
+    let is_held = |loss: &MessageLoss| !loss.held_by.is_empty() || loss.has_absent_holder;
+    if let Some(names) = names(&|loss| is_held(loss) && unclean.contains(&loss.partition)) {
         let description = format!(
             "{UNCLEAN_ELECTION}=true lets a replica that lacks records lead {}: take that setting back before the start",
             partition_list(&names)
@@ -219,7 +218,7 @@ fn lost_messages(inputs: &Inputs, baseline: &Trial, known: &[Finding]) -> Vec<Fi
         );
         findings.push(Finding::new(Cause::DamagedFile, description));
     }
-    if let Some(names) = names(&|loss| loss.held_by.is_empty() && !loss.has_unloaded_copy) {
+    if let Some(names) = names(&|loss| !is_held(loss) && !loss.has_unloaded_copy) {
         let description = format!(
             "records of {} are on no replica: folders or segments are missing or truncated",
             partition_list(&names)

@@ -146,7 +146,7 @@ impl Compared {
         if !self.differing_partitions.is_empty() {
             partitions.push(format!(
                 "the replicas of {} differ",
-                count(&self.differing_partitions)
+                crate::text::partition_list(&self.differing_partitions)
             ));
         }
         match self.agreeing_partitions.len() {

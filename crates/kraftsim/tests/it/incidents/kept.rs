@@ -21,7 +21,7 @@ impl Cluster {
         let start = "version 3\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until unfenced brokers within 30s";
         dir.write(
             "c.scenario",
-            &format!("{start}\ncreate-topic orders on 11 12\nrun 3s\n{last_lines}\n"),
+            format!("{start}\ncreate-topic orders on 11 12\nrun 3s\n{last_lines}\n"),
         );
         dir.run_ok("run c.scenario --keep k");
         Cluster(dir)
@@ -168,6 +168,52 @@ fn disks_that_end_before_the_last_heartbeats_are_unknown() {
             expected,
             "{ending}"
         );
+    }
+}
+
+#[test]
+fn a_shutdown_marker_dates_only_the_files_that_the_shutdown_has_left() {
+    let cluster = Cluster::after("stop 11 12\nrun 5s\nstop 1").with_segments(&[START_MS]);
+    let restored = json!(["unchecked", "restored-disks"]);
+    for (entry, expected) in [
+        ("1\norders 0 3", &kept()),
+        ("1\norders 0 0", &restored),
+        ("0", &restored),
+    ] {
+        for id in [11, 12] {
+            let file = format!("k/c/node-{id}/data/recovery-point-offset-checkpoint");
+            cluster.0.write(&file, format!("0\n{entry}\n"));
+        }
+        assert_eq!(cluster.messages(""), *expected, "{entry}");
+    }
+}
+
+#[test]
+fn a_later_configuration_that_deletes_messages_is_a_warning() {
+    let cluster = Cluster::after("stop all").with_segments(&[START_MS]);
+    for (value, count) in [(-1, 0), (168, 1)] {
+        cluster.0.shell(&format!(
+            "(cat k/c/node-12/server.properties; echo log.retention.ms={value}) >new"
+        ));
+        let verdict = cluster.verdict("--then-config 12=new --roll-brokers 4.4.0");
+        let kinds = strings_at(&verdict["problems"], "kind");
+        let found = kinds.iter().filter(|kind| **kind == "irregularity");
+        assert_eq!(found.count(), count, "{verdict}");
+    }
+}
+
+#[test]
+fn an_unclean_election_without_the_last_in_sync_replica_is_a_possible_loss() {
+    let cluster = Cluster::after("stop 12\nrun 3s\nstop 11\nrun 3s\nstop 1");
+    for (is_allowed, state) in [(false, "unchecked"), (true, "possibly-lost")] {
+        cluster.0.shell(&format!(
+            "echo unclean.leader.election.enable={is_allowed} >>k/c/node-1/server.properties"
+        ));
+        let nodes = "-c k/c/node-1/server.properties -c k/c/node-12/server.properties";
+        let document = cluster
+            .0
+            .json(&format!("rehearse --on 4.4.0 --seeds 1 {nodes}"));
+        assert_eq!(document["verdict"]["messages"]["state"], state);
     }
 }
 
