@@ -1,6 +1,6 @@
 //! Renders the instructions of a procedure as blocks that can be pasted into a POSIX shell.
 //!
-//! A block stops at its first error, and ends before a wait. The next one runs only after the operator has set `DONE` to its number, so
+//! A block stops at its first error, and ends before a wait or a transfer. The next one runs only after the operator has set `DONE` to its number, so
 //! pasting everything at once cannot skip a wait.
 
 use engine::describe::{self, escape_unprintable};
@@ -11,19 +11,25 @@ use crate::command::rehearse::summary::{SummaryLine, line};
 
 const WHERE_TO_RUN: &str = "# Paste each block on the named node's host, as Kafka's user, in a folder on persistent storage outside the log directories.";
 
+fn is_wait(step: &Instruction) -> bool {
+    matches!(step.action, Action::Wait | Action::Transfer)
+}
+
 /// Everything but the commands is a comment.
 pub(super) fn script_lines(instructions: &[Instruction]) -> Vec<SummaryLine> {
     let mut lines = vec![line(Tone::Faint, WHERE_TO_RUN)];
+    // An earlier procedure may have left the variable set.
+    lines.push(line(Tone::Strong, "unset DONE"));
     let (mut rest, mut wait_count) = (instructions, 0);
     while let Some(first) = rest.iter().position(|step| step.shell.is_some()) {
         let (manual, block) = rest.split_at(first);
-        let before_wait = block.iter().take_while(|step| step.action != Action::Wait);
+        let before_wait = block.iter().take_while(|step| !is_wait(step));
         let commands = before_wait
             .enumerate()
             .filter(|(_, step)| step.shell.is_some());
         let (block, later) = block.split_at(commands.last().map_or(1, |(index, _)| index + 1));
         lines.extend(commented(manual));
-        let follows_wait = manual.iter().any(|step| step.action == Action::Wait);
+        let follows_wait = manual.iter().any(is_wait);
         wait_count += usize::from(follows_wait);
         if follows_wait {
             lines.push(line(

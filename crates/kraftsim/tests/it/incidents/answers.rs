@@ -218,19 +218,20 @@ fn a_pasted_procedure_stops_at_an_error_and_before_a_wait() {
     assert_eq!(document["unread_replicas"], json!({}));
     copies
         .dir
-        .write("script", &copies.text("diagnose --procedure 1"));
+        .write("script", copies.text("diagnose --procedure 1"));
     // Every program only records its call, and the first one fails.
     copies.dir.shell(
-        r#"mkdir bin; for name in mkdir cp sed rm kafka-leader-election.sh; do
+        r"mkdir bin; for name in mkdir cp sed rm kafka-leader-election.sh; do
              printf '#!/bin/sh\necho %s >>calls\n[ %s != mkdir ]\n' $name $name >bin/$name; chmod +x bin/$name
-           done"#,
+           done",
     );
-    for (done, expected) in [
+    for (typed, expected) in [
         ("", json!(["mkdir"])),
-        ("1", json!(["mkdir", "kafka-leader-election.sh"])),
+        ("DONE=1", json!(["mkdir", "kafka-leader-election.sh"])),
     ] {
+        // The value in the environment is left over from an earlier procedure.
         copies.dir.shell(&format!(
-            ": >calls; DONE={done} PATH=$PWD/bin /bin/sh script 2>/dev/null || true"
+            ": >calls; sed 's/^# only then type DONE=1.*/{typed}/' script | DONE=1 PATH=$PWD/bin /bin/sh 2>/dev/null || true"
         ));
         let calls = std::fs::read_to_string(copies.dir.join("calls")).unwrap();
         assert!(calls.lines().eq(strings(&expected)), "{calls}");
