@@ -115,7 +115,14 @@ fn place_of(folder: &str, dir: &str) -> Place {
 }
 
 fn is_named_after(folder: &str, dir: &str) -> bool {
-    path::file_name(folder).contains(path::file_name(dir))
+    let (name, word) = (path::file_name(folder), path::file_name(dir));
+    // A short name is in many words by chance, as `a` is in `staging`.
+    if word.len() < 4 {
+        return name
+            .split(|c: char| !c.is_alphanumeric())
+            .any(|part| part == word);
+    }
+    name.contains(word)
 }
 
 fn with_link_target(dir: &str) -> Vec<String> {

@@ -213,6 +213,7 @@ fn only_a_directory_that_is_not_configured_can_be_excluded() {
         ("", 2),
         ("--exclude ./data.old/", 1),
         ("--exclude data", 0),
+        ("--exclude data/__cluster_metadata-0", 0),
         ("--exclude typo", 0),
     ] {
         let (archive, _) = collect(&folder, BASE, options);

@@ -110,7 +110,20 @@ impl Collector {
                 "the configuration names {needed}, so it cannot be left out"
             )));
         }
+        let count = self.dirs.len();
         self.dirs.retain(|dir| !is_excluded(dir));
+        let is_outer =
+            |dir: &&String| fs::canonicalize(dir).is_ok_and(|dir| excluded.starts_with(dir));
+        if let Some(outer) = self
+            .dirs
+            .iter()
+            .find(is_outer)
+            .filter(|_| self.dirs.len() == count)
+        {
+            return Err(error(format!(
+                "it is a part of {outer}, which is packed whole"
+            )));
+        }
         Ok(())
     }
 
