@@ -189,6 +189,11 @@ fn filter_unrelated_entry(entry: &Candidate) -> ReadPolicy {
     }
 }
 
+pub(crate) fn lock_note(dir: &str, file: &str) -> String {
+    let file = path::join(dir, file);
+    format!("{file} exists: a process uses {dir}, or was killed in it")
+}
+
 fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPolicy {
     let name = entry.name();
     let in_metadata_log = match entry.path.split_once('/') {
@@ -204,7 +209,11 @@ fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPo
     match (FileKind::from_name(name), entry.kind) {
         _ if entry.path == METADATA_LOG_DIR_NAME => ReadPolicy::Whole,
         (_, EntryKind::Directory) if !in_metadata_log && is_metadata_log(name) => ReadPolicy::Whole,
-        (FileKind::Lock, EntryKind::File { .. }) | (FileKind::Index, _) => ReadPolicy::Openable,
+        (FileKind::Lock, EntryKind::File { .. }) => {
+            notes.push(lock_note(dir, entry.path));
+            ReadPolicy::Openable
+        }
+        (FileKind::Index, _) => ReadPolicy::Openable, // Only checks that the file can be opened.
         (FileKind::Unknown | FileKind::Producers, EntryKind::Directory) => ReadPolicy::IGNORE,
         // Kafka examines every file of the metadata log's directory, whatever its name
         // (4.4:storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java).

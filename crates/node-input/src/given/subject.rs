@@ -47,7 +47,7 @@ pub struct InputNode {
     pub has_links: bool,
     /// Whether one of its directories holds `.lock`, which is not copied to the simulated disk.
     pub has_lock_file: bool,
-    pub(crate) locked_directories: Vec<String>,
+    pub(crate) lock_notes: Vec<String>,
     /// Directories that have a metadata log but are not in the configuration. They are loaded too.
     pub other_directories: Vec<String>,
     pub not_checked: Vec<UncheckedInput>,
@@ -70,7 +70,7 @@ impl InputNode {
         let (dirs, all_dirs) = (config.all_directories(), directories.paths());
         let (mut segment_collector, mut has_links) = (SegmentCollector::default(), false);
         let is_broker = config.has_role(config::ProcessRole::Broker);
-        let (mut unmodelled_paths, mut locked_directories) = (Vec::new(), Vec::new());
+        let (mut unmodelled_paths, mut lock_notes) = (Vec::new(), Vec::new());
         let (mut index_stems, mut copies) = (Vec::new(), BTreeSet::new());
         let mut loaded = load(config, |_, select| {
             let contents = directories.read(budget, &mut |dir, entry| {
@@ -83,7 +83,9 @@ impl InputNode {
                     index_stems.extend(stem.map(|stem| disk::path::join(dir, stem)));
                 }
                 copies.extend(copies_in_entry(directories, dir, entry));
-                locked_directories.extend((entry.path == ".lock").then(|| dir.to_owned()));
+                lock_notes.extend(
+                    (entry.path == ".lock").then(|| crate::load::lock_note(dir, entry.path)),
+                );
                 has_links |= entry.via == Via::Link;
                 select(dir, entry)
             });
@@ -123,8 +125,8 @@ impl InputNode {
             collection: directories.archive().map(CollectArchive::collection),
             found: initial_files,
             has_links,
-            has_lock_file: !locked_directories.is_empty(),
-            locked_directories,
+            has_lock_file: !lock_notes.is_empty(),
+            lock_notes,
             other_directories: all_dirs[dirs.len()..].to_vec(),
             not_checked,
             notes: source.notes.clone(),

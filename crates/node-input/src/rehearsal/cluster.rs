@@ -234,8 +234,8 @@ fn node_input(
     }
     node.exit = source.exit.as_ref().map(early_exit);
     node.cluster_id_variable = source.cluster_id_variable();
-    node.locked_directories
-        .clone_from(&source.locked_directories);
+    node.lock_notes.clone_from(&source.lock_notes);
+    node.notes.retain(|note| !source.lock_notes.contains(note));
     node.has_links = source.has_links;
     node.is_container = service.is_some();
     let on_disk = source

@@ -324,8 +324,8 @@ impl DirectoryReader<'_> {
             .zip(end)
             .is_some_and(|(flushed, end)| *flushed > end);
         let read = segments.as_ref().ok();
-        let is_flushed = !self.has_file(RECOVERY_POINTS)
-            || folder != Folder::Gone && end.is_none_or(|end| flushed == Some(&end));
+        let is_flushed =
+            !self.has_file(RECOVERY_POINTS) || end.is_none_or(|end| flushed == Some(&end));
         partition.on_disk.push(ReplicaFiles {
             is_unverified: read.is_some_and(|read| read.has_unverified_batches) && !self.is_clean(),
             is_flushed,

@@ -32,8 +32,8 @@ pub struct NodeInput {
     pub was_stopped: bool,
     /// When it starts, in ms since 1970. If no node has this, retention is judged at the time of the last metadata record.
     pub start_ms: Option<i64>,
-    /// The log directories that have a `.lock`, which is not on its disk.
-    pub locked_directories: Vec<String>,
+    /// The notes about its `.lock` files, which every running or killed node has.
+    pub lock_notes: Vec<String>,
     /// Notes on how its files were interpreted.
     pub notes: Vec<String>,
     /// The inputs that were not used, each with its name in `--json` and a description.

@@ -322,18 +322,8 @@ impl<'a> Verdict<'a> {
 }
 
 fn lock_notes(inputs: &Inputs) -> Vec<String> {
-    let dirs: BTreeSet<&String> = inputs
-        .nodes
-        .values()
-        .flat_map(|node| &node.locked_directories)
-        .collect();
-    let note = |dir: &String| {
-        format!(
-            "{} exists: a process uses {dir}, or was killed in it",
-            disk::path::join(dir, ".lock")
-        )
-    };
-    dirs.into_iter().map(note).collect()
+    let notes = inputs.nodes.values().flat_map(|node| &node.lock_notes);
+    Vec::from_iter(notes.cloned().collect::<BTreeSet<_>>())
 }
 
 fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {

@@ -113,14 +113,26 @@ fn upgrade_properties_give_the_same_runs() {
 }
 
 #[test]
-fn collected_archives_give_the_same_verdicts() {
-    for (release, files) in assert_compatible("archives") {
-        // Check that the verdicts rest on the archives: with one node twice, a voter is missing.
+fn collected_archives_give_the_same_verdicts_but_for_unverified_batches() {
+    for (_, files) in assert_compatible("archives") {
+        let verdict = || {
+            let line =
+                "diagnose --seeds 1 --on 4.4.0 host-1.tar.gz host-2.tar.gz host-3.tar.gz --json";
+            let document = serde_json::from_slice::<serde_json::Value>(&files.run(line).stdout);
+            document.unwrap_or_default()["verdict"].clone()
+        };
+        let whole = verdict();
+        assert_eq!(whole["status"], "passed");
+        assert_eq!(whole["metadata"]["state"], "kept");
+        let unknown = whole["messages"]["unknown"].as_array().unwrap();
+        assert!(
+            unknown
+                .iter()
+                .all(|replica| replica["reason"] == "unverified-batches")
+        );
+        // Check that the verdict rests on the archives: with one node twice, a voter is missing.
         fs::copy(files.0.join("host-1.tar.gz"), files.0.join("host-2.tar.gz")).unwrap();
-        let mut records = RecordedCommand::load(&files);
-        records.retain(|record| record.group == "archives");
-        records.truncate(1);
-        assert!(!incompatibilities(release, &files, records).is_empty());
+        assert_ne!(verdict()["metadata"]["state"], "kept");
     }
 }
 

@@ -137,7 +137,20 @@ pub(crate) static RELEASES: [Release; 4] = [
                 "BOOT-4 violated",
             ),
         ],
-        corrected_commands: &UNSKIPPED_COMMANDS,
+        // The brokers of the archives were killed, and 0.1.3 did not verify the batches that Kafka verifies at their start.
+        // `tests/fixtures/collected/corrupt-batch` has lost messages in this way.
+        corrected_commands: &[
+            UNSKIPPED_COMMANDS[0],
+            UNSKIPPED_COMMANDS[1],
+            (
+                "rehearse --seeds 1 --on 4.4.0 host-1.tar.gz host-2.tar.gz host-3.tar.gz --require messages --json",
+                &["unverified-batches"],
+            ),
+            (
+                "diagnose --seeds 1 --on 4.4.0 host-1.tar.gz host-2.tar.gz host-3.tar.gz --json",
+                &["unverified-batches"],
+            ),
+        ],
         programs: frozen_code!("0.1.3"),
         superseded_programs: &[],
         tar: OnceLock::new(),
