@@ -15,6 +15,9 @@ use super::placement::Placement;
 use super::shutdown::{CLEAN_SHUTDOWN_FILE, Shutdown};
 use crate::plan::{Plan, PlannedNode};
 
+/// How far apart the metadata logs of one backup may end: ten seconds of no-op records.
+const RECORDS_DURING_A_BACKUP: u64 = 20;
+
 /// The partitions and broker registrations in the input metadata logs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Metadata {
@@ -290,9 +293,14 @@ impl Partitions {
             let is_as_long = |other: &ReplicaFiles| {
                 self.is_backdated(other.node) && other.log.position() >= replica.log.position()
             };
+            let is_of_same_backup = |(other, end): (&NodeId, &i64)| {
+                let own_end = self.log_ends.get(&replica.node);
+                self.is_backdated(*other)
+                    && own_end.is_some_and(|own| own.abs_diff(*end) <= RECORDS_DURING_A_BACKUP)
+            };
             self.shutdown(replica.node).is_unclean()
                 && !self.was_running(replica.node)
-                && replicas().any(is_as_long)
+                && (replicas().any(is_as_long) || self.log_ends.iter().any(is_of_same_backup))
         };
         let mut witnesses =
             replicas().filter(|replica| partition.is_electable(replica.node) || !has_electable);
