@@ -234,6 +234,9 @@ class Answers(unittest.TestCase):
         self.assert_each_is_untrue(self.after_start, {"offline_partitions": []}, {"brokers_down": []})
         self.recording["plain"]["nodes"]["2"] = "exited"
         self.assert_judged(judge.UNTRUE)
+        self.after_start.update(uncertain_brokers=[2], status="unhealthy")
+        self.assert_judged(judge.UNCERTAIN)
+        self.assert_each_is_untrue(self.after_start, {"status": "passed"}, {"uncertain_brokers": [1]})
 
     def test_a_named_node_that_is_not_fenced_excuses_only_its_partitions(self) -> None:
         self.image.fenced[3], self.image.partitions["logs-2"].leader = False, 3

@@ -15,7 +15,8 @@ FAILURES = (FALSELY_GREEN, UNTRUE, LOSES_MORE, FALSE_ALARM, COMMAND_FAILED, UNHE
 ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN = "loss named only as unknown", "loss named only as unknown, with exit status 0"
 ASSUMED, NO_QUORUM = "offline because of a node that is assumed to run", "offline without a quorum, and not listed"
 TRACELESS = "loss of which no metadata log has a trace"
-EXCUSES = (ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN, ASSUMED, NO_QUORUM, TRACELESS)
+UNCERTAIN = "down because of a broker that is named as uncertain"
+EXCUSES = (ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN, ASSUMED, NO_QUORUM, UNCERTAIN, TRACELESS)
 # The keys of a recording, with the kinds in the `missing` lists of `diagnose`.
 ENTITIES = {"topics": "topic", "acls": "acl", "scram_users": "scram-user"}
 
@@ -175,8 +176,11 @@ def check_answers(judgement: Judgement, recording: Json, verdict: Json, given: G
         return set()
     excused = unlisted & given.partitions_on(assumed)
     judgement.excuse(ASSUMED, excused)
-    untrue = listed("omits the offline partitions", unlisted - excused)
-    judgement.fail(UNTRUE, "after a start", untrue + listed("omits the brokers", answers.unlisted_brokers(verdict, recording, given)))
+    brokers = answers.unlisted_brokers(verdict, recording, given)
+    uncertain = set() if is_green(after_start) else brokers & set(after_start.get("uncertain_brokers", []))
+    judgement.excuse(UNCERTAIN, {f"broker {broker}" for broker in uncertain})
+    untrue = listed("omits the offline partitions", unlisted - excused - given.partitions_on(uncertain))
+    judgement.fail(UNTRUE, "after a start", untrue + listed("omits the brokers", brokers - uncertain))
     return excused
 
 

@@ -68,7 +68,7 @@ pub(super) fn damaged_replica(
 ) -> Finding {
     let names = truncated_list(partitions);
     let fact = format!(
-        "can delete messages of {names} at its start, because {reason}: back those folders up first"
+        "can exit at its start, or delete messages of {names}, because {reason}: back those folders up first"
     );
     Finding::for_node(Cause::DamagedFile, node, &fact)
         .with_node_and_tag(Some(node), Finding::DAMAGED_REPLICA)

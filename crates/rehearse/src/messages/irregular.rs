@@ -60,6 +60,20 @@ impl Partitions {
         names
     }
 
+    /// The nodes with damaged segments. Kafka may exit while it loads them, which is not simulated.
+    pub(crate) fn nodes_with_damaged_segments(&self) -> BTreeSet<NodeId> {
+        let wrong_checksum = UnknownReason::Unread(UnreadFolder::WrongChecksum);
+        let damaged = self.damaged_replicas().into_keys();
+        let damaged = damaged.filter(|(_, reason, _)| *reason == wrong_checksum);
+        let tails = self.anomalies.invalid_tails.iter().map(|(id, ..)| *id);
+        let headers = self.damaged_headers().into_keys();
+        damaged
+            .map(|(id, ..)| id)
+            .chain(tails)
+            .chain(headers)
+            .collect()
+    }
+
     /// For each node with damaged batch headers: the names of the partitions, and the first of the headers.
     pub(crate) fn damaged_headers(&self) -> BTreeMap<NodeId, (Vec<String>, &SuspectHeader)> {
         let mut by_node = BTreeMap::new();

@@ -25,6 +25,9 @@ struct AfterStart {
     offline_partitions: Vec<String>,
     #[serde(serialize_with = "serial::ids")]
     brokers_down: Vec<NodeId>,
+    /// The brokers that run in the simulation, and whose damaged segments can make the real ones exit.
+    #[serde(serialize_with = "serial::ids")]
+    uncertain_brokers: Vec<NodeId>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -116,7 +119,9 @@ impl Verdict<'_> {
         offline_partitions.dedup();
         brokers_down.sort_unstable();
         brokers_down.dedup();
+        let damaged = self.uncertain_brokers.iter().copied();
         AfterStart {
+            uncertain_brokers: damaged.filter(|id| !brokers_down.contains(id)).collect(),
             offline_partitions,
             brokers_down,
         }

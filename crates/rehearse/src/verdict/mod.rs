@@ -65,6 +65,7 @@ pub struct Verdict<'a> {
     pub(crate) obligations: Vec<Obligation>,
     pub(crate) recorded: Now,
     pub(crate) compared: Compared,
+    pub(crate) uncertain_brokers: BTreeSet<records::NodeId>,
 }
 
 impl<'a> Verdict<'a> {
@@ -92,6 +93,7 @@ impl<'a> Verdict<'a> {
             minor_notes: lock_notes(inputs),
             recorded: Now::of(inputs),
             compared: Compared::of(inputs),
+            uncertain_brokers: inputs.inventory.partitions.nodes_with_damaged_segments(),
             obligations,
             fails_from: Status::Failed,
         };

@@ -132,6 +132,8 @@ fn after_a_crash_every_batch_from_the_recovery_point_on_is_verified() {
         bytes[190] ^= 1;
         fs::write(segment, bytes).unwrap();
         assert_eq!(cluster.messages(""), expected);
+        let uncertain = &cluster.verdict("")["answers"]["after_start"]["uncertain_brokers"];
+        assert_eq!(*uncertain == json!([11]), expected != kept());
         cluster
             .0
             .run_ok("collect -c k/c/node-11/server.properties -o 11.tar.gz");
