@@ -10,7 +10,7 @@ use super::log_configs::{Downtime, Retention};
 use super::partition::{Folder, Origin, Partition};
 use super::partitions::Partitions;
 use super::placement::Placement;
-use super::{UnknownReason, UnreadFolder};
+use super::{MessageLoss, UnknownReason, UnreadFolder};
 
 impl Partitions {
     /// The folders of assigned replicas without a readable `partition.metadata`: node, path, and the id of the topic with this name.
@@ -60,18 +60,13 @@ impl Partitions {
         names
     }
 
-    /// The nodes with damaged segments. Kafka may exit while it loads them, which is not simulated.
-    pub(crate) fn nodes_with_damaged_segments(&self) -> BTreeSet<NodeId> {
-        let wrong_checksum = UnknownReason::Unread(UnreadFolder::WrongChecksum);
-        let damaged = self.damaged_replicas().into_keys();
-        let damaged = damaged.filter(|(_, reason, _)| *reason == wrong_checksum);
+    /// The nodes with damaged segments or checkpoints. Kafka may exit while it loads them, which is not simulated.
+    pub(crate) fn nodes_with_damaged_files(&self) -> BTreeSet<NodeId> {
+        let replicas = self.damaged_replicas().into_keys().map(|(id, ..)| id);
+        let files = self.anomalies.damaged.iter().map(|(id, ..)| *id);
         let tails = self.anomalies.invalid_tails.iter().map(|(id, ..)| *id);
         let headers = self.damaged_headers().into_keys();
-        damaged
-            .map(|(id, ..)| id)
-            .chain(tails)
-            .chain(headers)
-            .collect()
+        replicas.chain(files).chain(tails).chain(headers).collect()
     }
 
     /// For each node with damaged batch headers: the names of the partitions, and the first of the headers.
@@ -182,6 +177,24 @@ impl Partitions {
             (broker, file),
             downtime,
         )
+    }
+
+    /// The messages that the retention in a configuration file deletes soon after the start. No run simulates this.
+    pub(crate) fn losses_to_retention(&self, placement: &Placement) -> BTreeSet<MessageLoss> {
+        let mut deleted = self.deleted_by_retention(placement, None);
+        deleted.retain(|(_, setting), _| !setting.is_dynamic);
+        let losses = deleted.into_iter().flat_map(|((node, _), names)| {
+            names.into_iter().map(move |partition| MessageLoss {
+                partition,
+                held_by: vec![node],
+                first_offset: None,
+                last_offset: None,
+                certain: false,
+                has_unloaded_copy: false,
+                has_absent_holder: false,
+            })
+        });
+        losses.collect()
     }
 
     /// The partitions of which an in-sync replica deletes records, by broker and setting.

@@ -15,9 +15,6 @@ use super::placement::Placement;
 use super::shutdown::{CLEAN_SHUTDOWN_FILE, Shutdown};
 use crate::plan::{Plan, PlannedNode};
 
-/// How far apart the metadata logs of one backup may end: ten seconds of no-op records.
-const RECORDS_DURING_A_BACKUP: u64 = 20;
-
 /// The partitions and broker registrations in the input metadata logs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Metadata {
@@ -288,19 +285,15 @@ impl Partitions {
     pub(super) fn has_only_restored_replicas(&self, partition: &Partition) -> bool {
         let replicas = || partition.on_disk.iter();
         let has_electable = replicas().any(|replica| partition.is_electable(replica.node));
-        // The records date a killed broker's disk only to within a session. If it has no more than a disk that is too old, it may be as old.
+        // A killed broker's disk has no exact date. If another disk is too old, this one may be as old, unless it has more records.
+        let has_backdated_disk = self.undated.iter().any(|id| self.is_backdated(*id));
         let is_doubtful = |replica: &ReplicaFiles| {
-            let is_as_long = |other: &ReplicaFiles| {
-                self.is_backdated(other.node) && other.log.position() >= replica.log.position()
-            };
-            let is_of_same_backup = |(other, end): (&NodeId, &i64)| {
-                let own_end = self.log_ends.get(&replica.node);
-                self.is_backdated(*other)
-                    && own_end.is_some_and(|own| own.abs_diff(*end) <= RECORDS_DURING_A_BACKUP)
-            };
-            self.shutdown(replica.node).is_unclean()
+            let backdated = replicas().filter(|other| self.is_backdated(other.node));
+            let longest = backdated.map(|other| other.log.position()).max();
+            has_backdated_disk
+                && self.shutdown(replica.node).is_unclean()
                 && !self.was_running(replica.node)
-                && (replicas().any(is_as_long) || self.log_ends.iter().any(is_of_same_backup))
+                && longest.is_none_or(|end| end >= replica.log.position())
         };
         let mut witnesses =
             replicas().filter(|replica| partition.is_electable(replica.node) || !has_electable);

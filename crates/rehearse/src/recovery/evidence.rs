@@ -110,7 +110,11 @@ pub(super) fn remove_unverifiable(
 }
 
 /// What the operator must check first. This includes the brokers outside the input, whose damaged replicas could be elected.
-pub(super) fn precondition(verified: &VerifiedProcedure, baseline: &Trial) -> Option<String> {
+pub(super) fn precondition(
+    verified: &VerifiedProcedure,
+    baseline: &Trial,
+    has_expiring_messages: bool,
+) -> Option<String> {
     let unknown = verified.trial.messages.unknown.iter();
     let absent = unknown.filter(|replica| {
         replica.reason == UnknownReason::BrokerNotGiven && !baseline.always_has_leader()
@@ -132,7 +136,11 @@ pub(super) fn precondition(verified: &VerifiedProcedure, baseline: &Trial) -> Op
         .iter()
         .cloned()
         .chain(undamaged)
-        .chain(copies);
+        .chain(copies)
+        .chain(
+            has_expiring_messages
+                .then(|| "retention may delete messages, or you raise it first".to_owned()),
+        );
     all.reduce(|first, second| format!("{first}, and {second}"))
 }
 

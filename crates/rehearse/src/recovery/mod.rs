@@ -121,15 +121,23 @@ impl<'a> Diagnosis<'a> {
                 .iter()
                 .filter(|problem| is_unfixable(&problem.kind));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
+            // The procedure starts the brokers, so it answers for what their retention deletes.
+            let expiring = inputs
+                .inventory
+                .partitions
+                .losses_to_retention(&schedule.placement);
+            let only_if = evidence::precondition(candidate, &baseline, !expiring.is_empty());
+            let mut trial = trial.clone();
+            trial.messages.losses.extend(expiring);
             Procedure {
                 kind: candidate.kind(),
                 title: search.title(candidate),
-                only_if: evidence::precondition(candidate, &baseline),
+                only_if,
                 commands: commands(&schedule.plan, &steps),
                 steps,
-                trial: trial.clone(),
                 leaves_offline: trial.offline > 0 && inputs.has_broker(),
                 claim: Claim::of(metadata_checks, &trial.messages, remaining),
+                trial,
                 lost_brokers: inputs
                     .inventory
                     .partitions

@@ -25,7 +25,7 @@ struct AfterStart {
     offline_partitions: Vec<String>,
     #[serde(serialize_with = "serial::ids")]
     brokers_down: Vec<NodeId>,
-    /// The brokers that run in the simulation, and whose damaged segments can make the real ones exit.
+    /// The brokers that run in the simulation, and whose damaged files can make the real ones exit.
     #[serde(serialize_with = "serial::ids")]
     uncertain_brokers: Vec<NodeId>,
 }

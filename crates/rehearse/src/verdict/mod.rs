@@ -93,7 +93,7 @@ impl<'a> Verdict<'a> {
             minor_notes: lock_notes(inputs),
             recorded: Now::of(inputs),
             compared: Compared::of(inputs),
-            uncertain_brokers: inputs.inventory.partitions.nodes_with_damaged_segments(),
+            uncertain_brokers: inputs.inventory.partitions.nodes_with_damaged_files(),
             obligations,
             fails_from: Status::Failed,
         };

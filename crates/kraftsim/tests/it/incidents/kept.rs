@@ -220,6 +220,43 @@ fn an_unclean_election_without_the_last_in_sync_replica_is_a_possible_loss() {
 }
 
 #[test]
+fn a_killed_broker_is_doubted_if_the_disk_of_another_is_too_old() {
+    let cluster =
+        Cluster::after("create-topic alone on 12\nrun 3s\nkill 12\nstop 11\nrun 30s\nstop 1");
+    let is_doubted = || {
+        let verdict = cluster.verdict("");
+        let mut unknown = super::list(&verdict["messages"]["unknown"]).iter();
+        unknown.any(|one| one["partition"] == "alone-0" && one["reason"] == "restored-disks")
+    };
+    assert!(!is_doubted());
+    cluster.0.shell("rm k/c/node-11/data/.kafka_cleanshutdown");
+    assert!(is_doubted());
+}
+
+#[test]
+fn a_procedure_names_what_retention_deletes_after_it() {
+    let cluster = Cluster::after("stop all").with_segments(&[START_MS]);
+    cluster
+        .0
+        .shell("rm k/c/node-11/data/orders-0/partition.metadata");
+    let nodes = "-c k/c/node-1/server.properties -c k/c/node-11/server.properties -c k/c/node-12/server.properties";
+    for (value, lost) in [(-1, json!(null)), (168, json!("orders-0"))] {
+        cluster.0.shell(&format!(
+            "echo log.retention.ms={value} >>k/c/node-12/server.properties"
+        ));
+        let document = cluster
+            .0
+            .json(&format!("diagnose --on 4.4.0 --seeds 1 {nodes}"));
+        let procedure = &document["procedures"][0];
+        assert_eq!(
+            procedure["then"]["messages"]["losses"][0]["partition"], lost,
+            "{procedure}"
+        );
+        assert_eq!(procedure["lossless"], lost.is_null());
+    }
+}
+
+#[test]
 fn wiping_every_replica_is_a_loss_in_any_order() {
     let cluster = Cluster::after("stop all");
     for (steps, is_lost) in [
