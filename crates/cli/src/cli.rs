@@ -59,7 +59,7 @@ pub enum CliCommand {
     Sweep(sweep::SweepArgs),
     /// Run a scenario again with another release or build, and show the first difference
     Replay(replay::ReplayArgs),
-    /// Convert scenarios of an earlier kraftsim to the current version
+    /// Convert scenarios of an earlier kraftsim to a later version of the language
     Migrate(migrate::MigrateArgs),
     /// Step forward and back through a scenario in the terminal, and edit it
     Step(step::StepArgs),

@@ -1,4 +1,4 @@
-//! Limits on the size of input and of reports. `docs/limits.md` lists all limits.
+//! Limits on the size of input and of reports. If one is exceeded, the error names it.
 //!
 //! The limits for both directories and archives (entries, bytes, depth, length of names) are in [`disk::tree`],
 //! [`disk::regular`] and [`disk::path`]. Those for scenarios are in [`scenario::limits`].

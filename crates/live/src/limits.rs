@@ -1,4 +1,4 @@
-//! The resource limits of `kraftsim live`. `docs/limits.md` lists them.
+//! The resource limits of `kraftsim live`.
 
 use std::time::Duration;
 

@@ -76,7 +76,7 @@ pub(crate) fn nested<'t, T>(
 
 pub(crate) fn nesting_error(span: Span) -> Problem {
     let message = format!("commands are nested more than {MAX_DEPTH} levels deep");
-    Problem::new(span, message).with_suggestion("docs/limits.md lists the limits")
+    Problem::new(span, message).with_suggestion("write the inner commands one after the other")
 }
 
 pub(crate) fn keyword<'t>(

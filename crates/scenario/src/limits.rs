@@ -1,4 +1,4 @@
-//! The maximum size of a scenario. If a limit is exceeded, the error names it. `docs/limits.md` lists all limits.
+//! The maximum size of a scenario. If a limit is exceeded, the error names it.
 
 use determinism::Time;
 

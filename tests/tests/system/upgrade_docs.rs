@@ -1,4 +1,4 @@
-//! Tests that `docs/random-testing.md` and the findings (reports of Kafka bugs, in `docs/findings`) match the code and the recordings.
+//! Tests that `docs/compatibility.md` and the findings (reports of Kafka bugs, in `docs/findings`) match the code and the recordings.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -24,7 +24,7 @@ fn outcome_cells<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
 
 #[test]
 fn documented_outcomes_match_the_library() {
-    let page = read_repo_file("docs/random-testing.md");
+    let page = read_repo_file("docs/compatibility.md");
     let columns = outcome_cells(&page, "the operator");
     assert_eq!(columns, OutcomeKind::ALL.map(OutcomeKind::label));
     for operation in UnsupportedOperation::ALL {

@@ -147,7 +147,7 @@ fn kind_of(action: &Action) -> CommandKind {
 
 /// The error for an exceeded limit. The executor adds the position of the current command.
 fn limit_error(message: String) -> Problem {
-    Problem::new(0..0, message).with_suggestion("docs/limits.md lists the limits")
+    Problem::new(0..0, message).with_suggestion("docs/limits.md lists the main limits")
 }
 
 impl ScenarioAgent {

@@ -370,7 +370,7 @@ fn check_fully_read(skipped_by_node: &[(NodeId, &[SkippedEntry])]) -> Result<(),
         "the directories of {node_label} could not be read completely, so nothing is rehearsed"
     ))
     .with_unreadable(&not_read)
-    .advice("rehearse on a copy that can be read; docs/limits.md lists the limits"))
+    .advice("rehearse on a copy that can be read; docs/limits.md lists the main limits"))
 }
 
 /// Rejects missing directories, except with `--unformatted` or a `collect` archive. Also rejects `--unformatted` for a formatted node.

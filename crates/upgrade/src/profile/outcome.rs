@@ -156,7 +156,7 @@ fn is_explained_by_refusal(path: &Path, rehearsal: &Rehearsal) -> bool {
 }
 
 impl UnsupportedOperation {
-    /// Whether a path with this operation may have this outcome. `docs/random-testing.md#upgrade-paths` shows how often it does. No
+    /// Whether a path with this operation may have this outcome. `docs/compatibility.md#the-profile-upgrade` has the table. No
     /// operation excuses a violation.
     pub fn allows(self, kind: OutcomeKind) -> bool {
         use OutcomeKind::{AllDown, AsAsked, NoLeader, NodesDown, NotAsAsked, Refused};

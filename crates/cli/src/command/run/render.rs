@@ -160,7 +160,8 @@ fn print_summary(
         .map(|seed_runs| seed_runs.run_count)
         .min();
     let seed_runs = seed_runs.map_or(String::new(), |count| {
-        format!(", each also with {count} other seeds")
+        let plural = if count == 1 { "" } else { "s" };
+        format!(", each also with {count} other seed{plural}")
     });
     let warnings = match reports.iter().map(RunReport::warning_count).sum::<usize>() {
         0 => String::new(),
