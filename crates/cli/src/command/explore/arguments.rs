@@ -52,7 +52,7 @@ Profiles:
   FILE.toml    your own mix of faults (docs/random-testing.md)
 
 Each violation is compared with the known bugs, and failures with no known cause are listed first. Kafka's documented exits are accepted \
-in every profile. Other known causes are accepted only in upgrade paths and with --new-only. --accept replaces these defaults. \
+in every profile. Upgrade paths and --new-only accept every known cause, and docs/compatibility.md lists those that are always accepted. --accept replaces these defaults. \
 Where latest is the default, the known causes in the runs that only it has are accepted too.
 
 Exit status: 0 every seed passed; 1 a failure that is not accepted; 2 bad usage, or no verdict on jars; 130 interrupted, and the seeds \
@@ -149,7 +149,7 @@ pub struct ExploreArgs {
     /// Kafka's own classes in DIR, which can be a class path or a version, and needs a JDK 17 or later
     #[arg(long, visible_alias = "on", value_name = "RELEASE,…")]
     pub kafka: Vec<ReleaseSet>,
-    /// Also run each seed on these jars, instead of those of --kafka or --to. Only introduced failures fail
+    /// Also run the failed seeds and a sample on these jars, instead of those of --kafka or --to. Only introduced failures fail
     #[arg(long, value_name = "DIR", value_parser = crate::jars_args::parse_jars)]
     pub baseline: Option<releases::Release>,
     /// The fault situations that profile quorum may generate; by default all of them
