@@ -33,7 +33,7 @@ pub struct BrokerOutcome {
     pub implied_roll: Option<Release>,
     /// All partitions in `at_end.offline`.
     pub(crate) offline_at_end: Vec<String>,
-    /// The registered brokers that do not serve at the end, for whatever reason.
+    /// The registered or given brokers that do not serve at the end, for whatever reason.
     pub(crate) down_at_end: Vec<NodeId>,
 }
 
@@ -171,6 +171,13 @@ impl BrokerMonitor {
             run.brokers()
                 .any(|broker| broker.id() == id && run.why_fenced(broker).is_none())
         };
+        let machines = run.world().machines();
+        let given = machines.filter(|machine| {
+            machine
+                .config()
+                .server()
+                .has_role(config::ProcessRole::Broker)
+        });
         let outcome = BrokerOutcome {
             not_serving: fenced.chain(exited).chain(slow_heartbeats(run)).collect(),
             warnings: warnings
@@ -184,6 +191,7 @@ impl BrokerMonitor {
                 .map(|((topic, number), _)| format!("{topic}-{number}"))
                 .collect(),
             down_at_end: registered_brokers(run)
+                .chain(given.map(world::Machine::id))
                 .filter(|id| !is_serving(*id))
                 .collect(),
         };

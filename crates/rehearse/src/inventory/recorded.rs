@@ -14,7 +14,7 @@ use crate::messages::Dates;
 /// The state of the cluster at the end of its newest metadata log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Recorded {
-    /// The node that has that log, and the log's end offset. `None` if all logs are empty.
+    /// The node that has that log, and the end of its readable records. `None` if all logs are empty.
     pub(crate) end: Option<(NodeId, i64)>,
     pub(crate) dates: Dates,
     pub(crate) fenced: BTreeSet<NodeId>,
@@ -72,8 +72,12 @@ impl Recorded {
         };
         let mut leaderless: Vec<String> = liveness.leaderless.iter().filter_map(name).collect();
         leaderless.sort();
+        let unreadable_tail = history.holes.last().filter(|hole| hole.end >= newest.end);
         Recorded {
-            end: Some((newest.node, newest.end)),
+            end: Some((
+                newest.node,
+                unreadable_tail.map_or(newest.end, |hole| hole.start),
+            )),
             dates: Dates {
                 time_ms: Some(newest.last_append_ms).filter(|ms| *ms > 0),
                 shutting_down: brokers(&|_, session| session.is_shutting_down),

@@ -2,11 +2,13 @@
 
 use std::cmp::Reverse;
 
+use config::ProcessRole;
 use records::NodeId;
 use serde::Serialize;
 
 use super::observations::{Compared, Now};
-use super::{Status, Verdict};
+use super::{ProblemKind, Status, Verdict};
+use crate::diagnose::{Assumption, Cause};
 use crate::serial;
 
 /// One of the three lines that sum up a verdict.
@@ -25,7 +27,7 @@ struct AfterStart {
     offline_partitions: Vec<String>,
     #[serde(serialize_with = "serial::ids")]
     brokers_down: Vec<NodeId>,
-    /// The brokers that run in the simulation, and whose damaged files can make the real ones exit.
+    /// The brokers that run in the simulation, although damaged files or assumed addresses can stop the real ones.
     #[serde(serialize_with = "serial::ids")]
     uncertain_brokers: Vec<NodeId>,
 }
@@ -81,7 +83,7 @@ impl Verdict<'_> {
         if self.has(|kind| {
             matches!(
                 kind,
-                super::ProblemKind::FencedBrokers {
+                ProblemKind::FencedBrokers {
                     is_outage: true,
                     ..
                 }
@@ -119,9 +121,22 @@ impl Verdict<'_> {
         offline_partitions.dedup();
         brokers_down.sort_unstable();
         brokers_down.dedup();
-        let damaged = self.uncertain_brokers.iter().copied();
+        let mut uncertain = self.uncertain_brokers.clone();
+        // The simulation takes a wrong port for a forwarded one, and then brokers reach a voter that real ones may not.
+        if self.has(|kind| match kind {
+            ProblemKind::Assumption(one) => matches!(one, Assumption::VoterAddresses { .. }),
+            ProblemKind::Fault(finding) => finding.cause == Cause::OtherAddress,
+            _ => false,
+        }) {
+            let brokers = self
+                .plan
+                .servers()
+                .filter(|server| server.has_role(ProcessRole::Broker));
+            uncertain.extend(brokers.map(|server| server.node_id));
+        }
+        uncertain.retain(|id| !brokers_down.contains(id));
         AfterStart {
-            uncertain_brokers: damaged.filter(|id| !brokers_down.contains(id)).collect(),
+            uncertain_brokers: Vec::from_iter(uncertain),
             offline_partitions,
             brokers_down,
         }

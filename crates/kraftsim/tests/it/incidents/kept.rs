@@ -257,6 +257,24 @@ fn a_procedure_names_what_retention_deletes_after_it() {
 }
 
 #[test]
+fn brokers_that_exit_unregistered_or_depend_on_an_assumed_address_are_listed() {
+    let cluster = Cluster::after("stop all");
+    let listed = || {
+        let answer = &cluster.verdict("")["answers"]["after_start"];
+        json!([answer["brokers_down"], answer["uncertain_brokers"]])
+    };
+    assert_eq!(listed(), json!([[], []]));
+    cluster
+        .0
+        .shell("sed -i '/^listeners=/s/node-1/10.0.0.1/; s/=1@node-1/=1@10.0.0.2/' k/c/node-*/server.properties");
+    assert_eq!(listed(), json!([[], [11, 12]]));
+    cluster
+        .0
+        .shell("echo node.id=8 >>k/c/node-12/server.properties");
+    assert_eq!(listed(), json!([[8], [11]]));
+}
+
+#[test]
 fn wiping_every_replica_is_a_loss_in_any_order() {
     let cluster = Cluster::after("stop all");
     for (steps, is_lost) in [
