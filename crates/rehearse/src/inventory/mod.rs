@@ -160,12 +160,8 @@ impl Inventory {
             .collect();
         let unverified_folders = drop_deleted(&mut folders, &sources, &histories, &mut contents);
         let voters = obligation::voters(plan, &sources, &contents);
-        let recorded = Recorded::of(
-            plan,
-            &sources,
-            histories.first().zip(contents.first()),
-            &voters,
-        );
+        let newest = histories.first().zip(contents.first());
+        let recorded = Recorded::of(plan, &sources, newest, &voters);
         let mut metadata = merged_metadata(&mut contents, &sources);
         metadata.dates = recorded.dates.clone();
         let registered_directories = metadata.directories.clone();

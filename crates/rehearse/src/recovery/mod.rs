@@ -122,10 +122,8 @@ impl<'a> Diagnosis<'a> {
                 .filter(|problem| is_unfixable(&problem.kind));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
             // The procedure starts the brokers, so it answers for what their retention deletes.
-            let expiring = inputs
-                .inventory
-                .partitions
-                .losses_to_retention(&schedule.placement);
+            let partitions = &inputs.inventory.partitions;
+            let expiring = partitions.losses_to_retention(&schedule.placement);
             let only_if = evidence::precondition(candidate, &baseline, !expiring.is_empty());
             let mut trial = trial.clone();
             trial.messages.losses.extend(expiring);
@@ -138,20 +136,12 @@ impl<'a> Diagnosis<'a> {
                 leaves_offline: trial.offline > 0 && inputs.has_broker(),
                 claim: Claim::of(metadata_checks, &trial.messages, remaining),
                 trial,
-                lost_brokers: inputs
-                    .inventory
-                    .partitions
-                    .empty_brokers(&schedule.placement),
+                lost_brokers: partitions.empty_brokers(&schedule.placement),
             }
         });
         let procedures = procedures.collect();
-        let all: Vec<NodeId> = facts.iter().map(|facts| facts.node).collect();
-        let mut steps = vec![ProcedureStep::Stop(all.clone())];
-        for id in all {
-            steps.push(ProcedureStep::Backup(id, BackupScope::WholeDirectories));
-        }
         Diagnosis {
-            backup: commands(plan, &steps),
+            backup: commands(plan, &backup_steps(&facts)),
             findings: causes::sorted_findings(&findings, &verdict, &baseline),
             procedures,
             unread_replicas: obstacles.unread,
@@ -226,6 +216,14 @@ impl<'a> Diagnosis<'a> {
         let mut all = phases.map(|phase| phase.tools.as_slice());
         all.find(|tools| !tools.is_empty()).unwrap_or_default()
     }
+}
+
+/// Stops all nodes, and backs up their whole directories.
+fn backup_steps(facts: &[NodeFacts]) -> Vec<ProcedureStep> {
+    let ids = facts.iter().map(|facts| facts.node);
+    let mut steps = vec![ProcedureStep::Stop(ids.clone().collect())];
+    steps.extend(ids.map(|id| ProcedureStep::Backup(id, BackupScope::WholeDirectories)));
+    steps
 }
 
 impl Procedure {
