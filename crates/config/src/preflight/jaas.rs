@@ -84,7 +84,7 @@ impl<'a> JaasEntry<'a> {
 }
 
 /// What an archive stores for a user name that may contain a secret: 16 bits, which still show whether two names are equal. It has the
-/// form of a reference, so that any check without [`is_same_user`] takes it as unknown.
+/// form of a reference, so that any check without `is_same_user` takes it as unknown.
 pub fn pseudonym(user: &str) -> String {
     let mut digest = determinism::Digest::new();
     digest.write_bytes(user.as_bytes());
