@@ -178,7 +178,7 @@ fn the_command_of_a_failure_repeats_its_shrunk_path() {
     assert!(
         error
             .to_string()
-            .ends_with(&format!("seed {}; again: {command}", verdict.path.seed))
+            .ends_with(&format!("seed {}; again: {command}\n", verdict.path.seed))
     );
     let (options, steps) = command.split_once(" --steps ").unwrap();
     let mut arguments: Vec<_> = options.split(' ').skip(1).collect();
