@@ -1,4 +1,4 @@
-//! The partition folders in `log.dirs` (`4.4:storage/…/log/LogManager.java`). Only their `partition.metadata` is simulated.
+//! The partition folders in `log.dirs` (`4.4:storage/…/log/LogManager.java`). Only their `partition.metadata` is written.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use disk::{Disk, DiskError, EntryKind, Operation, path};
 use image::MetadataImage;
 use raft_log::file::{read_if_exists, remove_if_exists};
 use raft_log::partition_metadata::{self, PartitionMetadata};
-use raft_log::{Corrupt, Damage};
+use raft_log::{Corrupt, Damage, leader_epochs, offset_checkpoint};
 use records::{NodeId, Uuid};
 
 use super::fault::BrokerFault;
@@ -109,10 +109,13 @@ impl LogDirs {
             remove_if_exists(disk, &path::join(&dir, CLEAN_SHUTDOWN_FILE))
                 .map_err(BrokerFault::Disk)?;
             for entry in disk.list(&dir).map_err(BrokerFault::Disk)? {
+                let path = path::join(&dir, &entry.name);
                 if entry.kind != EntryKind::Directory || entry.name == REMOTE_INDEX_CACHE {
+                    if offset_checkpoint::FILE_NAMES.contains(&entry.name.as_str()) {
+                        read_checkpoint(disk, path, offset_checkpoint::parse)?;
+                    }
                     continue;
                 }
-                let path = path::join(&dir, &entry.name);
                 match parse_partition_dir(&entry.name) {
                     None => return Err(BrokerFault::UnknownFolder { path }),
                     Some((METADATA_TOPIC, ..) | (.., Some(_))) => {}
@@ -133,6 +136,8 @@ impl LogDirs {
         partition_index: i32,
         stray_id: Uuid,
     ) -> Result<(), BrokerFault> {
+        let epochs = path::join(&folder, leader_epochs::FILE_NAME);
+        read_checkpoint(disk, epochs, leader_epochs::parse)?;
         let file = path::join(&folder, partition_metadata::FILE_NAME);
         let bytes = read_if_exists(disk, &file).map_err(BrokerFault::Disk)?;
         let metadata = match bytes.map(|bytes| PartitionMetadata::parse(&file, &bytes)) {
@@ -295,6 +300,23 @@ fn unreadable_topic_id(path: String, corrupt: &Corrupt) -> BrokerFault {
     if corrupt.damage == Damage::Torn {
         return BrokerFault::TopicId { path };
     }
+    read_error(path, corrupt)
+}
+
+/// A malformed checkpoint takes its whole directory offline (`4.4:storage/…/CheckpointFileWithFailureHandler.java`).
+fn read_checkpoint<T>(
+    disk: &mut dyn Disk,
+    path: String,
+    parse: fn(&str, &Bytes) -> Result<T, Corrupt>,
+) -> Result<(), BrokerFault> {
+    let bytes = read_if_exists(disk, &path).map_err(BrokerFault::Disk)?;
+    match bytes.map(|bytes| parse(&path, &bytes)) {
+        Some(Err(corrupt)) => Err(read_error(path, &corrupt)),
+        _ => Ok(()),
+    }
+}
+
+fn read_error(path: String, corrupt: &Corrupt) -> BrokerFault {
     BrokerFault::Disk(DiskError::Failed {
         operation: Operation::Read,
         path,
