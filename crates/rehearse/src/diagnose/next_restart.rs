@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use records::NodeId;
-use releases::Release;
+use releases::{KnownBug, Release};
 
 use super::{Cause, Finding};
 use crate::inventory::replay_hazards::{
@@ -120,6 +120,20 @@ fn snapshot_diff_finding(log: &StoredLog, reference: &StoredLog) -> Option<Findi
     Some(node_finding(log.node, headline, &fact))
 }
 
+/// Warns of the controllers that forget a record if they win and lose an election before another record is committed. Few seeds show that.
+fn forgetful_controllers_warning(inventory: &Inventory, newest: &StoredLog) -> Option<Finding> {
+    let logs = inventory.logs_in_use().filter(|log| {
+        log.is_controller && log.snapshot_end() > 0 && newest.has_last_record_at(log.snapshot_end())
+    });
+    let ids: Vec<NodeId> = logs.map(|log| log.node).collect();
+    let (bug, nodes) = (KnownBug::RECORD_AFTER_CHECKPOINT.id, engine::describe::nodes(&ids));
+    let description = format!(
+        "exactly one record follows the snapshot of {nodes} ({bug}): restart a controller that loses the leadership right after its start"
+    );
+    let headline = "a controller can forget the record after its snapshot";
+    (!ids.is_empty()).then(|| Finding::new(Cause::UnsafeRestart, description).with_headline(headline.to_owned()))
+}
+
 fn node_finding(node: NodeId, headline: &'static str, fact: &str) -> Finding {
     Finding::for_node(Cause::UnsafeRestart, node, fact)
         .with_node_and_tag(Some(node), headline)
@@ -150,6 +164,10 @@ impl NextRestart {
                     None => _ = result.unchecked.insert(log.node),
                 }
             }
+        }
+        if let Some(warning) = forgetful_controllers_warning(inventory, newest) {
+            result.warnings.push(warning);
+            result.reported_bugs.insert(KnownBug::RECORD_AFTER_CHECKPOINT.id);
         }
         if result.faults.is_empty() {
             for log in inventory.logs_in_use() {

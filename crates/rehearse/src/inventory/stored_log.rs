@@ -176,6 +176,13 @@ impl StoredLog {
         self.latest_snapshot().map_or(0, |(id, _)| id.offset)
     }
 
+    /// Whether the last metadata record has this offset, and is no no-op. Control records may follow it.
+    pub(crate) fn has_last_record_at(&self, offset: i64) -> bool {
+        let last = self.batches.values().rfind(|batch| !batch.is_control());
+        last.is_some_and(|batch| batch.next_offset() == offset + 1)
+            && self.no_ops.iter().all(|(base, _)| *base < offset)
+    }
+
     pub(super) fn latest_snapshot(&self) -> Option<&(OffsetAndEpoch, Snapshot)> {
         self.intact_snapshots().max_by_key(|(id, _)| id.offset)
     }
