@@ -6,6 +6,8 @@ use bytes::Bytes;
 use crate::Corrupt;
 use crate::text::{checkpoint_entries, number, quoted};
 
+/// Marks a log directory whose broker has shut down cleanly.
+pub const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
 pub const HIGH_WATERMARKS: &str = "replication-offset-checkpoint";
 pub const LOG_STARTS: &str = "log-start-offset-checkpoint";
 pub const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";

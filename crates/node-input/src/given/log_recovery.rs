@@ -5,7 +5,7 @@ use std::path::Path;
 
 use disk::regular::{self, MAX_FILE_BYTES};
 use files::inspect::in_use::{Lock, lock_state};
-use raft_log::offset_checkpoint::{self, RECOVERY_POINTS};
+use raft_log::offset_checkpoint::{self, CLEAN_SHUTDOWN_FILE, RECOVERY_POINTS};
 
 /// The state in which a broker has left a log directory.
 #[derive(Default)]
@@ -26,7 +26,7 @@ pub(super) enum LogRecovery {
 impl LogRecovery {
     pub(super) fn of(dir: &str, is_running: bool) -> Self {
         let file = |name| Path::new(dir).join(name);
-        if file(".kafka_cleanshutdown").exists() {
+        if file(CLEAN_SHUTDOWN_FILE).exists() {
             return Self::None;
         }
         if is_running || lock_state(&file(".lock")) == Lock::Held {

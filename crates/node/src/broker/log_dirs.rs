@@ -6,13 +6,13 @@ use bytes::Bytes;
 use disk::{Disk, DiskError, EntryKind, Operation, path};
 use image::MetadataImage;
 use raft_log::file::{read_if_exists, remove_if_exists};
+use raft_log::offset_checkpoint::CLEAN_SHUTDOWN_FILE;
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use raft_log::{Corrupt, Damage, leader_epochs, offset_checkpoint};
 use records::{NodeId, Uuid};
 
 use super::fault::BrokerFault;
 
-const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
 const METADATA_TOPIC: &str = "__cluster_metadata";
 const REMOTE_INDEX_CACHE: &str = "remote-log-index-cache";
 

@@ -79,12 +79,9 @@ pub(super) fn damaged_replica(
 pub(super) fn deleting_retention(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let deleted: BTreeMap<_, _> = Placement::all_of(plan)
         .iter()
-        .flat_map(|placement| inventory.partitions.deleted_by_retention(placement, None))
+        .flat_map(|placement| inventory.partitions.deleted_by_static_retention(placement))
         .collect();
-    let in_files = deleted
-        .into_iter()
-        .filter(|((_, setting), _)| !setting.is_dynamic);
-    let findings = in_files.map(|((node, setting), names)| {
+    let findings = deleted.into_iter().map(|((node, setting), names)| {
         let partitions = partition_list(&Vec::from_iter(names));
         let fact = format!("deletes messages of {partitions} soon after its start, because of {setting}: raise it first, unless that is intended");
         Finding::for_node(Cause::Configuration, node, &fact).with_headline(format!("{setting} deletes messages after the start"))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use disk::{Disk, EntryKind, path};
 use raft_log::offset_checkpoint::{
-    self, CLEANER_OFFSETS, HIGH_WATERMARKS, LOG_STARTS, RECOVERY_POINTS,
+    self, CLEAN_SHUTDOWN_FILE, CLEANER_OFFSETS, HIGH_WATERMARKS, LOG_STARTS, RECOVERY_POINTS,
 };
 use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
 use records::{NodeId, Uuid};
@@ -15,7 +15,6 @@ use super::copies::CopySummaries;
 use super::log::{Log, UNKNOWN};
 use super::partition::{Folder, Partition, ReplicaFiles};
 use super::placement::has_tiered_storage;
-use super::shutdown::CLEAN_SHUTDOWN_FILE;
 use super::{UnknownReason, UnreadFolder};
 use crate::plan::PlannedNode;
 

@@ -60,7 +60,7 @@ impl Partitions {
         names
     }
 
-    /// The nodes with damaged segments or checkpoints. Kafka may exit while it loads them, which is not simulated.
+    /// The nodes with damaged segments or checkpoints. Kafka may exit while it loads them, and segments are not simulated.
     pub(crate) fn nodes_with_damaged_files(&self) -> BTreeSet<NodeId> {
         let replicas = self.damaged_replicas().into_keys().map(|(id, ..)| id);
         let files = self.anomalies.damaged.iter().map(|(id, ..)| *id);
@@ -181,20 +181,29 @@ impl Partitions {
 
     /// The messages that the retention in a configuration file deletes soon after the start. No run simulates this.
     pub(crate) fn losses_to_retention(&self, placement: &Placement) -> BTreeSet<MessageLoss> {
-        let mut deleted = self.deleted_by_retention(placement, None);
-        deleted.retain(|(_, setting), _| !setting.is_dynamic);
-        let losses = deleted.into_iter().flat_map(|((node, _), names)| {
-            names.into_iter().map(move |partition| MessageLoss {
-                partition,
-                held_by: vec![node],
-                first_offset: None,
-                last_offset: None,
-                certain: false,
-                has_unloaded_copy: false,
-                has_absent_holder: false,
-            })
-        });
+        let losses = self
+            .deleted_by_static_retention(placement)
+            .flat_map(|((node, _), names)| {
+                names.into_iter().map(move |partition| MessageLoss {
+                    partition,
+                    held_by: vec![node],
+                    first_offset: None,
+                    last_offset: None,
+                    certain: false,
+                    has_unloaded_copy: false,
+                    has_absent_holder: false,
+                })
+            });
         losses.collect()
+    }
+
+    /// The part of [`Self::deleted_by_retention`] that is due to configuration files. Dynamic settings were in force before the copy.
+    pub(crate) fn deleted_by_static_retention(
+        &self,
+        placement: &Placement,
+    ) -> impl Iterator<Item = ((NodeId, Retention), BTreeSet<String>)> + use<> {
+        let deleted = self.deleted_by_retention(placement, None).into_iter();
+        deleted.filter(|((_, setting), _)| !setting.is_dynamic)
     }
 
     /// The partitions of which an in-sync replica deletes records, by broker and setting.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use disk::path;
+use raft_log::offset_checkpoint::CLEAN_SHUTDOWN_FILE;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 
@@ -12,7 +13,7 @@ use super::disks::{displaced_brokers, has_new_disks, mismatched_disk_owner};
 use super::log_configs::{Downtime, LogConfigs};
 use super::partition::{Agreement, Folder, Origin, Partition, ReplicaFiles};
 use super::placement::Placement;
-use super::shutdown::{CLEAN_SHUTDOWN_FILE, Shutdown};
+use super::shutdown::Shutdown;
 use crate::plan::{Plan, PlannedNode};
 
 /// The partitions and broker registrations in the input metadata logs.

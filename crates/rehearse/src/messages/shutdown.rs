@@ -1,11 +1,9 @@
 //! Detects whether a broker shut down cleanly. After an unclean shutdown, the controller takes it out of the eligible leader replicas.
 
 use disk::path;
-use raft_log::offset_checkpoint::HIGH_WATERMARKS;
+use raft_log::offset_checkpoint::{CLEAN_SHUTDOWN_FILE, HIGH_WATERMARKS};
 
 use crate::plan::PlannedNode;
-
-pub(super) const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shutdown {

@@ -64,12 +64,6 @@ impl AnswersReport {
 impl Verdict<'_> {
     /// The two answers that need no simulation: what the given metadata records, and which copies agree.
     pub fn observations(&self) -> [Answer; 2] {
-        let answers = self.answers_with(String::new());
-        [answers.now.answer, answers.compared.answer]
-    }
-
-    pub(crate) fn answers_with(&self, prediction: String) -> AnswersReport {
-        let (now, compared) = (self.recorded.clone(), self.compared.clone());
         let answer = |label, is_warning: bool, text| Answer {
             label,
             status: if is_warning {
@@ -79,22 +73,23 @@ impl Verdict<'_> {
             },
             text,
         };
+        let (now, compared) = (&self.recorded, &self.compared);
         let mut recorded = answer("Now", now.is_unexpected, now.text());
-        if self.has(|kind| {
-            matches!(
-                kind,
-                ProblemKind::FencedBrokers {
-                    is_outage: true,
-                    ..
-                }
-            )
-        }) {
+        if self.has(ProblemKind::is_broker_outage) {
             recorded.status = Status::Unhealthy;
         }
+        [
+            recorded,
+            answer("Compared", compared.has_difference(), compared.text()),
+        ]
+    }
+
+    pub(crate) fn answers_with(&self, prediction: String) -> AnswersReport {
+        let [recorded, compared] = self.observations();
         AnswersReport {
             now: WithFacts {
                 answer: recorded,
-                facts: now,
+                facts: self.recorded.clone(),
             },
             after_start: WithFacts {
                 answer: Answer {
@@ -105,8 +100,8 @@ impl Verdict<'_> {
                 facts: self.after_start(),
             },
             compared: WithFacts {
-                answer: answer("Compared", compared.has_difference(), compared.text()),
-                facts: compared,
+                answer: compared,
+                facts: self.compared.clone(),
             },
         }
     }

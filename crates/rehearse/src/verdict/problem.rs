@@ -138,6 +138,17 @@ impl ProblemKind {
         matches!(self, Self::EntryPoint(..))
     }
 
+    /// Whether the cluster was running with partitions offline, because brokers are fenced.
+    pub fn is_broker_outage(&self) -> bool {
+        matches!(
+            self,
+            Self::FencedBrokers {
+                is_outage: true,
+                ..
+            }
+        )
+    }
+
     /// The name in JSON, the status, and the sort order among problems with this status (lowest first).
     fn attributes(&self) -> (&'static str, Status, u8) {
         match self {
