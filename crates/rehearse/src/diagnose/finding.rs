@@ -14,7 +14,7 @@ use crate::plan::{Edit, NodeChanges, Plan, StartOrder, Step};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// The node that the description is about. `None` unless the description has the form `node {node} {fact}`.
-    pub(super) node: Option<NodeId>,
+    pub(crate) node: Option<NodeId>,
     /// The description without the leading `node N`. [`deduplicate`] merges findings that share this text.
     fact: Option<String>,
     /// A node and a tag that distinguish findings with the same cause and evidence. `--assume` matches the tag.

@@ -126,12 +126,16 @@ fn forgetful_controllers_warning(inventory: &Inventory, newest: &StoredLog) -> O
         log.is_controller && log.snapshot_end() > 0 && newest.has_last_record_at(log.snapshot_end())
     });
     let ids: Vec<NodeId> = logs.map(|log| log.node).collect();
-    let (bug, nodes) = (KnownBug::RECORD_AFTER_CHECKPOINT.id, engine::describe::nodes(&ids));
+    let (bug, nodes) = (
+        KnownBug::RECORD_AFTER_CHECKPOINT.id,
+        engine::describe::nodes(&ids),
+    );
     let description = format!(
         "exactly one record follows the snapshot of {nodes} ({bug}): restart a controller that loses the leadership right after its start"
     );
     let headline = "a controller can forget the record after its snapshot";
-    (!ids.is_empty()).then(|| Finding::new(Cause::UnsafeRestart, description).with_headline(headline.to_owned()))
+    (!ids.is_empty())
+        .then(|| Finding::new(Cause::UnsafeRestart, description).with_headline(headline.to_owned()))
 }
 
 fn node_finding(node: NodeId, headline: &'static str, fact: &str) -> Finding {
@@ -167,7 +171,9 @@ impl NextRestart {
         }
         if let Some(warning) = forgetful_controllers_warning(inventory, newest) {
             result.warnings.push(warning);
-            result.reported_bugs.insert(KnownBug::RECORD_AFTER_CHECKPOINT.id);
+            result
+                .reported_bugs
+                .insert(KnownBug::RECORD_AFTER_CHECKPOINT.id);
         }
         if result.faults.is_empty() {
             for log in inventory.logs_in_use() {

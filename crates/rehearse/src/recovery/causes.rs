@@ -36,7 +36,17 @@ pub(super) fn collect(
     }));
     findings.extend(new_disk_findings(inputs).filter(|_| verdict.status() >= Status::Unhealthy));
     findings.extend(swapped_disks(inputs));
-    findings.extend(findings_of(results).cloned());
+    // A broker exits if a damaged checkpoint takes its only directory offline, and the finding about that file says more.
+    let damaged = &inventory.partitions.anomalies.damaged;
+    let is_consequence = |finding: &Finding| {
+        finding.cause == Cause::UNCLASSIFIED
+            && damaged.iter().any(|(id, ..)| finding.node == Some(*id))
+    };
+    findings.extend(
+        findings_of(results)
+            .filter(|one| !is_consequence(one))
+            .cloned(),
+    );
     let file_findings = diagnose::before_start(plan, inventory);
     let logs_agree = file_findings.is_empty() && inventory.differences().is_empty();
     findings.extend(file_findings);
