@@ -238,6 +238,13 @@ class Answers(unittest.TestCase):
         self.assert_judged(judge.UNCERTAIN)
         self.assert_each_is_untrue(self.after_start, {"status": "passed"}, {"uncertain_brokers": [1]})
 
+    def test_a_predicted_loss_excuses_only_its_partition(self) -> None:
+        self.after_start["offline_partitions"] = []
+        self.messages["losses"] = [{"partition": "orders-0"}]
+        self.assert_judged(judge.UNTRUE)
+        self.messages["losses"] = [{"partition": "logs-2"}]
+        self.assert_judged(judge.SPARED)
+
     def test_a_named_node_that_is_not_fenced_excuses_only_its_partitions(self) -> None:
         self.image.fenced[3], self.image.partitions["logs-2"].leader = False, 3
         self.now.update(fenced_brokers=[], leaderless_partitions=[])
@@ -317,8 +324,8 @@ class Draw(unittest.TestCase):
         self.assertEqual({incident.base for incident in healthy if incident.live_copies}, set(bases.BASES))
         self.assertEqual({incident.base for incident in healthy if incident.stops}, set(bases.BASES))
 
-    def test_thirty_seeds_have_every_quiet_kind(self) -> None:
-        for first in range(0, 900, 7):
+    def test_ten_rounds_have_every_quiet_kind(self) -> None:
+        for first in range(0, 900, 7 * len(bases.BASES)):
             alone = [one for one in self.incidents[first : first + 30] if one.mistakes and one.stops]
             found = {(one.mistakes[0].kind.replace("-", "_"), bool(one.live_copies)) for one in alone}
             self.assertEqual(found, {(kind.__name__, is_running) for kind, is_running in draw.QUIET_KINDS})

@@ -12,7 +12,7 @@ from .history import Stop
 
 OTHER_CLUSTER_ID = "b3RoZXItY2x1c3Rlci1pZA"
 ID_INCREMENT = 6
-UNCLEAN_ELECTION = "unclean-election-enabled"
+UNCLEAN_ELECTION, UNCLEAN_SETTING = "unclean-election-enabled", "unclean.leader.election.enable=true"
 # Hours, seconds and gigabytes, where Kafka expects milliseconds and bytes.
 RETENTION_TYPOS = ("log.retention.ms=168", "log.retention.ms=168", "log.retention.ms=604800", "log.retention.bytes=100")
 FIRST_BATCH, LAST_BATCH = "64", "$(($(stat -c %s $log) - 3))"
@@ -247,6 +247,12 @@ class Operator:
             steps += restore
         return mistake("brokers-restored", steps, ["replica-behind", "replicas-gone"])
 
+    def brokers_restored_but_markers(self) -> Mistake:
+        """A restore with `*` leaves hidden files, and so the marker of the last clean shutdown."""
+        restore = self.brokers_restored()
+        markers = "find data-* -name .kafka_cleanshutdown | tar -cf markers.tar -T -"
+        return mistake("brokers-restored-but-markers", [markers, restore.shell, "tar -xf markers.tar", "rm markers.tar"], restore.causes)
+
     def node_gone(self) -> Mistake:
         [node] = self.take(self.disks, self.rng.choice([[self.last_broker], self.any_role()]))
         self.take(self.configs, [node])
@@ -262,7 +268,12 @@ class Operator:
         return mistake("retention-changed", self.set_on(nodes, self.rng.choice(RETENTION_TYPOS)), ["configuration"])
 
     def unclean_election_enabled(self) -> Mistake:
-        return mistake(UNCLEAN_ELECTION, self.set_on(self.base.nodes, "unclean.leader.election.enable=true"), ["configuration"])
+        return mistake(UNCLEAN_ELECTION, self.set_on(self.base.nodes, UNCLEAN_SETTING), ["configuration"])
+
+    def unclean_election_without_last_broker(self) -> Mistake:
+        [node] = self.take(self.disks, [self.last_broker])
+        steps = [*self.set_on(self.base.nodes, UNCLEAN_SETTING), f"rm -r data-{node} {node}.properties"]
+        return mistake("unclean-election-without-last-broker", steps, ["configuration", "replicas-gone", "partitions-elsewhere"])
 
     def checkpoint_damaged(self) -> Mistake:
         node, partition = self.replica()
@@ -399,6 +410,8 @@ QUIET_KINDS: list[tuple[Callable[[Operator], Mistake], bool]] = [
     (Operator.node_gone, False),
     (Operator.unclean_election_enabled, False),
     (Operator.metadata_bytes_damaged, False),
+    (Operator.brokers_restored_but_markers, False),
+    (Operator.unclean_election_without_last_broker, False),
 ]
 
 

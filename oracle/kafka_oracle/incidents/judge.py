@@ -16,7 +16,8 @@ ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN = "loss named only as unknown", "loss named onl
 ASSUMED, NO_QUORUM = "offline because of a node that is assumed to run", "offline without a quorum, and not listed"
 TRACELESS = "loss of which no metadata log has a trace"
 UNCERTAIN = "down because of a broker that is named as uncertain"
-EXCUSES = (ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN, ASSUMED, NO_QUORUM, UNCERTAIN, TRACELESS)
+SPARED = "offline instead of the predicted loss"
+EXCUSES = (ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN, ASSUMED, NO_QUORUM, UNCERTAIN, SPARED, TRACELESS)
 # The keys of a recording, with the kinds in the `missing` lists of `diagnose`.
 ENTITIES = {"topics": "topic", "acls": "acl", "scram_users": "scram-user"}
 
@@ -179,7 +180,10 @@ def check_answers(judgement: Judgement, recording: Json, verdict: Json, given: G
     brokers = answers.unlisted_brokers(verdict, recording, given)
     uncertain = set() if is_green(after_start) else brokers & set(after_start.get("uncertain_brokers", []))
     judgement.excuse(UNCERTAIN, {f"broker {broker}" for broker in uncertain})
-    untrue = listed("omits the offline partitions", unlisted - excused - given.partitions_on(uncertain))
+    # Whether a replica without the records is elected, or the partition stays offline, can depend on a race.
+    losing = set() if is_green(after_start) else {loss["partition"] for loss in verdict["messages"].get("losses", [])}
+    judgement.excuse(SPARED, (unlisted - excused) & losing)
+    untrue = listed("omits the offline partitions", unlisted - excused - losing - given.partitions_on(uncertain))
     judgement.fail(UNTRUE, "after a start", untrue + listed("omits the brokers", brokers - uncertain))
     return excused
 

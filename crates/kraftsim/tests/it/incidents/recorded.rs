@@ -182,6 +182,31 @@ fn clusters_that_stopped_under_load_raise_no_alarm() {
     }
 }
 
+/// With seed 29, node 2 wins and loses an election before another record is committed.
+#[test]
+fn one_record_after_a_snapshot_is_a_warning_also_if_a_run_would_forget_it() {
+    let document = Incident::new("seed-40010")
+        .json("diagnose --on 3.9.2 --now 2027-01-02T00:41:41Z --seeds 29..=29");
+    assert_eq!(document["verdict"]["status"], "warning");
+    assert_eq!(causes(&document), ["unsafe-restart"]);
+}
+
+/// Broker 3 did not start in the real run, so its own partitions were offline too.
+#[test]
+fn the_partitions_behind_a_damaged_checkpoint_stay_offline() {
+    let document =
+        Incident::new("seed-40013").json("diagnose --on 3.9.2 --now 2027-01-02T00:42:00Z");
+    let predicted = list(&document["verdict"]["answers"]["after_start"]["offline_partitions"]);
+    let recording = read_recording("seed-40013").unwrap();
+    let real = list(&recording["plain"]["offline"]);
+    assert!(predicted.iter().all(|name| real.contains(name)));
+    let omitted: Vec<_> = real
+        .iter()
+        .filter(|name| !predicted.contains(name))
+        .collect();
+    assert_eq!(omitted, ["logs-2"]);
+}
+
 /// Broker 12 was down while `events` was recreated. With the new id in its old folder, real Kafka lost the new topic's messages.
 #[test]
 fn a_folder_gets_no_topic_id_that_its_broker_never_replayed() {
