@@ -1,4 +1,5 @@
-# Not run on a cluster; checked against the schema of Kubernetes 1.33. See docs/campaigns.md.
+# Not run on a cluster; checked against the schema of Kubernetes 1.33. See docs/random-testing.md#campaigns.
+# Put your image's name below, create the volume claim kraftsim-shards, apply the job, and merge the volume's files.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -2,9 +2,13 @@
 #SBATCH --job-name=kraftsim
 #SBATCH --requeue
 #SBATCH --open-mode=append
-# One shard of `kraftsim explore` for each task of a job array. See docs/campaigns.md.
+# One shard of `kraftsim explore` for each task of a job array. See docs/random-testing.md#campaigns.
 #
-#     sbatch --array=1-8 campaigns/slurm.sh DIRECTORY --profile all --seeds 1..100001
+#     job=$(sbatch --parsable --array=1-8 --cpus-per-task=2 campaigns/slurm.sh shards --profile latest --new-only --seeds 1..100001)
+#     sbatch --dependency="afterany:$job" --wrap 'kraftsim merge shards/*.json --report campaign.html'
+#
+# The directory must be on a shared file system. A requeued task continues its shard. To submit only some shards again, give their
+# numbers to --array, and the number of all shards in KRAFTSIM_SHARDS. KRAFTSIM names the program.
 set -euo pipefail
 
 if [ $# -lt 2 ] || [ -z "${SLURM_ARRAY_TASK_ID:-}" ]; then
