@@ -1,4 +1,8 @@
 //! `leader-epoch-checkpoint`: the first offset of each leader epoch.
+//!
+//! The file has a line with the version `0`, a line with the number of entries, and a line `EPOCH OFFSET` for each. An empty file
+//! has no entries. When the log opens, it removes the epochs that begin at or after its end, and adds its own epochs that are
+//! later than those in the file.
 
 use bytes::Bytes;
 

@@ -1,5 +1,7 @@
 //! `bootstrap.checkpoint`: the bootstrap records in a log directory. `kafka-storage format` writes this file up to Kafka 4.3,
 //! and every release reads it. It is called legacy because later releases write the records to the snapshot at offset 0.
+//!
+//! The file has the batches of a [checkpoint](crate::checkpoint), with epoch 0 and no records about the quorum.
 
 use bytes::Bytes;
 use disk::{Disk, DiskError, path};

@@ -1,4 +1,11 @@
 //! `partition.metadata`: the topic id of a partition.
+//!
+//! The file of the metadata log has these two lines, without a final line end. With another topic id, the server does not start.
+//!
+//! ```text
+//! version: 0
+//! topic_id: AAAAAAAAAAAAAAAAAAAAAQ
+//! ```
 
 use bytes::Bytes;
 use records::Uuid;

@@ -1,4 +1,14 @@
 //! `quorum-state`: the epoch, leader and vote that a replica has persisted.
+//!
+//! The file is one line of JSON without a line end. These are its two versions, with the keys in Kafka's order:
+//!
+//! ```text
+//! {"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1}],"data_version":0}
+//! {"leaderId":1,"leaderEpoch":1,"votedId":-1,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}
+//! ```
+//!
+//! If the file is missing, the epoch is 0, without a leader or a vote. If it is empty, is not JSON or has another version, the
+//! server does not start.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;

@@ -3,6 +3,41 @@
 //! A [`Batch`] is a checked view of shared bytes. The leader encodes the bytes once ([`BatchBuilder`]). The log, the
 //! disk, messages and followers then share them. [`read_batches`] finds the batches in a file, and [`Batch::records`]
 //! the records in a batch.
+//!
+//! # Layout
+//!
+//! A batch is a header of 61 bytes, followed by its records. Integers are big endian.
+//!
+//! ```text
+//! byte  field              type    value in the metadata log
+//!    0  base offset        int64
+//!    8  length             int32   the number of bytes after this field
+//!   12  leader epoch       int32
+//!   16  magic              int8    2
+//!   17  CRC-32C            uint32  of everything from byte 21 on, so not of the offset and the epoch
+//!   21  attributes         int16   0x0000 for metadata records, 0x0020 for control records
+//!   23  last offset delta  int32   the record count - 1
+//!   27  base timestamp     int64   the node's wall clock at the start of the batch, in ms
+//!   35  max timestamp      int64   the same
+//!   43  producer id        int64   -1
+//!   51  producer epoch     int16   -1
+//!   53  base sequence      int32   -1
+//!   57  record count       int32
+//! ```
+//!
+//! A batch has either [metadata records](records::metadata) or [control records](records::control). Each record has these fields:
+//!
+//! ```text
+//! length           varint   the number of bytes after this field
+//! attributes       int8     0
+//! timestamp delta  varlong  0
+//! offset delta     varint
+//! key              varint length and bytes; the length is -1 for a metadata record, which has no key
+//! value            varint length and bytes
+//! header count     varint   0
+//! ```
+//!
+//! `varint` and `varlong` map 0, −1, 1, −2 … to 0, 1, 2, 3 … (zig-zag), and write the result as a [`uvarint`](records::wire).
 
 mod builder;
 mod compression;

@@ -2,6 +2,20 @@
 //!
 //! [`Checkpoint`] reads a checkpoint like Kafka's snapshot reader. [`CheckpointWriter`] builds the batches of a
 //! checkpoint. [`RawSnapshotWriter`] writes bytes to a checkpoint file and syncs and renames it like Kafka.
+//!
+//! # Layout
+//!
+//! A checkpoint consists of these [batches](crate::batch):
+//!
+//! 1. a control batch with `SnapshotHeader`, and with `KRaftVersion` and `KRaftVoters` if there are any;
+//! 2. data batches of up to 8 MiB;
+//! 3. a control batch with `SnapshotFooter`.
+//!
+//! Their offsets count the checkpoint's own records from 0. The name is `<offset>-<epoch>.checkpoint`, with the end offset in 20
+//! digits and the last epoch in 10. Every batch carries that epoch.
+//!
+//! The file is written as `<offset>-<epoch>-<random>.checkpoint.part`. To delete it, Kafka renames it to `.checkpoint.deleted`,
+//! and removes it after 60 s. A server does not start if a name with one of these three suffixes lacks the offset and the epoch.
 
 mod name;
 mod raw_writer;

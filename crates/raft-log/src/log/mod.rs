@@ -9,6 +9,9 @@
 //! Index files are not modelled. The log does not need them, because it knows the position of every batch. It ignores
 //! the index files that Kafka left, and removes them together with their segment. Kafka creates them again at its
 //! next start.
+//!
+//! A segment, `<offset>.log`, contains consecutive [batches](crate::batch) from the offset in its name. A new segment begins when
+//! an append would exceed `metadata.log.segment.bytes`, `metadata.log.segment.ms`, or 31 bits of relative offset.
 
 mod append;
 mod config;

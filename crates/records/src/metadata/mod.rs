@@ -4,6 +4,9 @@
 //! * [`MetadataRecord`] and [`RecordKind`] list the types.
 //! * `controller`, `broker`, `topic`, `config`, `security` describe their fields.
 //! * `versions` lists which versions each minor release can read, and which one it writes.
+//!
+//! A value begins with the frame version 1, the API key and the schema version, each as a `uvarint`. The fields follow in the
+//! [flexible encoding](crate::wire). Bytes after the last field are an error.
 
 mod broker;
 mod config;

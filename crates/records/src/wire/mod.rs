@@ -16,6 +16,17 @@
 //! one is read like the newest. There are two exceptions, which are errors here. Kafka accepts text that is not
 //! UTF-8, and inserts replacement characters. Kafka also accepts a tagged field whose content is shorter or longer
 //! than its stated size, and continues where the content ended.
+//!
+//! # The flexible encoding
+//!
+//! All records use this encoding. A struct consists of its fields in schema order, and then its tagged fields.
+//!
+//! * Integers are big endian.
+//! * A `uvarint` is in base 128, with the lowest group first. The high bit is set on all bytes except the last.
+//! * Strings, bytes and arrays begin with their length + 1 as a `uvarint`; 0 is null.
+//! * A nullable struct begins with an `int8`: −1 is null, and 1 is present.
+//! * The tagged fields are their number, and then each one's tag, size and bytes, in ascending order of the tags. The three
+//!   numbers are in `uvarint` form. A tagged field with its default value is omitted.
 
 mod field;
 mod layout;
