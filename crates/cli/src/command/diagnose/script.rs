@@ -1,7 +1,7 @@
 //! Renders the instructions of a procedure as blocks that can be pasted into a POSIX shell.
 //!
-//! A block stops at its first error, and ends before a wait or a transfer. The next one runs only after the operator has set `DONE` to its number, so
-//! pasting everything at once cannot skip a wait.
+//! A block stops at its first error, and ends before a wait, a transfer or the stop of a running node. The next one runs only after the
+//! operator has set `DONE` to its number, so pasting everything at once cannot skip a wait.
 
 use engine::describe::{self, escape_unprintable};
 use rehearse::recovery::{Action, Instruction};
@@ -12,7 +12,7 @@ use crate::command::rehearse::summary::{SummaryLine, line};
 const WHERE_TO_RUN: &str = "# Paste each block on the named node's host, as Kafka's user, in a folder on persistent storage outside the log directories.";
 
 fn is_wait(step: &Instruction) -> bool {
-    matches!(step.action, Action::Wait | Action::Transfer)
+    matches!(step.action, Action::Wait | Action::Transfer) || step.stops_running_node
 }
 
 /// Everything but the commands is a comment.

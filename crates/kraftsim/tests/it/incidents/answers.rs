@@ -210,6 +210,20 @@ fn a_rewritten_meta_properties_gets_the_registered_directory_id() {
 }
 
 #[test]
+fn a_pasted_backup_waits_until_running_nodes_are_stopped() {
+    for (option, is_backed_up) in [("", true), (" --live-copies", false)] {
+        let incident = super::Incident::new("seed-2102");
+        let script = incident.text(&format!(
+            "diagnose --on 3.9.2 --seeds 1 --procedure 0{option}"
+        ));
+        incident.0.write("script", script);
+        incident.shell("sh script 2>/dev/null || true; find . -name 'backup-*' >found");
+        let found = std::fs::read(incident.0.join("found")).unwrap();
+        assert_eq!(!found.is_empty(), is_backed_up, "{option}");
+    }
+}
+
+#[test]
 fn a_pasted_procedure_stops_at_an_error_and_before_a_wait() {
     let copies = Copies::new("zeroed-tails", "3.9.2", "*.gz");
     let document = copies.json("diagnose");

@@ -45,6 +45,9 @@ pub struct Instruction {
     #[serde(serialize_with = "serial::optional_id")]
     pub node: Option<NodeId>,
     pub action: Action,
+    /// Whether it stops a node that was running when it was copied.
+    #[serde(skip)]
+    pub stops_running_node: bool,
     pub text: String,
     /// The shell command, or `None` if it depends on how Kafka is deployed.
     pub shell: Option<String>,
@@ -131,7 +134,9 @@ impl<'a> Script<'a> {
         shell: Option<String>,
     ) {
         let release = node.and_then(|id| self.releases.get(&id).copied());
+        let is_running = node.map_or(self.inputs.is_live, |id| self.inputs.is_live_copy(id));
         self.instructions.push(Instruction {
+            stops_running_node: action == Action::Stop && is_running,
             node,
             action,
             text: text.into(),
