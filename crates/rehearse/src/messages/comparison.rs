@@ -168,6 +168,17 @@ impl Comparison<'_> {
             self.input
                 .deleting_retention((self.partition, log), (broker, placement), None)
                 .is_some()
+                || placement
+                    .retention
+                    .get(&placement.original_id(broker))
+                    .is_some_and(|file| {
+                        self.partition.log(log).has_records()
+                            && self.input.configs.is_compacted_by(
+                                &self.partition.topic,
+                                broker,
+                                file,
+                            )
+                    })
         };
         match origin {
             Origin::Unknown

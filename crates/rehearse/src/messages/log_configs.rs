@@ -101,6 +101,17 @@ impl LogConfigs {
         self.compacted.contains(topic)
     }
 
+    /// Whether only `file`, the `server.properties` of `broker`, has the topic compacted. No copy shows whether that setting is new.
+    pub(super) fn is_compacted_by(&self, topic: &str, broker: NodeId, file: &Properties) -> bool {
+        let key = "log.cleanup.policy";
+        let dynamic = self
+            .get(TOPIC, topic, "cleanup.policy")
+            .or(self.get(BROKER, &broker.to_string(), key))
+            .or(self.get(BROKER, "", key));
+        let is_compact = |policy: &String| policy.to_lowercase().contains("compact");
+        dynamic.is_none() && file.get(key).is_some_and(is_compact)
+    }
+
     pub(super) fn is_tiered(&self, topic: &str) -> bool {
         is_true(self.get(TOPIC, topic, "remote.storage.enable"))
     }

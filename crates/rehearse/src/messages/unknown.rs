@@ -95,7 +95,7 @@ impl fmt::Display for UnknownReason {
             Self::StrayFolder => "a -stray folder, or a copy that the broker does not load, may hold records that the leader lacks",
             Self::DeletedInGap => "the topic is gone, and no given metadata log shows whether it was deleted",
             Self::RestoredDisks => "all in-sync replicas are on disks that may be older than the cluster",
-            Self::RetentionChanges => "the retention changes, or deletes records soon after the start",
+            Self::RetentionChanges => "the retention changes, or can delete or compact records soon after the start",
             Self::UnverifiedBatches => "after a crash, Kafka verifies batches that this copy has not: `kraftsim collect` of this version does",
             Self::CopiedEarlier => "the running broker was copied before it got the partition",
             Self::RemoteStorageDisabled => "the topic uses tiered storage, but the broker has it disabled",

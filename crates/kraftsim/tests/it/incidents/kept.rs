@@ -88,11 +88,7 @@ fn retention_must_spare_the_newest_records_and_have_been_in_force() {
             "--now 2025-01-07",
             &kept(),
         ),
-        (
-            "log.retention.ms=168 log.cleanup.policy=compact",
-            "",
-            &kept(),
-        ),
+        ("log.cleanup.policy=compact", "", &deleted),
         ("log.retention.hours=24", "", &deleted),
         ("log.retention.hours=72", "", &kept()),
         ("log.retention.bytes=100", "", &deleted),
@@ -108,11 +104,11 @@ fn retention_must_spare_the_newest_records_and_have_been_in_force() {
 
 #[test]
 fn a_topic_config_overrides_the_retention_of_the_broker() {
-    let cluster = Cluster::after("set-topic-config orders retention.ms -1\nrun 1s\nstop all")
+    let cluster = Cluster::after("set-topic-config orders retention.ms -1\nset-topic-config orders cleanup.policy delete\nrun 1s\nstop all")
         .with_segments(&[START_MS]);
     cluster
         .0
-        .shell("echo log.retention.ms=168 >>k/c/node-11/server.properties");
+        .shell("printf '%s\\n' log.retention.ms=168 log.cleanup.policy=delete,compact >>k/c/node-11/server.properties");
     assert_eq!(cluster.messages(""), kept());
 }
 
