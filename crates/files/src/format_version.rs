@@ -1,4 +1,4 @@
-//! The format version of the files that kraftsim stores, except scenarios (see `docs/formats.md`). A file without one has version 1.
+//! The format version of the files that kraftsim stores, except scenarios (see `docs/compatibility.md`). A file without one has version 1.
 
 use std::path::Path;
 

@@ -23,7 +23,7 @@ const AFTER_HELP: &str = "\
 The copies run as they are, and as they would be after each recovery procedure. A procedure is shown only if all given nodes are \
 healthy after it in every run; one that loses data is left out if another does not. The directories are only read: nothing of what \
 is proposed is done to them.\n\n\
-Exit status: 0 every node runs, has a leader, and no loss was found; 1 something is wrong; 130 interrupted; 2 bad usage or input, \
+Exit status: 0 every given node runs, has a leader, and no loss was found; 1 something is wrong; 130 interrupted; 2 bad usage or input, \
 such as a directory that does not exist.";
 
 /// Arguments of `kraftsim diagnose`.

@@ -99,8 +99,8 @@ impl<'a> Verdict<'a> {
         };
         verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
         verdict.add(detection::run_problems(plan, results, &verdict.messages));
-        verdict.add(detection::input_problems(inputs, plan));
         verdict.add(detection::recorded_outage(inputs, results).map(Problem::from));
+        verdict.add(detection::input_problems(inputs, plan));
         let observers = inputs.observers_finding(plan, results);
         verdict.add(observers.map(|finding| ProblemKind::Irregularity(finding).into()));
         if verdict.is_lossless() {

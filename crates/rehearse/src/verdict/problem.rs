@@ -209,7 +209,7 @@ impl ProblemKind {
             Self::FencedBrokers { offline, .. } => (
                 "fenced-brokers",
                 Status::Warning,
-                if *offline > 0 { 1 } else { 5 },
+                if *offline > 0 { 0 } else { 5 },
             ),
             Self::OfflineNow(_) => ("offline-now", Status::Warning, 2),
             Self::Downtime => ("downtime", Status::Passed, 0),
