@@ -94,7 +94,7 @@ impl GeneratedPaths {
                 causes,
                 classification: None,
                 transitions: Vec::new(),
-                outcome: format!("{verdict}\n"),
+                outcome: verdict.stored_description() + "\n",
                 events: self.events(&verdict),
             }),
             excused: to_strings(excused.collect::<BTreeSet<_>>()),

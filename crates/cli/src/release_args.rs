@@ -19,7 +19,7 @@ pub use crate::compat::QuirkArgs;
 #[derive(Clone, Debug, Args)]
 pub struct ReleaseArgs {
     /// The release whose rules are followed
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
+    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Release,
     /// The bug and rule overrides.
     #[command(flatten)]

@@ -143,7 +143,7 @@ pub const CONDITIONS: &[(&str, &str)] = &[
     ),
     (
         "open-transaction [on NODE]",
-        "that log ends inside a metadata transaction; needs `small appends`",
+        "that log ends inside a metadata transaction; needs `small appends`, and on a follower also a small `controller.quorum.fetch.max.bytes`",
     ),
     (
         "fetched-snapshot [NODES]",

@@ -61,13 +61,13 @@ impl Checker {
         }
     }
 
-    /// Also accepts the hazard (a known Kafka bug, or a finding: a problem without a fix) of this name, such as `first-level-too-old`.
+    /// Also accepts the known bug of this name, such as `first-level-too-old`.
     pub fn accept(mut self, hazard: &str) -> Self {
         match (Hazard::named(hazard), &mut self.accepted) {
             (Some(known), AcceptedBugs::Only(names)) => names.extend([known.name.to_owned()]),
             (Some(_), _) => {}
             (None, _) => self.record_error(format!(
-                "`{hazard}` is no known bug or finding; `kraftsim explain` lists them"
+                "`{hazard}` is no known bug; `kraftsim explain` lists them"
             )),
         }
         self
@@ -108,7 +108,7 @@ impl Checker {
         self
     }
 
-    /// Runs a path. The result is [`Error::Failed`] unless it has passed, or hit only hazards that are accepted.
+    /// Runs a path. The result is [`Error::Failed`] unless it has passed, or hit only known bugs that are accepted.
     pub fn check(&self, path: &UpgradePath) -> Result<Verdict, Error> {
         let mut verdict = self.verdict(path)?;
         if let Some(reason) = verdict.judgement.driver_failure() {
@@ -232,7 +232,7 @@ impl Checker {
             }
             Ok(id) => return Some(id),
             Err(_) if Hazard::named(name).is_some() => self.record_error(format!(
-                "{name} is a finding, which cannot be injected or fixed"
+                "{name} is a known bug that cannot be injected or fixed"
             )),
             Err(error) => self.record_error(
                 error

@@ -31,12 +31,36 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// The name in text and JSON.
+    /// The name in JSON and in stored files.
     pub fn name(self) -> &'static str {
         match self {
             Outcome::Passed => "passed",
             Outcome::KnownHazard => "known hazard",
             Outcome::Failed => "failed",
+        }
+    }
+}
+
+/// The words in which a [`Verdict`] is described.
+#[derive(Clone, Copy)]
+enum Wording {
+    Standard,
+    /// The older words, which JSON and shards keep.
+    Stored,
+}
+
+impl Wording {
+    fn outcome(self, outcome: Outcome) -> &'static str {
+        match (self, outcome) {
+            (Wording::Standard, Outcome::KnownHazard) => "known bug",
+            _ => outcome.name(),
+        }
+    }
+
+    fn violation(self, entry: &JudgedViolation) -> String {
+        match self {
+            Wording::Standard => scenario::modernize_message(&entry.violation),
+            Wording::Stored => entry.violation.to_string(),
         }
     }
 }
@@ -207,14 +231,21 @@ impl Verdict {
     pub fn scenario(&self) -> Scenario {
         Scenario::from_commands(&self.path.to_string(), &self.script).in_version(scenario::VERSION)
     }
-}
 
-impl fmt::Display for Verdict {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    /// What `Display` prints, in the wording that JSON and shards keep.
+    #[doc(hidden)]
+    pub fn stored_description(&self) -> String {
+        let mut text = String::new();
+        self.describe(&mut text, Wording::Stored)
+            .expect("writing to a string does not fail");
+        text
+    }
+
+    fn describe(&self, f: &mut dyn fmt::Write, wording: Wording) -> fmt::Result {
         write!(
             f,
             "{}: {}",
-            self.outcome().name(),
+            wording.outcome(self.outcome()),
             self.path.describe_cluster()
         )?;
         if !self.without_effect.is_empty() {
@@ -228,7 +259,8 @@ impl fmt::Display for Verdict {
             let outcome = match report.map(|report| report.outcome) {
                 Some(Outcome::Passed) if number == 0 && fault.is_none() => continue,
                 Some(Outcome::Passed) => String::new(),
-                outcome => format!("  <- {}", outcome.map_or("not reached", Outcome::name)),
+                Some(outcome) => format!("  <- {}", wording.outcome(outcome)),
+                None => "  <- not reached".to_owned(),
             };
             write!(
                 f,
@@ -238,7 +270,7 @@ impl fmt::Display for Verdict {
             )?;
         }
         for entry in self.judgement.violations() {
-            write!(f, "\n  {}", entry.violation)?;
+            write!(f, "\n  {}", wording.violation(entry))?;
             if !self.path.has_jars() {
                 let causes = entry.causes.as_deref().unwrap_or_default();
                 write!(f, "; {}", describe_causes_of(&entry.violation, causes))?;
@@ -251,6 +283,12 @@ impl fmt::Display for Verdict {
         }
         let mut faults = self.judgement.logged_faults().iter();
         faults.try_for_each(|fault| write!(f, "\n  warning: {fault}"))
+    }
+}
+
+impl fmt::Display for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.describe(f, Wording::Standard)
     }
 }
 

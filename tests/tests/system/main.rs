@@ -69,6 +69,7 @@ mod seed_measurements;
 mod served_rpcs;
 mod strict;
 mod support;
+mod terms;
 mod timing_races;
 mod tool_tables;
 mod typos;

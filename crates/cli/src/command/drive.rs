@@ -20,7 +20,7 @@ use crate::log_args::LogArgs;
 )]
 pub struct DriveArgs {
     /// The release that all nodes run
-    #[arg(long, visible_alias = "on", value_name = "RELEASE")]
+    #[arg(long, alias = "on", value_name = "RELEASE")]
     pub kafka: Release,
     /// Logging of the model crates.
     #[command(flatten)]

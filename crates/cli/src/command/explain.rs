@@ -5,6 +5,7 @@ mod conditions;
 mod document;
 mod errors;
 mod markdown;
+mod terms;
 mod tickets;
 
 use std::io;
@@ -25,9 +26,9 @@ use crate::output_args::{OutputArgs, OutputFormat};
 #[derive(Clone, Debug, Args)]
 pub struct ExplainArgs {
     /// A release (4.0.2) or a rule-set file, `activation`, `KIP-1170`, a rule (`controller.empty_log_test`, or `empty_log_test`), a
-    /// known bug (KAFKA-20839), a finding, an invariant (LOG-1), or `invariants` for all of them; an error code, an exception or a
-    /// line of Kafka's log, a cause of diagnose, or
-    /// `errors` for all of them; a condition of scenarios, or `conditions`; by default, everything is listed
+    /// known bug (KAFKA-20839), an invariant (LOG-1), or `invariants` for all of them; an error code, an exception or a line of
+    /// Kafka's log, a cause of diagnose, or `errors` for all of them; a condition of scenarios, or `conditions`; a kind of recovery
+    /// procedure or of --assume, or a reason for unknown messages. The default is an index
     #[arg(value_name = "RELEASE|RULE|BUG|INVARIANT|ERROR")]
     pub subject: Option<String>,
     /// A second release or rule-set file: only the rules in which both differ are listed
@@ -54,6 +55,7 @@ enum Topic {
     Invariants(Vec<InvariantEntry>),
     Errors(errors::Explanation),
     Conditions(conditions::Explanation),
+    Definition(terms::Definition),
 }
 
 /// The id, description and source of an invariant.
@@ -138,6 +140,9 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
     if let Some(errors) = errors::find(name) {
         return Ok(Topic::Errors(errors));
     }
+    if let Some(definition) = terms::find(name) {
+        return Ok(Topic::Definition(definition));
+    }
     tickets::find(name)
         .map(Topic::Ticket)
         .ok_or_else(|| unknown_name_error(name))
@@ -162,6 +167,7 @@ fn unknown_name_error(name: &str) -> Diagnosis {
     names.extend(Invariants::catalogue().iter().map(|(id, ..)| *id));
     names.extend(["invariants", "conditions", "activation", "KIP-1170"]);
     names.extend(findings().map(|(name, _)| name));
+    names.append(&mut terms::names().collect::<Vec<_>>());
     names.extend(tickets::all().map(|ticket| ticket.id));
     names.append(&mut errors::names().collect::<Vec<_>>());
     let hint = scenario::nearest(name, names).map(|nearest| format!("did you mean `{nearest}`? "));
@@ -199,6 +205,7 @@ fn print(topic: &Topic, console: &mut Console) -> io::Result<()> {
         Topic::Invariants(invariants) => print_invariants(invariants, console),
         Topic::Conditions(conditions) => conditions.print(console),
         Topic::Errors(errors) => errors.print(console),
+        Topic::Definition(definition) => definition.print(console),
     }
 }
 
@@ -351,6 +358,7 @@ fn print_json(topic: &Topic, console: &mut Console) -> Result<(), CommandError> 
         Topic::Errors(errors) => print(console, &errors.document()),
         Topic::Comparison(_, comparison) => print(console, &comparison.document()),
         Topic::Ticket(ticket) => print(console, ticket),
+        Topic::Definition(definition) => print(console, definition),
         Topic::Invariants(invariants) => print(console, &document::invariants(invariants)),
         Topic::Rule(rows) | Topic::Activation(rows) => print(console, &document::rules(rows)),
         Topic::Summary(summary) => print(console, summary),

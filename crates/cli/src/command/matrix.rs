@@ -25,7 +25,7 @@ use crate::release_args::release_or_jars_parser;
 #[derive(Clone, Debug, Args)]
 pub struct MatrixArgs {
     /// Compare only these releases, rule-set files and jars:DIR, and print descriptions instead of codes
-    #[arg(long, visible_alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = release_or_jars_parser())]
+    #[arg(long, alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = release_or_jars_parser())]
     pub kafka: Vec<Release>,
     /// Compare each release of --kafka, or else the newest one, with itself under this rule
     #[arg(long = "rule", value_name = "RULE=BEHAVIOUR")]

@@ -47,7 +47,7 @@ pub struct ReplayArgs {
     #[arg(long, value_name = "RUN.json")]
     pub recorded: Option<PathBuf>,
     /// Run every process on this release in the second run
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
+    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
     /// The known bugs of the second run.
     #[command(flatten)]

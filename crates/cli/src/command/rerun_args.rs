@@ -20,7 +20,7 @@ pub(crate) struct RerunArgs {
     #[arg(long, value_name = "[LINE:]COMMANDS")]
     insert: Option<String>,
     /// Run every process on this release or rule-set file; shrink also takes jars:DIR
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser())]
+    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser())]
     kafka: Option<Release>,
     #[command(flatten)]
     overrides: OverrideArgs,

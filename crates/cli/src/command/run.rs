@@ -60,7 +60,7 @@ pub struct RunArgs {
     /// Print each scenario with the output of its commands
     #[arg(long)]
     pub transcript: bool,
-    /// Let a scenario fail if it has a warning, such as a command without effect in a scenario of version 1
+    /// Let a scenario fail if it has a warning
     #[arg(long)]
     pub deny_warnings: bool,
     /// Also check the expectations with other seeds, each with random delays, and print how long the waits take: 1 to N, A..B without B, or A..=B
@@ -77,8 +77,8 @@ pub struct RunArgs {
     #[arg(long, value_name = "[LINE:]COMMANDS")]
     pub insert: Option<String>,
     /// Let every process run this release, rule-set file or jars:DIR, whatever the scenarios say; their output is not compared then.
-    /// From scenario version 2 on, it is also the default release of `format`
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser(), conflicts_with = "bound")]
+    /// It is also the default release of `format`
+    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser(), conflicts_with = "bound")]
     pub kafka: Option<Release>,
     /// The releases that run real Kafka jars.
     #[command(flatten)]

@@ -64,7 +64,7 @@ pub struct SweepArgs {
     #[arg(long, value_name = "KIND")]
     pub only: Option<SweepKind>,
     /// Run every process on this release, rule-set file or jars:DIR
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser())]
+    #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser())]
     pub kafka: Option<Release>,
     /// The bug and rule overrides.
     #[command(flatten)]

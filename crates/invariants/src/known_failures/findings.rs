@@ -51,8 +51,8 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).unhashed_if(&[&[OldVote], &[Restart, NoPreVote]])
         .with_page()
         .workaround("Start the process again after the others have elected a leader."),
-    finding("formatted-by-4.4-for-an-older-server", "A server before 4.3 treats the bootstrap records in the zero checkpoint as committed, and never writes them to \
-                   the log.")
+    finding("formatted-by-4.4-for-an-older-server", "A server before 4.4 never writes the bootstrap records of the zero checkpoint to the log. Up to 4.2, it \
+                   treats them as committed; 4.3 ignores them and uses its own defaults.")
         .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers,
             FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController]])
         .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool]).with_page(),

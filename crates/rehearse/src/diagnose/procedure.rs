@@ -42,6 +42,25 @@ pub enum ProcedureKind {
 }
 
 impl ProcedureKind {
+    /// Every kind, with the sentence that `explain` prints.
+    #[rustfmt::skip]
+    pub const DESCRIPTIONS: &[(Self, &str)] = &[
+        (Self::ChangeConfig, "It reverts or corrects a setting, such as `node.id`, `metadata.log.dir` or the voters."),
+        (Self::StartLater, "It starts a node once the others have a leader."),
+        (Self::ElectLeaders, "It only orders the starts of the brokers, and elects the best replicas."),
+        (Self::ChangeRelease, "It starts a release that can read the files."),
+        (Self::MoveDirectory, "It moves `__cluster_metadata-0` to where the configuration expects it."),
+        (Self::FormatMissing, "It runs `kafka-storage format --ignore-formatted`, and replaces the voter of a lost disk."),
+        (Self::RewriteMetaProperties, "It restores `meta.properties` or `partition.metadata` with ids from other files."),
+        (Self::MoveAside, "It moves one damaged or foreign file out of the directory."),
+        (Self::CopyLog, "It gives a node the log of another controller or of a broker."),
+        (Self::RaiseFeature, "It raises `metadata.version` or `kraft.version`, which cannot be rolled back."),
+        (Self::Resync, "It moves a node's log aside, so that the node fetches the log from the leader."),
+        (Self::ShrinkQuorum, "It lists only the remaining voters of a static quorum."),
+        (Self::RecreateVoters, "It recreates lost voters of a dynamic quorum under their old ids."),
+        (Self::Reformat, "It moves the metadata aside, and formats an empty cluster."),
+    ];
+
     /// The name in `--json`.
     pub fn name(self) -> &'static str {
         match self {

@@ -25,7 +25,7 @@ pub enum UnreadFolder {
 }
 
 /// Why a replica's messages could not be verified. "Not given" means missing from the input; `Display` describes every variant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum UnknownReason {

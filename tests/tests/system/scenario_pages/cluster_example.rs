@@ -8,7 +8,7 @@ pub fn main() -> Result<(), Error> {
     let mut cluster = Cluster::new(7, 3, QuorumKind::Dynamic)?;
     cluster.apply(Action::Format(Target::All, Release::V4_3_1))?;
     cluster.apply(Action::Start(Target::All, Release::V4_3_1))?;
-    cluster.wait_until(State::Quiet, Duration::from_secs(10))?;
+    cluster.wait_until(State::Stable, Duration::from_secs(10))?;
 
     cluster.apply(Action::Roll(Release::V4_4_0))?;
     cluster.request(Request::UpgradeMetadataVersion("4.4-IV2"))?;

@@ -194,7 +194,7 @@ fn the_command_of_a_failure_repeats_its_shrunk_path() {
     assert_eq!(output.code, 1);
     assert_eq!(
         output.json()["failures"][0]["outcome"],
-        format!("{verdict}\n")
+        verdict.stored_description() + "\n"
     );
 }
 

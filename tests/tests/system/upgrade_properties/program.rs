@@ -42,7 +42,7 @@ fn the_program_and_the_library_agree_on_every_path() {
                 match checker.check(&Generator::new([V3_9_2], [V4_4_0]).generate(seed).unwrap()) {
                     Ok(verdict) => passed_count += u64::from(verdict.outcome() == Outcome::Passed),
                     Err(kraftsim::property::Error::Failed(verdict)) => {
-                        failures.push(json!([seed, format!("{verdict}\n")]));
+                        failures.push(json!([seed, verdict.stored_description() + "\n"]));
                     }
                     Err(error) => panic!("{error}"),
                 }

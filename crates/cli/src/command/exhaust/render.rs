@@ -266,7 +266,7 @@ pub(super) fn print(
         writeln!(
             console.out,
             "{}",
-            escape_unprintable(&example.violation.to_string())
+            escape_unprintable(&scenario::modernize_message(&example.violation))
         )?;
         let causes = known_bugs(report);
         writeln!(

@@ -47,10 +47,8 @@ struct Entry {
 impl Explanation {
     pub(super) fn print(&self, console: &mut Console) -> std::io::Result<()> {
         for (syntax, meaning) in &self.0 {
-            let alias_note = older_name(syntax).map(|old| format!(" (older name: {old})"));
             let syntax = console.paint(Tone::Strong, syntax);
-            let alias_note = alias_note.unwrap_or_default();
-            writeln!(console.out, "{syntax}{alias_note}\n  {meaning}")?;
+            writeln!(console.out, "{syntax}\n  {meaning}")?;
         }
         writeln!(console.out, "\n{OPERATORS_HELP}")
     }

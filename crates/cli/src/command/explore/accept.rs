@@ -40,7 +40,7 @@ pub(super) fn parse_cause(text: &str) -> Result<&'static str, String> {
             let names = finding_names().chain(KNOWN_BUGS.iter().map(|bug| bug.id));
             let nearest = releases::nearest(text, names);
             format!(
-                "expected `all`, `none`, or a known bug, finding or signature \
+                "expected `all`, `none`, or a known bug or signature \
                  that explore has printed, such as {nearest}"
             )
         })

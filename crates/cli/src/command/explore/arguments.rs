@@ -147,7 +147,7 @@ pub struct ExploreArgs {
     /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node gets one of them. The
     /// default is the newest release, and releases from 3.9.1 on for profile upgrade. jars:DIR is a release whose controllers are
     /// Kafka's own classes in DIR, which can be a class path or a version, and needs a JDK 17 or later
-    #[arg(long, visible_alias = "on", value_name = "RELEASE,…")]
+    #[arg(long, alias = "on", value_name = "RELEASE,…")]
     pub kafka: Vec<ReleaseSet>,
     /// Also run the failed seeds and a sample on these jars, instead of those of --kafka or --to. Only introduced failures fail
     #[arg(long, value_name = "DIR", value_parser = crate::jars_args::parse_jars)]
@@ -183,7 +183,7 @@ pub struct ExploreArgs {
     /// Look only for new failures: remove the known bugs of the releases, and accept those that remain
     #[arg(long)]
     pub new_only: bool,
-    /// Accept only failures with these known bugs or findings as their causes, so that any other one fails; or `all`, or `none`. A
+    /// Accept only failures with these known bugs as their causes, so that any other one fails; or `all`, or `none`. A
     /// bug that --with injects is never accepted. With jars, also the signature of an intended change, which the output offers
     #[arg(long, value_name = "CAUSE,…", value_delimiter = ',', value_parser = super::accept::parse_cause)]
     pub accept: Vec<&'static str>,

@@ -87,7 +87,7 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
     if !args.has_jars() {
         if let Some(name) = args.accept.iter().find(|name| accept::is_signature(name)) {
             return Err(Diagnosis::new(format!("--accept {name} is for jars"))
-                .advice("on the model, accept a known bug or finding"));
+                .advice("on the model, accept a known bug"));
         }
         return Ok(());
     }

@@ -209,7 +209,10 @@ fn print_details(
         render::print_failures(console, args, summary)?;
     }
     if let Some(replay) = single_run {
-        writeln!(console.out, "{}", replay.description)?;
+        for line in replay.description.split('\n') {
+            let updated = scenario::modernize_syntax(line);
+            writeln!(console.out, "{}", updated.as_deref().unwrap_or(line))?;
+        }
     }
     if is_upgrade {
         upgrade::print_tables(console, args, summary)

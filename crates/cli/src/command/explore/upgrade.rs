@@ -84,7 +84,7 @@ fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> S
     } else if args.upgrade.sources_and_targets().is_some() {
         let table = UpgradeTable::new(args, summary);
         format!(
-            "{} passed, {} hit a known hazard, {failed} failed",
+            "{} passed, {} hit a known bug, {failed} failed",
             table.passed_count, table.hazard_count
         )
     } else {
@@ -116,7 +116,7 @@ enum Example {
     Seed(u64),
 }
 
-/// The lines below the headline. The first line of each failure and of each hazard has an example.
+/// The lines below the headline. The first line of each failure and of each known bug has an example.
 fn details(
     args: &ExploreArgs,
     summary: &Summary,
@@ -143,8 +143,11 @@ fn details(
         }
         sections.push(section(notes, None));
         for (is_of_upgrade, heading) in [
-            (true, "hazards of this upgrade"),
-            (false, "hazards without an upgrade too, as in any restart"),
+            (true, "known bugs of this upgrade"),
+            (
+                false,
+                "known bugs without an upgrade too, as in any restart",
+            ),
         ] {
             let rows = table
                 .hazards
@@ -220,7 +223,7 @@ pub(super) fn html(
         .sources_and_targets()
         .map(|_| UpgradeTable::new(args, summary).hazards);
     let hazards = hazards.unwrap_or_default();
-    // The report has each failure, and one path for each hazard and each accepted cause. If there are none, it has the last path.
+    // The report has each failure, and one path for each known bug and each accepted cause. If there are none, it has the last path.
     let accepted = summary.excused.iter().map(|(_, count)| count.first_seed);
     let mut seeds: BTreeSet<u64> = accepted
         .chain(hazards.iter().map(|row| row.first_seed))

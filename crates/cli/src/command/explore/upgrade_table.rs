@@ -1,4 +1,4 @@
-//! Summarizes `explore --from --to`: the upgrades that passed, the hazards (known Kafka problems) that they hit, and rollbacks.
+//! Summarizes `explore --from --to`: the upgrades that passed, the known bugs that they hit, and rollbacks.
 
 use std::cmp::Reverse;
 
@@ -165,12 +165,12 @@ impl UpgradeTable {
 
     pub(super) fn rollback_lines(&self) -> Vec<String> {
         let mut lines = vec![format!(
-            "{:32}passed  known hazard  failed  not supported",
+            "{:32}passed  known bug  failed  not supported",
             "rollback after"
         )];
         lines.extend(self.rollbacks.iter().map(|row| {
             format!(
-                "{:32}{:>6}{:>14}{:>8}{:>15}",
+                "{:32}{:>6}{:>11}{:>8}{:>15}",
                 row.label(),
                 row.passed,
                 row.known_hazard,
@@ -184,7 +184,7 @@ impl UpgradeTable {
             .find(|row| Some(row.stage_name) == self.last_reversible_step)
         {
             Some(row) if row.known_hazard > 0 => {
-                format!("{}, apart from the known hazards", row.label())
+                format!("{}, apart from the known bugs", row.label())
             }
             Some(row) => row.label().to_owned(),
             None if self.rollbacks.iter().any(|row| row.failed > 0) => {

@@ -42,11 +42,14 @@ fn group_lines(
         explain.unwrap_or_default()
     )];
     if first.known_bugs.is_empty() {
-        let what = invariants::standard_wording(&first.what);
+        let what = scenario::modernize_message(invariants::standard_wording(&first.what));
         lines.push(format!("  {}", escape_unprintable(&what)));
     }
     if worst != first {
-        lines.push(format!("  at worst: {worst}"));
+        lines.push(format!(
+            "  at worst: {}",
+            scenario::modernize_message(worst)
+        ));
     }
     let methods = folder.and_then(|folder| folder.describe_changed_methods(args));
     lines.extend(methods.map(|line| format!("  {line}")));

@@ -14,8 +14,8 @@ use crate::log_args::LogArgs;
 use crate::release_args::OverrideArgs;
 
 const AFTER_HELP: &str = "\
-A step ends when the nodes that run are registered and have converged, or after 12 s of simulated time; a broker gets one more session \
-timeout, and long quorum timeouts extend the wait. The rehearsal works on copies in memory; the directories are only read. If Kafka would not start, the rehearsal says so and \
+A step ends when the cluster is stable and has not changed for 1.5 s, or after 12 s of simulated time. Brokers, an active controller \
+and long quorum timeouts extend that wait. The rehearsal works on copies in memory; the directories are only read. If Kafka would not start, the rehearsal says so and \
 has status 0: this is a result, not an error. In a pipeline, add --require healthy.\n\n\
 Exit status: 0 the rehearsal ran; 1 loss, a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 bad usage \
 or input, such as a directory that does not exist, or files that cannot be read completely: nothing can be concluded from a part. \
@@ -34,7 +34,7 @@ pub struct CopiesArgs {
     /// The release that the nodes run: RELEASE for all of them, ID=RELEASE for one. In rehearse, any release can be jars:DIR
     #[arg(
         long,
-        visible_alias = "kafka",
+        alias = "kafka",
         value_name = "[ID=]RELEASE",
         required = true,
         value_parser = |text: &str| Assignment::parse(text, crate::builds::parse_release)

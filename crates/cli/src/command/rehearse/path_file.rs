@@ -83,11 +83,10 @@ fn expand_seed_range(mut args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis
 }
 
 fn long_names(command: &Command) -> Vec<&str> {
-    let names = command
-        .get_arguments()
-        .filter_map(Arg::get_long_and_visible_aliases);
+    let aliases = command.get_arguments().filter_map(Arg::get_all_aliases);
+    let names = command.get_arguments().filter_map(Arg::get_long);
     names
-        .flatten()
+        .chain(aliases.flatten())
         .filter(|name| !["path", SCENARIO_STEP, STEP_LOCATION].contains(name))
         .collect()
 }
@@ -121,6 +120,9 @@ fn options_in(
                 Diagnosis::new(format!("`{name}` is not an option of rehearse")).at(location);
             let suggestion = nearest(name, option_names.iter().copied().chain(SCENARIO_VERBS));
             return Err(match suggestion {
+                _ if name == "run" => {
+                    error.advice("leave it out: each step waits until the cluster is stable")
+                }
                 Some(suggestion) => error.advice(format!("did you mean `{suggestion}`?")),
                 None => error.expected("an option without its dashes, such as: roll 4.4.0"),
             });

@@ -317,7 +317,8 @@ fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Resul
     while !failures.is_empty() {
         let failure = failures.remove(0);
         let violation = &failure.violation;
-        let line = format!("{name}: {violation} (after {})", violation.at);
+        let message = scenario::modernize_message(violation);
+        let line = format!("{name}: {message} (after {})", violation.at);
         print_line(console, Tone::Bad, &escape_unprintable(&line))?;
         match violation.breach.exit_justification().and(violation.node) {
             Some(node) => writeln!(console.out, "  to allow it, add `expect exited {node}`")?,
@@ -372,6 +373,7 @@ fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Res
     }
     let (name, total) = (&report.source.name, seeds.run_count);
     for (causes, (count, seed, message)) in by_causes {
+        let message = scenario::modernize_message(message);
         let line =
             format!("{name}: fails in {count} of {total} seeds, first with seed {seed}: {message}");
         print_line(console, Tone::Bad, &escape_unprintable(&line))?;

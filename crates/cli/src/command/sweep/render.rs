@@ -5,6 +5,7 @@ use std::io;
 
 use engine::describe::{counted, escape_unprintable};
 use engine::judge::describe_causes;
+use scenario::modernize_message;
 use serde::Serialize;
 use terminal::console::Tone;
 use terminal::{Console, Exit};
@@ -31,7 +32,7 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
         print_line(console, Tone::Faint, note)?;
     }
     if let Some(line) = results.failure_without_fault() {
-        print_line(console, Tone::Bad, &line)?;
+        print_line(console, Tone::Bad, &modernize_message(line))?;
     }
     if results.planned == 0 {
         let reason = "nothing was tested: the run has no such disk operation or message; `kraftsim run --transcript` shows why";
@@ -70,7 +71,7 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
         ),
         (false, false) => (Tone::Good, group.description()),
     };
-    let text = console.paint(tone, &escape_unprintable(text));
+    let text = console.paint(tone, &escape_unprintable(&modernize_message(text)));
     writeln!(console.out, "{:>7}  {text}", group.count)?;
     if !group.causes.is_empty() {
         writeln!(console.out, "         {}", describe_causes(&group.causes))?;

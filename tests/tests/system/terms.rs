@@ -1,0 +1,60 @@
+//! Tests that `explain` defines the names that other commands print, and that text uses the standard names while JSON keeps its values.
+
+use serde_json::Value;
+use simulator::rehearse::diagnose::{Assumption, ProcedureKind};
+
+use crate::support::run_captured;
+
+const REASONS: &str = "broker-not-given folder-not-given segments-not-given shutdown-marker-not-given no-leader-epochs \
+    wrong-log-start no-high-watermarks gap uncommitted-records other-records newer-than-metadata stray-folder deleted-in-gap \
+    not-in-metadata restored-disks retention-changes remote-storage-disabled no-leader leader-log-unknown \
+    unverified-batches copied-earlier swap-file old-format wrong-index unreadable wrong-checksum wrong-header";
+
+fn json(args: &[&str]) -> Value {
+    let (_, out, err) = run_captured(&[args, &["--json"]].concat());
+    serde_json::from_str(&out).unwrap_or_else(|_| panic!("{args:?}: {err}"))
+}
+
+#[test]
+fn every_name_is_explained() {
+    let procedures = ProcedureKind::DESCRIPTIONS.iter().map(|(kind, _)| *kind);
+    let numbers = procedures.clone().map(|kind| kind as usize);
+    assert!(numbers.eq(0..=ProcedureKind::Reformat as usize));
+    for (kind, names) in [
+        ("term", vec!["known-bug", "known bug", "hazard"]),
+        ("real-node-bug", invariants::bugs_of_real_nodes().collect()),
+        ("assumption", Assumption::NAMES.to_vec()),
+        ("procedure", procedures.map(ProcedureKind::name).collect()),
+        ("unknown-reason", REASONS.split(' ').collect()),
+    ] {
+        for name in names {
+            assert_eq!(json(&["explain", name])["kind"], kind, "{name}");
+        }
+    }
+    // This reason is also a cause of `diagnose`.
+    assert!(json(&["explain", "replica-behind"])["cause"].is_object());
+}
+
+#[test]
+fn a_violation_has_older_names_only_in_json() {
+    let line =
+        "explore --profile bootstrap --with MUTANT-BOOTSTRAP-WITHOUT-END --seeds 1 --no-failures";
+    let args = Vec::from_iter(line.split(' '));
+    let (_, out, _) = run_captured(&args);
+    assert!(out.contains("`ready`") && !out.contains("working"), "{out}");
+    assert!(json(&args).to_string().contains("`working`"));
+}
+
+#[test]
+fn a_known_bug_is_a_hazard_only_in_stored_text() {
+    let path = "explore --profile latest --from 3.9.2 --to 4.4.0 --seeds 11 --no-failures";
+    let (_, out, _) = run_captured(&Vec::from_iter(path.split(' ')));
+    assert!(
+        out.contains("<- known bug") && !out.contains("hazard"),
+        "{out}"
+    );
+    assert_eq!(
+        kraftsim::property::Outcome::KnownHazard.name(),
+        "known hazard"
+    );
+}
