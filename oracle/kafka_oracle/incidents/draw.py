@@ -250,6 +250,9 @@ class Operator:
     def brokers_restored_but_markers(self) -> Mistake:
         """A restore with `*` leaves hidden files, and so the marker of the last clean shutdown."""
         restore = self.brokers_restored()
+        # Nothing contradicts the marker on a combined node, which keeps its metadata log. The manual names this limit.
+        if set(self.base.brokers) & set(self.base.controllers):
+            return restore
         markers = "find data-* -name .kafka_cleanshutdown | tar -cf markers.tar -T -"
         return mistake("brokers-restored-but-markers", [markers, restore.shell, "tar -xf markers.tar", "rm markers.tar"], restore.causes)
 

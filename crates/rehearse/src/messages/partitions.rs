@@ -169,7 +169,9 @@ impl Partitions {
                 Shutdown::Clean => {
                     self.stopped.insert(*id);
                     let mut replicas = self.all.iter().flat_map(|partition| &partition.on_disk);
+                    let has_log = self.log_ends.get(id).is_some_and(|end| *end > 0);
                     replicas.all(|replica| replica.node != *id || replica.is_flushed)
+                        && !(has_log && dates.outdated.contains(id))
                 }
                 Shutdown::Unknown(_) => !dates.outdated.contains(id),
                 Shutdown::Unclean => {
