@@ -73,11 +73,12 @@ impl Recorded {
         let mut leaderless: Vec<String> = liveness.leaderless.iter().filter_map(name).collect();
         leaderless.sort();
         let unreadable_tail = history.holes.last().filter(|hole| hole.end >= newest.end);
+        let end = unreadable_tail.map_or(newest.end, |hole| hole.start);
+        // A log that has lost its segments still counts as the newest, although another one has the records.
+        let mut members = history.members.iter().map(|index| &logs[*index]);
+        let holder = members.find(|log| log.snapshot_end() >= end || log.has(end - 1));
         Recorded {
-            end: Some((
-                newest.node,
-                unreadable_tail.map_or(newest.end, |hole| hole.start),
-            )),
+            end: Some((holder.unwrap_or(newest).node, end)),
             dates: Dates {
                 time_ms: Some(newest.last_append_ms).filter(|ms| *ms > 0),
                 shutting_down: brokers(&|_, session| session.is_shutting_down),

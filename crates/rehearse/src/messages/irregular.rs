@@ -60,6 +60,18 @@ impl Partitions {
         names
     }
 
+    /// The partitions that stay offline with the brokers `down` if one of these is the last to leave the ISR. A broker that was killed
+    /// leaves it when it registers again, which races with the expiry of the others' sessions. The simulation rarely hits that window.
+    pub(crate) fn offline_after_a_race(&self, down: &[NodeId]) -> impl Iterator<Item = String> {
+        let is_at_risk = move |partition: &&Partition| {
+            let mut isr = partition.record.isr.iter().copied().map(NodeId);
+            let is_killed = |id| self.shutdown(id).is_unclean() && partition.has_files_on(id);
+            isr.clone().any(|id| down.contains(&id))
+                && isr.all(|id| down.contains(&id) || is_killed(id))
+        };
+        self.all.iter().filter(is_at_risk).map(Partition::name)
+    }
+
     /// The nodes with damaged segments or checkpoints. Kafka may exit while it loads them, and segments are not simulated.
     pub(crate) fn nodes_with_damaged_files(&self) -> BTreeSet<NodeId> {
         let replicas = self.damaged_replicas().into_keys().map(|(id, ..)| id);

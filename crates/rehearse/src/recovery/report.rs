@@ -221,7 +221,7 @@ mod tests {
                 minor_notes: Vec::new(),
                 recorded: <_>::default(),
                 compared: <_>::default(),
-                uncertain_brokers: <_>::default(),
+                after_start: <_>::default(),
             },
             facts: Vec::new(),
             now: Trial::of(&results),

@@ -1,6 +1,7 @@
 //! The three answers with which a diagnosis begins: what the metadata records, what the simulation predicts, and which copies agree.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use config::ProcessRole;
 use records::NodeId;
@@ -9,6 +10,7 @@ use serde::Serialize;
 use super::observations::{Compared, Now};
 use super::{ProblemKind, Status, Verdict};
 use crate::diagnose::{Assumption, Cause};
+use crate::messages::Partitions;
 use crate::serial;
 
 /// One of the three lines that sum up a verdict.
@@ -22,8 +24,9 @@ pub struct Answer {
     pub text: String,
 }
 
-#[derive(Clone, Debug, Serialize)]
-struct AfterStart {
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct AfterStart {
+    /// The partitions that can stay offline.
     offline_partitions: Vec<String>,
     #[serde(serialize_with = "serial::ids")]
     brokers_down: Vec<NodeId>,
@@ -97,7 +100,7 @@ impl Verdict<'_> {
                     status: self.status(),
                     text: prediction,
                 },
-                facts: self.after_start(),
+                facts: self.after_start.clone(),
             },
             compared: WithFacts {
                 answer: compared,
@@ -106,17 +109,17 @@ impl Verdict<'_> {
         }
     }
 
-    fn after_start(&self) -> AfterStart {
-        let (mut offline_partitions, mut brokers_down) = (Vec::new(), Vec::new());
+    pub(super) fn predict(&self, partitions: &Partitions) -> AfterStart {
+        let (mut offline, mut down) = (BTreeSet::new(), BTreeSet::new());
         for phase in self.results().last_phases() {
-            offline_partitions.extend_from_slice(&phase.audit.brokers.offline_at_end);
-            brokers_down.extend_from_slice(&phase.audit.brokers.down_at_end);
+            offline.extend(phase.audit.brokers.offline_at_end.iter().cloned());
+            down.extend(&phase.audit.brokers.down_at_end);
         }
-        offline_partitions.sort();
-        offline_partitions.dedup();
-        brokers_down.sort_unstable();
-        brokers_down.dedup();
-        let mut uncertain = self.uncertain_brokers.clone();
+        let brokers_down = Vec::from_iter(down);
+        if self.plan.steps.is_empty() {
+            offline.extend(partitions.offline_after_a_race(&brokers_down));
+        }
+        let mut uncertain = partitions.nodes_with_damaged_files();
         // The simulation takes a wrong port for a forwarded one, and then brokers reach a voter that real ones may not.
         if self.has(|kind| match kind {
             ProblemKind::Assumption(one) => matches!(one, Assumption::VoterAddresses { .. }),
@@ -132,7 +135,7 @@ impl Verdict<'_> {
         uncertain.retain(|id| !brokers_down.contains(id));
         AfterStart {
             uncertain_brokers: Vec::from_iter(uncertain),
-            offline_partitions,
+            offline_partitions: Vec::from_iter(offline),
             brokers_down,
         }
     }

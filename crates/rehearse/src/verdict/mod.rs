@@ -23,6 +23,7 @@ use std::collections::BTreeSet;
 
 use engine::describe::nodes;
 
+use self::answers::AfterStart;
 pub use self::answers::Answer;
 pub use self::brokers::{Unavailable, named_brokers};
 pub(crate) use self::claim::Claim;
@@ -65,7 +66,7 @@ pub struct Verdict<'a> {
     pub(crate) obligations: Vec<Obligation>,
     pub(crate) recorded: Now,
     pub(crate) compared: Compared,
-    pub(crate) uncertain_brokers: BTreeSet<records::NodeId>,
+    pub(crate) after_start: AfterStart,
 }
 
 impl<'a> Verdict<'a> {
@@ -93,7 +94,7 @@ impl<'a> Verdict<'a> {
             minor_notes: lock_notes(inputs),
             recorded: Now::of(inputs),
             compared: Compared::of(inputs),
-            uncertain_brokers: inputs.inventory.partitions.nodes_with_damaged_files(),
+            after_start: AfterStart::default(),
             obligations,
             fails_from: Status::Failed,
         };
@@ -107,6 +108,7 @@ impl<'a> Verdict<'a> {
             verdict.add(detection::majority_behind(inputs, results).map(Problem::from));
         }
         verdict.add((results.count() == 0).then_some(ProblemKind::Interrupted.into()));
+        verdict.after_start = verdict.predict(&inputs.inventory.partitions);
         verdict
     }
 

@@ -207,6 +207,40 @@ fn the_partitions_behind_a_damaged_checkpoint_stay_offline() {
     assert_eq!(omitted, ["logs-2"]);
 }
 
+#[test]
+fn a_shutdown_marker_does_not_date_a_disk_with_an_older_metadata_log() {
+    let document = Incident::new("seed-60027")
+        .json("diagnose --on 4.3.1 --now 2027-01-02T03:00:00Z --seeds 1");
+    assert_eq!(
+        document["verdict"]["messages"]["unknown"][0]["reason"],
+        "restored-disks"
+    );
+}
+
+/// Broker 2 registered again just before broker 1, which does not start, was fenced.
+#[test]
+fn partitions_that_a_race_can_leave_offline_are_listed() {
+    let document = Incident::new("seed-60016")
+        .json("diagnose --on 4.4.0 --now 2027-01-02T03:00:00Z --seeds 1");
+    let predicted = list(&document["verdict"]["answers"]["after_start"]["offline_partitions"]);
+    let recording = read_recording("seed-60016").unwrap();
+    assert!(
+        list(&recording["plain"]["offline"])
+            .iter()
+            .all(|name| predicted.contains(name))
+    );
+    assert!(!predicted.contains(&json!("logs-1")));
+}
+
+/// Nodes 1 and 2 have lost their segments, and node 2 has the newest snapshot.
+#[test]
+fn the_recorded_state_names_the_node_that_has_it() {
+    let document = Incident::new("seed-60011")
+        .json("diagnose --on 3.9.2 --now 2027-01-02T03:00:00Z --seeds 1");
+    let now = &document["verdict"]["answers"]["now"];
+    assert_eq!(json!([now["node"], now["offset"]]), json!([2, 520]));
+}
+
 /// Broker 12 was down while `events` was recreated. With the new id in its old folder, real Kafka lost the new topic's messages.
 #[test]
 fn a_folder_gets_no_topic_id_that_its_broker_never_replayed() {
