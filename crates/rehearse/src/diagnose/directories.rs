@@ -192,8 +192,16 @@ pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<R
         return Vec::new();
     }
     let names = unformatted.join(" and ");
-    let mut procedures: Vec<RecoveryProcedure> =
-        remove_log_dirs(machine, &unformatted).into_iter().collect();
+    let is_empty = |dir: &String| {
+        machine
+            .disk()
+            .files_in(dir)
+            .all(|file| !file.name.contains('/'))
+    };
+    // Without a directory that has partitions, these can stay offline, depending on a race at the broker's start.
+    let removal =
+        remove_log_dirs(machine, &unformatted).filter(|_| unformatted.iter().all(is_empty));
+    let mut procedures = Vec::from_iter(removal);
     let mut title =
         format!("format {names} of node {id} with kafka-storage format --ignore-formatted");
     // The titles of several nodes' procedures are concatenated, so only the first title gets the hint.
@@ -213,12 +221,6 @@ pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<R
         }
     }
     procedures.push(format);
-    let is_empty = |dir: &String| {
-        machine
-            .disk()
-            .files_in(dir)
-            .all(|file| !file.name.contains('/'))
-    };
     if unformatted.iter().any(is_empty) {
         let condition = empty_dirs_precondition(&[format!("{names} of node {id}")]);
         for procedure in &mut procedures {

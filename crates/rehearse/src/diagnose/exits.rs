@@ -217,11 +217,16 @@ fn directory_finding(
             );
             exit_finding(Cause::OtherNodeId, &why)
                 .with_procedures(restore_node_ids(quorum))
-                .with_procedures(rewrite_meta_properties(quorum, machine))
+                .with_procedures(rewrite_meta_properties(
+                    quorum,
+                    machine,
+                    machine.metadata_dir(),
+                ))
         }
         DirectoryRefusal::NotFormatted { dir } if dir != machine.metadata_dir() => {
             exit_finding(Cause::NotFormatted, &error)
                 .with_procedures(format_procedures(quorum, machine))
+                .with_procedures(rewrite_meta_properties(quorum, machine, dir))
         }
         DirectoryRefusal::DuplicateDirectoryId { first, second, .. } => {
             exit_finding(Cause::UNCLASSIFIED, &error)
@@ -336,7 +341,11 @@ fn recovery_procedures(
     }
     if matches!(down, DownReason::Refused(StartRefusal::Directories(_))) {
         procedures.extend(format_procedures(quorum, machine));
-        procedures.extend(rewrite_meta_properties(quorum, machine));
+        procedures.extend(rewrite_meta_properties(
+            quorum,
+            machine,
+            machine.metadata_dir(),
+        ));
     }
     let file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     if machine.disk().peek(&file).is_some() {
@@ -358,9 +367,13 @@ fn recovery_procedures(
     procedures
 }
 
-/// A procedure that rewrites the `meta.properties` of the metadata directory with the ids that are still known.
-fn rewrite_meta_properties(quorum: &Quorum<'_>, machine: &Machine) -> Option<RecoveryProcedure> {
-    let (id, dir) = (machine.id(), machine.metadata_dir());
+/// A procedure that rewrites the `meta.properties` of `dir` with the ids that are still known.
+fn rewrite_meta_properties(
+    quorum: &Quorum<'_>,
+    machine: &Machine,
+    dir: &str,
+) -> Option<RecoveryProcedure> {
+    let id = machine.id();
     // With a new node id, a broker marks its partitions as stray. That is harmless only if the disk is a clone and the original exists.
     let is_broker = machine.has_role(ProcessRole::Broker);
     let owner = mismatched_node_id(machine);
@@ -379,7 +392,10 @@ fn rewrite_meta_properties(quorum: &Quorum<'_>, machine: &Machine) -> Option<Rec
     }
     let stored_id = directory_id(machine, dir);
     let stored_id = stored_id.filter(|id| !id.is_reserved() && !is_clone);
-    let directory = quorum.voter_directory(id).or(stored_id);
+    let voter_id = quorum
+        .voter_directory(id)
+        .filter(|_| dir == machine.metadata_dir());
+    let directory = voter_id.or(stored_id);
     let cluster = meta_property(machine, "cluster.id");
     let cluster = cluster.as_deref().or(quorum.cluster_id());
     Some(write_meta_properties(id, dir, cluster, directory))
