@@ -337,7 +337,9 @@ fn subjects(request: &ControllerRequest) -> &'static [Subject] {
         | Request::SetConfigs(_)
         | Request::AlterConfigs(_) => &[Topics],
         Request::UpdateFeatures(_) => &[Topics, Acls, Credentials, Quotas],
-        Request::RegisterBroker(_) | Request::RegisterController(_) => &[Nodes],
+        Request::RegisterBroker(_)
+        | Request::RegisterForeignBroker(..)
+        | Request::RegisterController(_) => &[Nodes],
         // A node's configs can be changed only while it is registered.
         Request::UnregisterBroker(_) | Request::UnregisterController(_) => &[Nodes, Topics],
         Request::CreateAcls(_) | Request::DeleteAcls(_) => &[Acls],

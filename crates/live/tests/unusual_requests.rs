@@ -51,12 +51,11 @@ const KNOWN_DIFFERENCES: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "A broker with a rack, or one that migrates from ZooKeeper, gets INVALID_REQUEST",
+        "A broker with a rack gets INVALID_REQUEST",
         &[
             "BrokerRegistration: Rack = ''",
             "BrokerRegistration: Rack = 'no such'",
             "BrokerRegistration: Rack = b'\\xff'",
-            "BrokerRegistration: IsMigratingZkBroker = True",
         ],
     ),
     (
@@ -67,7 +66,6 @@ const KNOWN_DIFFERENCES: &[(&str, &[&str])] = &[
         "A config of an unknown resource type or with an unknown operation gets INVALID_REQUEST; for the operation, Kafka resigns",
         &[
             "IncrementalAlterConfigs: Resources.ResourceType = -1",
-            "IncrementalAlterConfigs: Resources.ResourceType = 0",
             "IncrementalAlterConfigs: Resources.ResourceType = 127",
             "IncrementalAlterConfigs: Resources.Configs.ConfigOperation = -1",
             "IncrementalAlterConfigs: Resources.Configs.ConfigOperation = 127",

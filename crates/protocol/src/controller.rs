@@ -14,7 +14,9 @@ mod quotas;
 mod security;
 mod topics;
 
-pub use brokers::{BrokerHeartbeat, BrokerRegistration, HeartbeatReply, RequestedBrokerState};
+pub use brokers::{
+    BrokerHeartbeat, BrokerOrigin, BrokerRegistration, HeartbeatReply, RequestedBrokerState,
+};
 pub use configs::{
     AlterConfigs, ConfigChange, ConfigForm, ConfigOperation, ConfigResource, ResourceKind,
     SetConfigs,
@@ -83,6 +85,8 @@ pub enum ControllerRequest {
     DeleteTopicsById(Vec<Uuid>),
     /// An election in every partition that needs one. The response omits the other partitions.
     ElectAllLeaders(ElectionKind),
+    /// A broker that does not belong to this KRaft cluster tries to register.
+    RegisterForeignBroker(BrokerRegistration, BrokerOrigin),
 }
 
 impl ControllerRequest {
@@ -103,7 +107,7 @@ impl ControllerRequest {
         match self {
             Self::RegisterController(_) => "registerController",
             Self::UpdateFeatures(_) => "updateFeatures",
-            Self::RegisterBroker(_) => "registerBroker",
+            Self::RegisterBroker(_) | Self::RegisterForeignBroker(..) => "registerBroker",
             Self::UnregisterBroker(_) => "unregisterBroker",
             Self::BrokerHeartbeat(_) => "processBrokerHeartbeat",
             Self::CreateTopics(_) | Self::CreateConfiguredTopics(_) => "createTopics",

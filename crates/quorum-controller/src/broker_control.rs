@@ -14,13 +14,15 @@ use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::replication::{BrokerRegistration as RegistrationRule, NewIncarnation};
 
 use crate::api_error::ErrorCode;
+use crate::config::ZkMigrationConfig;
 use crate::heartbeats::{BrokerState, HeartbeatFlags, Heartbeats};
 use crate::replication_control::{
     begin_controlled_shutdown, fence_broker, handle_broker_restart, handle_offline_directories,
     registration_change, unfence_broker, unregistration_records,
 };
 use crate::request::{
-    BrokerHeartbeat, BrokerRegistration, ControllerResponse, HeartbeatReply, RequestError,
+    BrokerHeartbeat, BrokerOrigin, BrokerRegistration, ControllerResponse, HeartbeatReply,
+    RequestError,
 };
 use crate::result::{ControllerResult, MoreWork, WriteFailure, api_failure, check_record_limit};
 use crate::sessions::BrokerIdAndEpoch;
@@ -95,6 +97,29 @@ pub(crate) fn register_broker(
         ControllerResult::splittable(records),
         ControllerResponse::BrokerRegistered { epoch },
     ))
+}
+
+/// Refuses a broker of another cluster, or one that migrates from `ZooKeeper`. Only the cluster id is checked before the session.
+pub(crate) fn refuse_foreign(
+    view: View<'_>,
+    heartbeats: &Heartbeats,
+    now: Time,
+    registration: &BrokerRegistration,
+    origin: BrokerOrigin,
+) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+    if origin == BrokerOrigin::OtherCluster {
+        let text = "the broker has another cluster id";
+        return Err(api_failure(ErrorCode::InconsistentClusterId, text));
+    }
+    if let Some(registered) = view.image().cluster().broker(registration.broker_id) {
+        check_duplicate_registration(heartbeats, now, registered, registration.incarnation_id)?;
+    }
+    // Up to 3.9, Kafka can accept the broker during a migration (`zkRegistrationAllowed` in `3.9:…/ClusterControlManager.java`).
+    let text = match view.config.zk_migration {
+        ZkMigrationConfig::Disabled => "no migration from ZooKeeper is enabled",
+        ZkMigrationConfig::Enabled => "the model has no brokers that migrate from ZooKeeper",
+    };
+    Err(api_failure(ErrorCode::BrokerIdNotRegistered, text))
 }
 
 /// Rejects a new incarnation of a broker while the session of the registered incarnation is valid.

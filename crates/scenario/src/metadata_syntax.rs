@@ -11,9 +11,15 @@ use crate::grammar::{Input, ParseResult, after, keyword, node_number, number, on
 pub(crate) const ANY: i8 = 1;
 pub(crate) const LITERAL: i8 = 3;
 const PREFIXED: i8 = 4;
-pub(crate) const PERMISSIONS: &[(&str, i8)] = &[("deny", 2), ("allow", 3)];
-pub(crate) const PATTERNS: &[(&str, i8)] =
-    &[("match", 2), ("literal", LITERAL), ("prefixed", PREFIXED)];
+/// A code that no release has. Kafka's own `UNKNOWN` is 0, but an ACL request with it is malformed and never reaches the controller.
+pub(crate) const UNKNOWN: i8 = i8::MAX;
+pub(crate) const PERMISSIONS: &[(&str, i8)] = &[("deny", 2), ("allow", 3), ("unknown", UNKNOWN)];
+pub(crate) const PATTERNS: &[(&str, i8)] = &[
+    ("match", 2),
+    ("literal", LITERAL),
+    ("prefixed", PREFIXED),
+    ("unknown-pattern", UNKNOWN),
+];
 pub(crate) const RESOURCES: &[(&str, i8)] = &[
     ("topic", 2),
     ("group", 3),
@@ -21,6 +27,7 @@ pub(crate) const RESOURCES: &[(&str, i8)] = &[
     ("transactional-id", 5),
     ("delegation-token", 6),
     ("user", 7),
+    ("unknown", UNKNOWN),
 ];
 pub(crate) const OPERATIONS: &[(&str, i8)] = &[
     ("all", 2),
@@ -37,8 +44,13 @@ pub(crate) const OPERATIONS: &[(&str, i8)] = &[
     ("create-tokens", 13),
     ("describe-tokens", 14),
     ("two-phase-commit", 15),
+    ("unknown", UNKNOWN),
 ];
-pub(crate) const MECHANISMS: &[(&str, i8)] = &[("SCRAM-SHA-256", 1), ("SCRAM-SHA-512", 2)];
+pub(crate) const MECHANISMS: &[(&str, i8)] = &[
+    ("SCRAM-SHA-256", 1),
+    ("SCRAM-SHA-512", 2),
+    ("unknown", UNKNOWN),
+];
 
 pub(crate) fn word<'t>(kind: &'static str) -> impl FnMut(&mut Input<'t>) -> ParseResult<String> {
     move |input| Ok(text(kind).parse_next(input)?.value)
@@ -89,12 +101,15 @@ pub(crate) fn mechanism(input: &mut Input<'_>) -> ParseResult<i8> {
 pub(crate) fn acl(input: &mut Input<'_>) -> ParseResult<Acl<String>> {
     let (permission, principal, operation) =
         (permission, word("a principal"), operation).parse_next(input)?;
-    let (resource, name, is_prefixed) =
-        (resource_type, word("a name"), flag("prefixed")).parse_next(input)?;
+    let pattern = opt(alt((
+        keyword("prefixed").value(PREFIXED),
+        keyword("unknown-pattern").value(UNKNOWN),
+    )));
+    let (resource, name, pattern) = (resource_type, word("a name"), pattern).parse_next(input)?;
     let host = opt(after("host", word("a host"))).parse_next(input)?;
     let host = host.unwrap_or_else(|| "*".to_owned());
     Ok(Acl::new(
-        (resource, name, if is_prefixed { PREFIXED } else { LITERAL }),
+        (resource, name, pattern.unwrap_or(LITERAL)),
         (principal, host, operation, permission),
     ))
 }

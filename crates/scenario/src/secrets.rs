@@ -183,14 +183,20 @@ fn properties(command: &Command) -> Vec<(&str, &str)> {
 fn requested_configs(item: &ClientAction) -> Vec<(&str, &str)> {
     match item {
         ClientAction::SetTopicConfig { key, value, .. } => vec![(&key.value, &value.value)],
-        ClientAction::Metadata(
-            MetadataRequest::CreateTopic { configs, .. }
-            | MetadataRequest::ReplaceConfig { configs, .. },
-        ) => {
+        ClientAction::Metadata(request) => metadata_configs(request),
+        _ => Vec::new(),
+    }
+}
+
+fn metadata_configs(request: &MetadataRequest) -> Vec<(&str, &str)> {
+    match request {
+        MetadataRequest::Flawed(request, _) => metadata_configs(request),
+        MetadataRequest::CreateTopic { configs, .. }
+        | MetadataRequest::ReplaceConfig { configs, .. } => {
             let configs = configs.iter();
             configs.map(|(key, value)| (&**key, &**value)).collect()
         }
-        ClientAction::Metadata(MetadataRequest::AlterConfig { changes, .. }) => changes
+        MetadataRequest::AlterConfig { changes, .. } => changes
             .iter()
             .filter_map(|change| Some((&*change.name, change.value.as_deref()?)))
             .collect(),

@@ -108,8 +108,8 @@ const COMPOUND_REQUESTS: &str = "\
     delete-topic b and delete-topic b | INVALID_REQUEST
     delete-topic b by-id and delete-topic c by-id | UNKNOWN_TOPIC_ID";
 
-#[test]
-fn each_item_of_a_request_has_its_own_effect_and_is_checked() {
+/// A scenario with three brokers that sends each request of the table, and expects its error code.
+fn scenario_of(table: &str) -> String {
     let mut text = "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable\n".to_owned();
     for id in 11..=13 {
         writeln!(
@@ -118,12 +118,15 @@ fn each_item_of_a_request_has_its_own_effect_and_is_checked() {
         )
         .unwrap();
     }
-    for (request, code) in COMPOUND_REQUESTS
-        .lines()
-        .filter_map(|line| line.split_once(" | "))
-    {
+    for (request, code) in table.lines().filter_map(|line| line.split_once(" | ")) {
         writeln!(text, "try admin {request}\nexpect response {code}").unwrap();
     }
+    text
+}
+
+#[test]
+fn each_item_of_a_request_has_its_own_effect_and_is_checked() {
+    let mut text = scenario_of(COMPOUND_REQUESTS);
     text += "expect topic a and no topic b and no topic c
         expect config topic a retention.ms=2 and no config topic a segment.ms
         expect scram-user u and no scram-user v
@@ -137,6 +140,60 @@ fn each_item_of_a_request_has_its_own_effect_and_is_checked() {
     );
     let output = run_scenario(&text, &[]);
     assert_eq!(output.code, 0, "{output:?}");
+}
+
+/// Each line has the first error code of its response, which the jars of 3.9.2 and 4.4.0 give too.
+const FLAWED_REQUESTS: &str = "\
+    create-topic a on 11 on 12 with partition-gap | INVALID_REPLICA_ASSIGNMENT
+    create-topic a on 11 with partitions-from-1 | INVALID_REPLICA_ASSIGNMENT
+    create-topic a on 11 on 12 with repeated-partition | INVALID_REPLICA_ASSIGNMENT
+    create-topic a config retention.ms 1 with null-values | INVALID_CONFIG
+    create-topic a on 11 on 12 config retention.ms 1 config segment.ms 9 with reversed-partitions | NONE
+    create-topic b config retention.ms 1 with default-partitions | NONE
+    register-broker 11 with other-cluster-id | INCONSISTENT_CLUSTER_ID
+    register-broker 11 with zk-migration | DUPLICATE_BROKER_REGISTRATION
+    register-broker 14 with zk-migration | BROKER_ID_NOT_REGISTERED
+    register-broker 14 directories 0 | INVALID_REGISTRATION
+    create-acl unknown User:u read topic a | INVALID_REQUEST
+    create-acl allow User:u unknown topic a | INVALID_REQUEST
+    create-acl allow User:u read unknown a | INVALID_REQUEST
+    create-acl allow User:u read topic a unknown-pattern | INVALID_REQUEST
+    delete-acls unknown | INVALID_REQUEST
+    delete-acls operation unknown | INVALID_REQUEST
+    delete-acls resource unknown | INVALID_REQUEST
+    delete-acls unknown-pattern and delete-acls deny | INVALID_REQUEST
+    set-quota producer_byte_rate 1 for unknown u | INVALID_REQUEST
+    set-credential u unknown iterations 4096 | UNSUPPORTED_SASL_MECHANISM
+    delete-credential u unknown | UNSUPPORTED_SASL_MECHANISM
+    alter-config topic a set retention.ms 2 with null-values | NONE
+    replace-config topic b set retention.ms 2 with null-values | NONE
+    alter-config topic a set retention.ms 2 with unknown-resource-type | UNSUPPORTED_VERSION
+    replace-config topic a with unknown-resource-type | UNSUPPORTED_VERSION";
+
+#[test]
+fn flawed_requests_are_answered_as_by_kafka_and_checked() {
+    let overlong = format!(
+        "alter-config topic a append cleanup.policy \"{:>32767}\"",
+        "compact"
+    );
+    let table = format!("{FLAWED_REQUESTS}\n{overlong} | INVALID_CONFIG");
+    let text = scenario_of(&table)
+        + "expect partition a 0 leader 11 and partition a 1 leader 12 and topic b partitions 1
+        expect config topic a segment.ms=9 and no config topic a retention.ms and no config topic b retention.ms\n";
+    let scenario = parse(&text).unwrap();
+    let (run, _) = attempt(&scenario, &Options::default(), &mut |_| Err(String::new())).unwrap();
+    assert_eq!(
+        run.checked_request_count(),
+        6 + table.lines().count() as u64
+    );
+    let output = run_scenario(&text, &[]);
+    assert_eq!(output.code, 0, "{output:?}");
+    for (line, _) in table
+        .lines()
+        .filter_map(|line| line.trim().split_once(" | "))
+    {
+        assert_eq!(parse_command(line).unwrap().to_string(), line);
+    }
 }
 
 #[test]
@@ -250,6 +307,10 @@ fn commands_round_trip_through_the_parser() {
         "delete-topic a and delete-topic b by-id",
         "register-broker 1 and register-broker 2",
         "create-topic a api-version 2",
+        "create-topic a on 1 with partition-gap",
+        "create-topic a partitions 2 with default-partitions",
+        "create-topic a with unknown-resource-type",
+        "alter-config cluster delete a with null-values",
         "alter-partition a 0 isr 1 api-version 3",
     ] {
         assert!(parse_command(line).is_err(), "{line}");

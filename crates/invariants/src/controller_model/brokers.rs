@@ -6,7 +6,8 @@ use std::ops::Range;
 use determinism::Time;
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
-    BrokerHeartbeat, BrokerRegistration, HeartbeatReply, RequestError, RequestedBrokerState,
+    BrokerHeartbeat, BrokerOrigin, BrokerRegistration, HeartbeatReply, RequestError,
+    RequestedBrokerState,
 };
 use records::Uuid;
 use records::feature::{Capability, METADATA_VERSION};
@@ -208,6 +209,30 @@ impl<'a> RequestHandler<'a> {
         self.update_partitions(options, |partition| {
             partition.isr.contains(&id) || (may_have_lost_data && partition.elr.contains(&id))
         })
+    }
+
+    /// The refusal of a broker from elsewhere (`registerBroker` in `3.9:` and `4.4:metadata/…/ClusterControlManager.java`).
+    pub(super) fn register_foreign(
+        &mut self,
+        request: &BrokerRegistration,
+        origin: BrokerOrigin,
+    ) -> Outcome {
+        require(
+            origin != BrokerOrigin::OtherCluster,
+            ErrorCode::InconsistentClusterId,
+        )?;
+        let id = request.broker_id.0;
+        if let Some(registered) = self.before.brokers.get(&id)
+            && registered.incarnation != request.incarnation_id
+        {
+            self.check_session_has_ended(id, registered)?;
+        }
+        let lines = &self.exchange.config.lines;
+        require(
+            !lines.contains_key("zookeeper.metadata.migration.enable"),
+            NotModelled,
+        )?;
+        Err(ErrorCode::BrokerIdNotRegistered.into())
     }
 
     pub(super) fn register(&mut self, request: &BrokerRegistration) -> Outcome {

@@ -11,7 +11,7 @@ use records::NodeId;
 use records::feature::Capability;
 use releases::Release;
 use releases::definitions::{Definitions, ValueKind};
-use releases::replication::{ConfigurableNodes, CordonedLogDirs};
+use releases::replication::{ConfigurableNodes, CordonedLogDirs, LongConfigValues};
 use releases::topic_configs::{ConfigKind, TopicConfig};
 
 use super::handler::RequestHandler;
@@ -160,12 +160,30 @@ impl RequestHandler<'_> {
         )
     }
 
+    /// Since 4.1, a value has at most 32,767 characters (`validateAlterConfig` in `4.1:metadata/…/ConfigurationControlManager.java`).
+    fn check_lengths(&self, configs: &Configs) -> Outcome<()> {
+        let fits = |length: usize| i16::try_from(length).is_ok();
+        let is_limited = self.rules().replication.long_config_values == LongConfigValues::Refused;
+        require(
+            !is_limited
+                || configs
+                    .values()
+                    .all(|value| fits(value.encode_utf16().count())),
+            ErrorCode::InvalidConfig,
+        )?;
+        require(configs.values().all(|value| fits(value.len())), NotModelled)
+    }
+
     pub(super) fn alter_config(
         &mut self,
         form: ConfigForm,
         ConfigResource { kind, name }: &ConfigResource,
         changes: &[ConfigChange],
     ) -> Outcome {
+        require(
+            *kind != ResourceKind::Unknown,
+            ErrorCode::UnsupportedVersion,
+        )?;
         // A legacy request deletes every key that it does not set. Of several changes of one key, the last one applies.
         let stored = self
             .before
@@ -204,12 +222,7 @@ impl RequestHandler<'_> {
                 None => new_configs.remove(&change.name),
             };
         }
-        require(
-            new_configs
-                .values()
-                .all(|value| i16::try_from(value.len()).is_ok()),
-            NotModelled,
-        )?;
+        self.check_lengths(&new_configs)?;
         if is_topic {
             let validity = self.check_topic_configs(&new_configs);
             self.before.check_config_update(name, validity)?;

@@ -59,6 +59,9 @@ impl<'a> RequestHandler<'a> {
         use ControllerRequest as Request;
         let outcome = match self.exchange.request {
             Request::RegisterBroker(registration) => self.register(registration),
+            Request::RegisterForeignBroker(registration, origin) => {
+                self.register_foreign(registration, *origin)
+            }
             Request::UnregisterBroker(id) => self.unregister(id.0),
             Request::BrokerHeartbeat(heartbeat) => self.heartbeat(heartbeat),
             Request::AllocateProducerIds {

@@ -20,9 +20,20 @@ const ANY: i8 = 1;
 const MATCH: i8 = 2;
 const CLUSTER: i8 = 4;
 const PREFIXED: i8 = 4;
+/// The highest codes of any release, in the order of [`acl_fields`].
+const HIGHEST_CODES: [i8; 4] = [7, PREFIXED, 15, 3];
 /// Java's `Long.MAX_VALUE` as a double.
 const LONG_MAX: f64 = 9_223_372_036_854_775_808.0;
 const MAX_RECORDS_PER_OPERATION: usize = 10_000;
+
+/// Refuses a code that no release knows (`validateNewAcl` and `validateFilter` in `4.4:metadata/…/AclControlManager.java`).
+fn check_codes(codes: [i8; 4]) -> Outcome<()> {
+    let is_known = |(code, highest): (i8, i8)| (ANY..=highest).contains(&code);
+    require(
+        codes.into_iter().zip(HIGHEST_CODES).all(is_known),
+        ErrorCode::InvalidRequest,
+    )
+}
 
 fn matches_filter(filter: &AclFilter, (codes, names): &Acl) -> bool {
     let (mut filter_codes, mut filter_names) = acl_fields(filter);
@@ -51,6 +62,7 @@ fn matches_filter(filter: &AclFilter, (codes, names): &Acl) -> bool {
 
 impl RequestHandler<'_> {
     pub(super) fn create_acl(&mut self, acl: &AclBinding) -> Outcome {
+        check_codes(acl_fields(acl).0)?;
         // Real Kafka refuses any other cluster resource name before the request reaches the controller; a simulated node does not.
         require(
             acl.resource_type != CLUSTER || acl.resource_name == "kafka-cluster",
@@ -92,6 +104,7 @@ impl RequestHandler<'_> {
     }
 
     pub(super) fn delete_acls(&mut self, filter: &AclFilter) -> Outcome {
+        check_codes(acl_fields(filter).0)?;
         let highest_operation = AdminRules::of(self.exchange.config.release).highest_operation;
         require(filter.operation <= highest_operation, NotModelled)?;
         let deleted: BTreeSet<Acl> = self
@@ -144,6 +157,7 @@ impl RequestHandler<'_> {
             ErrorCode::UnsupportedVersion,
         )?;
         require(!key.0.is_empty(), ErrorCode::UnacceptableCredential)?;
+        require(matches!(key.1, 1 | 2), ErrorCode::UnsupportedSaslMechanism)?;
         let Some(upsertion) = upsertion else {
             return require(
                 self.before.credentials.contains_key(key),
@@ -177,7 +191,9 @@ impl RequestHandler<'_> {
 
     fn alter_quota(&mut self, entity: &QuotaEntity, changes: &QuotaChanges) -> Outcome<()> {
         let is_address = |name: &String| name == "localhost" || name.parse::<IpAddr>().is_ok();
-        let is_valid = entity.values().flatten().all(|name| !name.is_empty())
+        let is_known = |kind: &String| ["user", "client-id", "ip"].contains(&kind.as_str());
+        let is_valid = entity.keys().all(is_known)
+            && entity.values().flatten().all(|name| !name.is_empty())
             && entity
                 .get("ip")
                 .is_none_or(|name| entity.len() == 1 && name.as_ref().is_none_or(is_address))

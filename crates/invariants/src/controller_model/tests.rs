@@ -242,3 +242,66 @@ fn the_hashed_text_of_deleted_acls_is_frozen() {
         r#"DeletedAcls({([2, 3, 4, 3], ["it's", "\"\\\n", "e\u{301}"])})"#
     );
 }
+
+#[test]
+fn a_controller_that_accepts_a_flawed_request_is_reported() {
+    use protocol::controller::{
+        AlterClientQuotas, AlterScramCredentials, BrokerOrigin, BrokerRegistration,
+        ConfiguredTopic, CreateTopics,
+    };
+    let registration = BrokerRegistration {
+        broker_id: records::NodeId(4),
+        incarnation_id: TEST_ID,
+        endpoints: Vec::new(),
+        features: Vec::new(),
+        log_dirs: vec![TEST_ID],
+        previous_epoch: None,
+    };
+    let foreign = |origin| ControllerRequest::RegisterForeignBroker(registration.clone(), origin);
+    let mut topic = ConfiguredTopic::new(NewTopic {
+        name: "a".into(),
+        partitions: -1,
+        replication_factor: -1,
+    });
+    topic.assignments = vec![(0, vec![1]), (2, vec![2])];
+    let acl = Acl::new((2, "a".into(), 9), ("User:b".into(), "*".into(), 3, 3));
+    let filter = Acl::new((9, None, 1), (None, None, 1, 1));
+    let quota = ([("group".into(), None)].into(), Vec::new());
+    for (request, code) in [
+        (
+            foreign(BrokerOrigin::OtherCluster),
+            "INCONSISTENT_CLUSTER_ID",
+        ),
+        (foreign(BrokerOrigin::ZooKeeper), "BROKER_ID_NOT_REGISTERED"),
+        (
+            ControllerRequest::CreateConfiguredTopics(CreateTopics::new(
+                vec![topic],
+                Execution::Apply,
+            )),
+            "INVALID_REPLICA_ASSIGNMENT",
+        ),
+        (ControllerRequest::CreateAcls(vec![acl]), "INVALID_REQUEST"),
+        (
+            ControllerRequest::DeleteAcls(vec![filter]),
+            "INVALID_REQUEST",
+        ),
+        (
+            ControllerRequest::AlterClientQuotas(AlterClientQuotas::new(
+                vec![quota],
+                Execution::Apply,
+            )),
+            "INVALID_REQUEST",
+        ),
+        (
+            ControllerRequest::AlterScramCredentials(AlterScramCredentials::new(
+                vec![("u".into(), 9)],
+                Vec::new(),
+            )),
+            "UNSUPPORTED_SASL_MECHANISM",
+        ),
+    ] {
+        let (symptom, text) = find_breach(&request, ControllerResponse::Done, Vec::new()).unwrap();
+        assert_eq!(symptom, Symptom::OtherResponse);
+        assert!(text.contains(code), "{text}");
+    }
+}

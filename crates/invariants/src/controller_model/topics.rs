@@ -179,9 +179,13 @@ impl RequestHandler<'_> {
                 (request.topic.partitions, factor) == (-1, -1),
                 ErrorCode::InvalidRequest,
             )?;
-            let (indexes, assignments): (Vec<i32>, Assignments) =
-                request.assignments.iter().cloned().unzip();
-            require(indexes.into_iter().eq(0..count), NotModelled)?;
+            // The indexes may come in any order (`createTopic` in `4.4:metadata/…/ReplicationControlManager.java`).
+            let by_index: BTreeMap<_, _> = request.assignments.iter().cloned().collect();
+            require(
+                by_index.keys().copied().eq(0..count),
+                ErrorCode::InvalidReplicaAssignment,
+            )?;
+            let assignments: Assignments = by_index.into_values().collect();
             self.check_assignments(&assignments, assignments[0].len())?;
             assignments
         })

@@ -267,7 +267,9 @@ impl MessageBridge {
                     )
                 })?;
             match &mut message {
-                ControllerMessage::BrokerRegistrationRequest(body) => {
+                ControllerMessage::BrokerRegistrationRequest(body)
+                    if body.cluster_id.is_empty() =>
+                {
                     body.cluster_id.clone_from(&self.cluster_id);
                 }
                 ControllerMessage::CreatePartitionsRequest(body) => body.timeout_ms = TIMEOUT_MS,

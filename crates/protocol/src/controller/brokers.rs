@@ -21,6 +21,16 @@ pub struct BrokerRegistration {
     pub previous_epoch: Option<i64>,
 }
 
+/// Where a broker comes from that does not belong to this KRaft cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum BrokerOrigin {
+    /// Its registration has another cluster id.
+    OtherCluster,
+    /// Its registration has Kafka's `isMigratingZkBroker` flag.
+    ZooKeeper,
+}
+
 /// The state that a broker requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestedBrokerState {

@@ -177,7 +177,7 @@ errors! {
     BROKER_ID_NOT_REGISTERED = 102 => BrokerIdNotRegistered "BrokerIdNotRegisteredException",
     INCONSISTENT_TOPIC_ID = 103,
     /// The cluster id in the request does not match the receiver's.
-    INCONSISTENT_CLUSTER_ID = 104,
+    INCONSISTENT_CLUSTER_ID = 104 => InconsistentClusterId "InconsistentClusterIdException",
     TRANSACTIONAL_ID_NOT_FOUND = 105,
     FETCH_SESSION_TOPIC_ID_ERROR = 106,
     /// The proposed ISR contains a replica that is not eligible to join the ISR.

@@ -15,8 +15,8 @@ use crate::control_state::ControlState;
 use crate::fault::FatalFault;
 use crate::periodic_task::PeriodicTask;
 use crate::request::{
-    AclBinding, BrokerHeartbeat, BrokerRegistration, ControllerRequest, ControllerResponse,
-    CreateTopics, RequestError, RequestId,
+    AclBinding, BrokerHeartbeat, BrokerOrigin, BrokerRegistration, ControllerRequest,
+    ControllerResponse, CreateTopics, RequestError, RequestId,
 };
 use crate::result::{Atomicity, ControllerResult, RequestResult, WriteFailure};
 use crate::zk_migration::PRE_MIGRATION;
@@ -122,6 +122,7 @@ impl Controller {
                 request,
                 ControllerRequest::RegisterController(_)
                     | ControllerRequest::RegisterBroker(_)
+                    | ControllerRequest::RegisterForeignBroker(..)
                     | ControllerRequest::UnregisterBroker(_)
                     | ControllerRequest::BrokerHeartbeat(_)
             ),
@@ -195,15 +196,14 @@ impl Controller {
             ControllerRequest::UpdateFeatures(update) => {
                 return feature_control::update_features(view, now, epoch, update, raft);
             }
-            ControllerRequest::RegisterBroker(registration) => {
-                self.register_broker(now, registration, raft)?
+            ControllerRequest::RegisterBroker(body) => self.register_broker(now, body, raft)?,
+            ControllerRequest::RegisterForeignBroker(body, from) => {
+                self.refuse(now, body, *from)?
             }
             ControllerRequest::UnregisterBroker(broker) => {
                 done(broker_control::unregister_broker(view, *broker)?)
             }
-            ControllerRequest::BrokerHeartbeat(heartbeat) => {
-                self.process_heartbeat(now, heartbeat)?
-            }
+            ControllerRequest::BrokerHeartbeat(body) => self.process_heartbeat(now, body)?,
             ControllerRequest::CreateTopics(topics) => {
                 self.create_topics(&topics.as_slice().into())?
             }
@@ -273,6 +273,16 @@ impl Controller {
         )?;
         self.reschedule_fencing(now);
         Ok(outcome)
+    }
+
+    fn refuse(
+        &mut self,
+        now: Time,
+        registration: &BrokerRegistration,
+        origin: BrokerOrigin,
+    ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+        let (view, active) = self.active_state()?;
+        broker_control::refuse_foreign(view, active.heartbeats, now, registration, origin)
     }
 
     fn process_heartbeat(

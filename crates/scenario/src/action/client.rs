@@ -202,6 +202,8 @@ pub enum MetadataRequest {
     },
     /// `ITEM [and ITEM]… [api-version N]`
     Compound(CompoundRequest),
+    /// `create-topic … with FLAW`, `alter-config … with FLAW`, `replace-config … with FLAW`
+    Flawed(Box<MetadataRequest>, RequestFlaw),
 }
 
 /// Whether a registering broker is a new process, and how its previous process exited.
@@ -246,6 +248,30 @@ pub enum RegistrationFlaw {
     MissingFeatures,
     /// The broker also lists a feature that no release has.
     UnknownFeature,
+    /// The broker has another cluster id.
+    OtherClusterId,
+    /// The broker says that it migrates from `ZooKeeper`.
+    ZkMigration,
+}
+
+/// What is unusual about a request for a topic or for configs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RequestFlaw {
+    /// The last assigned partition has an index that is one too high.
+    PartitionGap,
+    /// The indexes of the assigned partitions begin at 1.
+    PartitionsFromOne,
+    /// The last assigned partition has the index of the first.
+    RepeatedPartition,
+    /// The assigned partitions are listed from the last to the first, which is valid.
+    ReversedPartitions,
+    /// The number of partitions is −1, which selects `num.partitions`.
+    DefaultPartitions,
+    /// Each config that the request sets has a null value.
+    NullValues,
+    /// The resource has a type that Kafka does not know.
+    UnknownResourceType,
 }
 
 /// One request with several items, or in an older version of its API. All items belong to the same API, and agree in its options.

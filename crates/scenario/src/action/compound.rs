@@ -47,7 +47,6 @@ enum Envelope {
 
 impl Envelope {
     fn of(action: &ClientAction) -> Result<Self, CompoundError> {
-        use MetadataRequest as Request;
         let request = match action {
             ClientAction::CreateTopic { .. } => return Ok(Self::CreateTopics(Execution::Apply)),
             ClientAction::DeleteTopic(_) => return Ok(Self::DeleteTopics { is_by_id: false }),
@@ -58,7 +57,13 @@ impl Envelope {
             ClientAction::Metadata(request) => request,
             _ => return Err(CompoundError::SingleItemApi),
         };
+        Self::of_metadata(request)
+    }
+
+    fn of_metadata(request: &MetadataRequest) -> Result<Self, CompoundError> {
+        use MetadataRequest as Request;
         Ok(match *request {
+            Request::Flawed(ref request, _) => Self::of_metadata(request)?,
             Request::CreateTopic { execution, .. } => Self::CreateTopics(execution),
             Request::CreatePartitions { execution, .. } => Self::CreatePartitions(execution),
             Request::DeleteTopicById(_) => Self::DeleteTopics { is_by_id: true },

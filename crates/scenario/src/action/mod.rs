@@ -16,7 +16,7 @@ mod process;
 
 pub use client::CompoundRequest;
 pub use client::{ClientAction, RELEASE_VERSION, UpgradeType};
-pub use client::{Incarnation, MetadataRequest, RegistrationFlaw, WrongEpoch};
+pub use client::{Incarnation, MetadataRequest, RegistrationFlaw, RequestFlaw, WrongEpoch};
 pub use compound::CompoundError;
 pub use declaration::{Declaration, QuorumKind};
 pub use disk::{DiskAction, Format, FormatVoters, ReformatPolicy, TruncateTo, VoterListFlaw};

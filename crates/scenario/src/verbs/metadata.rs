@@ -8,6 +8,7 @@ use records::{Float64, NodeId};
 use winnow::combinator::{alt, cut_err, opt, repeat};
 use winnow::prelude::*;
 
+use super::request_flaws::with_flaw;
 use crate::action::{ClientAction, Incarnation, MetadataRequest, RegistrationFlaw, WrongEpoch};
 use crate::grammar::{
     Input, ParseResult, abort, after, keyword, number, one_of, ordinal, spanned, text, word_of_kind,
@@ -33,6 +34,8 @@ pub(super) const REGISTRATION_FLAWS: &[(&str, RegistrationFlaw)] = &[
     ("old-metadata-version", RegistrationFlaw::OldMetadataVersion),
     ("missing-features", RegistrationFlaw::MissingFeatures),
     ("unknown-feature", RegistrationFlaw::UnknownFeature),
+    ("other-cluster-id", RegistrationFlaw::OtherClusterId),
+    ("zk-migration", RegistrationFlaw::ZkMigration),
 ];
 const DEFAULT_SCRAM_ITERATIONS: i32 = 4096;
 const MAX_DIRECTORIES: u32 = 1000;
@@ -69,25 +72,25 @@ fn new_topic(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     let configs: Vec<_> =
         repeat(0.., after("config", (word("a key"), word("a value")))).parse_next(input)?;
     let execution = execution(input)?;
-    if replication_factor.is_none()
+    let is_plain = replication_factor.is_none()
         && assignments.is_empty()
         && configs.is_empty()
-        && execution == Execution::Apply
-    {
-        return Ok(ClientAction::CreateTopic {
-            name,
-            partitions: partitions.unwrap_or(1),
-        });
-    }
-    let name = name.value;
-    Ok(ClientAction::Metadata(MetadataRequest::CreateTopic {
-        name,
+        && execution == Execution::Apply;
+    let request = MetadataRequest::CreateTopic {
+        name: name.value.clone(),
         partitions,
         replication_factor,
         assignments,
         configs,
         execution,
-    }))
+    };
+    Ok(match with_flaw(input, request)? {
+        MetadataRequest::CreateTopic { .. } if is_plain => ClientAction::CreateTopic {
+            name,
+            partitions: partitions.unwrap_or(1),
+        },
+        request => ClientAction::Metadata(request),
+    })
 }
 
 fn heartbeat(input: &mut Input<'_>) -> ParseResult<ClientAction> {
@@ -153,11 +156,12 @@ fn election_kind(input: &mut Input<'_>) -> ParseResult<ElectionKind> {
 }
 
 fn replace_config(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
-    Ok(MetadataRequest::ReplaceConfig {
+    let request = MetadataRequest::ReplaceConfig {
         resource: config_resource(input)?,
         configs: repeat(0.., after("set", (word("a key"), word("a value")))).parse_next(input)?,
         execution: execution(input)?,
-    })
+    };
+    with_flaw(input, request)
 }
 
 fn create_partitions(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
@@ -170,11 +174,12 @@ fn create_partitions(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
 }
 
 fn alter_config(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
-    Ok(MetadataRequest::AlterConfig {
+    let request = MetadataRequest::AlterConfig {
         resource: config_resource(input)?,
         changes: repeat(1.., config_change).parse_next(input)?,
         execution: execution(input)?,
-    })
+    };
+    with_flaw(input, request)
 }
 
 fn config_change(input: &mut Input<'_>) -> ParseResult<ConfigChange> {
@@ -268,6 +273,7 @@ fn quota_entity(input: &mut Input<'_>) -> ParseResult<QuotaEntity> {
         component("user", "default-user"),
         component("client-id", "default-client-id"),
         component("ip", "default-ip"),
+        component("unknown", "default-unknown"),
     )));
     let parts: Vec<_> = after("for", repeat(1.., part)).parse_next(input)?;
     let mut entity = QuotaEntity::new();

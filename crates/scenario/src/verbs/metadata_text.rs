@@ -9,10 +9,11 @@ use protocol::controller::{
 use records::NodeId;
 
 use super::metadata::{REGISTRATION_FLAWS, WRONG_EPOCHS};
+use super::request_flaws::REQUEST_FLAWS;
 use crate::action::{Incarnation, MetadataRequest};
 use crate::condition::Entity;
 use crate::metadata_syntax::{
-    ANY, LITERAL, MECHANISMS, OPERATIONS, PATTERNS, PERMISSIONS, RESOURCES,
+    ANY, LITERAL, MECHANISMS, OPERATIONS, PATTERNS, PERMISSIONS, RESOURCES, UNKNOWN,
 };
 use crate::token::word_or_quoted;
 
@@ -91,7 +92,8 @@ impl LineBuilder {
             .word(keyword_for(OPERATIONS, &acl.operation))
             .word(keyword_for(RESOURCES, &acl.resource_type))
             .text(&acl.resource_name)
-            .flag("prefixed", acl.pattern_type != LITERAL)
+            .flag("prefixed", ![LITERAL, UNKNOWN].contains(&acl.pattern_type))
+            .flag("unknown-pattern", acl.pattern_type == UNKNOWN)
             .option("host", (acl.host != "*").then(|| word_or_quoted(&acl.host)))
     }
 
@@ -174,6 +176,10 @@ impl LineBuilder {
                 }
                 self.execution(*execution)
             }
+            MetadataRequest::Flawed(request, flaw) => self
+                .request(request)
+                .word("with")
+                .word(keyword_for(REQUEST_FLAWS, flaw)),
             MetadataRequest::Compound(request) => {
                 for (index, item) in request.items().iter().enumerate() {
                     self.flag("and", index > 0).word(item);

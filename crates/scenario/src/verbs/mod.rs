@@ -13,6 +13,7 @@ mod metadata;
 mod metadata_text;
 pub mod network;
 pub mod process;
+mod request_flaws;
 pub(crate) mod syntax;
 pub mod time;
 

@@ -100,6 +100,31 @@ pub(super) const GUARD_REQUESTS: &[&str] = &[
     "downgrade-feature {group.version|eligible.leader.replicas.version} 0 and downgrade-feature {transaction.version|kraft.version} 0",
 ];
 
+/// Requests of the profile `latest` with a flaw that Kafka's tools cannot produce, and their valid neighbours.
+pub(super) const FLAWED_REQUESTS: &[&str] = &[
+    "create-topic f on 101 102 on 102 103{| on 103 104} with partition-gap",
+    "create-topic f on 101 102{| on 102 103} with partitions-from-1",
+    "create-topic f on 101 102 on 102 103{| on 103 104} with repeated-partition",
+    "create-topic {a|b|g} on 101 102 on {102 103|102 103|103|104 109}{| with reversed-partitions}{| and create-topic f on 101 with partitions-from-1}",
+    "create-topic {a|h|i}{| replication-factor 2}{| dry-run} with default-partitions",
+    "create-topic f config retention.ms 1{| config segment.ms 1} with null-values",
+    "register-broker {101|106} with other-cluster-id",
+    "register-broker 106 with zk-migration",
+    "register-broker 106 directories 0",
+    "create-acl {unknown User:alice read topic a|allow User:alice unknown topic a}",
+    "create-acl allow User:alice read {unknown a|topic a unknown-pattern}{| and create-acl allow User:bob read topic a}",
+    "delete-acls {unknown|operation unknown}",
+    "delete-acls {resource unknown|unknown-pattern}{| and delete-acls principal User:bob}",
+    "{set-quota producer_byte_rate 1|delete-quota producer_byte_rate} for {unknown a|unknown a user alice|default-unknown}",
+    "{set|delete}-credential alice unknown",
+    "{alter|replace}-config {topic a|topic b|cluster} set min.insync.replicas 1 with null-values",
+    "{alter|replace}-config topic a set retention.ms 1 with unknown-resource-type",
+];
+
+/// Only an append can exceed the limit on the length of a value. The blanks keep the result valid in every other respect.
+pub(super) const OVERLONG_CONFIG: &str =
+    r#"alter-config topic {a|b} append cleanup.policy "{ *32760}compact""#;
+
 /// Request sequences of the profile `latest` that lead to states which single random requests rarely give.
 pub(super) const SEQUENCES: &[&[&str]] = &[
     // All replicas leave the ISR, so that the ELR and the last known leader matter.
@@ -232,6 +257,7 @@ mod tests {
             .flatten()
             .chain(BOUNDARY_REQUESTS)
             .chain(GUARD_REQUESTS)
+            .chain(FLAWED_REQUESTS)
         {
             for _ in 0..60 {
                 let request = Command::Action(expand_template(template, &mut rng));

@@ -3,12 +3,13 @@
 
 use determinism::{Rng, Time};
 use quorum_controller::request::Execution;
+use releases::replication::LongConfigValues;
 use releases::{Release, Rules};
 use scenario::action::{
     ClientAction, Incarnation, MetadataRequest, NetworkAction, Nodes, ProcessAction, UpgradeType,
 };
 
-use super::limit_requests::{GUARD_REQUESTS, expand_template};
+use super::limit_requests::{FLAWED_REQUESTS, GUARD_REQUESTS, OVERLONG_CONFIG, expand_template};
 use super::liveness::{self, send_and_wait};
 use super::outcome::SeedOutcome;
 use workload::{
@@ -149,11 +150,27 @@ fn run_workload(cluster: &mut Cluster, rng: &mut Rng, has_all_forms: bool) -> Op
             _ => send_and_wait(cluster, request)?,
         };
         cluster.await_controller()?;
+        if has_all_forms && rng.chance(1, 4) {
+            send_flawed_request(cluster, rng)?;
+        }
     }
     // Only if a node runs real Kafka jars: the hashes of fully simulated runs must stay stable, and more steps would change them.
     if cluster.run.has_real_node() && cluster.ids().len() >= 3 {
         force_snapshot_load(cluster, rng, &requests)?;
     }
+    Some(())
+}
+
+fn send_flawed_request(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+    // A controller without the limit resigns. The profile `limits` covers that.
+    let rules = &cluster.run.leading_process()?.rules().replication;
+    let template = if rules.long_config_values == LongConfigValues::Refused && rng.chance(1, 30) {
+        OVERLONG_CONFIG
+    } else {
+        rng.pick(FLAWED_REQUESTS)?
+    };
+    send_and_wait(cluster, expand_template(template, rng))?;
+    cluster.await_controller()?;
     Some(())
 }
 

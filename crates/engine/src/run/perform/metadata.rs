@@ -6,13 +6,14 @@ use node::{NodeView, broker_features};
 use quorum_controller::ControllerRequest;
 use quorum_controller::request::{
     AlterClientQuotas, AlterConfigs, AlterPartition, AlterScramCredentials, AlteredTopic,
-    AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfigChange, ConfigOperation,
-    ConfiguredTopic, CreatePartitions, CreateTopics, ElectLeaders, Endpoint, IsrChange,
-    NewPartitions, NewTopic, Reassign, ReplicationFactorChange, ScramUpsertion, TopicAddressing,
+    AssignReplicas, BrokerHeartbeat, BrokerOrigin, BrokerRegistration, ConfigChange,
+    ConfigOperation, ConfiguredTopic, CreatePartitions, CreateTopics, ElectLeaders, Endpoint,
+    IsrChange, NewPartitions, NewTopic, Reassign, ReplicationFactorChange, ResourceKind,
+    ScramUpsertion, TopicAddressing,
 };
 use records::feature::{METADATA_VERSION, UnstableFeatureVersions, VersionRange};
 use records::{NodeId, Uuid};
-use scenario::action::{Incarnation, MetadataRequest, RegistrationFlaw, WrongEpoch};
+use scenario::action::{Incarnation, MetadataRequest, RegistrationFlaw, RequestFlaw, WrongEpoch};
 
 use crate::run::Run;
 
@@ -70,10 +71,9 @@ impl Run {
                 (broker, directories, incarnation),
             )),
             MetadataRequest::RegisterFlawedBroker { broker, flaw } => {
-                let mut registration =
+                let registration =
                     self.registration(node, image, (broker, 1, Incarnation::AfterCrash));
-                add_flaw(&mut registration, flaw, image)?;
-                ControllerRequest::RegisterBroker(registration)
+                flawed_registration(registration, flaw, image)?
             }
             MetadataRequest::DeleteTopicById(ref name) => {
                 let known = Some(topic_id(image, name)).filter(|id| *id != Uuid::ZERO);
@@ -159,11 +159,17 @@ impl Run {
 }
 
 /// `None` if the metadata lack what the flaw refers to: another broker's directory, or a metadata.version.
-fn add_flaw(
-    registration: &mut BrokerRegistration,
+fn flawed_registration(
+    mut registration: BrokerRegistration,
     flaw: RegistrationFlaw,
     image: &MetadataImage,
-) -> Option<()> {
+) -> Option<ControllerRequest> {
+    let foreign = |registration, origin| {
+        Some(ControllerRequest::RegisterForeignBroker(
+            registration,
+            origin,
+        ))
+    };
     let (directories, features) = (&mut registration.log_dirs, &mut registration.features);
     match flaw {
         RegistrationFlaw::ReservedDirectory => directories.push(Uuid::ZERO),
@@ -190,6 +196,49 @@ fn add_flaw(
             "unknown.version".to_owned(),
             VersionRange { min: 0, max: 1 },
         )),
+        RegistrationFlaw::OtherClusterId => {
+            return foreign(registration, BrokerOrigin::OtherCluster);
+        }
+        RegistrationFlaw::ZkMigration => return foreign(registration, BrokerOrigin::ZooKeeper),
+        _ => return None,
+    }
+    Some(ControllerRequest::RegisterBroker(registration))
+}
+
+/// `None` if a request of this kind cannot have the flaw.
+fn flawed_request(request: MetadataRequest, flaw: RequestFlaw) -> Option<ControllerRequest> {
+    let mut request = admin_request(request)?;
+    match (&mut request, flaw) {
+        (ControllerRequest::CreateConfiguredTopics(body), _) => {
+            add_topic_flaw(body.topics.first_mut()?, flaw)?
+        }
+        (ControllerRequest::AlterConfigs(body), RequestFlaw::UnknownResourceType) => {
+            body.resources.first_mut()?.0.kind = ResourceKind::Unknown;
+        }
+        (ControllerRequest::AlterConfigs(body), RequestFlaw::NullValues) => {
+            for change in &mut body.resources.first_mut()?.1 {
+                change
+                    .value
+                    .take_if(|_| change.operation == ConfigOperation::Set);
+            }
+        }
+        _ => return None,
+    }
+    Some(request)
+}
+
+fn add_topic_flaw(topic: &mut ConfiguredTopic, flaw: RequestFlaw) -> Option<()> {
+    let mut indexes = topic.assignments.iter_mut().map(|(index, _)| index);
+    match flaw {
+        RequestFlaw::PartitionGap => *indexes.next_back()? += 1,
+        RequestFlaw::PartitionsFromOne => indexes.for_each(|index| *index += 1),
+        RequestFlaw::RepeatedPartition => *indexes.next_back()? = 0,
+        RequestFlaw::ReversedPartitions => topic.assignments.reverse(),
+        RequestFlaw::DefaultPartitions => topic.topic.partitions = -1,
+        RequestFlaw::NullValues => topic
+            .configs
+            .iter_mut()
+            .for_each(|(_, value)| *value = None),
         _ => return None,
     }
     Some(())
@@ -312,6 +361,7 @@ fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
                 execution,
             ))
         }
+        MetadataRequest::Flawed(request, flaw) => flawed_request(*request, flaw)?,
         MetadataRequest::UnregisterBroker(broker) => ControllerRequest::UnregisterBroker(broker),
         other => return partition_request(other),
     })

@@ -137,11 +137,10 @@ fn convert_response(
         (Req::BrokerHeartbeat(body), Wire::BrokerHeartbeatResponse(data)) => {
             heartbeat_reply(body, data)
         }
-        (Req::RegisterBroker(_), Wire::BrokerRegistrationResponse(data)) => {
-            Status::new(data.error_code, None).check_top_level()?;
-            let epoch = data.broker_epoch;
-            Ok(ControllerResponse::BrokerRegistered { epoch })
-        }
+        (
+            Req::RegisterBroker(_) | Req::RegisterForeignBroker(..),
+            Wire::BrokerRegistrationResponse(data),
+        ) => registered_broker(data.error_code, data.broker_epoch),
         (Req::AllocateProducerIds { .. }, Wire::AllocateProducerIdsResponse(data)) => {
             Status::new(data.error_code, None).check_top_level()?;
             let (first, count) = (data.producer_id_start, data.producer_id_len);
@@ -155,6 +154,11 @@ fn convert_response(
         }
         _ => Err(api_mismatch(request.name()).into()),
     }
+}
+
+fn registered_broker(code: Errors, epoch: i64) -> ResponseResult {
+    Status::new(code, None).check_top_level()?;
+    Ok(ControllerResponse::BrokerRegistered { epoch })
 }
 
 fn status_only_response(status: Status) -> ResponseResult {

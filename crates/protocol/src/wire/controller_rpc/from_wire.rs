@@ -3,6 +3,7 @@
 use records::NodeId;
 use records::feature::VersionRange;
 
+use super::to_wire::OTHER_CLUSTER_ID;
 use super::{
     AlterClientQuotasRequest, AlterConfigsRequest, AlterPartitionReassignmentsRequest,
     AlterPartitionRequest, AlterUserScramCredentialsRequest, AlterableResource,
@@ -13,11 +14,12 @@ use super::{
 };
 use crate::controller::{
     Acl, AclBinding, AclFilter, AlterClientQuotas, AlterConfigs, AlterPartition,
-    AlterScramCredentials, AlteredTopic, AssignReplicas, BrokerHeartbeat, BrokerRegistration,
-    ConfigChange, ConfigOperation, ConfigResource, ConfiguredTopic, ControllerRequest,
-    CreatePartitions, CreateTopics, ElectLeaders, ElectionKind, Endpoint, Execution, FeatureUpdate,
-    IsrChange, NewPartitions, NewTopic, Reassign, ReplicationFactorChange, RequestedBrokerState,
-    ResourceKind, ScramUpsertion, TopicAddressing, UpdateFeatures, UpgradeType,
+    AlterScramCredentials, AlteredTopic, AssignReplicas, BrokerHeartbeat, BrokerOrigin,
+    BrokerRegistration, ConfigChange, ConfigOperation, ConfigResource, ConfiguredTopic,
+    ControllerRequest, CreatePartitions, CreateTopics, ElectLeaders, ElectionKind, Endpoint,
+    Execution, FeatureUpdate, IsrChange, NewPartitions, NewTopic, Reassign,
+    ReplicationFactorChange, RequestedBrokerState, ResourceKind, ScramUpsertion, TopicAddressing,
+    UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
@@ -47,7 +49,7 @@ impl ControllerMessage {
             Self::AlterPartitionReassignmentsRequest(data) => Req::Reassign(reassign(data)),
             Self::AlterPartitionRequest(data) => Req::AlterPartition(alter_partition(data)),
             Self::UpdateFeaturesRequest(data) => Req::UpdateFeatures(update_features(data)),
-            Self::BrokerRegistrationRequest(data) => Req::RegisterBroker(register_broker(data)?),
+            Self::BrokerRegistrationRequest(data) => register_broker(data)?,
             Self::BrokerHeartbeatRequest(data) => Req::BrokerHeartbeat(heartbeat(data)),
             Self::AssignReplicasToDirsRequest(data) => Req::AssignReplicas(assign_replicas(data)),
             Self::UnregisterBrokerRequest(data) => Req::UnregisterBroker(NodeId(data.broker_id)),
@@ -314,20 +316,27 @@ fn update_features(data: UpdateFeaturesRequest) -> UpdateFeatures {
     }
 }
 
-fn register_broker(data: BrokerRegistrationRequest) -> Result<BrokerRegistration, Unmodelled> {
+fn register_broker(data: BrokerRegistrationRequest) -> Result<ControllerRequest, Unmodelled> {
     if data.rack.is_some() {
         return Err(Unmodelled("a rack"));
     }
-    if data.is_migrating_zk_broker {
-        return Err(Unmodelled("a broker that migrates from ZooKeeper"));
-    }
-    Ok(BrokerRegistration {
+    let origin = if data.cluster_id == OTHER_CLUSTER_ID {
+        Some(BrokerOrigin::OtherCluster)
+    } else {
+        data.is_migrating_zk_broker
+            .then_some(BrokerOrigin::ZooKeeper)
+    };
+    let registration = BrokerRegistration {
         broker_id: NodeId(data.broker_id),
         incarnation_id: data.incarnation_id,
         endpoints: data.listeners.into_iter().map(Endpoint::from).collect(),
         features: data.features.into_iter().map(Into::into).collect(),
         log_dirs: data.log_dirs,
         previous_epoch: Some(data.previous_broker_epoch).filter(|epoch| *epoch != -1),
+    };
+    Ok(match origin {
+        Some(origin) => ControllerRequest::RegisterForeignBroker(registration, origin),
+        None => ControllerRequest::RegisterBroker(registration),
     })
 }
 

@@ -15,18 +15,23 @@ use super::{
     UnregisterControllerRequest, UpdateFeaturesRequest,
 };
 use crate::controller::{
-    AlterPartition, AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfigForm,
+    AlterPartition, AssignReplicas, BrokerHeartbeat, BrokerOrigin, BrokerRegistration, ConfigForm,
     ControllerRequest, ElectionKind, Endpoint, Execution, Reassign, ReplicationFactorChange,
     TopicAddressing, UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
+
+/// The cluster id of a broker from [`BrokerOrigin::OtherCluster`].
+pub(super) const OTHER_CLUSTER_ID: &str = "another-cluster";
 
 impl ControllerApi {
     /// The RPC that carries a request; `None` for a controller registration (a separate `Api` variant) and for simulator-only requests.
     pub fn for_request(request: &ControllerRequest) -> Option<Self> {
         Some(match request {
             ControllerRequest::UpdateFeatures(_) => Self::UpdateFeatures,
-            ControllerRequest::RegisterBroker(_) => Self::BrokerRegistration,
+            ControllerRequest::RegisterBroker(_) | ControllerRequest::RegisterForeignBroker(..) => {
+                Self::BrokerRegistration
+            }
             ControllerRequest::UnregisterBroker(_) => Self::UnregisterBroker,
             ControllerRequest::BrokerHeartbeat(_) => Self::BrokerHeartbeat,
             ControllerRequest::CreateTopics(_) | ControllerRequest::CreateConfiguredTopics(_) => {
@@ -76,11 +81,14 @@ impl ControllerApi {
 
 impl ControllerMessage {
     /// The wire message for `request` in `version`; `None` if it has no [`ControllerApi`], or if the version cannot represent it. The
-    /// cluster id of a broker's registration is left empty.
+    /// cluster id of a broker's registration is left empty, unless it is that of another cluster.
     pub fn from_request(request: &ControllerRequest, version: i16) -> Option<Self> {
         let mut message = match request {
             ControllerRequest::UpdateFeatures(update) => update_features(update, version),
-            ControllerRequest::RegisterBroker(body) => register_broker(body),
+            ControllerRequest::RegisterBroker(body) => register_broker(body, None),
+            ControllerRequest::RegisterForeignBroker(body, origin) => {
+                register_broker(body, Some(*origin))
+            }
             ControllerRequest::BrokerHeartbeat(body) => heartbeat(body),
             ControllerRequest::SetConfigs(configs) => alter_configs(&configs.into()),
             ControllerRequest::AlterConfigs(body) => alter_configs(body),
@@ -147,8 +155,17 @@ impl ControllerMessage {
     }
 }
 
-fn register_broker(registration: &BrokerRegistration) -> ControllerMessage {
+fn register_broker(
+    registration: &BrokerRegistration,
+    origin: Option<BrokerOrigin>,
+) -> ControllerMessage {
+    let cluster_id = match origin {
+        Some(BrokerOrigin::OtherCluster) => OTHER_CLUSTER_ID,
+        Some(BrokerOrigin::ZooKeeper) | None => "",
+    };
     message!(BrokerRegistrationRequest {
+        cluster_id: cluster_id.to_owned(),
+        is_migrating_zk_broker: origin == Some(BrokerOrigin::ZooKeeper),
         broker_id: registration.broker_id.0,
         incarnation_id: registration.incarnation_id,
         listeners: map_all(&registration.endpoints, |endpoint| endpoint.into()),
