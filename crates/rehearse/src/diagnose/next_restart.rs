@@ -154,8 +154,8 @@ impl NextRestart {
             return result;
         };
         let newest_release = start_releases(plans, |_| true).pop_last();
-        if let Some((node, release)) = plans[0].node(newest.node).zip(newest_release) {
-            result.warnings = super::removed_configs::warnings(newest, &node.disk, release);
+        if let Some(release) = newest_release {
+            result.warnings = super::removed_configs::warnings(newest, release);
         }
         for log in inventory.logs_in_use() {
             result.faults.extend(damaged_snapshot_finding(log));

@@ -2,12 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_log::batch::{Batch, read_batches};
-use raft_log::checkpoint::parse_name;
 use records::metadata::MetadataRecord;
 use releases::Release;
 use releases::topic_configs::TopicConfig;
-use world::SimDisk;
 
 use super::{Cause, Finding};
 use crate::inventory::StoredLog;
@@ -16,8 +13,8 @@ use crate::text::truncated_list;
 /// The id of `ConfigResource.Type.TOPIC`.
 const TOPIC: i8 = 2;
 
-/// One warning for each config in `log`, which is on `disk`, that was removed in or before `release`.
-pub(super) fn warnings(log: &StoredLog, disk: &SimDisk, release: Release) -> Vec<Finding> {
+/// One warning for each config in `log` that was removed in or before `release`.
+pub(super) fn warnings(log: &StoredLog, release: Release) -> Vec<Finding> {
     let mut removed_in = BTreeMap::new();
     for pair in Release::ALL.windows(2).filter(|pair| pair[1] <= release) {
         let configs = TopicConfig::of_release(pair[0]).map(|config| config.name);
@@ -28,12 +25,7 @@ pub(super) fn warnings(log: &StoredLog, disk: &SimDisk, release: Release) -> Vec
         return Vec::new();
     }
     let (mut topics_by_key, mut names) = (BTreeMap::<_, BTreeSet<String>>::new(), BTreeMap::new());
-    let snapshot = latest_snapshot(log, disk).unwrap_or_default();
-    let later = log
-        .batches
-        .range(log.snapshot_end()..)
-        .map(|(_, batch)| batch);
-    for versioned in snapshot.iter().chain(later).flat_map(invariants::records) {
+    for versioned in log.replayed_batches().flat_map(invariants::records) {
         match versioned.record {
             MetadataRecord::Topic(topic) => _ = names.insert(topic.topic_id, topic.name),
             MetadataRecord::RemoveTopic(removal) => {
@@ -65,18 +57,4 @@ pub(super) fn warnings(log: &StoredLog, disk: &SimDisk, release: Release) -> Vec
         Finding::new(Cause::Configuration, description).with_headline("a topic has a config that was removed".to_owned())
     });
     findings.collect()
-}
-
-fn latest_snapshot(log: &StoredLog, disk: &SimDisk) -> Option<Vec<Batch>> {
-    let folder = log.folder();
-    let file = disk.files_in(&folder).find(|file| {
-        let parsed = parse_name(file.name).ok().flatten();
-        file.name.ends_with(".checkpoint")
-            && parsed.is_some_and(|parsed| parsed.id.offset == log.snapshot_end())
-    })?;
-    Some(
-        read_batches("", &file.content(), 0)
-            .map_while(Result::ok)
-            .collect(),
-    )
 }

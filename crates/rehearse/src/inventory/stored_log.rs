@@ -183,6 +183,18 @@ impl StoredLog {
             && self.no_ops.iter().all(|(base, _)| *base < offset)
     }
 
+    /// The batches of the latest intact snapshot, and those that follow it.
+    pub(crate) fn replayed_batches(&self) -> impl Iterator<Item = &Batch> {
+        let snapshot = self
+            .latest_snapshot()
+            .map(|(_, snapshot)| &snapshot.batches);
+        let later = self.batches.range(self.snapshot_end()..);
+        snapshot
+            .into_iter()
+            .flatten()
+            .chain(later.map(|(_, batch)| batch))
+    }
+
     pub(super) fn latest_snapshot(&self) -> Option<&(OffsetAndEpoch, Snapshot)> {
         self.intact_snapshots().max_by_key(|(id, _)| id.offset)
     }
