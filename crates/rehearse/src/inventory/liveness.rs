@@ -14,6 +14,7 @@ pub(super) struct Liveness {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Session {
+    pub(super) epoch: i64,
     pub(super) is_fenced: bool,
     pub(super) is_shutting_down: bool,
     /// The offset of the last record that the broker itself has asked for.
@@ -27,6 +28,7 @@ impl Liveness {
         match record {
             MetadataRecord::RegisterBroker(r) => {
                 let session = Session {
+                    epoch: r.broker_epoch,
                     is_fenced: r.fenced,
                     is_shutting_down: r.in_controlled_shutdown,
                     heard_at: r.broker_epoch,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use records::metadata::MetadataRecord;
 use records::{NodeId, Uuid};
 
 use super::contents::Contents;
@@ -64,6 +65,7 @@ impl Recorded {
             let alive_ms = until.and_then(|until| last_heartbeat_ms(plan, newest, until));
             own.max_by_key(|log| log.end).is_none_or(|log| {
                 log.end <= session.heard_at
+                    || session.is_shutting_down && !shows_shutdown(log, id, session.epoch)
                     || log.last_append_ms > 0 && Some(log.last_append_ms) < alive_ms
             })
         };
@@ -89,6 +91,20 @@ impl Recorded {
             missing_voters,
         }
     }
+}
+
+/// Whether `log` has the controlled shutdown of a broker. The offset of that record is unknown once a snapshot covers it.
+fn shows_shutdown(log: &StoredLog, broker: NodeId, epoch: i64) -> bool {
+    let mut records = log.replayed_batches().flat_map(invariants::records);
+    records.any(|versioned| match versioned.record {
+        MetadataRecord::RegisterBroker(r) => {
+            r.broker_id == broker.0 && r.in_controlled_shutdown && r.broker_epoch == epoch
+        }
+        MetadataRecord::BrokerRegistrationChange(r) => {
+            r.broker_id == broker.0 && r.in_controlled_shutdown == 1 && r.broker_epoch == epoch
+        }
+        _ => false,
+    })
 }
 
 /// A time at or after which a broker has sent a heartbeat, if it was unfenced until `until_ms`. Every new leader of the quorum

@@ -288,6 +288,18 @@ impl Partition {
         lagging.map(|replica| replica.node)
     }
 
+    /// The recorded leader, if its replica lacks the current leader epoch. Kafka stores that as soon as the broker leads.
+    pub(super) fn leader_without_epoch(&self) -> Option<NodeId> {
+        let lacks_epoch = |log: &Log| {
+            log.has_epoch_after(-1) && !log.has_epoch_after(self.record.leader_epoch - 1)
+        };
+        let mut replicas = self.on_disk.iter();
+        let leader = replicas.find(|replica| {
+            replica.node.0 == self.record.leader && replica.folder == Folder::Present
+        })?;
+        lacks_epoch(&leader.log).then_some(leader.node)
+    }
+
     pub(super) fn log(&self, origin: Origin) -> &Log {
         match origin {
             Origin::OnDisk(index) => &self.on_disk[index].log,

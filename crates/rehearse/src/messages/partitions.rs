@@ -181,6 +181,8 @@ impl Partitions {
             };
             self.undated.extend((!is_dated).then_some(*id));
         }
+        self.undated
+            .extend(self.all.iter().filter_map(Partition::leader_without_epoch));
         let from_ms = dates.time_ms.unwrap_or(0);
         self.downtime = Downtime {
             from_ms,

@@ -208,14 +208,24 @@ fn the_partitions_behind_a_damaged_checkpoint_stay_offline() {
     assert_eq!(omitted, ["logs-2"]);
 }
 
+/// The brokers were restored, and kept their shutdown markers. Only broker 11 has `logs-0`, and a snapshot of the controllers covers its shutdown.
 #[test]
-fn a_shutdown_marker_does_not_date_a_disk_with_an_older_metadata_log() {
-    let document = Incident::new("seed-60027")
+fn a_disk_without_the_shutdown_of_its_broker_is_too_old() {
+    let document = Incident::new("seed-70017")
         .json("diagnose --on 4.3.1 --now 2027-01-02T03:00:00Z --seeds 1");
-    assert_eq!(
-        document["verdict"]["messages"]["unknown"][0]["reason"],
-        "restored-disks"
-    );
+    let unknown = list(&document["verdict"]["messages"]["unknown"]);
+    assert!(unknown.iter().any(|one| one["partition"] == "logs-0"));
+}
+
+/// The combined nodes were killed, and restored without their metadata logs.
+#[test]
+fn the_disk_of_a_leader_without_its_epoch_is_too_old() {
+    let document = Incident::new("seed-70027")
+        .json("diagnose --on 4.4.0 --now 2027-01-02T03:00:00Z --seeds 1");
+    let unknown = list(&document["verdict"]["messages"]["unknown"]);
+    for name in ["orders-0", "logs-0", "logs-1", "logs-2"] {
+        assert!(unknown.iter().any(|one| one["partition"] == name), "{name}");
+    }
 }
 
 /// Broker 2 registered again just before broker 1, which does not start, was fenced.
