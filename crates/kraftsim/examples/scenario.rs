@@ -23,7 +23,7 @@ pub fn main() -> Result<(), Error> {
         cluster.wait_until(State::Down(node), timeout)?;
         cluster.apply(Action::Start(node, Release::V4_4_0))?;
 
-        cluster.wait_until(State::Quiet, timeout)?; // a controller is active, and all nodes have caught up
+        cluster.wait_until(State::Stable, timeout)?; // a write can commit, and all nodes have caught up
         cluster.expect(State::Running(Target::All))?;
         let active = cluster
             .active()
