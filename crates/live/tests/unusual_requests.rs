@@ -66,6 +66,7 @@ const KNOWN_DIFFERENCES: &[(&str, &[&str])] = &[
         "A config of an unknown resource type or with an unknown operation gets INVALID_REQUEST; for the operation, Kafka resigns",
         &[
             "IncrementalAlterConfigs: Resources.ResourceType = -1",
+            "IncrementalAlterConfigs: Resources.ResourceType = 0",
             "IncrementalAlterConfigs: Resources.ResourceType = 127",
             "IncrementalAlterConfigs: Resources.Configs.ConfigOperation = -1",
             "IncrementalAlterConfigs: Resources.Configs.ConfigOperation = 127",

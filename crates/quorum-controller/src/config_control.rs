@@ -57,15 +57,6 @@ pub(crate) fn alter_configs(
     let (resources, mut results) = without_duplicates(&request.resources, |resource| &resource.0);
     let mut records = Vec::new();
     for (resource, changes) in resources {
-        if resource.kind == ResourceKind::Unknown {
-            // The request handler refuses it (`4.4:core/…/server/ControllerApis.scala`).
-            let error = ApiError::new(
-                ErrorCode::UnsupportedVersion,
-                "the resource type is unknown",
-            );
-            results.push((resource.clone(), Err(error)));
-            continue;
-        }
         let outcome = new_values(view, resource, changes)?.and_then(|mut values| {
             if request.form == ConfigForm::Legacy {
                 let stored = view

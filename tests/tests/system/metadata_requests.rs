@@ -166,9 +166,7 @@ const FLAWED_REQUESTS: &str = "\
     set-credential u unknown iterations 4096 | UNSUPPORTED_SASL_MECHANISM
     delete-credential u unknown | UNSUPPORTED_SASL_MECHANISM
     alter-config topic a set retention.ms 2 with null-values | NONE
-    replace-config topic b set retention.ms 2 with null-values | NONE
-    alter-config topic a set retention.ms 2 with unknown-resource-type | UNSUPPORTED_VERSION
-    replace-config topic a with unknown-resource-type | UNSUPPORTED_VERSION";
+    replace-config topic b set retention.ms 2 with null-values | NONE";
 
 #[test]
 fn flawed_requests_are_answered_as_by_kafka_and_checked() {
@@ -309,7 +307,6 @@ fn commands_round_trip_through_the_parser() {
         "create-topic a api-version 2",
         "create-topic a on 1 with partition-gap",
         "create-topic a partitions 2 with default-partitions",
-        "create-topic a with unknown-resource-type",
         "alter-config cluster delete a with null-values",
         "alter-partition a 0 isr 1 api-version 3",
     ] {

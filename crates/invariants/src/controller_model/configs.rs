@@ -180,10 +180,6 @@ impl RequestHandler<'_> {
         ConfigResource { kind, name }: &ConfigResource,
         changes: &[ConfigChange],
     ) -> Outcome {
-        require(
-            *kind != ResourceKind::Unknown,
-            ErrorCode::UnsupportedVersion,
-        )?;
         // A legacy request deletes every key that it does not set. Of several changes of one key, the last one applies.
         let stored = self
             .before

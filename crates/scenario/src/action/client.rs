@@ -270,8 +270,6 @@ pub enum RequestFlaw {
     DefaultPartitions,
     /// Each config that the request sets has a null value.
     NullValues,
-    /// The resource has a type that Kafka does not know.
-    UnknownResourceType,
 }
 
 /// One request with several items, or in an older version of its API. All items belong to the same API, and agree in its options.

@@ -15,7 +15,6 @@ pub(super) const REQUEST_FLAWS: &[(&str, RequestFlaw)] = &[
     ("reversed-partitions", RequestFlaw::ReversedPartitions),
     ("default-partitions", RequestFlaw::DefaultPartitions),
     ("null-values", RequestFlaw::NullValues),
-    ("unknown-resource-type", RequestFlaw::UnknownResourceType),
 ];
 
 /// Returns `request` with the flaw that follows it, if any.
@@ -66,9 +65,5 @@ fn requirement(flaw: RequestFlaw, request: &MetadataRequest) -> (bool, &'static 
             "`create-topic` without `partitions` and `on`",
         ),
         RequestFlaw::NullValues => (sets_config, "a `config` or a `set`"),
-        RequestFlaw::UnknownResourceType => (
-            matches!(request, AlterConfig { .. } | ReplaceConfig { .. }),
-            "`alter-config` or `replace-config`",
-        ),
     }
 }

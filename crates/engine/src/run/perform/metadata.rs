@@ -8,8 +8,8 @@ use quorum_controller::request::{
     AlterClientQuotas, AlterConfigs, AlterPartition, AlterScramCredentials, AlteredTopic,
     AssignReplicas, BrokerHeartbeat, BrokerOrigin, BrokerRegistration, ConfigChange,
     ConfigOperation, ConfiguredTopic, CreatePartitions, CreateTopics, ElectLeaders, Endpoint,
-    IsrChange, NewPartitions, NewTopic, Reassign, ReplicationFactorChange, ResourceKind,
-    ScramUpsertion, TopicAddressing,
+    IsrChange, NewPartitions, NewTopic, Reassign, ReplicationFactorChange, ScramUpsertion,
+    TopicAddressing,
 };
 use records::feature::{METADATA_VERSION, UnstableFeatureVersions, VersionRange};
 use records::{NodeId, Uuid};
@@ -210,10 +210,7 @@ fn flawed_request(request: MetadataRequest, flaw: RequestFlaw) -> Option<Control
     let mut request = admin_request(request)?;
     match (&mut request, flaw) {
         (ControllerRequest::CreateConfiguredTopics(body), _) => {
-            add_topic_flaw(body.topics.first_mut()?, flaw)?
-        }
-        (ControllerRequest::AlterConfigs(body), RequestFlaw::UnknownResourceType) => {
-            body.resources.first_mut()?.0.kind = ResourceKind::Unknown;
+            add_topic_flaw(body.topics.first_mut()?, flaw)?;
         }
         (ControllerRequest::AlterConfigs(body), RequestFlaw::NullValues) => {
             for change in &mut body.resources.first_mut()?.1 {
