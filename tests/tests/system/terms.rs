@@ -39,7 +39,7 @@ fn every_name_is_explained() {
 fn a_violation_has_older_names_only_in_json() {
     let line =
         "explore --profile bootstrap --with MUTANT-BOOTSTRAP-WITHOUT-END --seeds 1 --no-failures";
-    let args = Vec::from_iter(line.split(' '));
+    let args: Vec<_> = line.split(' ').collect();
     let (_, out, _) = run_captured(&args);
     assert!(out.contains("`ready`") && !out.contains("working"), "{out}");
     assert!(json(&args).to_string().contains("`working`"));
@@ -48,7 +48,7 @@ fn a_violation_has_older_names_only_in_json() {
 #[test]
 fn a_known_bug_is_a_hazard_only_in_stored_text() {
     let path = "explore --profile latest --from 3.9.2 --to 4.4.0 --seeds 11 --no-failures";
-    let (_, out, _) = run_captured(&Vec::from_iter(path.split(' ')));
+    let (_, out, _) = run_captured(&path.split(' ').collect::<Vec<_>>());
     assert!(
         out.contains("<- known bug") && !out.contains("hazard"),
         "{out}"

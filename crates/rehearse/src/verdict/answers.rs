@@ -1,17 +1,12 @@
 //! The three answers with which a diagnosis begins: what the metadata records, what the simulation predicts, and which copies agree.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
-use config::ProcessRole;
-use records::NodeId;
 use serde::Serialize;
 
+use super::after_start::AfterStart;
 use super::observations::{Compared, Now};
 use super::{ProblemKind, Status, Verdict};
-use crate::diagnose::{Assumption, Cause};
-use crate::messages::Partitions;
-use crate::serial;
 
 /// One of the three lines that sum up a verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -22,17 +17,6 @@ pub struct Answer {
     pub label: &'static str,
     pub status: Status,
     pub text: String,
-}
-
-#[derive(Clone, Debug, Default, Serialize)]
-pub(crate) struct AfterStart {
-    /// The partitions that can stay offline.
-    offline_partitions: Vec<String>,
-    #[serde(serialize_with = "serial::ids")]
-    brokers_down: Vec<NodeId>,
-    /// The brokers that run in the simulation, although damaged files or assumed addresses can stop the real ones.
-    #[serde(serialize_with = "serial::ids")]
-    uncertain_brokers: Vec<NodeId>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -106,37 +90,6 @@ impl Verdict<'_> {
                 answer: compared,
                 facts: self.compared.clone(),
             },
-        }
-    }
-
-    pub(super) fn predict(&self, partitions: &Partitions) -> AfterStart {
-        let (mut offline, mut down) = (BTreeSet::new(), BTreeSet::new());
-        for phase in self.results().last_phases() {
-            offline.extend(phase.audit.brokers.offline_at_end.iter().cloned());
-            down.extend(&phase.audit.brokers.down_at_end);
-        }
-        let brokers_down = Vec::from_iter(down);
-        if self.plan.steps.is_empty() {
-            offline.extend(partitions.offline_after_a_race(&brokers_down));
-        }
-        let mut uncertain = partitions.nodes_with_damaged_files();
-        // The simulation takes a wrong port for a forwarded one, and then brokers reach a voter that real ones may not.
-        if self.has(|kind| match kind {
-            ProblemKind::Assumption(one) => matches!(one, Assumption::VoterAddresses { .. }),
-            ProblemKind::Fault(finding) => finding.cause == Cause::OtherAddress,
-            _ => false,
-        }) {
-            let brokers = self
-                .plan
-                .servers()
-                .filter(|server| server.has_role(ProcessRole::Broker));
-            uncertain.extend(brokers.map(|server| server.node_id));
-        }
-        uncertain.retain(|id| !brokers_down.contains(id));
-        AfterStart {
-            uncertain_brokers: Vec::from_iter(uncertain),
-            offline_partitions: Vec::from_iter(offline),
-            brokers_down,
         }
     }
 }

@@ -3,6 +3,7 @@
 //!
 //! Reading order: [`Inputs`], [`ProblemKind`] and `detection`, `claim` (kept, unknown or lost), [`Verdict`], [`Answer`], [`VerdictReport`] (its JSON).
 
+mod after_start;
 mod answers;
 mod brokers;
 mod claim;
@@ -23,7 +24,7 @@ use std::collections::BTreeSet;
 
 use engine::describe::nodes;
 
-use self::answers::AfterStart;
+use self::after_start::AfterStart;
 pub use self::answers::Answer;
 pub use self::brokers::{Unavailable, named_brokers};
 pub(crate) use self::claim::Claim;
@@ -108,7 +109,12 @@ impl<'a> Verdict<'a> {
             verdict.add(detection::majority_behind(inputs, results).map(Problem::from));
         }
         verdict.add((results.count() == 0).then_some(ProblemKind::Interrupted.into()));
-        verdict.after_start = verdict.predict(&inputs.inventory.partitions);
+        verdict.after_start = AfterStart::of(
+            plan,
+            results,
+            &verdict.problems,
+            &inputs.inventory.partitions,
+        );
         verdict
     }
 

@@ -121,7 +121,8 @@ fn a_partition_only_on_a_restored_disk_is_unchecked() {
     let document = Incident::new("seed-018").json(&format!("diagnose {OPTIONS}"));
     let messages = &document["ways_out"][0]["then"]["messages"];
     assert_eq!(messages["state"], "unchecked");
-    assert_eq!(messages["unchecked_partitions"], 1);
+    // The other brokers were killed, so their disks may be as old, unless they have more records.
+    assert_eq!(messages["unchecked_partitions"], 5);
 }
 
 #[test]

@@ -1,0 +1,60 @@
+//! The partitions and brokers that can stay down after a start.
+
+use std::collections::BTreeSet;
+
+use config::ProcessRole;
+use records::NodeId;
+use serde::Serialize;
+
+use super::problem::{Problem, ProblemKind};
+use crate::diagnose::{Assumption, Cause};
+use crate::messages::Partitions;
+use crate::{Plan, RunResults, serial};
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct AfterStart {
+    /// The partitions that can stay offline.
+    offline_partitions: Vec<String>,
+    #[serde(serialize_with = "serial::ids")]
+    brokers_down: Vec<NodeId>,
+    /// The brokers that run in the simulation, although damaged files or assumed addresses can stop the real ones.
+    #[serde(serialize_with = "serial::ids")]
+    uncertain_brokers: Vec<NodeId>,
+}
+
+impl AfterStart {
+    pub(super) fn of(
+        plan: &Plan,
+        results: &RunResults,
+        problems: &[Problem],
+        partitions: &Partitions,
+    ) -> Self {
+        let (mut offline, mut down) = (BTreeSet::new(), BTreeSet::new());
+        for phase in results.last_phases() {
+            offline.extend(phase.audit.brokers.offline_at_end.iter().cloned());
+            down.extend(&phase.audit.brokers.down_at_end);
+        }
+        let brokers_down = Vec::from_iter(down);
+        if plan.steps.is_empty() {
+            offline.extend(partitions.offline_after_a_race(&brokers_down));
+        }
+        let mut uncertain = partitions.nodes_with_damaged_files();
+        // The simulation takes a wrong port for a forwarded one, and then brokers reach a voter that real ones may not.
+        if problems.iter().any(|problem| match &problem.kind {
+            ProblemKind::Assumption(one) => matches!(one, Assumption::VoterAddresses { .. }),
+            ProblemKind::Fault(finding) => finding.cause == Cause::OtherAddress,
+            _ => false,
+        }) {
+            let brokers = plan
+                .servers()
+                .filter(|server| server.has_role(ProcessRole::Broker));
+            uncertain.extend(brokers.map(|server| server.node_id));
+        }
+        uncertain.retain(|id| !brokers_down.contains(id));
+        AfterStart {
+            uncertain_brokers: Vec::from_iter(uncertain),
+            offline_partitions: Vec::from_iter(offline),
+            brokers_down,
+        }
+    }
+}
