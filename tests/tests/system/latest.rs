@@ -161,7 +161,7 @@ fn a_change_of_the_seeds_comes_with_a_new_revision() {
         json!([report["revision"], report["hash"]])
     });
     let expected = [
-        json!([3, "34c109580c0e896b"]),
+        json!([3, "d1607ccda33cae88"]),
         json!([3, "10ec786b9eb9bd2a"]),
     ];
     assert_eq!(

@@ -118,6 +118,7 @@ pub(super) const FLAWED_REQUESTS: &[&str] = &[
     "{set-quota producer_byte_rate 1|delete-quota producer_byte_rate} for {unknown a|unknown a user alice|default-unknown}",
     "{set|delete}-credential alice unknown",
     "{alter|replace}-config {topic a|topic b|cluster} set min.insync.replicas 1 with null-values",
+    "alter-config cluster delete min.insync.replicas",
 ];
 
 /// Only an append can exceed the limit on the length of a value. The blanks keep the result valid in every other respect.
