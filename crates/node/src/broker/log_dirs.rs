@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use disk::{Disk, DiskError, EntryKind, Operation, path};
+use disk::{Disk, DiskError, Entry, EntryKind, Operation, path};
 use image::MetadataImage;
 use raft_log::file::{read_if_exists, remove_if_exists};
 use raft_log::offset_checkpoint::CLEAN_SHUTDOWN_FILE;
@@ -108,10 +108,15 @@ impl LogDirs {
             let dir = dirs.dirs[index].path.clone();
             remove_if_exists(disk, &path::join(&dir, CLEAN_SHUTDOWN_FILE))
                 .map_err(BrokerFault::Disk)?;
-            for entry in disk.list(&dir).map_err(BrokerFault::Disk)? {
+            let entries = disk.list(&dir).map_err(BrokerFault::Disk)?;
+            let is_checkpoint =
+                |entry: &Entry| offset_checkpoint::FILE_NAMES.contains(&entry.name.as_str());
+            // Only real brokers write checkpoints. To look for them elsewhere would change the seeds with slow or failing reads.
+            let has_checkpoints = entries.iter().any(is_checkpoint);
+            for entry in entries {
                 let path = path::join(&dir, &entry.name);
                 if entry.kind != EntryKind::Directory || entry.name == REMOTE_INDEX_CACHE {
-                    if offset_checkpoint::FILE_NAMES.contains(&entry.name.as_str()) {
+                    if is_checkpoint(&entry) {
                         read_checkpoint(disk, path, offset_checkpoint::parse)?;
                     }
                     continue;
@@ -120,6 +125,10 @@ impl LogDirs {
                     None => return Err(BrokerFault::UnknownFolder { path }),
                     Some((METADATA_TOPIC, ..) | (.., Some(_))) => {}
                     Some((_, partition_index, None)) => {
+                        if has_checkpoints {
+                            let epochs = path::join(&path, leader_epochs::FILE_NAME);
+                            read_checkpoint(disk, epochs, leader_epochs::parse)?;
+                        }
                         dirs.load_folder(disk, image, (index, path), partition_index, stray_id)?;
                     }
                 }
@@ -136,8 +145,6 @@ impl LogDirs {
         partition_index: i32,
         stray_id: Uuid,
     ) -> Result<(), BrokerFault> {
-        let epochs = path::join(&folder, leader_epochs::FILE_NAME);
-        read_checkpoint(disk, epochs, leader_epochs::parse)?;
         let file = path::join(&folder, partition_metadata::FILE_NAME);
         let bytes = read_if_exists(disk, &file).map_err(BrokerFault::Disk)?;
         let metadata = match bytes.map(|bytes| PartitionMetadata::parse(&file, &bytes)) {
