@@ -324,12 +324,16 @@ class Draw(unittest.TestCase):
         self.assertEqual({incident.base for incident in healthy if incident.live_copies}, set(bases.BASES))
         self.assertEqual({incident.base for incident in healthy if incident.stops}, set(bases.BASES))
 
-    def test_ten_rounds_have_every_quiet_kind(self) -> None:
+    def test_eleven_rounds_have_every_quiet_kind(self) -> None:
+        kinds = {(kind.__name__.replace("_", "-"), is_running) for kind, is_running in draw.QUIET_KINDS}
+
+        def found(incidents: list[draw.Incident]) -> set[tuple[str, bool]]:
+            return {(one.mistakes[0].kind, bool(one.live_copies)) for one in incidents if one.mistakes and one.stops}
+
+        self.assertEqual(found(self.incidents[:99]), kinds)
         for first in range(0, 900, 7 * len(bases.BASES)):
-            alone = [one for one in self.incidents[first : first + 30] if one.mistakes and one.stops]
-            found = {(one.mistakes[0].kind.replace("-", "_"), bool(one.live_copies)) for one in alone}
-            found.add(("brokers_restored_but_markers", False))  # only one base has it
-            self.assertEqual(found, {(kind.__name__, is_running) for kind, is_running in draw.QUIET_KINDS})
+            # Only one base has this kind.
+            self.assertLessEqual(kinds - found(self.incidents[first : first + 33]), {("brokers-restored-but-markers", False)})
 
     def test_topics_change_between_copies_and_a_running_node_can_be_left_out(self) -> None:
         running = [one for one in self.incidents if one.live_copies and not one.mistakes]

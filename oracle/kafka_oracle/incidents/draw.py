@@ -270,6 +270,10 @@ class Operator:
         nodes = self.rng.choice([self.base.brokers, self.base.brokers, [self.rng.choice(self.base.brokers)]])
         return mistake("retention-changed", self.set_on(nodes, self.rng.choice(RETENTION_TYPOS)), ["configuration"])
 
+    def compaction_enabled(self) -> Mistake:
+        nodes = self.rng.choice([self.base.brokers, self.base.brokers, [self.rng.choice(self.base.brokers)]])
+        return mistake("compaction-enabled", self.set_on(nodes, "log.cleanup.policy=compact"), ["configuration"])
+
     def unclean_election_enabled(self) -> Mistake:
         return mistake(UNCLEAN_ELECTION, self.set_on(self.base.nodes, UNCLEAN_SETTING), ["configuration"])
 
@@ -387,6 +391,7 @@ KINDS: dict[Callable[[Operator], Mistake], int] = {
     Operator.brokers_restored: 1,
     Operator.node_gone: 2,
     Operator.retention_changed: 1,
+    Operator.compaction_enabled: 1,
     Operator.unclean_election_enabled: 1,
     Operator.checkpoint_damaged: 2,
     Operator.folder_renamed: 1,
@@ -415,6 +420,7 @@ QUIET_KINDS: list[tuple[Callable[[Operator], Mistake], bool]] = [
     (Operator.metadata_bytes_damaged, False),
     (Operator.brokers_restored_but_markers, False),
     (Operator.unclean_election_without_last_broker, False),
+    (Operator.compaction_enabled, False),
 ]
 
 

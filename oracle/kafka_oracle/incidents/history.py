@@ -129,9 +129,11 @@ class History:
     def before_backup(self) -> None:
         self.create("alice", (*OLD_TOPICS, RECREATED, EMPTY), {})
         self.create("carol", (COMPACTED,), {"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01"})
-        # Only these keys repeat, so no later cleaning removes a message.
+        # No later key of this topic repeats, so no later cleaning removes a message.
         self.write((COMPACTED,), 3, 2 * BACKUP_AGE_MS, "repeated")
-        self.write((*OLD_TOPICS, COMPACTED), SECOND_SEGMENT // BATCH, BACKUP_AGE_MS)
+        self.write((COMPACTED,), SECOND_SEGMENT // BATCH, BACKUP_AGE_MS)
+        # These lose a batch if a mistake turns on compaction.
+        self.write(OLD_TOPICS, SECOND_SEGMENT // BATCH, BACKUP_AGE_MS, "repeated")
         self.write((RECREATED,), 3, text=OBSOLETE)
         self.commit("billing")
         self.await_cleaning(f"{COMPACTED}-0")

@@ -21,7 +21,7 @@ from .draw import Incident
 from .history import OBSOLETE, History, Ledger
 
 RETENTION_SECONDS = 5
-"""Several of the bases' `log.retention.check.interval.ms`."""
+"""Several of the bases' `log.retention.check.interval.ms` and `log.cleaner.backoff.ms`."""
 
 
 def run_again(incident: Incident, nodes: Nodes, ledger: Ledger) -> History:
@@ -183,14 +183,14 @@ def served(view: View) -> dict[str, list[str]]:
     return found
 
 
-def has_retention(config: Config) -> bool:
-    return any(config.properties.get(key, "-1") != "-1" for key in ("log.retention.ms", "log.retention.bytes"))
+def has_cleanup(config: Config) -> bool:
+    return any(config.properties.get(key, "-1") != "-1" for key in ("log.retention.ms", "log.retention.bytes", "log.cleanup.policy"))
 
 
 def count(nodes: Nodes, given: dict[int, Path], before: dict[str, Any]) -> dict[str, Any]:
     """What clients cannot reach is counted on the disks, because it is unavailable and not yet lost."""
     view = nodes.outcome()
-    if any(map(has_retention, nodes.configs.values())):
+    if any(map(has_cleanup, nodes.configs.values())):
         time.sleep(patiently(RETENTION_SECONDS))
         view = nodes.outcome()
     configs = {node: Config.read(path) for node, path in given.items() if path.exists()}
