@@ -1,6 +1,7 @@
 //! The properties whose values a check reads, each with the form that the check expects. A value of another form may have
 //! swallowed the next line or a comment, and with it a secret.
 
+use std::path::Path;
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
@@ -64,7 +65,7 @@ fn has_form(key: &str, item: &str) -> Option<bool> {
         "sasl.enabled.mechanisms"
         | "sasl.mechanism.controller.protocol"
         | "sasl.mechanism.inter.broker.protocol" => {
-            pattern!(r"^([A-Z\d_-]{1,20}|(?i:plain|gssapi|oauthbearer|scram-sha-\d+))$")
+            return Some(is_usual_mechanism(item) || pattern!(r"^[A-Z\d_-]{1,20}$").is_match(item));
         }
         "broker.rack" => pattern!(r"^[\w/-]+$"),
         key if names_classes(key) => pattern!(r"^[\w.$]+$"),
@@ -76,6 +77,49 @@ fn has_form(key: &str, item: &str) -> Option<bool> {
         }
     };
     Some(form.is_match(item))
+}
+
+fn is_usual_mechanism(item: &str) -> bool {
+    pattern!(r"(?i)^(plain|gssapi|oauthbearer|scram-sha-(256|512))$").is_match(item)
+}
+
+/// The position of the first list item in `value` that a stray backslash may have taken from another line. `line_starts` has the
+/// positions at which the value continues on a new line. A name can be any word, so its form does not tell it from a password.
+pub(super) fn continued_from(key: &str, value: &str, line_starts: &[usize]) -> Option<usize> {
+    let mut start = 0;
+    for item in value.split(if key == "super.users" { ';' } else { ',' }) {
+        let text = item.trim();
+        let first = start + item.len() - item.trim_start().len();
+        let is_suspect = |at: &usize| {
+            *at < first + text.len() && (*at > first || !is_unlike_a_password(key, text))
+        };
+        if !text.is_empty() && line_starts.iter().any(is_suspect) {
+            return Some(start);
+        }
+        start += item.len() + 1;
+    }
+    None
+}
+
+fn is_unlike_a_password(key: &str, item: &str) -> bool {
+    let form = match split_listener_prefix(key).1 {
+        _ if pattern!(r"^\$\{\w+:[\w./:-]*\}$").is_match(item) => return true,
+        "super.users" => pattern!(r"^(User|Group):"),
+        key if DIRECTORY_KEYS.contains(&key) => {
+            return Path::new(item).is_dir() || pattern!(r"^(/[a-z\d._-]+){2,}/?$").is_match(item);
+        }
+        key if key.starts_with("sasl.") && key.contains("mechanism") => {
+            return is_usual_mechanism(item);
+        }
+        key if names_classes(key) => pattern!(r"^([a-z][a-z\d_]*\.)+[A-Z][\w$]*$"),
+        key => {
+            let is_fixed_word = !item.contains(char::is_numeric)
+                && definitions(key).any(|definition| has_type(definition, item) == Some(true));
+            // An address or an entry of a map has a colon, and then its form decides.
+            return is_fixed_word || item.contains(':') || item == "DEFAULT";
+        }
+    };
+    form.is_match(item)
 }
 
 /// Whether an entry of `super.users` is a plain name, or a distinguished name with the attributes that Java knows.
@@ -91,15 +135,12 @@ pub(super) fn is_account(name: &str) -> bool {
     pattern!(r"^[\w.@/*+-]+$").is_match(name)
 }
 
-/// Whether a value of [`DIRECTORY_KEYS`] has only paths. One that does not exist must be on one line of `file`, and not look like a
-/// property or a comment.
-pub(super) fn has_only_paths(value: &str, file: &[u8]) -> bool {
-    let text: String = file.iter().copied().map(char::from).collect();
-    let (has_continuations, text) = (text.contains('\\'), text.replace('\\', ""));
-    value.split(',').map(str::trim).all(|path| {
-        std::path::Path::new(path).is_dir()
-            || !pattern!(r"[=#!\t\n]|: ").is_match(path)
-                && (!has_continuations || text.contains(path))
+/// Whether a value of [`DIRECTORY_KEYS`] has only paths. One that does not exist must not look like a property or a comment.
+pub(super) fn has_only_paths(value: &str) -> bool {
+    let mut paths = value.split(',').map(str::trim);
+    paths.all(|path| {
+        Path::new(path).is_dir()
+            || !pattern!(r"(?i)[=#!\t\n]|: |[a-z]\.[a-z]+\.[a-z]|\$\{redacted").is_match(path)
     })
 }
 

@@ -20,6 +20,9 @@ super.users=User:admin;User:CN=node,O=example
 log.retention.hours=168
 log.dirs=data,lost disk
 metric.reporters=org.example.Reporter
+authorizer.class.name=org.example.Authorizer
+config.providers=vault
+early.start.listeners=CONTROLLER
 compression.type=lz4
 sasl.enabled.mechanisms=PLAIN,GSSAPI
 ssl.keystore.location=/etc/k.jks
@@ -67,9 +70,24 @@ fn damage(text: &mut String, rng: &mut Rng) {
     }
 }
 
+/// Continues a line after its value, after a list separator or in place of its value, with a line that has only the secret.
+fn add_stray_backslash(text: &mut String, rng: &mut Rng) {
+    let mut lines: Vec<_> = text.lines().map(str::to_owned).collect();
+    let index = rng.below(lines.len() as u64) as usize;
+    let line = &mut lines[index];
+    if let Some(at) = line.find('=').filter(|_| rng.chance(1, 4)) {
+        line.truncate(at + 1);
+    }
+    *line += rng.pick(&["", ",", ";", " "]).unwrap();
+    *line += rng.pick(&["\\\n", "\\\n  ", "\\\r\n"]).unwrap();
+    *line += rng.pick(&["", "", "admin:", "/"]).unwrap();
+    *line += SECRET;
+    *text = lines.join("\n");
+}
+
 #[test]
 fn no_typing_error_moves_a_secret_into_an_archive_or_an_error() {
-    let (folder, mut archive_count, seed_count) = (Workdir::new(), 0, 200);
+    let (folder, mut archive_count, seed_count) = (Workdir::new(), 0, 400);
     let account = format!(
         r#"{JAAS_KEY}={MODULE} required username="n" password="{SECRET}" user_n="{SECRET}";"#
     );
@@ -81,8 +99,10 @@ fn no_typing_error_moves_a_secret_into_an_archive_or_an_error() {
         lines.push(if rng.chance(2, 3) { &account } else { &key });
         rng.shuffle(&mut lines);
         let mut text = format!("{BASE}{}", lines.join("\n"));
-        for _ in 0..rng.range(1, 3) {
-            damage(&mut text, &mut rng);
+        if seed % 2 == 0 {
+            (0..rng.range(1, 3)).for_each(|_| damage(&mut text, &mut rng));
+        } else {
+            add_stray_backslash(&mut text, &mut rng);
         }
         let (archive, error) = collect(&folder, &text, "");
         assert!(
@@ -92,7 +112,7 @@ fn no_typing_error_moves_a_secret_into_an_archive_or_an_error() {
         archive_count += u64::from(archive.contains("controller.quorum.voters"));
     }
     assert!(
-        (seed_count / 2..seed_count).contains(&archive_count),
+        (seed_count / 3..seed_count).contains(&archive_count),
         "{archive_count}"
     );
 }
@@ -127,6 +147,27 @@ fn a_secret_in_a_user_name_or_in_a_refused_value_is_left_out() {
             "{line}: {error}"
         );
         assert!(is_collected || error.contains("s.properties:10"), "{error}");
+    }
+}
+
+#[test]
+fn a_list_can_have_one_item_on_each_line() {
+    let folder = Workdir::new();
+    for (key, first, second) in [
+        ("metric.reporters", "a.Reporter,", "org.example.Second"),
+        ("super.users", "User:admin;", "User:CN=node,O=example"),
+        ("sasl.enabled.mechanisms", "PLAIN,", "SCRAM-SHA-512"),
+        ("log.cleanup.policy", "delete,", "compact"),
+        ("log.dirs", "data,", "/mnt/lost-disk/kafka"),
+        ("controller.quorum.voters", "1@c1:9093,", "2@c2:9093"),
+    ] {
+        let first_line = if key == "log.dirs" { "" } else { "\\\n  " };
+        let text = format!("{BASE}{key}={first_line}{first}\\\n  {second}\n");
+        let (archive, error) = collect(&folder, &text, "");
+        assert!(
+            archive.contains(&format!("{first}{second}")),
+            "{key}: {error}"
+        );
     }
 }
 

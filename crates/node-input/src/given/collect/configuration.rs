@@ -1,17 +1,21 @@
 //! Reads the configuration that `kraftsim collect` stores. Its errors often end up in tickets and in logs, so they quote only what an
 //! archive would hold.
 
+use std::collections::BTreeMap;
+use std::path::Path;
+
 use config::ServerConfig;
+use config::properties::Properties;
 use config::providers::resolve_available;
 use files::misplaced_secret::check_joined_lines;
 use releases::Release;
 use terminal::Diagnosis;
 
-use crate::config_file::read_referenced_file;
+use crate::config_file::read_properties;
 use crate::given::collect_format::{Configuration, Property};
 use crate::given::node_source::NodeSource;
 use crate::given::redaction::{self, Checksums};
-use crate::given::value_forms::{DIRECTORY_KEYS, has_only_paths};
+use crate::given::value_forms::{DIRECTORY_KEYS, continued_from, has_only_paths, is_read};
 use crate::given::{formats, validation};
 
 const LINE_ADVICE: &str =
@@ -31,7 +35,8 @@ pub(super) fn read(
             .advice("run it inside the container, on the file that the image has written: see docs/upgrades.md#collecting-the-files"));
     };
     check_joined_lines(source.properties.iter()).map_err(|error| error.at(file))?;
-    check_directories(&source)?;
+    let written = without_continued_words(&source)?;
+    check_directories(&source, &written)?;
     let refused = || {
         Diagnosis::new(
             "Kafka would refuse this configuration, for a reason that may quote a secret",
@@ -41,8 +46,10 @@ pub(super) fn read(
             "to see it, run `kraftsim diagnose` on this host; then give collect a corrected copy",
         )
     };
-    let (properties, _) =
-        resolve_available(source.properties.iter(), &mut &source).map_err(|_| refused())?;
+    let written = written
+        .iter()
+        .map(|(key, value)| (key.as_str(), value.as_str()));
+    let (properties, _) = resolve_available(written, &mut &source).map_err(|_| refused())?;
     let properties = redaction::redact(properties, checksums);
     let mut stored = NodeSource {
         file: source.file.clone(),
@@ -85,12 +92,44 @@ pub(super) fn read(
     Ok((config, configuration))
 }
 
+/// The properties of the file, without what a stray backslash may have added to a value that would be stored.
+fn without_continued_words(source: &NodeSource) -> Result<BTreeMap<String, String>, Diagnosis> {
+    let file = read_properties(Path::new(&source.file))?;
+    let shortened = source.properties.iter().map(|(key, value)| {
+        let mut value = value.to_owned();
+        if (key == "super.users" || is_read(key, &value))
+            && let Some(start) = continued_from(key, &value, &line_starts(&file, key))
+        {
+            value.replace_range(start.., redaction::UNKNOWN);
+        }
+        (key.to_owned(), value)
+    });
+    Ok(shortened.collect())
+}
+
+/// The length that the value of `key` has at the end of each of its lines.
+fn line_starts(file: &Properties, key: &str) -> Vec<usize> {
+    let (Some(start), Some(value)) = (file.position(key), file.get(key)) else {
+        return Vec::new();
+    };
+    let rest = file.to_bytes().slice(start as usize..);
+    let ends = (0..rest.len()).filter(|at| matches!(rest[*at], b'\n' | b'\r'));
+    let lengths = ends.map(|end| {
+        let part = Properties::parse("", &rest.slice(..end)).unwrap_or_default();
+        part.get(key).map_or(0, str::len)
+    });
+    lengths.take_while(|length| *length < value.len()).collect()
+}
+
 /// The archive needs these paths, so they cannot be left out like other values.
-fn check_directories(source: &NodeSource) -> Result<(), Diagnosis> {
-    let content = read_referenced_file(&source.file).unwrap_or_default();
+fn check_directories(
+    source: &NodeSource,
+    written: &BTreeMap<String, String>,
+) -> Result<(), Diagnosis> {
     let is_suspect = |key: &&str| {
-        let value = source.properties.get(key);
-        value.is_some_and(|value| !has_only_paths(value, &content))
+        written
+            .get(*key)
+            .is_some_and(|value| !has_only_paths(value))
     };
     let Some(key) = DIRECTORY_KEYS.into_iter().find(is_suspect) else {
         return Ok(());
