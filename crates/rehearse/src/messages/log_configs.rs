@@ -103,13 +103,24 @@ impl LogConfigs {
 
     /// Whether only `file`, the `server.properties` of `broker`, has the topic compacted. No copy shows whether that setting is new.
     pub(super) fn is_compacted_by(&self, topic: &str, broker: NodeId, file: &Properties) -> bool {
-        let key = "log.cleanup.policy";
+        self.lookup(topic, (broker, file), "log.cleanup.policy")
+            .is_some_and(|(policy, is_dynamic)| {
+                !is_dynamic && policy.to_lowercase().contains("compact")
+            })
+    }
+
+    /// The value of a broker's `key` for a topic, and whether it is dynamic. The key of the topic config lacks the prefix `log.`.
+    fn lookup<'a>(
+        &'a self,
+        topic: &str,
+        (broker, file): (NodeId, &'a Properties),
+        key: &str,
+    ) -> Option<(&'a String, bool)> {
         let dynamic = self
-            .get(TOPIC, topic, "cleanup.policy")
+            .get(TOPIC, topic, key.strip_prefix("log.")?)
             .or(self.get(BROKER, &broker.to_string(), key))
             .or(self.get(BROKER, "", key));
-        let is_compact = |policy: &String| policy.to_lowercase().contains("compact");
-        dynamic.is_none() && file.get(key).is_some_and(is_compact)
+        Some((dynamic.or(file.get(key))?, dynamic.is_some()))
     }
 
     pub(super) fn is_tiered(&self, topic: &str) -> bool {
@@ -132,14 +143,7 @@ impl LogConfigs {
         (broker, file): (NodeId, &Properties),
         downtime: Downtime,
     ) -> Option<Retention> {
-        // A broker's key is that of the topic config, with the prefix `log.`.
-        let lookup = |key: &'static str| {
-            let of_topic = self.get(TOPIC, topic, key.strip_prefix("log.")?);
-            let dynamic = of_topic
-                .or(self.get(BROKER, &broker.to_string(), key))
-                .or(self.get(BROKER, "", key));
-            Some((dynamic.or(file.get(key))?, dynamic.is_some()))
-        };
+        let lookup = |key| self.lookup(topic, (broker, file), key);
         let setting = |key| {
             let (value, is_dynamic) = lookup(key)?;
             Some(Retention {
