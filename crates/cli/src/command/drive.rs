@@ -45,7 +45,7 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
         }
     }
     for violation in session.violations() {
-        writeln!(console.err, "{violation}")?;
+        writeln!(console.err, "{}", scenario::modernize_message(violation))?;
     }
     if error_count == 0 {
         return Ok(Exit::SUCCESS);

@@ -94,7 +94,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
         writeln!(
             console.err,
             "failed: {}",
-            engine::describe::escape_unprintable(failure)
+            engine::describe::escape_unprintable(&scenario::modernize_message(failure))
         )?;
     }
     Ok(exit)

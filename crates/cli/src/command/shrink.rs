@@ -456,7 +456,7 @@ fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
         Some(justification) => format!("{}.", justification.explanation()),
         None => format!("{}: {}", violation.id, violation.statement()),
     };
-    let violation = violation.to_string();
+    let violation = scenario::modernize_message(violation);
     format!(
         "# {}.\n# {rule}\n{scenario}",
         escape_unprintable(&violation)

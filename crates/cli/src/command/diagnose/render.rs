@@ -116,7 +116,10 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
             kind if kind.is_start_script_exit() => Vec::new(),
             ProblemKind::Violation(_) | ProblemKind::BrokersDown(_) if has_findings => Vec::new(),
             ProblemKind::Violation(violation) => {
-                vec![line(Tone::Bad, escape_unprintable(&violation.message()))]
+                vec![line(
+                    Tone::Bad,
+                    escape_unprintable(&scenario::modernize_message(violation.message())),
+                )]
             }
             ProblemKind::Damage(_) if has_damage && problem.kind.status() == Status::Failed => {
                 Vec::new()

@@ -177,7 +177,10 @@ fn failure_lines(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
     if failure.needs_baseline_seeds {
         lines.push("  it seems more frequent, but too few seeds ran on the baseline; repeat these seeds without --for".to_owned());
     } else if failure.is_possible_regression() {
-        lines.push(format!("  {}", failure.violation));
+        lines.push(format!(
+            "  {}",
+            scenario::modernize_message(&failure.violation)
+        ));
         lines.push(format!(
             "  to search without a time limit: {}",
             args.repeat_command(failure.example_seed)

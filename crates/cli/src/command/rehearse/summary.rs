@@ -172,7 +172,10 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
         match &problem.kind {
             ProblemKind::Violation(_) if is_explained => {}
             ProblemKind::Violation(violation) => {
-                lines.push(line(Tone::Bad, escape_unprintable(&violation.message())));
+                lines.push(line(
+                    Tone::Bad,
+                    escape_unprintable(&scenario::modernize_message(violation.message())),
+                ));
             }
             // The headline already states the requirement.
             ProblemKind::Unmet(_, reason)

@@ -29,7 +29,10 @@ pub(super) fn print(
         print_phase(console, sources, before, outcome)?;
     }
     for violation in &rehearsal.violations {
-        let violation = console.paint(Tone::Bad, &escape_unprintable(&violation.to_string()));
+        let violation = console.paint(
+            Tone::Bad,
+            &escape_unprintable(&scenario::modernize_message(violation)),
+        );
         writeln!(console.out, "  {violation}")?;
     }
     for source in sources {
