@@ -180,7 +180,7 @@ impl InputNode {
             Mount::Volume { name, .. } => format!("it is in the Docker volume {name}"),
             Mount::Anonymous => "it is in an anonymous Docker volume".to_owned(),
             _ if !self.other_directories.is_empty() => format!(
-                "no such directory, but the node has a metadata log in {}: check {}",
+                "no such directory, but the node also has files in {}: check {}",
                 self.other_directories.join(", "),
                 self.setting("log.dirs")
             ),

@@ -1,9 +1,11 @@
 //! The properties whose values a check reads, each with the form that the check expects. A value of another form may have
 //! swallowed the next line or a comment, and with it a secret.
 
+use std::iter::once;
 use std::path::Path;
 use std::sync::LazyLock;
 
+use files::misplaced_secret::has_secret_key;
 use regex_lite::Regex;
 use releases::definitions::{Definition, Validator, ValueKind};
 use releases::{Definitions, Release, split_listener_prefix};
@@ -76,7 +78,7 @@ fn has_form(key: &str, item: &str) -> Option<bool> {
                 .max();
         }
     };
-    Some(form.is_match(item))
+    Some(form.is_match(item) && !has_secret_key(once(item)))
 }
 
 fn is_usual_mechanism(item: &str) -> bool {
@@ -91,9 +93,14 @@ pub(super) fn continued_from(key: &str, value: &str, line_starts: &[usize]) -> O
         let text = item.trim();
         let first = start + item.len() - item.trim_start().len();
         let is_suspect = |at: &usize| {
-            *at < first + text.len() && (*at > first || !is_unlike_a_password(key, text))
+            let starts_attribute = || pattern!(r"^,?\s*[A-Za-z]+=").is_match(&value[*at..]);
+            match text.get(at.saturating_sub(first)..) {
+                None | Some("") => false,
+                Some(_) if *at > first => key != "super.users" || !starts_attribute(),
+                Some(_) => !is_unlike_a_password(key, text),
+            }
         };
-        if !text.is_empty() && line_starts.iter().any(is_suspect) {
+        if line_starts.iter().any(is_suspect) {
             return Some(start);
         }
         start += item.len() + 1;
@@ -106,29 +113,35 @@ fn is_unlike_a_password(key: &str, item: &str) -> bool {
         _ if pattern!(r"^\$\{\w+:[\w./:-]*\}$").is_match(item) => return true,
         "super.users" => pattern!(r"^(User|Group):"),
         key if DIRECTORY_KEYS.contains(&key) => {
-            return Path::new(item).is_dir() || pattern!(r"^(/[a-z\d._-]+){2,}/?$").is_match(item);
+            return Path::new(item).is_dir()
+                || pattern!(r"^/[a-z][a-z\d._-]*(/[\w.-]*)*$").is_match(item);
         }
         key if key.starts_with("sasl.") && key.contains("mechanism") => {
             return is_usual_mechanism(item);
         }
         key if names_classes(key) => pattern!(r"^([a-z][a-z\d_]*\.)+[A-Z][\w$]*$"),
         key => {
-            let is_fixed_word = !item.contains(char::is_numeric)
-                && definitions(key).any(|definition| has_type(definition, item) == Some(true));
-            // An address or an entry of a map has a colon, and then its form decides.
-            return is_fixed_word || item.contains(':') || item == "DEFAULT";
+            let is_typed = definitions(key).any(|one| has_type(one, item) == Some(true));
+            // An address or an entry of a map has a colon, and then its form decides. Listeners usually have names in capitals.
+            return is_typed || item.contains(':') || pattern!(r"^[A-Z_-]+$").is_match(item);
         }
     };
     form.is_match(item)
 }
 
-/// Whether an entry of `super.users` is a plain name, or a distinguished name with the attributes that Java knows.
+/// Whether an entry of `super.users` is a plain name, a URI, or a distinguished name with the attributes that Java knows.
 pub(super) fn is_principal(entry: &str) -> bool {
     let (kind, name) = entry.trim().split_once(':').unwrap_or(("=", ""));
     let attribute = pattern!(
         r"(?i)^\s*(CN|L|ST|O|OU|C|STREET|DC|UID|EMAILADDRESS|SERIALNUMBER|[\d.]+)=(#[0-9a-f]+|[\w.@*-]*|[a-z &'-]+\.?)\s*$"
     );
-    is_account(kind) && (is_account(name) || name.split(',').all(|part| attribute.is_match(part)))
+    let letters = name
+        .replace("\\,", "")
+        .replace(|c: char| !c.is_ascii(), "a");
+    let is_name = is_account(name)
+        || pattern!(r"^[a-z]+://[\w./-]+$").is_match(name)
+        || letters.split(',').all(|part| attribute.is_match(part));
+    is_account(kind) && is_name && !has_secret_key(once(entry))
 }
 
 pub(super) fn is_account(name: &str) -> bool {

@@ -131,6 +131,14 @@ fn a_secret_in_a_user_name_or_in_a_refused_value_is_left_out() {
             "sasl.enabled.mechanisms=PLAIN,key=a,ZQXJ4711".to_owned(),
             true,
         ),
+        (
+            "super.users=User:assl.key.passwordZQXJ4711".to_owned(),
+            true,
+        ),
+        (
+            "authorizer.class.name=a.Bssl.key.passwordZQXJ4711".to_owned(),
+            true,
+        ),
         ("log.dirs=lost disk".to_owned(), true),
         ("log.dirs=lost \\\nZQXJ4711".to_owned(), false),
         ("num.io.threads=8 ZQXJ4711".to_owned(), false),
@@ -158,11 +166,15 @@ fn a_list_can_have_one_item_on_each_line() {
         ("super.users", "User:admin;", "User:CN=node,O=example"),
         ("sasl.enabled.mechanisms", "PLAIN,", "SCRAM-SHA-512"),
         ("log.cleanup.policy", "delete,", "compact"),
-        ("log.dirs", "data,", "/mnt/lost-disk/kafka"),
+        ("log.dirs", "/data,", "/mnt/Lost/kafka"),
+        ("log.dirs", "/data,", "/lost2"),
+        ("super.users", "User:CN=node,", "O=Acme"),
+        ("super.users", "User:spiffe://a/b;", "User:CN=b"),
+        ("controller.listener.names", "", "CONTROLLER"),
+        ("num.io.threads", "", "4711"),
         ("controller.quorum.voters", "1@c1:9093,", "2@c2:9093"),
     ] {
-        let first_line = if key == "log.dirs" { "" } else { "\\\n  " };
-        let text = format!("{BASE}{key}={first_line}{first}\\\n  {second}\n");
+        let text = format!("{BASE}{key}=\\\n  {first}\\\n  {second}\n");
         let (archive, error) = collect(&folder, &text, "");
         assert!(
             archive.contains(&format!("{first}{second}")),
@@ -194,6 +206,23 @@ fn an_archive_shows_the_mistakes_in_a_jaas_entry() {
         for verdict in verdicts(&format!("{JAAS_KEY}={MODULE} {options}"), "") {
             assert_eq!(verdict["exit_status"], exit_status, "{options}: {verdict}");
         }
+    }
+}
+
+#[test]
+fn an_archive_shows_that_no_super_user_is_a_controller() {
+    let settings = "listener.security.protocol.map=CONTROLLER:PLAINTEXT\n\
+        authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\nsuper.users=User:";
+    for name in [
+        "CN=a,\\\n  OU=b",
+        "spiffe://a/b",
+        r"O=Acme\\, Inc.",
+        "L=Zürich",
+    ] {
+        let [file, archive] = verdicts(&format!("{settings}{name}"), "");
+        assert_eq!(archive["status"], file["status"], "{name}");
+        let unchecked = strings_at(&archive["not_checked"], "kind");
+        assert!(!unchecked.contains(&"withheld-values"), "{name}");
     }
 }
 

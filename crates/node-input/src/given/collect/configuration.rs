@@ -57,10 +57,13 @@ pub(super) fn read(
         notes: source.properties.notes.clone(),
         ..NodeSource::default()
     };
-    if properties
+    let withheld = properties
         .iter()
-        .any(|(key, value)| redaction::is_withheld(key, value))
-    {
+        .filter(|(key, value)| redaction::is_withheld(key, value));
+    let withheld: Vec<_> = withheld
+        .map(|(key, _)| source.setting(key).to_string())
+        .collect();
+    if !withheld.is_empty() {
         let note = "stands for a value of an unusual form, which may contain a secret";
         stored.notes.push(format!("{} {note}", redaction::UNKNOWN));
     }
@@ -74,8 +77,14 @@ pub(super) fn read(
         (Some(config), Ok(_)) => config,
         (None, Ok(_)) => return Err(refused()),
         (None, Err(error)) => return Err(error),
-        (Some(_), Err(error)) => {
-            return Err(error.advice(format!("collect needs this value: {LINE_ADVICE}")));
+        // The error would describe the stored configuration, and be untrue of the file.
+        (Some(_), Err(_)) => {
+            let message =
+                "collect needs a value that has an unusual form, and may contain a secret";
+            let error = withheld
+                .into_iter()
+                .fold(Diagnosis::new(message).at(file), Diagnosis::found);
+            return Err(error.advice(format!("in a copy of the file, {LINE_ADVICE}")));
         }
     };
     let property = |(key, value): (String, String)| Property {
@@ -140,6 +149,6 @@ fn check_directories(
     Err(Diagnosis::new(message)
         .at(source.setting(key).location())
         .advice(format!(
-            "{LINE_ADVICE}; if the path is right, create the directory"
+            "{LINE_ADVICE}; if the path is right, create it as an empty directory"
         )))
 }
