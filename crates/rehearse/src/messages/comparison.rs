@@ -166,19 +166,7 @@ impl Comparison<'_> {
         let placement = self.placement;
         let expires = |log| {
             self.input
-                .deleting_retention((self.partition, log), (broker, placement), None)
-                .is_some()
-                || placement
-                    .retention
-                    .get(&placement.original_id(broker))
-                    .is_some_and(|file| {
-                        self.partition.log(log).has_records()
-                            && self.input.configs.is_compacted_by(
-                                &self.partition.topic,
-                                broker,
-                                file,
-                            )
-                    })
+                .may_remove_records((self.partition, log), (broker, placement))
         };
         match origin {
             Origin::Unknown

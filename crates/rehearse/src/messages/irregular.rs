@@ -191,6 +191,24 @@ impl Partitions {
         )
     }
 
+    /// Whether retention or compaction can remove records of this log soon after the start of `broker`.
+    pub(super) fn may_remove_records(
+        &self,
+        (partition, log): (&Partition, Origin),
+        (broker, placement): (NodeId, &Placement),
+    ) -> bool {
+        let file = placement.retention.get(&placement.original_id(broker));
+        let (Origin::OnDisk(index), Some(file)) = (log, file) else {
+            return false;
+        };
+        let replica = (partition.topic.as_str(), &partition.on_disk[index]);
+        self.configs
+            .may_be_cleaned(replica, (broker, file), self.downtime)
+            || self
+                .deleting_retention((partition, log), (broker, placement), None)
+                .is_some()
+    }
+
     /// The messages that the retention in a configuration file deletes soon after the start. No run simulates this.
     pub(crate) fn losses_to_retention(&self, placement: &Placement) -> BTreeSet<MessageLoss> {
         let losses = self

@@ -10,6 +10,7 @@ use records::metadata::ConfigRecord;
 use super::partition::ReplicaFiles;
 
 pub(crate) const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
+pub(super) const OFFSETS_RETENTION: &str = "offsets.retention.minutes";
 const MINUTE_MS: i64 = 60_000;
 /// By default, a broker applies retention 30 seconds after its start, and then every five minutes.
 const FIRST_CHECKS_MS: i64 = 10 * MINUTE_MS;
@@ -101,12 +102,30 @@ impl LogConfigs {
         self.compacted.contains(topic)
     }
 
-    /// Whether only `file`, the `server.properties` of `broker`, has the topic compacted. No copy shows whether that setting is new.
-    pub(super) fn is_compacted_by(&self, topic: &str, broker: NodeId, file: &Properties) -> bool {
-        self.lookup(topic, (broker, file), "log.cleanup.policy")
+    /// Whether a setting in `file`, the `server.properties` of `broker`, compacts `replica` or expires the offsets that it holds. No
+    /// copy shows whether that setting is new.
+    pub(super) fn may_be_cleaned(
+        &self,
+        (topic, replica): (&str, &ReplicaFiles),
+        (broker, file): (NodeId, &Properties),
+        downtime: Downtime,
+    ) -> bool {
+        let is_compacted = self
+            .lookup(topic, (broker, file), "log.cleanup.policy")
             .is_some_and(|(policy, is_dynamic)| {
                 !is_dynamic && policy.to_lowercase().contains("compact")
-            })
+            });
+        let newest = replica
+            .timestamps
+            .map_or(downtime.from_ms, |(_, newest)| newest);
+        let minutes = file
+            .get(OFFSETS_RETENTION)
+            .and_then(|value| value.trim().parse::<i32>().ok());
+        let has_expired = minutes.is_some_and(|minutes| {
+            newest.saturating_add(i64::from(minutes) * MINUTE_MS)
+                < downtime.to_ms.saturating_add(FIRST_CHECKS_MS)
+        });
+        replica.log.has_records() && (is_compacted || topic == "__consumer_offsets" && has_expired)
     }
 
     /// The value of a broker's `key` for a topic, and whether it is dynamic. The key of the topic config lacks the prefix `log.`.

@@ -92,8 +92,10 @@ impl Placement {
 
     /// Records a broker's configuration. Returns whether its directories have changed.
     pub(super) fn add_broker(&mut self, original_id: NodeId, server: &ServerConfig) -> bool {
-        let is_retention =
-            |key: &str| key.starts_with("log.retention.") || key == "log.cleanup.policy";
+        let is_retention = |key: &str| {
+            key.starts_with("log.retention.")
+                || ["log.cleanup.policy", super::log_configs::OFFSETS_RETENTION].contains(&key)
+        };
         let mut retention = server.lines.clone();
         retention.retain(|key, _| is_retention(key));
         let old = self.retention.insert(original_id, retention.clone());

@@ -217,6 +217,34 @@ fn a_disk_without_the_shutdown_of_its_broker_is_too_old() {
     assert!(unknown.iter().any(|one| one["partition"] == "logs-0"));
 }
 
+/// Both brokers got `log.cleanup.policy=compact`, and real Kafka removed the first five messages of these partitions.
+#[test]
+fn messages_that_a_setting_can_clean_away_are_unknown() {
+    let incident = Incident::new("compaction-enabled");
+    let unknown = || {
+        let document = incident.json("diagnose --on 4.3.1 --now 2027-01-02T05:30:00Z --seeds 1");
+        let replicas = list(&document["verdict"]["messages"]["unknown"]).iter();
+        let replicas = replicas.filter(|one| one["reason"] == "retention-changes");
+        Vec::from_iter(replicas.map(|one| one["partition"].as_str().unwrap().to_owned()))
+    };
+    let compacted = unknown();
+    for name in ["orders-0", "orders-1", "logs-0", "logs-1"] {
+        assert!(compacted.contains(&name.to_owned()), "{name}");
+    }
+    for (minutes, expires) in [(600, false), (1, true)] {
+        incident.shell(&format!(
+            "sed -i '$c offsets.retention.minutes={minutes}' 1?.properties"
+        ));
+        let names = unknown();
+        assert_eq!(!names.is_empty(), expires, "{names:?}");
+        assert!(
+            names
+                .iter()
+                .all(|name| name.starts_with("__consumer_offsets"))
+        );
+    }
+}
+
 /// The combined nodes were killed, and restored without their metadata logs.
 #[test]
 fn the_disk_of_a_leader_without_its_epoch_is_too_old() {
