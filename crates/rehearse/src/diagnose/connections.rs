@@ -21,9 +21,9 @@ pub(super) fn findings(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Findin
     let findings = all.iter().filter_map(|from| {
         let mut others = all.iter().filter(|to| to.node_id != from.node_id);
         let description = others.find_map(|to| {
-            controller_rejection(from, to)
+            port_conflict(from, to, isolated)
+                .or_else(|| controller_rejection(from, to))
                 .or_else(|| fetch_failure(from, to, isolated))
-                .or_else(|| port_conflict(from, to, isolated))
         })?;
         Some(Finding::for_node(
             Cause::Configuration,

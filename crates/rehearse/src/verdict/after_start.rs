@@ -17,7 +17,7 @@ pub(crate) struct AfterStart {
     offline_partitions: Vec<String>,
     #[serde(serialize_with = "serial::ids")]
     brokers_down: Vec<NodeId>,
-    /// The brokers that run in the simulation, although damaged files or assumed addresses can stop the real ones.
+    /// The brokers that run in the simulation, although damaged files, addresses or other settings can stop the real ones.
     #[serde(serialize_with = "serial::ids")]
     uncertain_brokers: Vec<NodeId>,
 }
@@ -39,10 +39,13 @@ impl AfterStart {
             offline.extend(partitions.offline_after_a_race(&brokers_down));
         }
         let mut uncertain = partitions.nodes_with_damaged_files();
-        // The simulation takes a wrong port for a forwarded one, and then brokers reach a voter that real ones may not.
+        // The simulation takes a wrong port for a forwarded one, and then brokers reach a voter that real ones may not. Nor does it
+        // bind the ports of brokers or connect them to each other, so only a finding shows such a mistake.
         if problems.iter().any(|problem| match &problem.kind {
             ProblemKind::Assumption(one) => matches!(one, Assumption::VoterAddresses { .. }),
-            ProblemKind::Fault(finding) => finding.cause == Cause::OtherAddress,
+            ProblemKind::Fault(finding) => {
+                matches!(finding.cause, Cause::OtherAddress | Cause::Configuration)
+            }
             _ => false,
         }) {
             let brokers = plan

@@ -260,6 +260,14 @@ fn brokers_that_exit_unregistered_or_depend_on_an_assumed_address_are_listed() {
         json!([answer["brokers_down"], answer["uncertain_brokers"]])
     };
     assert_eq!(listed(), json!([[], []]));
+    // On real Kafka, the broker that loses the race for this port exits.
+    cluster
+        .0
+        .shell("sed -i.old '/^listeners=/s/node-1[12]/10.0.0.9/' k/c/node-*/server.properties");
+    assert_eq!(listed(), json!([[], [11, 12]]));
+    cluster
+        .0
+        .shell("for file in k/c/node-*/server.properties; do mv $file.old $file; done");
     cluster
         .0
         .shell("sed -i '/^listeners=/s/node-1/10.0.0.1/; s/=1@node-1/=1@10.0.0.2/' k/c/node-*/server.properties");
