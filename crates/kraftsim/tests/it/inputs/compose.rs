@@ -155,7 +155,7 @@ fn unusable_volumes_and_addresses_are_reported() {
             "DIRS: /kafka/data",
             "DIRS: /kafka/new",
             2,
-            "has a metadata log in /kafka/data",
+            "also has files in /kafka/data",
         ),
     ] {
         case.sh("mkdir -p project/data-1/__cluster_metadata-0");
