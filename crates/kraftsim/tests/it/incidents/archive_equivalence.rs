@@ -75,6 +75,15 @@ fn diagnose_both(name: &str, script: &str) -> [Value; 2] {
     })
 }
 
+/// Masks the hashes in the names of backups. They cover values that an archive leaves out.
+fn without_tags(document: &Value) -> String {
+    let text = document.to_string();
+    let tags = text
+        .split("backup-")
+        .filter_map(|rest| rest.get(..14)?.strip_suffix("-node-"));
+    tags.fold(text.clone(), |text, tag| text.replace(tag, "TAG"))
+}
+
 #[test]
 fn every_incident_has_the_same_diagnosis() {
     let mut names = incidents_with("input.tar.gz");
@@ -89,7 +98,7 @@ fn every_incident_has_the_same_diagnosis() {
         if let Some(Value::Array(notes)) = from_dirs.pointer_mut("/verdict/notes") {
             notes.retain(|note| !note.as_str().unwrap().ends_with("--live-copies"));
         }
-        from_dirs != from_archives
+        without_tags(&from_dirs) != without_tags(&from_archives)
     });
     assert_eq!(mismatches.collect::<Vec<_>>(), [""; 0]);
 }
