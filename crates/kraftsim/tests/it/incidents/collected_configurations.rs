@@ -159,27 +159,35 @@ fn a_secret_in_a_user_name_or_in_a_refused_value_is_left_out() {
 }
 
 #[test]
-fn a_list_can_have_one_item_on_each_line() {
-    let folder = Workdir::new();
-    for (key, first, second) in [
-        ("metric.reporters", "a.Reporter,", "org.example.Second"),
-        ("super.users", "User:admin;", "User:CN=node,O=example"),
-        ("sasl.enabled.mechanisms", "PLAIN,", "SCRAM-SHA-512"),
-        ("log.cleanup.policy", "delete,", "compact"),
-        ("log.dirs", "/data,", "/mnt/Lost/kafka"),
-        ("log.dirs", "/data,", "/lost2"),
-        ("super.users", "User:CN=node,", "O=Acme"),
-        ("super.users", "User:spiffe://a/b;", "User:CN=b"),
-        ("controller.listener.names", "", "CONTROLLER"),
-        ("num.io.threads", "", "4711"),
-        ("controller.quorum.voters", "1@c1:9093,", "2@c2:9093"),
-    ] {
-        let text = format!("{BASE}{key}=\\\n  {first}\\\n  {second}\n");
+fn a_valid_value_is_stored_wherever_its_lines_end() {
+    let (folder, mut rng) = (Workdir::new(), Rng::from_seed(1));
+    let settings = [
+        ("metric.reporters", "a.Reporter,org.example.Second"),
+        (
+            "super.users",
+            "User:admin;User:CN=node,OU=a,O=Acme;User:spiffe://a/b",
+        ),
+        ("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-512"),
+        ("log.cleanup.policy", "delete,compact"),
+        ("log.dirs", "/lost2,/mnt/Lost/kafka"),
+        ("controller.quorum.voters", "1@c1:9093,2@c2:9093"),
+        ("controller.listener.names", "CONTROLLER"),
+        ("num.io.threads", "4711"),
+    ];
+    for _ in 0..12 {
+        let mut text = BASE.to_owned();
+        for (key, value) in settings {
+            text = text + key + "=";
+            for part in value.split_inclusive([',', ';']) {
+                text += rng.pick(&["", "\\\n", "\\\r\n  "]).unwrap();
+                text += part;
+            }
+            text += "\n";
+        }
         let (archive, error) = collect(&folder, &text, "");
-        assert!(
-            archive.contains(&format!("{first}{second}")),
-            "{key}: {error}"
-        );
+        for (_, value) in settings {
+            assert!(archive.contains(value), "{value}\n{text}\n{error}");
+        }
     }
 }
 
