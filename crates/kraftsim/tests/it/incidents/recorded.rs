@@ -225,7 +225,9 @@ fn messages_that_a_setting_can_clean_away_are_unknown() {
         let document = incident.json("diagnose --on 4.3.1 --now 2027-01-02T05:30:00Z --seeds 1");
         let replicas = list(&document["verdict"]["messages"]["unknown"]).iter();
         let replicas = replicas.filter(|one| one["reason"] == "retention-changes");
-        Vec::from_iter(replicas.map(|one| one["partition"].as_str().unwrap().to_owned()))
+        replicas
+            .map(|one| one["partition"].as_str().unwrap().to_owned())
+            .collect::<Vec<_>>()
     };
     let compacted = unknown();
     for name in ["orders-0", "orders-1", "logs-0", "logs-1"] {
