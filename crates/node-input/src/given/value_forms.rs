@@ -2,6 +2,7 @@
 //! swallowed the next line or a comment, and with it a secret.
 
 use std::iter::once;
+use std::mem::replace;
 use std::path::Path;
 use std::sync::LazyLock;
 
@@ -34,16 +35,20 @@ pub(super) fn is_read(key: &str, value: &str) -> bool {
 
 /// The position of the first list item in `value` that a check reads, and that has an unexpected form.
 pub(super) fn unexpected_from(key: &str, value: &str) -> Option<usize> {
-    let mut start = 0;
-    for item in value.split(',') {
+    let is_unexpected = |item: &str| {
         // An unresolved reference names a secret, and does not contain it.
         let text = pattern!(r"\$\{[\w./:-]*\}").replace_all(item.trim(), "0");
-        if !text.is_empty() && text != "0" && !has_form(key, &text)? {
-            return Some(start);
-        }
-        start += item.len() + 1;
-    }
-    None
+        !text.is_empty() && text != "0" && has_form(key, &text) == Some(false)
+    };
+    Some(items(key, value).find(|(_, item)| is_unexpected(item))?.0)
+}
+
+/// The list items of a value, with their positions.
+fn items<'a>(key: &str, value: &'a str) -> impl Iterator<Item = (usize, &'a str)> {
+    let items = value.split(if key == "super.users" { ';' } else { ',' });
+    items.scan(0, |start, item| {
+        Some((replace(start, *start + item.len() + 1), item))
+    })
 }
 
 /// Whether a list item of `key` has the expected form; `None` if there is no such form.
@@ -87,25 +92,24 @@ fn is_usual_mechanism(item: &str) -> bool {
 
 /// The position of the first list item in `value` that a stray backslash may have taken from another line. `line_starts` has the
 /// positions at which the value continues on a new line. A name can be any word, so its form does not tell it from a password.
-pub(super) fn continued_from(key: &str, value: &str, line_starts: &[usize]) -> Option<usize> {
-    let mut start = 0;
-    for item in value.split(if key == "super.users" { ';' } else { ',' }) {
-        let text = item.trim();
-        let first = start + item.len() - item.trim_start().len();
-        let is_suspect = |at: &usize| {
+pub(super) fn continued_from(
+    key: &str,
+    value: &str,
+    line_starts: &[usize],
+    listeners: &[&str],
+) -> Option<usize> {
+    let is_continued = |(start, item): &(usize, &str)| {
+        let (text, first) = (item.trim(), start + item.len() - item.trim_start().len());
+        line_starts.iter().any(|at| {
             let starts_attribute = || pattern!(r"^,?\s*[A-Za-z]+=").is_match(&value[*at..]);
             match text.get(at.saturating_sub(first)..) {
                 None | Some("") => false,
                 Some(_) if *at > first => key != "super.users" || !starts_attribute(),
-                Some(_) => !is_unlike_a_password(key, text),
+                Some(_) => !listeners.contains(&text) && !is_unlike_a_password(key, text),
             }
-        };
-        if line_starts.iter().any(is_suspect) {
-            return Some(start);
-        }
-        start += item.len() + 1;
-    }
-    None
+        })
+    };
+    Some(items(key, value).find(is_continued)?.0)
 }
 
 fn is_unlike_a_password(key: &str, item: &str) -> bool {
@@ -120,10 +124,12 @@ fn is_unlike_a_password(key: &str, item: &str) -> bool {
             return is_usual_mechanism(item);
         }
         key if names_classes(key) => pattern!(r"^([a-z][a-z\d_]*\.)+[A-Z][\w$]*$"),
+        // The password of a keystore has at least six characters.
+        _ if pattern!(r"^[+-]?[\d.]+[eEdDfF]?\d*$").is_match(item) => return item.len() < 6,
         key => {
             let is_typed = definitions(key).any(|one| has_type(one, item) == Some(true));
-            // An address or an entry of a map has a colon, and then its form decides. Listeners usually have names in capitals.
-            return is_typed || item.contains(':') || pattern!(r"^[A-Z_-]+$").is_match(item);
+            // An address or an entry of a map has a colon, and then its form decides.
+            return is_typed || item.contains(':');
         }
     };
     form.is_match(item)
@@ -152,8 +158,10 @@ pub(super) fn is_account(name: &str) -> bool {
 pub(super) fn has_only_paths(value: &str) -> bool {
     let mut paths = value.split(',').map(str::trim);
     paths.all(|path| {
+        // A parent directory may be named after a host, which has as many dots as a property.
+        let rest = pattern!(r"^([a-z\d._-]*/)*").replace(path, "");
         Path::new(path).is_dir()
-            || !pattern!(r"(?i)[=#!\t\n]|: |[a-z]\.[a-z]+\.[a-z]|\$\{redacted").is_match(path)
+            || !pattern!(r"(?i)[=#!\t\n]|: |[a-z]\.[a-z]+\.[a-z]|\$\{redacted").is_match(&rest)
     })
 }
 

@@ -71,23 +71,23 @@ fn damage(text: &mut String, rng: &mut Rng) {
 }
 
 /// Continues a line after its value, after a list separator or in place of its value, with a line that has only the secret.
-fn add_stray_backslash(text: &mut String, rng: &mut Rng) {
+fn add_stray_backslash(text: &mut String, secret: &str, rng: &mut Rng) {
     let mut lines: Vec<_> = text.lines().map(str::to_owned).collect();
     let index = rng.below(lines.len() as u64) as usize;
     let line = &mut lines[index];
-    if let Some(at) = line.find('=').filter(|_| rng.chance(1, 4)) {
+    if let Some(at) = line.find('=').filter(|_| rng.chance(1, 2)) {
         line.truncate(at + 1);
     }
     *line += rng.pick(&["", ",", ";", " "]).unwrap();
     *line += rng.pick(&["\\\n", "\\\n  ", "\\\r\n"]).unwrap();
-    *line += rng.pick(&["", "", "admin:", "/"]).unwrap();
-    *line += SECRET;
+    *line += rng.pick(&["", "", "", "admin:", "/A"]).unwrap();
+    *line += secret;
     *text = lines.join("\n");
 }
 
 #[test]
 fn no_typing_error_moves_a_secret_into_an_archive_or_an_error() {
-    let (folder, mut archive_count, seed_count) = (Workdir::new(), 0, 400);
+    let (folder, mut archive_counts, seed_count) = (Workdir::new(), [0; 2], 400);
     let account = format!(
         r#"{JAAS_KEY}={MODULE} required username="n" password="{SECRET}" user_n="{SECRET}";"#
     );
@@ -98,22 +98,28 @@ fn no_typing_error_moves_a_secret_into_an_archive_or_an_error() {
         lines.truncate(4);
         lines.push(if rng.chance(2, 3) { &account } else { &key });
         rng.shuffle(&mut lines);
-        let mut text = format!("{BASE}{}", lines.join("\n"));
+        let secret = *rng
+            .pick(&[SECRET, "47114711", "ZQXJWORD", "zqxjword"])
+            .unwrap();
+        let mut text = format!("{BASE}{}", lines.join("\n")).replace(SECRET, secret);
         if seed % 2 == 0 {
             (0..rng.range(1, 3)).for_each(|_| damage(&mut text, &mut rng));
         } else {
-            add_stray_backslash(&mut text, &mut rng);
+            add_stray_backslash(&mut text, secret, &mut rng);
         }
         let (archive, error) = collect(&folder, &text, "");
         assert!(
-            !archive.contains(SECRET) && !error.contains(SECRET),
+            !archive.contains(secret) && !error.contains(secret),
             "seed {seed}:\n{text}\n{error}"
         );
-        archive_count += u64::from(archive.contains("controller.quorum.voters"));
+        archive_counts[seed as usize % 2] +=
+            u64::from(archive.contains("controller.quorum.voters"));
     }
+    // A stray backslash is often in a line that the archive needs, so fewer of those files are collected.
+    let [damaged, continued] = archive_counts;
     assert!(
-        (seed_count / 3..seed_count).contains(&archive_count),
-        "{archive_count}"
+        (seed_count / 4..seed_count / 2).contains(&damaged) && continued > seed_count / 10,
+        "{archive_counts:?}"
     );
 }
 
@@ -140,6 +146,11 @@ fn a_secret_in_a_user_name_or_in_a_refused_value_is_left_out() {
             true,
         ),
         ("log.dirs=lost disk".to_owned(), true),
+        ("log.dirs=/lost/kafka.example.com/data".to_owned(), true),
+        (
+            "log.dirs=/lost/datarsm.access.keyZQXJ4711/a".to_owned(),
+            false,
+        ),
         ("log.dirs=lost \\\nZQXJ4711".to_owned(), false),
         ("num.io.threads=8 ZQXJ4711".to_owned(), false),
         (
@@ -228,7 +239,11 @@ fn an_archive_shows_that_no_super_user_is_a_controller() {
         "L=Zürich",
     ] {
         let [file, archive] = verdicts(&format!("{settings}{name}"), "");
-        assert_eq!(archive["status"], file["status"], "{name}");
+        assert_eq!(
+            [&archive["exit_status"], &file["exit_status"]],
+            [1, 1],
+            "{name}"
+        );
         let unchecked = strings_at(&archive["not_checked"], "kind");
         assert!(!unchecked.contains(&"withheld-values"), "{name}");
     }

@@ -104,10 +104,16 @@ pub(super) fn read(
 /// The properties of the file, without what a stray backslash may have added to a value that would be stored.
 fn without_continued_words(source: &NodeSource) -> Result<BTreeMap<String, String>, Diagnosis> {
     let file = read_properties(Path::new(&source.file))?;
+    let declarations = ["listeners", "listener.security.protocol.map"]
+        .into_iter()
+        .flat_map(|key| source.properties.get(key).unwrap_or_default().split(','));
+    let listeners = declarations.filter_map(|item| Some(item.split_once(':')?.0.trim()));
+    // A broker need not declare the listener of the controllers, which usually has this name.
+    let listeners: Vec<_> = listeners.chain(["CONTROLLER"]).collect();
     let shortened = source.properties.iter().map(|(key, value)| {
         let mut value = value.to_owned();
         if (key == "super.users" || is_read(key, &value))
-            && let Some(start) = continued_from(key, &value, &line_starts(&file, key))
+            && let Some(start) = continued_from(key, &value, &line_starts(&file, key), &listeners)
         {
             value.replace_range(start.., redaction::UNKNOWN);
         }
