@@ -22,6 +22,16 @@ fn explore_accepts_a_former_rule_unless_it_is_injected_or_nothing_is_accepted() 
 }
 
 #[test]
+fn an_upgrade_path_accepts_the_consequence_of_a_former_rule_unless_it_is_injected() {
+    let explore = "explore --profile upgrade --seeds 275 --jobs 1 --no-failures";
+    let explore = format!("{explore} --without CONFIG-OF-A-DELETED-TOPIC");
+    let bug = "ELR-CLEARED-BY-ASSIGNMENT";
+    run_line(&explore).assert_out(0, bug);
+    run_line(&format!("{explore} --with {bug}")).assert_code(1);
+    run_line(&format!("{explore} --accept none")).assert_code(1);
+}
+
+#[test]
 fn the_scenario_of_a_former_rule_fails_without_its_expectations_and_names_the_bug() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("input.scenario");

@@ -5,8 +5,8 @@ use std::iter::zip;
 
 use determinism::Time;
 use engine::observer::ResponseCode;
-use invariants::Symptom;
 use invariants::known_failures::{FORMATTED_IN_OUTAGE, Precondition};
+use invariants::{Symptom, Violation};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::{KnownBug, Mutant, Rules};
 use search::{Evidence, Failure, Rerunnable, bugs_that_exit_first, causes};
@@ -25,6 +25,18 @@ fn is_known_bug(cause: &str) -> bool {
     KnownBug::named(cause).is_ok_and(|bug| bug.id == cause)
 }
 
+fn timed(violation: &Violation) -> (Failure, Time) {
+    (Failure::of(violation), violation.at)
+}
+
+fn evidence_of(failures: Vec<(Failure, Time)>) -> Evidence {
+    Evidence {
+        failures,
+        events: None,
+        stuck_at: None,
+    }
+}
+
 impl Outcome {
     /// Whether the cluster ended in the requested state, or in one that an unsupported step [allows](UnsupportedOperation::allows).
     /// In the second case, the cluster must have been healthy before the first such step, and such steps must explain every process exit.
@@ -36,10 +48,7 @@ impl Outcome {
     /// The violations, process exits and unexpected final states that no unsupported step excuses, each with its time.
     fn failures(&self) -> Vec<(Failure, Time)> {
         if self.topology.is_audited {
-            let violations = self.violations().iter();
-            return violations
-                .map(|violation| (Failure::of(violation), violation.at))
-                .collect();
+            return self.violations().iter().map(timed).collect();
         }
         if self.is_as_requested() {
             return Vec::new();
@@ -175,7 +184,7 @@ impl Outcome {
 
     /// The known causes of all failures; `None` if any failure has none.
     fn find_causes(&self, remaining_depth: usize) -> Option<Vec<&'static str>> {
-        let evidence = self.evidence();
+        let evidence = evidence_of(self.failures());
         let mut all = Vec::new();
         for ((failure, _), mut ids) in evidence.failures.iter().zip(causes(self, &evidence)) {
             // Accept these bugs as the cause only if a rerun with them fixed passes, or fails for other known causes.
@@ -201,12 +210,24 @@ impl Outcome {
         Some(all)
     }
 
-    fn evidence(&self) -> Evidence {
-        Evidence {
-            failures: self.failures(),
-            events: None,
-            stuck_at: None,
+    /// The violations of the checks that do not end a path, and are not part of its hash.
+    pub(super) fn unhashed_violations(&self) -> impl Iterator<Item = &Violation> {
+        let violations = self.rehearsal.check_summary.exits.iter();
+        violations.filter(|violation| !violation.breach.is_hashed())
+    }
+
+    /// The known causes of one of [`Self::unhashed_violations`]. Only a rerun can tell whether it follows from an earlier one.
+    pub(super) fn causes_of_unhashed(&self, violation: &Violation) -> Vec<&'static str> {
+        match violation.former_rule().filter(|bug| self.may_reach(bug)) {
+            Some(bug) => vec![bug.id],
+            None => causes(self, &evidence_of(vec![timed(violation)])).concat(),
         }
+    }
+
+    fn evidence(&self) -> Evidence {
+        let mut failures = self.failures();
+        failures.extend(self.unhashed_violations().map(timed));
+        evidence_of(failures)
     }
 
     /// The same path without the injected bugs; `None` if there are none.

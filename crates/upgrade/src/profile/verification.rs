@@ -8,7 +8,6 @@ use invariants::{Breach, LIVENESS_PROPERTIES, Violation};
 use super::broker_path::BrokerPath;
 use super::outcome::{Outcome, run_with_invariants};
 use super::path::Path;
-use search::Rerunnable;
 
 /// The normal run of a path, its audited rerun (which changes metadata and checks it against a model), and the verdict on both.
 #[derive(Clone, Debug)]
@@ -39,30 +38,31 @@ impl JudgedOutcome {
         let last_run = result.audited.as_ref().unwrap_or(&result.outcome);
         let mut summary = last_run.rehearsal.check_summary.clone();
         // An unsupported step can excuse process exits. `is_expected` has judged them already, so they must not count again.
-        summary
-            .exits
-            .retain(|violation| !violation.breach.is_hashed());
+        summary.exits = last_run.unhashed_violations().cloned().collect();
         summary.process_exits.clear();
-        let former_rule = |violation: &Violation| {
-            violation
-                .former_rule()
-                .filter(|bug| result.outcome.may_reach(bug))
-                .map(|bug| bug.id)
-        };
-        let earlier_causes = result.causes.clone();
-        let former_rules: Option<Vec<_>> = summary.exits.iter().map(former_rule).collect();
-        match former_rules {
-            Some(ids) if violations.is_empty() || !earlier_causes.is_empty() => {
-                result.causes.extend(ids);
+        let unhashed: Vec<_> = last_run
+            .unhashed_violations()
+            .map(|violation| (violation, last_run.causes_of_unhashed(violation)))
+            .collect();
+        let hashed_causes = result.causes.clone();
+        let is_explained = (violations.is_empty() || !hashed_causes.is_empty())
+            && unhashed.iter().all(|(_, causes)| !causes.is_empty());
+        if is_explained {
+            let causes = unhashed.iter().flat_map(|(_, causes)| causes);
+            for cause in causes {
+                if !result.causes.contains(cause) {
+                    result.causes.push(cause);
+                }
             }
-            _ => result.causes.clear(),
+        } else {
+            result.causes.clear();
         }
         result.judgement = Judgement::of(&violations, summary, checker.policy());
         let bugs = &result.outcome.bug_overrides().with;
         result.judgement.attribute(Status::Failed, bugs, |failed| {
-            let causes = failed.iter().map(|violation| match former_rule(violation) {
-                None if violation.breach.is_hashed() => earlier_causes.clone(),
-                bug => Vec::from_iter(bug),
+            let causes = failed.iter().map(|violation| {
+                let entry = unhashed.iter().find(|(other, _)| *other == violation);
+                entry.map_or(&hashed_causes, |(_, causes)| causes).clone()
             });
             causes.collect()
         });
