@@ -19,6 +19,16 @@ macro_rules! pattern {
     }};
 }
 
+/// The pattern of an address after `$prefix`. Only an IPv6 address has more colons; another one may be that of a `key:value` line.
+macro_rules! address {
+    ($prefix:literal) => {
+        pattern!(concat!(
+            $prefix,
+            r"(\[?[\w.%-]*\]?|\[?[\da-fA-F:.]+(%[\w.-]+)?\]?):-?\d+$"
+        ))
+    };
+}
+
 pub(super) const DIRECTORY_KEYS: [&str; 4] = [
     "log.dir",
     "log.dirs",
@@ -54,10 +64,10 @@ fn items<'a>(key: &str, value: &'a str) -> impl Iterator<Item = (usize, &'a str)
 /// Whether a list item of `key` has the expected form; `None` if there is no such form.
 fn has_form(key: &str, item: &str) -> Option<bool> {
     let form = match split_listener_prefix(key).1 {
-        "listeners" | "advertised.listeners" => pattern!(r"^[\w.-]+://[\w.:%\[\]-]*:-?\d+$"),
-        "controller.quorum.voters" => pattern!(r"^\d+@([\w-]+://)?[\w.:%\[\]-]*:\d+$"),
+        "listeners" | "advertised.listeners" => address!(r"^[\w.-]+://"),
+        "controller.quorum.voters" => address!(r"^\d+@([\w-]+://)?"),
         "controller.quorum.bootstrap.servers" | "max.connections.per.ip.overrides" => {
-            pattern!(r"^([\w-]+://)?[\w.:%\[\]-]*:-?\d+$")
+            address!(r"^([\w-]+://)?")
         }
         "listener.security.protocol.map" => {
             pattern!(r"(?i)^[\w.-]+\s*:\s*((SASL_)?(PLAINTEXT|SSL)|0)$")
@@ -161,7 +171,8 @@ pub(super) fn has_only_paths(value: &str) -> bool {
         // A parent directory may be named after a host, which has as many dots as a property.
         let rest = pattern!(r"^([a-z\d._-]*/)*").replace(path, "");
         Path::new(path).is_dir()
-            || !pattern!(r"(?i)[=#!\t\n]|: |[a-z]\.[a-z]+\.[a-z]|\$\{redacted").is_match(&rest)
+            || !pattern!(r"(?i)[=#!\t\n]|: |[a-z]\.[a-z]+([ :]|\.[a-z])|\$\{redacted")
+                .is_match(&rest)
     })
 }
 

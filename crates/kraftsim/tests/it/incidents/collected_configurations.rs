@@ -31,6 +31,10 @@ ssl.keystore.pasword=ZQXJ4711
 rsm.config.storage.access.key=ZQXJ4711
 confluent.license=header.ZQXJ4711.signature
 config.providers.vault.param.token=ZQXJ4711
+acme.token:ZQXJ4711
+acme.apikey ZQXJ4711
+advertised.listeners=CONTROLLER://c1:9093
+controller.quorum.bootstrap.servers=[::1]:9093,c2:9093
 # password ZQXJ4711
 sasl.oauthbearer.token.endpoint.url=user:ZQXJ4711@example.invalid/t
 listener.name.client.plain.sasl.jaas.config=a.PlainLoginModule required user_b="ZQXJ4711" token="ZQXJ4711";"#;
@@ -124,6 +128,19 @@ fn no_typing_error_moves_a_secret_into_an_archive_or_an_error() {
 }
 
 #[test]
+fn no_lost_line_end_moves_a_secret_into_an_archive_or_an_error() {
+    let (folder, secret) = (Workdir::new(), "47114711");
+    let plain_lines = LINES.lines().filter(|line| !line.contains(SECRET));
+    for line in BASE.lines().chain(plain_lines) {
+        for separator in ['=', ':', ' '] {
+            let text = format!("{BASE}{line}acme.token{separator}{secret}");
+            let (archive, error) = collect(&folder, &text, "");
+            assert!(!(archive + &error).contains(secret), "{text}\n{error}");
+        }
+    }
+}
+
+#[test]
 fn a_secret_in_a_user_name_or_in_a_refused_value_is_left_out() {
     let folder = Workdir::new();
     let jaas = |options: &str| format!("{JAAS_KEY}={MODULE} required {options};");
@@ -181,7 +198,10 @@ fn a_valid_value_is_stored_wherever_its_lines_end() {
         ("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-512"),
         ("log.cleanup.policy", "delete,compact"),
         ("log.dirs", "/lost2,/mnt/Lost/kafka"),
-        ("controller.quorum.voters", "1@c1:9093,2@c2:9093"),
+        (
+            "controller.quorum.voters",
+            "1@c1:9093,2@[fe80::1%eth0]:9093,3@::1:9093",
+        ),
         ("controller.listener.names", "CONTROLLER"),
         ("num.io.threads", "4711"),
     ];
