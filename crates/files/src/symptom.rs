@@ -59,6 +59,8 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "quorum-state cannot be read or written; the cause follows in the log";
     ["did not match the current broker epoch", "but that broker was not registered"] => ["logs-apart", "damaged-file"]
         "a record does not fit the broker's registration in this node's metadata, so its log or snapshot differs from the leader's";
+    ["Failed to acquire lock on file"] => []
+        "another process uses this directory, such as a server that has not stopped yet, or a container with the same volume";
     ["Attempted to atomically commit"] => []
         "one operation needs more than 10,000 records, and the controller resigns";
     ["JAAS config entry not terminated"] => ["unterminated-jaas-config"]
