@@ -60,6 +60,14 @@ impl History {
         histories
     }
 
+    /// The history that the nodes use, if the first one is only in copies, and was written earlier. A longer log need not be newer.
+    pub(super) fn later_in_use(histories: &[History], logs: &[StoredLog]) -> Option<usize> {
+        let is_in_use = |history: &History| history.member_logs(logs).any(|log| log.is_configured);
+        let time_ms = |index: usize| logs[histories[index].members[0]].last_append_ms;
+        let in_use = histories.iter().position(is_in_use)?;
+        (time_ms(in_use) > time_ms(0)).then_some(in_use)
+    }
+
     fn is_compatible(&self, log: &StoredLog, logs: &[StoredLog]) -> bool {
         for member in self.member_logs(logs) {
             let relation = Relation::of(member, log);

@@ -78,6 +78,21 @@ fn a_fenced_broker_that_is_not_given_stays_down() {
 }
 
 #[test]
+fn now_describes_the_log_in_use_if_a_longer_one_nearby_is_older() {
+    let [cluster, other] = ["empty-partitions", "seed-1101"].map(super::Incident::new);
+    let now = || {
+        cluster.json("diagnose --on 4.3.1 --seeds 1 --now 2026-12-30")["verdict"]["answers"]["now"]
+            .take()
+    };
+    let alone = now();
+    let source = other.0.join("data-1");
+    cluster.shell(&format!("cp -a '{}' n1/staging", source.display()));
+    for key in ["as_of", "fenced_brokers", "leaderless_partitions"] {
+        assert_eq!(now()[key], alone[key]);
+    }
+}
+
+#[test]
 fn the_worst_answer_comes_first_and_general_limits_need_verbose() {
     for (name, release, labels) in [
         ("dead-node", "3.9.2", ["Now", "After a start", "Compared"]),
