@@ -238,6 +238,8 @@ impl StoredLog {
         while let Some(entry) = entries.next() {
             let batch = match entry {
                 Ok(batch) => batch,
+                // A backup of a running node usually ends like this, and no start reads it.
+                Err(gap) if gap.is_torn_tail && is_last && !self.is_configured => return,
                 Err(gap) if gap.is_torn_tail && is_last => {
                     return self.add_damage(file, DamageKind::TornTail, gap.reason);
                 }

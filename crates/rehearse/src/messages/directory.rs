@@ -332,6 +332,10 @@ impl DirectoryReader<'_> {
             later_segment_bytes: read.and_then(|read| read.later_segment_bytes),
             node: server.node_id,
             dir: self.dir.to_owned(),
+            is_configured: server
+                .log_dirs
+                .iter()
+                .any(|dir| path::clean(dir) == path::clean(self.dir)),
             // A file that could not be read is not missing.
             folder: match (folder, &segments) {
                 (

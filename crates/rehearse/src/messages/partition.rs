@@ -29,6 +29,8 @@ pub(super) struct Partition {
 pub(super) struct ReplicaFiles {
     pub(super) node: NodeId,
     pub(super) dir: String,
+    /// Whether `log.dirs` lists the directory. Otherwise, it is a backup or a dropped disk.
+    pub(super) is_configured: bool,
     pub(super) folder: Folder,
     pub(super) log: Log,
     /// Whether `replication-offset-checkpoint` has a plausible entry for it. Without one, a loss of the last segments cannot be detected.
@@ -74,16 +76,21 @@ pub(crate) enum Agreement {
     /// Each is a prefix of the longest, and those that the controller can elect have all committed records.
     Agree,
     Differ,
-    /// Only one is given, or some cannot be read.
+    /// Only one is given, some cannot be read, or a given broker that can be elected has no folder.
     NotCompared,
 }
 
 impl Partition {
-    pub(super) fn agreement(&self) -> Agreement {
+    pub(super) fn agreement(&self, absent_brokers: &BTreeSet<NodeId>) -> Agreement {
         let folders = || {
             self.on_disk
                 .iter()
-                .filter(|replica| replica.folder != Folder::Gone)
+                .filter(|replica| replica.is_configured && replica.folder != Folder::Gone)
+        };
+        let lacks_folder = |broker: NodeId| {
+            self.is_electable(broker)
+                && !absent_brokers.contains(&broker)
+                && folders().all(|replica| replica.node != broker)
         };
         let read =
             || folders().filter(|replica| replica.log.is_known() && !replica.log.is_unreadable());
@@ -109,7 +116,9 @@ impl Partition {
         match read().count() {
             1 => Agreement::NotCompared,
             _ if read().any(differs) => Agreement::Differ,
-            count if count < folders().count() => Agreement::NotCompared,
+            count if count < folders().count() || self.replicas().any(lacks_folder) => {
+                Agreement::NotCompared
+            }
             _ => Agreement::Agree,
         }
     }

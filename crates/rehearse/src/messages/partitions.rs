@@ -194,7 +194,7 @@ impl Partitions {
     pub(crate) fn agreement(&self) -> impl Iterator<Item = (String, Agreement)> {
         self.all
             .iter()
-            .map(|partition| (partition.name(), partition.agreement()))
+            .map(|partition| (partition.name(), partition.agreement(&self.absent_brokers)))
     }
 
     pub(crate) fn keys(&self) -> BTreeSet<(Uuid, i32)> {

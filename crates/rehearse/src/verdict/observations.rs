@@ -36,7 +36,7 @@ pub(crate) struct Compared {
     other_logs: Vec<NodeId>,
     agreeing_partitions: Vec<String>,
     differing_partitions: Vec<String>,
-    /// The partitions with only one given replica, or with an unreadable one.
+    /// The partitions with only one given replica, or with an unreadable or missing one.
     uncompared_partitions: Vec<String>,
 }
 

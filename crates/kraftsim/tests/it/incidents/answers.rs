@@ -93,6 +93,27 @@ fn now_describes_the_log_in_use_if_a_longer_one_nearby_is_older() {
 }
 
 #[test]
+fn a_backup_is_not_a_replica_and_a_missing_replica_does_not_agree() {
+    let cluster = super::Incident::new("empty-partitions");
+    let verdict = || cluster.json("diagnose --on 4.3.1 --seeds 1")["verdict"].take();
+    let healthy = verdict();
+    cluster.shell(
+        "cp -a n1/data n1/data.bak && cd n1/data.bak && truncate -s 20001 __cl*/*0.log && truncate -s 0 orders-0/*0.log",
+    );
+    let with_backup = verdict();
+    assert_eq!(with_backup["status"], healthy["status"]);
+    assert_eq!(
+        with_backup["answers"]["compared"],
+        healthy["answers"]["compared"]
+    );
+    cluster.shell("rm -r n1/data/orders-1");
+    assert_eq!(
+        verdict()["answers"]["compared"]["uncompared_partitions"],
+        json!(["orders-1"])
+    );
+}
+
+#[test]
 fn the_worst_answer_comes_first_and_general_limits_need_verbose() {
     for (name, release, labels) in [
         ("dead-node", "3.9.2", ["Now", "After a start", "Compared"]),
