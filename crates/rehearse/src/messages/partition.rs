@@ -26,6 +26,7 @@ pub(super) struct Partition {
 
 /// A replica in one log directory: its folder, or only its checkpointed high watermark if the folder is gone.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(super) struct ReplicaFiles {
     pub(super) node: NodeId,
     pub(super) dir: String,
