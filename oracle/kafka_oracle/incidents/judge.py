@@ -17,7 +17,8 @@ ASSUMED, NO_QUORUM = "offline because of a node that is assumed to run", "offlin
 TRACELESS = "loss of which no metadata log has a trace"
 UNCERTAIN = "down because of a broker that is named as uncertain"
 SPARED = "offline instead of the predicted loss"
-EXCUSES = (ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN, ASSUMED, NO_QUORUM, UNCERTAIN, SPARED, TRACELESS)
+UNDATED = "loss by a restore of killed brokers, named only as not checked"
+EXCUSES = (ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN, ASSUMED, NO_QUORUM, UNCERTAIN, SPARED, TRACELESS, UNDATED)
 # The keys of a recording, with the kinds in the `missing` lists of `diagnose`.
 ENTITIES = {"topics": "topic", "acls": "acl", "scram_users": "scram-user"}
 
@@ -34,6 +35,14 @@ def offsets(span: Json) -> set[int]:
 def is_traceless(held: Json) -> bool:
     """Whether every metadata log is new or from the older backup, so that nothing shows what the cluster had later."""
     return "payments" not in held["topics"]
+
+
+def undated(recording: Json, verdict: Json) -> set[str]:
+    """The partitions that a restore of all brokers has shortened, if the verdict says that their disks may be backups."""
+    is_restored = any(mistake.get("kind") == "brokers-restored" for mistake in recording["mistakes"])
+    is_named = any(part["kind"] == "no-clean-shutdown" for part in verdict.get("not_checked", []))
+    was_killed = any(stop["is_kill"] for stop in recording.get("stops", []))
+    return set(recording["held"].get("diminished", [])) if is_restored and is_named and was_killed else set()
 
 
 def lost(held: Json, found: Json) -> Json:
@@ -195,6 +204,9 @@ def check_messages(judgement: Judgement, recording: Json, report: Json) -> set[s
     if "acknowledged" in recording and is_traceless(held):
         judgement.excuse(TRACELESS, partitions - visible)
         partitions = visible
+    restored = undated(recording, verdict) - visible
+    judgement.excuse(UNDATED, partitions & restored)
+    partitions -= restored
     if is_kept := state(verdict, "messages") == "kept":
         judgement.fail(UNTRUE, "the messages are called kept", listed("acknowledged ones are gone in", partitions))
     # Older recordings do not show what a mistake has destroyed for good.
@@ -226,9 +238,10 @@ def judge(recording: Json, report: Json, given: Given | None = None) -> Judgemen
         # Offline partitions lose nothing, so a warning is enough for them.
         offline = listed("offline:", set(plain["offline"]) - excused) if verdict["status"] == "passed" and not down(plain) else []
         judgement.fail(FALSELY_GREEN, verdict["status"], down(plain) + describe(loss) + without_replica(surely_gone) + offline)
+    diminished = sorted(set(recording["held"].get("diminished", [])) - undated(recording, verdict))
     for trial in [report["now"], *(way_out["then"] for way_out in report["ways_out"][:1])]:
         if state(trial, "messages") == "kept":
-            judgement.fail(FALSELY_GREEN, "messages are called kept", recording["held"].get("diminished", []))
+            judgement.fail(FALSELY_GREEN, "messages are called kept", diminished)
     judgement.check_losses("plain start", loss, surely_gone, report["now"], verdict["lossless"])
     for way_out in report["ways_out"][:1]:
         procedure = stored_run(recording, way_out)

@@ -307,6 +307,17 @@ impl Partitions {
                 .all(|replica| self.restored.contains(&replica.node) || is_doubtful(replica))
     }
 
+    /// The brokers of each partition of which no in-sync replica was shut down cleanly or was running. Only a shutdown marker shows
+    /// that nothing was written later.
+    pub(crate) fn without_clean_replica(&self) -> impl Iterator<Item = (String, Vec<NodeId>)> {
+        let is_final = |id: &NodeId| self.shutdown(*id) == Shutdown::Clean || self.was_running(*id);
+        self.all.iter().filter_map(move |partition| {
+            let holders = partition.on_disk.iter().map(|replica| replica.node);
+            let ids: Vec<_> = holders.filter(|id| partition.is_electable(*id)).collect();
+            (!ids.iter().any(is_final)).then(|| (partition.name(), ids))
+        })
+    }
+
     /// Whether the node has a metadata log, and yet lacks a file that the controllers' last record of its broker implies.
     pub(super) fn is_backdated(&self, node: NodeId) -> bool {
         self.undated.contains(&node)

@@ -165,6 +165,14 @@ fn add_messages(
         }
     }
     let (plan, partitions) = (&inputs.plans[0], &inputs.inventory.partitions);
+    let unknown: BTreeSet<_> = messages.unknown.iter().map(|one| &one.partition).collect();
+    let undated = partitions
+        .without_clean_replica()
+        .filter(|(name, _)| !unknown.contains(name));
+    for id in undated.flat_map(|(_, ids)| ids) {
+        let description = "messages that are on no given disk: without a shutdown marker, a broker's disk may be a backup, or lack its last writes";
+        add("no-clean-shutdown", description.to_owned(), Some(id));
+    }
     let deleted = |start_ms| {
         let by_broker = partitions.deleted_by_retention(&Placement::of(plan), start_ms);
         by_broker.into_values().flatten().collect::<BTreeSet<_>>()

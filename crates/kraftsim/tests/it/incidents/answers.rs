@@ -113,6 +113,16 @@ fn a_backup_is_not_a_replica_and_a_missing_replica_does_not_agree() {
     );
 }
 
+/// Both brokers were killed, and restored from a backup that was a few seconds old. Real Kafka had lost acknowledged messages.
+#[test]
+fn the_last_writes_of_killed_brokers_are_not_checked() {
+    for (name, is_listed) in [("killed-and-restored", true), ("deleted-segments", false)] {
+        let document = super::Incident::new(name).json("diagnose --on 4.3.1 --seeds 1");
+        let kinds = strings_at(&document["verdict"]["not_checked"], "kind");
+        assert_eq!(kinds.contains(&"no-clean-shutdown"), is_listed, "{name}");
+    }
+}
+
 #[test]
 fn the_worst_answer_comes_first_and_general_limits_need_verbose() {
     for (name, release, labels) in [
