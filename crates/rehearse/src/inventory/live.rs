@@ -3,7 +3,7 @@
 use std::fmt;
 
 use bytes::Bytes;
-use disk::path;
+use disk::{Disk as _, path};
 use engine::describe::counted;
 use raft_log::batch::read_batches;
 use raft_log::leader_epochs::{self, EpochEntry};
@@ -78,9 +78,34 @@ impl Inventory {
         };
         Some((ahead, intact().filter(lags).collect()))
     }
+
+    /// The nodes whose logs [`catch_up`] changes.
+    pub(crate) fn catching_up(&self) -> Vec<NodeId> {
+        let Some((ahead, mut logs)) = self.longest_and_lagging() else {
+            return Vec::new();
+        };
+        logs.extend(
+            self.logs_in_use()
+                .filter(|log| self.fetches_snapshot(log, ahead)),
+        );
+        logs.iter().map(|log| log.node).collect()
+    }
+
+    /// Whether an intact log ends before `ahead` begins, and was written earlier, while both nodes were running.
+    fn fetches_snapshot(&self, log: &StoredLog, ahead: &StoredLog) -> bool {
+        let is_running = |log: &StoredLog| !self.stopped.contains(&log.node);
+        is_running(log)
+            && is_running(ahead)
+            && !log.is_corrupt()
+            && !log.epochs.is_empty()
+            && log.end < ahead.start()
+            && log.last_append_ms < ahead.last_append_ms
+            && !Relation::of(log, ahead).is_forked_in_snapshot()
+    }
 }
 
-/// Gives the nodes of [`Skew::behind`] the batches that they would have fetched by the time of the last copy.
+/// Gives the nodes of [`Skew::behind`] the batches that they would have fetched by the time of the last copy. If retention
+/// has deleted those batches meanwhile, a running node gets the snapshot and the log of the longest one.
 pub fn catch_up(plan: &mut Plan, inventory: &Inventory) {
     let Some((ahead, behind)) = inventory.longest_and_lagging() else {
         return;
@@ -91,8 +116,31 @@ pub fn catch_up(plan: &mut Plan, inventory: &Inventory) {
     for node in &mut plan.nodes {
         if let Some(log) = behind.iter().find(|log| log.node == node.id()) {
             extend_log(&mut node.disk, log, &from, ahead);
+        } else if let Some(log) = inventory
+            .logs_in_use()
+            .find(|log| log.node == node.id() && inventory.fetches_snapshot(log, ahead))
+        {
+            replace_log(&mut node.disk, log, &from, ahead);
         }
     }
+}
+
+/// The metadata on both sides of the gap is still compared, so a fork that it hides stays unknown.
+fn replace_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
+    let is_replaced = |name: &&str| *name != quorum_state::FILE_NAME;
+    let (own_folder, folder) = (log.folder(), ahead.folder());
+    let own = disk.files_in(&own_folder).map(|file| file.name);
+    let own: Vec<_> = own.filter(is_replaced).map(str::to_owned).collect();
+    for name in own {
+        let _ = disk.remove(&path::join(&own_folder, &name));
+    }
+    let names = from.files_in(&folder).map(|file| file.name);
+    for name in names.filter(is_replaced) {
+        let bytes = from.peek(&path::join(&folder, name)).unwrap_or_default();
+        disk.put(&path::join(&own_folder, name), bytes);
+    }
+    copy_newer_quorum_state(disk, log, from, ahead);
+    disk.sync_all();
 }
 
 fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {

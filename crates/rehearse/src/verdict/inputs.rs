@@ -276,8 +276,8 @@ impl Inputs {
 
     /// The voters that lack records of another node. If they are a majority, they can elect a leader without those records.
     pub(crate) fn lagging_voters(&self, voters: &[NodeId]) -> Vec<NodeId> {
-        let skew = self.inventory.skew().filter(|_| self.is_live);
-        let caught_up = skew.map(|skew| skew.behind).unwrap_or_default();
+        let caught_up = self.is_live.then(|| self.inventory.catching_up());
+        let caught_up = caught_up.unwrap_or_default();
         let mut behind = self.inventory.behind();
         behind.retain(|id| voters.contains(id) && !caught_up.contains(id));
         behind

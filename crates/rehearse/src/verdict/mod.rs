@@ -355,7 +355,7 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
             "{skew}: if they were copied from running nodes one after the other, add --live-copies"
         ),
     }));
-    if inputs.is_live && !is_collected && notes.is_empty() {
+    if inputs.is_live && !is_collected && inputs.inventory.catching_up().is_empty() {
         notes.push(
             "--live-copies extends no metadata log: no undamaged log is a shorter prefix of the others"
                 .to_owned(),

@@ -225,6 +225,17 @@ fn a_topic_created_between_two_copies_is_no_loss() {
 }
 
 #[test]
+fn a_log_that_retention_has_cut_between_two_copies_is_no_loss() {
+    let mut copies = Copies::new("gap-between-copies", "4.4.0", "*.gz");
+    copies.arguments = copies.arguments.replace("--seeds 2", "--seeds 8");
+    let document = copies.json("diagnose");
+    assert_eq!(
+        json!([document["verdict"]["exit_status"], document["ways_out"]]),
+        json!([0, []])
+    );
+}
+
+#[test]
 fn the_cause_is_the_mistake_and_not_only_its_effect() {
     let swapped = diagnose("swapped-volumes", "4.3.1");
     assert_eq!(causes(&swapped)[0], "other-directory-id");
