@@ -251,10 +251,12 @@ impl Partition {
     }
 
     /// Makes each in-sync replica of a running broker start with the longest in-sync log, if it is an undamaged prefix of that log.
-    /// Losses are still measured against the replica's original log.
+    /// Losses are still measured against the replica's original log. No broker serves a backup, so nothing is fetched from one.
     pub(super) fn catch_up(&mut self, was_running: impl Fn(NodeId) -> bool) {
         let is_in_sync = |replica: &ReplicaFiles| {
-            replica.folder == Folder::Present && self.record.isr.contains(&replica.node.0)
+            replica.is_configured
+                && replica.folder == Folder::Present
+                && self.record.isr.contains(&replica.node.0)
         };
         for replica in &mut self.on_disk {
             replica.log.is_live_copy = was_running(replica.node);

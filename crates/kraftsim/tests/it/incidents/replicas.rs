@@ -237,6 +237,27 @@ fn records_in_flight_are_no_loss_unless_the_replica_that_lacks_them_is_damaged()
 }
 
 #[test]
+fn records_that_only_a_copy_has_are_named_whether_or_not_the_brokers_were_running() {
+    for (from, to) in [
+        ("a", "a.bak"),
+        ("a", "backup/a"),
+        ("a/orders-0", "a/orders-0.bak"),
+    ] {
+        let incident = Incident::new("killed-under-load");
+        incident.shell(&format!(
+            "mkdir data-1/backup; cp -a data-1/{from} data-1/{to}
+             for folder in data-?/?/orders-0; do last=$(ls $folder/*.log | tail -1); rm ${{last%.log}}.*; done
+             sed -i 's/^orders 0 .*/orders 0 10/' data-?/?/re*-checkpoint"
+        ));
+        for option in ["", " --live-copies"] {
+            let messages = message_verdict(&incident, option);
+            let names = ["losses", "unknown"].map(|key| strings_at(&messages[key], "partition"));
+            assert!(names.concat().contains(&"orders-0"), "{to}{option}");
+        }
+    }
+}
+
+#[test]
 fn emptied_segments_are_detected_even_with_damaged_checkpoints() {
     for segments in [
         "rm orders-0/0*",
