@@ -112,14 +112,7 @@ impl Comparison<'_> {
             "records that a leader lacks are reported"
         );
         if losses.is_empty() && unknown.is_empty() {
-            let is_any_order = self.allows_unclean_election() && !self.placement.has_start_order;
-            let unclean = self.initial_logs().filter(|(id, origin)| {
-                is_any_order
-                    && !self.placement.emptied.contains(id)
-                    && self::losses(partition, partition.log(*origin))
-                        .iter()
-                        .any(|loss| loss.certain)
-            });
+            let unclean = self.unclean_candidates();
             let behind = self
                 .behind
                 .iter()
@@ -239,6 +232,18 @@ impl Comparison<'_> {
         )
     }
 
+    /// The replicas that lack committed records, and that an unclean election picks if they happen to start first.
+    fn unclean_candidates(&self) -> impl Iterator<Item = (NodeId, Origin)> {
+        let is_any_order = self.allows_unclean_election() && !self.placement.has_start_order;
+        self.initial_logs().filter(move |(id, origin)| {
+            is_any_order
+                && !self.placement.emptied.contains(id)
+                && losses(self.partition, self.partition.log(*origin))
+                    .iter()
+                    .any(|loss| loss.certain)
+        })
+    }
+
     fn can_lead(&self, broker: NodeId) -> bool {
         self.partition.can_be_elected_cleanly(broker)
             || self.allows_unclean_election()
@@ -273,8 +278,12 @@ impl Comparison<'_> {
             .behind
             .iter()
             .filter(|(_, candidacy)| *candidacy != Candidacy::EligibleIfClean);
+        // If an unclean election has lost records in this run, it can also pick a replica that has even fewer.
+        let is_unclean = self.leader.as_ref().is_some_and(is_behind);
+        let unclean = self.unclean_candidates().filter(|_| is_unclean);
         candidates
             .map(|(id, _)| self.input.origin(partition, *id, self.placement))
+            .chain(unclean.map(|(_, origin)| origin))
             .filter(|origin| self.leader.is_some_and(|leader| leader != *origin))
             .chain(successors.into_iter().flatten().copied())
             .flat_map(losses_under)

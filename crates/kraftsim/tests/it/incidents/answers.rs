@@ -123,6 +123,15 @@ fn the_last_writes_of_killed_brokers_are_not_checked() {
     }
 }
 
+/// The nodes were stopped in turn. Real Kafka elected node 1 for `orders-1`, and lost the offsets from 135 on.
+#[test]
+fn an_unclean_election_can_pick_the_shortest_replica() {
+    let incident = super::Incident::new("unclean-election-race");
+    let document = incident.json("diagnose --on 3.9.2 --now 2027-01-02T10:32:06Z");
+    let mut losses = list(&document["verdict"]["messages"]["losses"]).iter();
+    assert!(losses.any(|loss| loss["partition"] == "orders-1" && loss["first_offset"] == 135));
+}
+
 #[test]
 fn the_worst_answer_comes_first_and_general_limits_need_verbose() {
     for (name, release, labels) in [
