@@ -160,17 +160,9 @@ impl Inventory {
             .collect();
         let unverified_folders = drop_deleted(&mut folders, &sources, &histories, &mut contents);
         let voters = obligation::voters(plan, &sources, &contents);
-        let newest = histories.first().zip(contents.first());
-        let mut recorded = Recorded::of(plan, &sources, newest, &voters);
+        let (recorded, dates) = Recorded::of(plan, &sources, &histories, &contents, &voters);
         let mut metadata = merged_metadata(&mut contents, &sources);
-        metadata.dates = recorded.dates.clone();
-        if let Some(index) = History::later_in_use(&histories, &sources) {
-            let later = Some((&histories[index], &contents[index]));
-            let outdated = recorded.dates.outdated;
-            recorded = Recorded::of(plan, &sources, later, &voters);
-            // A recovery may return to the other history, so its doubts about the disks stay.
-            recorded.dates.outdated.extend(outdated);
-        }
+        metadata.dates = dates;
         let registered_directories = metadata.directories.clone();
         let mut partitions = if has_broker {
             Partitions::read(metadata, &directories, copies)

@@ -25,8 +25,27 @@ pub(crate) struct Recorded {
 }
 
 impl Recorded {
-    /// Reads the most up-to-date history, with its replayed contents.
+    /// Reads the newest history. Also returns the dates of the most up-to-date one, by which the replicas are judged.
     pub(super) fn of(
+        plan: &Plan,
+        logs: &[StoredLog],
+        histories: &[History],
+        contents: &[Contents],
+        voters: &BTreeSet<NodeId>,
+    ) -> (Self, Dates) {
+        let read = |index: usize| {
+            let history = histories.get(index).zip(contents.get(index));
+            Self::of_history(plan, logs, history, voters)
+        };
+        let first = read(0);
+        let dates = first.dates.clone();
+        let mut recorded = History::later_in_use(histories, logs).map_or(first, read);
+        // A recovery may return to the other history, so its doubts about the disks stay.
+        recorded.dates.outdated.extend(&dates.outdated);
+        (recorded, dates)
+    }
+
+    fn of_history(
         plan: &Plan,
         logs: &[StoredLog],
         newest: Option<(&History, &Contents)>,
