@@ -14,6 +14,7 @@ use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 
 use super::kraft_upgrade::KRaftUpgrade;
 use super::{Fact, Promise};
+use crate::metadata_facts::ExchangeState;
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
@@ -37,17 +38,11 @@ impl Promise for ResponsesAreTrue {
         let Fact::Exchange(exchange) = *fact else {
             return Ok(());
         };
-        // An unexpected error says nothing about the change, but a controller that has committed it has no reason to report one.
-        if let (ControllerRequest::UpdateFeatures(_), Err(RequestError::Unknown(_))) =
-            (exchange.request, exchange.outcome)
+        if let Err(RequestError::Unknown(_)) = exchange.outcome
             && let Some(state) = exchange.state.filter(|state| state.is_alone)
-            && (state.before.version != state.after.version
-                || state.before.image.features() != state.after.image.features())
         {
-            return Err(Breach::RefusedWithEffect {
-                subject: "a feature level".to_owned(),
-                offset: exchange.offset,
-            });
+            return check_unexpected_error(exchange.request, state, exchange.offset)
+                .inspect_err(|_| cx.coverage.mark());
         }
         let Some((state, response)) = exchange.in_isolation() else {
             return Ok(());
@@ -65,6 +60,42 @@ impl Promise for ResponsesAreTrue {
         cx.coverage.mark();
         result
     }
+}
+
+/// An unexpected error does not say whether the change was made. It excuses neither half of a change, nor a committed feature update,
+/// after which a controller has no reason to report one.
+fn check_unexpected_error(
+    request: &ControllerRequest,
+    state: ExchangeState<'_>,
+    offset: i64,
+) -> Result<(), Breach> {
+    let (before, after) = (&state.before.image, &state.after.image);
+    match request {
+        ControllerRequest::UpdateFeatures(_)
+            if state.before.version != state.after.version
+                || before.features() != after.features() =>
+        {
+            let subject = "a feature level".to_owned();
+            Err(Breach::RefusedWithEffect { subject, offset })
+        }
+        ControllerRequest::CreatePartitions(request) => {
+            let mut items = request.topics.iter();
+            let partly_created = items.find(|item| {
+                let [old, new] = [before, after].map(|image| partition_count(image, &item.topic));
+                old < new && new < usize::try_from(item.count).ok()
+            });
+            partly_created.map_or(Ok(()), |item| {
+                let subject = format!("topic {}", item.topic);
+                Err(Breach::PartitionsPartlyCreated { subject, offset })
+            })
+        }
+        _ => Ok(()),
+    }
+}
+
+fn partition_count(image: &MetadataImage, topic: &str) -> Option<usize> {
+    let topic = image.topics().by_name(topic)?;
+    Some(topic.partitions().count())
 }
 
 fn is_confirmed<K: PartialEq>(outcomes: &Outcomes<K>, key: &K, execution: Execution) -> bool {
@@ -247,12 +278,8 @@ impl Images<'_> {
         outcomes: &Outcomes<String>,
     ) -> Result<(), Breach> {
         request.topics.iter().try_for_each(|item| {
-            let [old, new] = [self.before, self.after].map(|image| {
-                image
-                    .topics()
-                    .by_name(&item.topic)
-                    .map(|topic| topic.partitions().count())
-            });
+            let [old, new] =
+                [self.before, self.after].map(|image| partition_count(image, &item.topic));
             let is_confirmed = is_confirmed(outcomes, &item.topic, request.execution);
             if !is_confirmed && old < new && new < usize::try_from(item.count).ok() {
                 let (subject, offset) = (format!("topic {}", item.topic), self.offset);

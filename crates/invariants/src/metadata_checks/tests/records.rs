@@ -1,8 +1,8 @@
 use image::parts::configs::TOPIC;
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{
-    ConfigResource, ControllerRequest, ControllerResponse, Execution, RequestError, ResourceKind,
-    SetConfigs, UpdateFeatures,
+    ConfigResource, ControllerRequest, ControllerResponse, CreatePartitions, Execution,
+    NewPartitions, RequestError, ResourceKind, SetConfigs, UpdateFeatures,
 };
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, METADATA_VERSION};
 use records::metadata::{AccessControlEntryRecord, VersionedRecord, feature_record};
@@ -165,6 +165,18 @@ fn a_feature_update_changes_only_its_levels_and_says_so() {
             cluster.commit(&records[..1]);
         }
         cluster.respond(&Err(RequestError::Unknown(String::new())))
+    });
+}
+
+#[test]
+fn an_unexpected_error_does_not_excuse_half_of_a_change() {
+    let request = CreatePartitions::new(vec![NewPartitions::new("t", 3, None)], Execution::Apply);
+    let records = [partition(1, &[1, 2, 3]), partition(2, &[1, 2, 3])];
+    assert_only_if_wrong(Symptom::PartitionsPartlyCreated, |cluster, wrong| {
+        cluster
+            .receive(ControllerRequest::CreatePartitions(request.clone()))
+            .commit(&records[..=usize::from(!wrong)])
+            .respond(&Err(RequestError::Unknown(String::new())))
     });
 }
 
