@@ -91,6 +91,16 @@ pub(super) fn unowned_folders(dir: &str, dirs: &[String], node: NodeId) -> Vec<S
             Err(_) => is_named_after(folder, &dir),
         };
         folders.extend(nearby.iter().filter(may_be_copy).cloned());
+        let is_of_node = |folder: &String| {
+            let place = Place::Nearby {
+                is_sibling: false,
+                has_same_name: false,
+            };
+            !nearby.contains(folder)
+                && owner(node, &configured, place, read_ids(folder).as_ref()) != Owner::Foreign
+                && children(folder).iter().any(is_unlisted_log)
+        };
+        folders.extend(in_renamed_parents(&dir).filter(is_of_node));
     }
     folders.retain(|folder| is_unread(folder));
     folders
@@ -112,6 +122,15 @@ fn place_of(folder: &str, dir: &str) -> Place {
             has_same_name,
         }
     }
+}
+
+/// The path of `dir` in each copy of its parent: `kafka.bak/data` for `kafka/data`.
+fn in_renamed_parents(dir: &str) -> impl Iterator<Item = String> {
+    let parent = path::parent(dir);
+    let others = children(path::parent(parent)).into_iter();
+    others
+        .filter(move |other| place_of(other, parent) == Place::Renamed)
+        .map(|other| path::join(&other, path::file_name(dir)))
 }
 
 fn is_named_after(folder: &str, dir: &str) -> bool {

@@ -136,6 +136,13 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
             assert_eq!(verdict["exit_status"], 0, "{way}");
         }
     }
+    for (change, is_named) in [(other_cluster, false), ("true", true)] {
+        let way = format!("{}; {change}", copy_dir("../node-1.bak/data"));
+        for verdict in verdicts(&way, 2..4) {
+            let unchecked = verdict["not_checked"].to_string();
+            assert_eq!(unchecked.contains("unloaded-copy"), is_named, "{way}");
+        }
+    }
 }
 
 #[test]
