@@ -136,7 +136,7 @@ impl Compared {
             ([], _) => "no two metadata logs are known to agree".to_owned(),
             (ids, []) => format!("the metadata logs of {} agree", listed("node", ids)),
             (ids, others) => format!(
-                "the metadata logs of {} agree, but not {}",
+                "the metadata logs of {} agree, which is not shown for {}",
                 listed("node", ids),
                 listed("node", others)
             ),

@@ -104,7 +104,7 @@ pub enum ProblemKind {
     RemovedConfigs(BTreeSet<Entity>),
     /// Nothing fails in a step, but the cluster does not reach the requested state.
     NoEffect(MissingEffect),
-    /// The input cannot prove that the leader has every change in the logs of these nodes.
+    /// The input cannot prove that the cluster has every record in the logs of these nodes, and in the copies near them.
     UnknownLogs(Vec<NodeId>),
     /// Every node runs and knows a leader, but the cluster does not settle.
     Unstable(Instability),

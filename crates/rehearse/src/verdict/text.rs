@@ -46,7 +46,7 @@ pub(super) fn describe_assumption(assumption: &Assumption) -> String {
 
 pub(super) fn unknown_logs(ids: &[NodeId]) -> String {
     format!(
-        "a loss cannot be ruled out: no file shows that the leader has every change in the log of {}",
+        "a loss cannot be ruled out: the files of {} may hold records that the cluster lacks",
         nodes(ids)
     )
 }
