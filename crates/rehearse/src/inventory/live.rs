@@ -81,14 +81,17 @@ impl Inventory {
 
     /// The nodes whose logs [`catch_up`] changes.
     pub(crate) fn catching_up(&self) -> Vec<NodeId> {
-        let Some((ahead, mut logs)) = self.longest_and_lagging() else {
-            return Vec::new();
-        };
-        logs.extend(
-            self.logs_in_use()
-                .filter(|log| self.fetches_snapshot(log, ahead)),
-        );
-        logs.iter().map(|log| log.node).collect()
+        let lagging = self.skew().map(|skew| skew.behind);
+        [lagging.unwrap_or_default(), self.fetching_snapshot()].concat()
+    }
+
+    /// The nodes that get the snapshot of the longest log from [`catch_up`].
+    pub(crate) fn fetching_snapshot(&self) -> Vec<NodeId> {
+        let ahead = self.longest_and_lagging().map(|(ahead, _)| ahead);
+        self.logs_in_use()
+            .filter(|log| ahead.is_some_and(|ahead| self.fetches_snapshot(log, ahead)))
+            .map(|log| log.node)
+            .collect()
     }
 
     /// Whether an intact log ends before `ahead` begins, and was written earlier, while both nodes were running.

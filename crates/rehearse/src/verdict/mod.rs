@@ -342,13 +342,11 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
     let skew = inputs.inventory.skew();
     let skew = skew.filter(|_| inputs.is_live || !inputs.inventory.differences().is_empty());
     let mut notes: Vec<String> = Vec::new();
-    let mut catching_up = inputs.inventory.catching_up();
-    let extends_nothing = catching_up.is_empty();
-    catching_up.retain(|id| skew.as_ref().is_none_or(|skew| !skew.behind.contains(id)));
-    if inputs.is_live && !catching_up.is_empty() {
+    let fetching = inputs.inventory.fetching_snapshot();
+    if inputs.is_live && !fetching.is_empty() {
         notes.push(format!(
             "the longest metadata log begins after the end of another: the rehearsal lets the running {} fetch its snapshot first",
-            nodes(&catching_up)
+            nodes(&fetching)
         ));
     }
     notes.extend(skew.map(|skew| match nodes(&skew.behind) {
@@ -364,7 +362,7 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
             "{skew}: if they were copied from running nodes one after the other, add --live-copies"
         ),
     }));
-    if inputs.is_live && !is_collected && extends_nothing {
+    if inputs.is_live && !is_collected && inputs.inventory.catching_up().is_empty() {
         notes.push(
             "--live-copies extends no metadata log: no undamaged log is a shorter prefix of the others"
                 .to_owned(),

@@ -11,7 +11,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::{KnownBug, Mutant, Rules};
 use search::{Evidence, Failure, Rerunnable, bugs_that_exit_first, causes};
 
-use super::finding::failures_of;
+use super::finding::{failures_of, timed};
 use super::outcome::{Outcome, OutcomeKind, run_in};
 use super::unsupported::UnsupportedOperation;
 use rehearse::{PhaseVerdict, Step};
@@ -23,10 +23,6 @@ const MAX_DEPTH: usize = 3;
 
 fn is_known_bug(cause: &str) -> bool {
     KnownBug::named(cause).is_ok_and(|bug| bug.id == cause)
-}
-
-fn timed(violation: &Violation) -> (Failure, Time) {
-    (Failure::of(violation), violation.at)
 }
 
 fn evidence_of(failures: Vec<(Failure, Time)>) -> Evidence {

@@ -1,8 +1,8 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
-use invariants::Symptom;
 use invariants::known_failures::{KNOWN_FAILURES, KnownFailure};
+use invariants::{Symptom, Violation};
 use search::Failure;
 
 use rehearse::Rehearsal;
@@ -37,13 +37,13 @@ const DOCUMENTED: ([Finding; KNOWN_FAILURES.len()], usize) = {
     (all, count)
 };
 
+pub(super) fn timed(violation: &Violation) -> (Failure, Time) {
+    (Failure::of(violation), violation.at)
+}
+
 /// The violations of a rehearsal, and the distinct exits of all its phases.
 pub(super) fn failures_of(rehearsal: &Rehearsal) -> Vec<(Failure, Time)> {
-    let mut failures: Vec<_> = rehearsal
-        .violations
-        .iter()
-        .map(|violation| (Failure::of(violation), violation.at))
-        .collect();
+    let mut failures: Vec<_> = rehearsal.violations.iter().map(timed).collect();
     let nodes = rehearsal
         .phases
         .iter()
