@@ -299,13 +299,14 @@ class Answers(unittest.TestCase):
         self.assert_judged(judge.TRACELESS)
 
     def test_a_restore_of_killed_brokers_must_be_named_as_not_checked(self) -> None:
-        self.recording |= {"acknowledged": {"orders-0": runs.span(list(range(30)))}, "stops": [{"is_kill": True}]}
+        self.recording |= {"acknowledged": {"orders-0": runs.span(list(range(30)))}, "stops": [{"node": 1, "is_kill": True}]}
         self.recording |= {"mistakes": [{"kind": "brokers-restored", "causes": []}], "held": self.recording["held"] | {"diminished": ["orders-0"]}}
         self.assert_judged(judge.LOSES_MORE)
         self.verdict["not_checked"] = [{"kind": "no-clean-shutdown"}]
         self.assert_judged(judge.UNDATED)
-        self.recording["stops"] = [{"is_kill": False}]
-        self.assert_judged(judge.LOSES_MORE)
+        for stop in {"node": 1, "is_kill": False}, {"node": 4, "is_kill": True}:
+            self.recording["stops"] = [stop]
+            self.assert_judged(judge.LOSES_MORE)
 
     def test_unknown_does_not_excuse_a_procedure(self) -> None:
         self.messages["unknown"].append({"partition": "orders-0", "node": 1})

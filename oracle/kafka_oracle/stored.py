@@ -196,12 +196,14 @@ class Image:
                 self.fenced[broker] = change.integer(1) == 1
 
 
-def committed_image(folder: Path, high_watermark: int) -> Image:
+def committed_image(folder: Path, high_watermark: int, other_logs: Iterable[Path] = ()) -> Image:
+    """A damaged batch is replaced by one from `other_logs` that has the same offset, epoch and checksum."""
+    spares = {one[:21]: one for log in other_logs for one in file_batches(log.glob("*.log")) if is_intact(one)}
     image, checkpoints = Image(), sorted(folder.glob("0*.checkpoint"))
     checkpoints = [path for path in checkpoints if int(path.name[:20]) <= high_watermark][-1:] or checkpoints[:1]
     start = int(checkpoints[0].name[:20]) if checkpoints else 0
     image.replay(file_batches(checkpoints))
-    image.replay(one for one in file_batches(folder.glob("*.log")) if start <= offsets(one)[0] < high_watermark)
+    image.replay(spares.get(one[:21], one) for one in file_batches(folder.glob("*.log")) if start <= offsets(one)[0] < high_watermark)
     return image
 
 

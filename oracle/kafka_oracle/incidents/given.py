@@ -43,5 +43,5 @@ def read(recording: dict[str, Any], folder: Path) -> Given:
         replicas=replicas,
         logs={node: epochs(log) for node, log in logs.items()},
         log_ends={node: stored.log_end(log) for node, log in logs.items()},
-        image=lambda node, offset: stored.committed_image(logs[node], offset),
+        image=lambda node, offset: stored.committed_image(logs[node], offset, logs.values()),
     )

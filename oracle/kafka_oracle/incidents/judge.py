@@ -37,12 +37,14 @@ def is_traceless(held: Json) -> bool:
     return "payments" not in held["topics"]
 
 
-def undated(recording: Json, verdict: Json) -> set[str]:
-    """The partitions that a restore of all brokers has shortened, if the verdict says that their disks may be backups."""
+def undated(recording: Json, verdict: Json, given: Given | None) -> set[str]:
+    """The partitions of killed brokers that a restore of all brokers has shortened, if the verdict says that the disks may be backups."""
     is_restored = any(mistake.get("kind") == "brokers-restored" for mistake in recording["mistakes"])
     is_named = any(part["kind"] == "no-clean-shutdown" for part in verdict.get("not_checked", []))
-    was_killed = any(stop["is_kill"] for stop in recording.get("stops", []))
-    return set(recording["held"].get("diminished", [])) if is_restored and is_named and was_killed else set()
+    if not (is_restored and is_named and given):
+        return set()
+    killed = (stop["node"] for stop in recording.get("stops", []) if stop["is_kill"])
+    return given.partitions_on(killed) & set(recording["held"].get("diminished", []))
 
 
 def lost(held: Json, found: Json) -> Json:
@@ -197,14 +199,14 @@ def check_answers(judgement: Judgement, recording: Json, verdict: Json, given: G
     return excused
 
 
-def check_messages(judgement: Judgement, recording: Json, report: Json) -> set[str]:
+def check_messages(judgement: Judgement, recording: Json, report: Json, given: Given | None) -> set[str]:
     """Returns the partitions whose loss is named only as unknown."""
     verdict, claim, held, spans = report["verdict"], Claim(report["now"]), recording["held"], recording["plain"]["lost"]["messages"]
     partitions, visible = destroyed(recording), {*spans, *held["gone"]}
     if "acknowledged" in recording and is_traceless(held):
         judgement.excuse(TRACELESS, partitions - visible)
         partitions = visible
-    restored = undated(recording, verdict) - visible
+    restored = undated(recording, verdict, given) - visible
     judgement.excuse(UNDATED, partitions & restored)
     partitions -= restored
     if is_kept := state(verdict, "messages") == "kept":
@@ -231,14 +233,14 @@ def judge(recording: Json, report: Json, given: Given | None = None) -> Judgemen
         erased = [mistake["kind"] for mistake in recording["mistakes"] if mistake.get("kind") == "newest-metadata-lost"]
         judgement.fail(FALSELY_GREEN, "the metadata is called kept", describe(plain["lost"] | {"messages": {}}) + erased)
     excused = check_answers(judgement, recording, verdict, given) if given and "answers" in verdict else set()
-    unknown = check_messages(judgement, recording, report)
+    unknown = check_messages(judgement, recording, report, given)
     loss = plain["lost"] | {"messages": {name: span for name, span in plain["lost"]["messages"].items() if name not in unknown}}
     surely_gone = [partition for partition in gone if partition not in unknown]
     if is_green(verdict):
         # Offline partitions lose nothing, so a warning is enough for them.
         offline = listed("offline:", set(plain["offline"]) - excused) if verdict["status"] == "passed" and not down(plain) else []
         judgement.fail(FALSELY_GREEN, verdict["status"], down(plain) + describe(loss) + without_replica(surely_gone) + offline)
-    diminished = sorted(set(recording["held"].get("diminished", [])) - undated(recording, verdict))
+    diminished = sorted(set(recording["held"].get("diminished", [])) - undated(recording, verdict, given))
     for trial in [report["now"], *(way_out["then"] for way_out in report["ways_out"][:1])]:
         if state(trial, "messages") == "kept":
             judgement.fail(FALSELY_GREEN, "messages are called kept", diminished)
