@@ -99,6 +99,12 @@ fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
         // The model omits the exception class if Kafka could throw one of several.
         return rest.starts_with(':') && real.starts_with(&format!("{node}{EXITS_AT_STARTUP}"));
     }
+    if let Some((node, rest)) = model.split_once(" exits: fatal fault in ") {
+        // The model names no exception class for some errors of the log, so only the thread can be compared.
+        let thread = rest.split(':').next().unwrap_or_default();
+        return real.starts_with(&format!("{node}{EXIT_MARKER}"))
+            && real.contains(&format!(": fatal fault in {thread}:"));
+    }
     let faults_of = |node: &str| -> Vec<&str> {
         let logged = format!("{node}{LOG_MARKER}");
         let lines = printed.iter();
@@ -188,6 +194,9 @@ mod tests {
             !agree(&model, &exit("B", "raft", "one"))
                 && !agree(&model, &exit("A", "loader", "one"))
         );
+        let without_class = "node 1 exits: fatal fault in the raft thread: one";
+        assert!(agree(without_class, &exit("B", "raft", "another")));
+        assert!(!agree(without_class, &exit("B", "loader", "one")));
         let race = |second| {
             format!(
                 "node 1{LOG_MARKER}B in f\nnode 1{LOG_MARKER}{second} in g\n{}",
