@@ -39,15 +39,31 @@ pub fn copy_of(file: &str) -> Option<&str> {
     } else if folder.contains('/') {
         Some(folder)
     } else if is_metadata_log(folder) {
-        // The files that begin with an offset are compared with the log, whatever their suffix.
-        (offset_position(name) != Some(0)).then_some(file)
+        // A file that begins with an offset is compared with the log, unless its suffix makes it pass for one of Kafka's.
+        let is_compared = FileKind::from_name(name) == FileKind::Unknown
+            || is_segment_name(name)
+            || matches!(
+                name.split_once('.'),
+                Some((_, "checkpoint" | "checkpoint.part"))
+            );
+        (offset_position(name) != Some(0) || !is_compared).then_some(file)
     } else if is_partition_name(folder) {
-        (FileKind::from_name(name) != FileKind::Segment).then_some(file)
+        (!is_segment_name(name)).then_some(file)
     } else if folder.is_empty() {
         Some(file)
     } else {
         Some(folder)
     }
+}
+
+/// Whether a broker gives a segment this name, also during a compaction. It takes only the offset from any other name, and opens
+/// the segment of that offset instead (`loadSegmentFiles` in `4.4:storage/…/log/LogLoader.java`).
+fn is_segment_name(name: &str) -> bool {
+    name.split_once('.').is_some_and(|(offset, extension)| {
+        offset_position(offset) == Some(0)
+            && offset.len() == 20
+            && matches!(extension, "log" | "log.swap" | "log.cleaned")
+    })
 }
 
 /// Whether a file may be a segment or a snapshot that is not marked as deleted. Its name may have any prefix or suffix.

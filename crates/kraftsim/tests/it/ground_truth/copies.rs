@@ -34,9 +34,13 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
         "mkdir -p backup/one/__cluster_metadata-0 backup/two; cp -r $from/. backup/two".into(),
     );
     ways.push("mkdir $log/lost+found; cat $from/*.log >$log/lost+found/#12".into());
+    ways.push(
+        "for file in $from/0*.log; do cp $file $log/$(basename $file .log).bak.log; done".into(),
+    );
     let names = [
         "$log/$name.bak",
         "$log/$name~",
+        "$log/$name.tmp",
         "$log/old-$name~",
         "$log/old/$name",
     ];

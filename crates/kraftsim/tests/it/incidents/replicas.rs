@@ -88,6 +88,32 @@ fn an_unknown_replica_is_reported_with_a_reason() {
 }
 
 #[test]
+fn a_copy_of_a_segment_is_unknown_under_any_name_that_kafka_does_not_load() {
+    for name in [
+        "$o.log.bak",
+        "$o.bak.log",
+        "$o.log.tmp",
+        "$o.log.part",
+        "$o-copy.log",
+        "old-$o.log",
+    ] {
+        let incident = single_node(&format!(
+            "o=00000000000000000030; cd orders-0; cp $o.log {name}"
+        ));
+        let document = incident.json(&format!("diagnose {OPTIONS_4_4}"));
+        // A broker cannot start with the last two names, so a procedure moves the file away.
+        let trial = document["ways_out"]
+            .get(0)
+            .map_or(&document["verdict"], |way| &way["then"]);
+        assert_eq!(
+            unknown_reasons(&trial["messages"]),
+            ["stray-folder"].into(),
+            "{name}"
+        );
+    }
+}
+
+#[test]
 fn a_wrong_log_start_is_a_warning() {
     let incident = single_node(r"printf '0\n1\norders 0 15\n' > log-start-offset-checkpoint");
     let document = incident.json(&format!("diagnose {OPTIONS_4_4}"));
