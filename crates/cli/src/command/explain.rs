@@ -215,7 +215,7 @@ fn print_summary(Summary { name, summary }: &Summary, console: &mut Console) -> 
         Name::Mutant(name) => (name, "no release has it; --with adds it"),
         Name::Finding(name) => (
             name,
-            "the model has no fix for it, so --without cannot remove it",
+            "--with and --without do not take this name",
         ),
     };
     print_line(console, Tone::Strong, name)?;
