@@ -213,10 +213,7 @@ fn print_summary(Summary { name, summary }: &Summary, console: &mut Console) -> 
     let (name, note) = match name {
         Name::Skipped(name) => return writeln!(console.out, "{name}: a skipped check. {summary}"),
         Name::Mutant(name) => (name, "no release has it; --with adds it"),
-        Name::Finding(name) => (
-            name,
-            "--with and --without do not take this name",
-        ),
+        Name::Finding(name) => (name, "--with and --without do not take this name"),
     };
     print_line(console, Tone::Strong, name)?;
     writeln!(console.out, "  {summary}\n  {note}")

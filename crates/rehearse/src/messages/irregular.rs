@@ -60,14 +60,24 @@ impl Partitions {
         names
     }
 
-    /// The partitions that stay offline with the brokers `down` if one of these is the last to leave the ISR. A broker that was killed
-    /// leaves it when it registers again, which races with the expiry of the others' sessions. The simulation rarely hits that window.
-    pub(crate) fn offline_after_a_race(&self, down: &[NodeId]) -> impl Iterator<Item = String> {
+    /// The partitions that stay offline if a broker that is `down`, or has lost the replica's directory, is the last to leave the ISR.
+    /// A broker that was killed leaves it when it registers again, which races with the others. The simulation rarely hits that window.
+    pub(crate) fn offline_after_a_race(
+        &self,
+        down: &[NodeId],
+        lacks_directory: impl Fn(NodeId, Uuid) -> bool,
+    ) -> impl Iterator<Item = String> {
         let is_at_risk = move |partition: &&Partition| {
             let mut isr = partition.record.isr.iter().copied().map(NodeId);
             let is_killed = |id| self.shutdown(id).is_unclean() && partition.has_files_on(id);
-            isr.clone().any(|id| down.contains(&id))
-                && isr.all(|id| down.contains(&id) || is_killed(id))
+            let cannot_lead = |id| {
+                let mut directories = partition.replicas().zip(&partition.record.directories);
+                down.contains(&id)
+                    || directories.any(|(replica, directory)| {
+                        replica == id && !directory.is_reserved() && lacks_directory(id, *directory)
+                    })
+            };
+            isr.clone().any(cannot_lead) && isr.all(|id| cannot_lead(id) || is_killed(id))
         };
         self.all.iter().filter(is_at_risk).map(Partition::name)
     }

@@ -1,13 +1,14 @@
 //! The partitions and brokers that can stay down after a start.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use config::ProcessRole;
-use records::NodeId;
+use records::{NodeId, Uuid};
 use serde::Serialize;
 
 use super::problem::{Problem, ProblemKind};
 use crate::diagnose::{Assumption, Cause};
+use crate::inventory::meta_property_in;
 use crate::messages::Partitions;
 use crate::{Plan, RunResults, serial};
 
@@ -36,7 +37,14 @@ impl AfterStart {
         }
         let brokers_down = Vec::from_iter(down);
         if plan.steps.is_empty() {
-            offline.extend(partitions.offline_after_a_race(&brokers_down));
+            let directories = directory_ids(plan);
+            offline.extend(
+                partitions.offline_after_a_race(&brokers_down, |id, directory| {
+                    directories
+                        .get(&id)
+                        .is_some_and(|own| !own.contains(&directory))
+                }),
+            );
         }
         let mut uncertain = partitions.nodes_with_damaged_files();
         // The simulation takes a wrong port for a forwarded one, and then brokers reach a voter that real ones may not. Nor does it
@@ -60,4 +68,18 @@ impl AfterStart {
             brokers_down,
         }
     }
+}
+
+/// The ids of the log directories of each node. A node is left out if one of its ids is unknown.
+fn directory_ids(plan: &Plan) -> BTreeMap<NodeId, BTreeSet<Uuid>> {
+    let nodes = plan.nodes.iter().filter_map(|node| {
+        let id = |dir: &String| {
+            meta_property_in(&node.disk, dir, "directory.id")?
+                .parse()
+                .ok()
+        };
+        let ids: Option<_> = node.server().log_dirs.iter().map(id).collect();
+        Some((node.id(), ids?))
+    });
+    nodes.collect()
 }

@@ -173,6 +173,19 @@ fn no_incident_passes_wrongly_or_loses_more_than_reported() {
 }
 
 #[test]
+fn a_partition_can_stay_offline_if_a_killed_broker_has_lost_its_directory() {
+    let name = "seed-150016";
+    let document =
+        Incident::new(name).json("diagnose --on 4.4.0 --now 2027-01-02T12:37:40Z --seeds 2");
+    let file = repo_root().join(format!("tests/incidents/{name}/result.json"));
+    let recording: Value = serde_json::from_slice(&fs::read(file).unwrap()).unwrap();
+    assert_eq!(
+        document["verdict"]["answers"]["after_start"]["offline_partitions"],
+        recording["plain"]["offline"]
+    );
+}
+
+#[test]
 fn clusters_that_stopped_under_load_raise_no_alarm() {
     for (name, release) in [("seed-2102", "3.9.2"), ("seed-2107", "4.4.0")] {
         let line = format!("diagnose --on {release} --now 2026-12-30");
