@@ -66,7 +66,7 @@ fn is_segment_name(name: &str) -> bool {
     })
 }
 
-/// Whether a file may be a segment or a snapshot that is not marked as deleted. Its name may have any prefix or suffix.
+/// Whether a file may be a segment or a snapshot that is not marked as deleted. Its name may have any prefix or extension.
 pub fn may_hold_records(file: &str) -> bool {
     // fsck names a recovered file or folder by its inode number.
     let recovered = file
@@ -74,9 +74,9 @@ pub fn may_hold_records(file: &str) -> bool {
         .skip_while(|name| *name != "lost+found")
         .nth(1);
     let name = path::file_name(file);
-    let has_extension = name.contains(".log") || name.contains(".checkpoint");
+    let is_auxiliary = name.contains("index") || name.contains(".snapshot");
     recovered.is_some_and(|inode| inode.trim_start_matches('#').parse::<u64>().is_ok())
-        || (offset_position(name).is_some() && has_extension && !name.ends_with(".deleted"))
+        || (offset_position(name).is_some() && !is_auxiliary && !name.ends_with(".deleted"))
 }
 
 /// Where an offset begins in a file name. Kafka pads it to 20 digits, so its first digit is a zero.

@@ -92,6 +92,9 @@ fn a_copy_of_a_segment_is_unknown_under_any_name_that_kafka_does_not_load() {
     for name in [
         "$o.log.bak",
         "$o.bak.log",
+        "$o.bak",
+        "${o}_log.orig",
+        "$o",
         "$o.log.tmp",
         "$o.log.part",
         "$o-copy.log",
@@ -101,7 +104,7 @@ fn a_copy_of_a_segment_is_unknown_under_any_name_that_kafka_does_not_load() {
             "o=00000000000000000030; cd orders-0; cp $o.log {name}"
         ));
         let document = incident.json(&format!("diagnose {OPTIONS_4_4}"));
-        // A broker cannot start with the last two names, so a procedure moves the file away.
+        // A broker cannot start with some of these names, so a procedure moves the file away.
         let trial = document["ways_out"]
             .get(0)
             .map_or(&document["verdict"], |way| &way["then"]);
