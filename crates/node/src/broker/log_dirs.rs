@@ -166,11 +166,14 @@ impl LogDirs {
         };
         self.dirs[index].partition_count += 1;
         match self.folders.insert(partition, (index, folder.clone())) {
-            Some((_, first)) => Err(BrokerFault::DuplicatePartition {
-                first,
-                second: folder,
-            }),
-            None => Ok(()),
+            // Kafka compares the names, not the topic ids (`loadLog` in `4.4:storage/…/log/LogManager.java`).
+            Some((_, first)) if path::file_name(&first) == path::file_name(&folder) => {
+                Err(BrokerFault::DuplicatePartition {
+                    first,
+                    second: folder,
+                })
+            }
+            _ => Ok(()),
         }
     }
 

@@ -230,7 +230,7 @@ fn lost_messages(inputs: &Inputs, baseline: &Trial, known: &[Finding]) -> Vec<Fi
     }
     if let Some(names) = names(&|loss| !is_held(loss) && !loss.has_unloaded_copy) {
         let description = format!(
-            "records of {} are on no replica: folders or segments are missing or truncated",
+            "records of {} are on no replica: folders or segments are missing, truncated, or of another topic",
             partition_list(&names)
         );
         findings.push(Finding::new(Cause::ReplicasGone, description));

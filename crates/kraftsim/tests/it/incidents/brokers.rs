@@ -18,6 +18,16 @@ fn diagnose_after(script: &str) -> Value {
     cluster_after(script).json(&format!("diagnose {OPTIONS}"))
 }
 
+#[test]
+fn a_folder_with_the_id_of_another_topic_does_not_stop_the_broker() {
+    let document = diagnose_after("cd data-1; cp orders-0/partition.metadata logs-0");
+    assert_eq!(
+        document["verdict"]["answers"]["after_start"]["brokers_down"],
+        json!([])
+    );
+    assert_eq!(document["verdict"]["exit_status"], 1);
+}
+
 /// Whether the cluster passes `kraftsim rehearse --require` with this requirement.
 fn satisfies(incident: &Incident, requirement: &str) -> bool {
     let line = format!("rehearse {OPTIONS} --require {requirement}");
