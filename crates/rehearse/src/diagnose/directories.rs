@@ -174,12 +174,14 @@ pub(super) fn remove_log_dirs(machine: &Machine, dirs: &[String]) -> Option<Reco
     let id = machine.id();
     let all = machine.config().server().log_dirs.iter().cloned();
     let (removed, kept): (Vec<String>, Vec<String>) = all.partition(|dir| dirs.contains(dir));
+    // The title gives the whole value, because an earlier procedure may have changed it.
+    let value = kept.join(",");
     let title = format!(
-        "undo the setting: remove {} from {LOG_DIRS} of node {id}",
+        "undo the setting: set {LOG_DIRS}={value} for node {id}, without {}",
         removed.join(" and ")
     );
     (!removed.is_empty() && !kept.is_empty())
-        .then(|| RecoveryProcedure::new(title, vec![Edit::set(id, LOG_DIRS, Some(kept.join(",")))]))
+        .then(|| RecoveryProcedure::new(title, vec![Edit::set(id, LOG_DIRS, Some(value))]))
 }
 
 /// The procedures for configured directories without `meta.properties`.

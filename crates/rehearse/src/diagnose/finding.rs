@@ -219,6 +219,18 @@ impl RecoveryProcedure {
         plan
     }
 
+    /// Whether it only sets properties to the values that they already have in `plan`.
+    pub(crate) fn restates(&self, plan: &Plan) -> bool {
+        let is_current = |edit: &Edit| {
+            let Edit::Set { node, key, value } = edit else {
+                return false;
+            };
+            let config = plan.node(*node).and_then(|node| plan.edited_config(node));
+            config.is_some_and(|config| config.server().lines.get(key) == value.as_ref())
+        };
+        self.steps.is_empty() && !self.edits.is_empty() && self.edits.iter().all(is_current)
+    }
+
     /// Returns a procedure that executes this one and then `other`.
     #[must_use]
     pub fn and(&self, other: &RecoveryProcedure) -> RecoveryProcedure {

@@ -392,7 +392,14 @@ impl Search<'_> {
                 parts = fewer;
             }
         }
-        Some(combine(&parts))
+        // A part that undid a dropped one has nothing left to do.
+        let mut plan = self.inputs.plans[0].clone();
+        parts.retain(|part| {
+            let is_needed = !part.restates(&plan);
+            plan = part.applied_to(&plan);
+            is_needed
+        });
+        (!parts.is_empty()).then(|| combine(&parts))
     }
 
     /// Returns the least destructive procedure that resolves the finding that proposed it, and the findings that remain.

@@ -93,6 +93,15 @@ fn now_describes_the_log_in_use_if_a_longer_one_nearby_is_older() {
 }
 
 #[test]
+fn no_procedure_sets_what_the_configuration_already_has() {
+    let cluster = super::Incident::new("seed-150013");
+    cluster.shell("cp -a data-2/b data-2/b.old; truncate -s -312 data-2/b/logs-1/*10.log");
+    let document = cluster.json("diagnose --on 4.4.0 --now 2027-01-02T12:36:59Z --seeds 2");
+    assert_eq!(document["verdict"]["messages"]["state"], "unchecked");
+    assert_eq!(document["ways_out"], json!([]));
+}
+
+#[test]
 fn a_backup_is_not_a_replica_and_a_missing_replica_does_not_agree() {
     let cluster = super::Incident::new("empty-partitions");
     let verdict = || cluster.json("diagnose --on 4.3.1 --seeds 1")["verdict"].take();
