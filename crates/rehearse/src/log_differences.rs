@@ -60,7 +60,10 @@ impl Inventory {
             } else {
                 ("are", "their logs")
             };
-            let location = if behind.keys().any(|other| other > end) {
+            let mut unused_logs = self.sources().iter().filter(|log| !log.is_configured);
+            let location = if behind.keys().any(|other| other > end)
+                || unused_logs.any(|log| log.end > *end)
+            {
                 format!("are not in {pronoun}")
             } else {
                 format!("are only in the log of {}", nodes(&up_to_date))

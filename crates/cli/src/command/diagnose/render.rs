@@ -227,6 +227,8 @@ fn no_procedure_message(diagnosis: &Diagnosis) -> String {
         || verdict.has(ProblemKind::is_start_script_exit)
     {
         ": change the configuration as described above, and diagnose again"
+    } else if has_cause(diagnosis, Cause::LogElsewhere) {
+        ": put the misplaced directories back, and diagnose again"
     } else if verdict.has(ProblemKind::is_broker_outage) {
         ": start the fenced brokers, or give them too"
     } else if !facts
