@@ -62,8 +62,8 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
     neighbours
 }
 
-/// The folders around `dir` that may hold records of `node`, but whose owner is unknown: loose log folders such as `orders-0.bak`,
-/// unreadable folders, and log directories that [`find`] has not taken. `dirs` are all directories of the node, which are read anyway.
+/// The folders around `dir` that may hold records of `node`, but whose owner is unknown: loose segments, log folders such as
+/// `orders-0.bak`, unreadable folders, and log directories that [`find`] has not taken. `dirs` are all directories of the node, which are read anyway.
 pub(super) fn unowned_folders(dir: &str, dirs: &[String], node: NodeId) -> Vec<String> {
     // A partition folder can be a link to a folder outside the log directory.
     let read_folders = dirs.iter().cloned().chain(children(dir));
@@ -91,6 +91,11 @@ pub(super) fn unowned_folders(dir: &str, dirs: &[String], node: NodeId) -> Vec<S
             Err(_) => is_named_after(folder, &dir),
         };
         folders.extend(nearby.iter().filter(may_be_copy).cloned());
+        folders.extend(
+            entries(path::parent(&dir)).filter(|file| {
+                may_hold_records(path::file_name(file)) && Path::new(file).is_file()
+            }),
+        );
         let is_of_node = |folder: &String| {
             let place = Place::Nearby {
                 is_sibling: false,
@@ -211,16 +216,21 @@ fn read_ids(dir: &str) -> Option<Ids> {
     })
 }
 
-/// The subfolders of `dir`, including links to folders.
-fn children(dir: &str) -> Vec<String> {
+fn entries(dir: &str) -> impl Iterator<Item = String> {
     let entries = fs::read_dir(Path::new(".").join(dir))
         .into_iter()
         .flatten()
         .flatten();
     let mut paths: Vec<String> = entries
         .filter_map(|entry| Some(path::join(dir, entry.file_name().to_str()?)))
-        .filter(|child| Path::new(child).is_dir())
         .collect();
     paths.sort();
-    paths
+    paths.into_iter()
+}
+
+/// The subfolders of `dir`, including links to folders.
+fn children(dir: &str) -> Vec<String> {
+    entries(dir)
+        .filter(|child| Path::new(child).is_dir())
+        .collect()
 }

@@ -43,6 +43,7 @@ pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
         "$log/$name.tmp",
         "$log/old-$name~",
         "$log/old/$name",
+        "../d$name",
     ];
     for kind in ["log"]
         .into_iter()
