@@ -114,7 +114,9 @@ impl Partition {
                     && self.is_electable(replica.node)
                     && replica.catches_up_with.is_none()
         };
-        match read().count() {
+        // Two folders on one broker are not two replicas.
+        let holders: BTreeSet<NodeId> = read().map(|replica| replica.node).collect();
+        match holders.len() {
             1 => Agreement::NotCompared,
             _ if read().any(differs) => Agreement::Differ,
             count if count < folders().count() || self.replicas().any(lacks_folder) => {
