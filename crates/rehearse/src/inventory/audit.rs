@@ -36,6 +36,8 @@ pub struct Audit {
     pub messages: Messages,
     /// The nodes that are down because the plan has stopped them or not yet started them.
     pub stopped: BTreeSet<NodeId>,
+    /// The partition folders in `missing` that the metadata still assigns to their node, which does not load them.
+    pub(crate) misplaced: BTreeSet<Entity>,
     pub(crate) missing_effect: Option<crate::effect::MissingEffect>,
     pub(crate) instability: Option<crate::quiet::Instability>,
     /// Whether the step changes configurations, and had to wait for a voter that reports its endpoints only by chance.
@@ -123,7 +125,11 @@ impl<'a> Auditor<'a> {
         };
         let is_copy = |other: &Folder| !is_wiped(other) && is_kept(other);
         let is_lost = |folder: &&Folder| !is_kept(folder) && !folder.has_copy(all_folders, is_copy);
-        let missing = entities.chain(all_folders.iter().filter(is_lost).map(Folder::entity));
+        let lost_folders: Vec<_> = all_folders.iter().filter(is_lost).collect();
+        let misplaced = lost_folders
+            .iter()
+            .filter(|folder| !is_wiped(folder) && folder.is_assigned_in(image));
+        let missing = entities.chain(lost_folders.iter().map(|folder| folder.entity()));
         let enables_elr = std::mem::take(&mut self.requests_elr)
             && image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0;
         // With ELR, Kafka sets a cluster-wide `min.insync.replicas` if there is none, and removes those of single brokers.
@@ -139,6 +145,7 @@ impl<'a> Auditor<'a> {
         Audit {
             is_compared: run.active().is_some(),
             missing,
+            misplaced: misplaced.map(|folder| folder.entity()).collect(),
             logs,
             removed_configs,
             ..Audit::default()

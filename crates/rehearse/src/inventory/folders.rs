@@ -171,6 +171,11 @@ impl Folder {
         }
     }
 
+    pub(super) fn is_assigned_in(&self, image: &MetadataImage) -> bool {
+        self.record_in(image)
+            .is_some_and(|partition| partition.replicas.contains(&self.node.0))
+    }
+
     fn record_in<'a>(&self, image: &'a MetadataImage) -> Option<&'a PartitionRecord> {
         let topic = match self.topic_id {
             Some(id) => image.topics().by_id(id),

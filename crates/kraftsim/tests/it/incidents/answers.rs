@@ -102,6 +102,29 @@ fn no_procedure_sets_what_the_configuration_already_has() {
 }
 
 #[test]
+fn two_folders_of_one_broker_are_not_replicas_that_agree() {
+    let cluster = super::Incident::new("seed-150013");
+    cluster.shell("cp -a data-2/b/logs-1 data-2/a");
+    let document = cluster.json("diagnose --on 4.4.0 --now 2027-01-02T12:36:59Z --seeds 1");
+    let compared = &document["verdict"]["answers"]["compared"]["uncompared_partitions"];
+    assert!(compared.as_array().unwrap().contains(&json!("logs-1")));
+}
+
+#[test]
+fn a_disk_that_is_not_loaded_is_no_loss_of_metadata() {
+    let cluster = super::Incident::new("seed-150013");
+    cluster.shell("mv data-2/b data-2/b_old; mkdir data-2/b");
+    let verdict =
+        &cluster.json("diagnose --on 4.4.0 --now 2027-01-02T12:36:59Z --seeds 1")["verdict"];
+    assert_eq!(verdict["metadata"]["state"], "unknown");
+    assert!(verdict["metadata"].to_string().contains("misplaced-folder"));
+    assert_eq!(
+        (&verdict["lossless"], &verdict["exit_status"]),
+        (&json!(false), &json!(1))
+    );
+}
+
+#[test]
 fn a_backup_is_not_a_replica_and_a_missing_replica_does_not_agree() {
     let cluster = super::Incident::new("empty-partitions");
     let verdict = || cluster.json("diagnose --on 4.3.1 --seeds 1")["verdict"].take();

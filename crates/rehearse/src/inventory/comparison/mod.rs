@@ -30,6 +30,7 @@ pub(crate) struct RunAudit<'a> {
     pub(crate) logs: &'a [LogStatus],
     pub(crate) losses: Vec<&'a Loss>,
     pub(crate) loses_metadata: bool,
+    pub(crate) has_misplaced_folder: bool,
     /// Whether an active controller had loaded its metadata at the end.
     pub(crate) is_end_compared: bool,
 }
@@ -209,6 +210,8 @@ pub(super) fn log_status(run: &RunAudit<'_>, index: usize, log: &StoredLog) -> L
 pub(super) fn image_status(run: &RunAudit<'_>) -> LogStatus {
     if run.loses_metadata {
         LogStatus::Lost(Proof(()), BTreeSet::new())
+    } else if run.has_misplaced_folder {
+        LogStatus::Unknown(Uncertainty::MisplacedFolder, BTreeSet::new())
     } else if run.is_end_compared {
         LogStatus::Kept(Proof(()))
     } else {

@@ -30,6 +30,8 @@ pub(crate) enum Uncertainty {
     Gap,
     /// A log ends in zeros, which may have replaced records that no other log has.
     ZeroedTail,
+    /// The metadata still assigns a partition to a node that does not load its only folder.
+    MisplacedFolder,
     AllLogsTorn,
     UnsafeRestart,
     OtherElection,
@@ -53,6 +55,7 @@ impl fmt::Display for Uncertainty {
             Self::UnloadedCopy => "a copy of log files was not read",
             Self::Gap => "a gap prevents the comparison of the logs",
             Self::ZeroedTail => "a log ends in zeros, which may have been records",
+            Self::MisplacedFolder => "a node does not load the only folder of a partition",
             Self::AllLogsTorn => "no log is complete",
             Self::UnsafeRestart => "a restart can replay the log wrongly",
             Self::OtherElection => "another election can end differently",
