@@ -8,7 +8,7 @@ use disk::{EntryKind, ReadOnlyDisk, Special, StdDisk, Via, path};
 use world::unloaded_copies::may_hold_records;
 
 /// Finds the folders with segments or snapshots in `subfolder` of the local log directory `dir`. Returns their relative paths.
-/// A link counts as such a folder.
+/// A link counts as such a folder, and so does a folder behind one, because a search there could cover the whole machine.
 pub(super) fn unloaded_copies(dir: &str, subfolder: &str) -> BTreeSet<String> {
     let location = path::join(dir, subfolder);
     // With a link such as `current -> .`, the folders of the log directory also appear as subfolders.
@@ -16,7 +16,8 @@ pub(super) fn unloaded_copies(dir: &str, subfolder: &str) -> BTreeSet<String> {
     if resolve(&location) == resolve(&top_level) {
         return BTreeSet::new();
     }
-    let folders = if Path::new(&location).is_symlink() {
+    let is_behind_link = resolve(&location) != resolve(dir).join(subfolder);
+    let folders = if is_behind_link && !is_normally_unreadable(subfolder) {
         BTreeSet::from([String::new()])
     } else {
         record_folders(&location, |_| true)
