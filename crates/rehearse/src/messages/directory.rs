@@ -214,6 +214,7 @@ impl DirectoryReader<'_> {
             self.add_replica(partition, folder, Folder::Renamed);
             self.add_unloaded_copies(partition, folder);
         } else {
+            partition.unloaded.push((id, path::join(self.dir, folder)));
             self.add_stray(partition, folder);
         }
     }

@@ -20,7 +20,7 @@ pub(super) struct Partition {
     pub(super) on_disk: Vec<ReplicaFiles>,
     /// The node and the log of each `-stray` folder of the partition, and of each copy that an operator has left in a log directory.
     pub(super) strays: Vec<(NodeId, Log)>,
-    /// The node and the path of a renamed segment or nested copy in each of its folders that has any.
+    /// The node and the path of each copy of its folder, and of a renamed segment or nested copy in each folder that has any.
     pub(super) unloaded: Vec<(NodeId, String)>,
 }
 
@@ -117,8 +117,8 @@ impl Partition {
         // Two folders on one broker are not two replicas.
         let holders: BTreeSet<NodeId> = read().map(|replica| replica.node).collect();
         match holders.len() {
+            _ if read().nth(1).is_some() && read().any(differs) => Agreement::Differ,
             1 => Agreement::NotCompared,
-            _ if read().any(differs) => Agreement::Differ,
             count if count < folders().count() || self.replicas().any(lacks_folder) => {
                 Agreement::NotCompared
             }
