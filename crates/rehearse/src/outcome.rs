@@ -184,6 +184,11 @@ impl PhaseOutcome {
         !self.losses.is_empty() || !self.audit.missing.is_empty()
     }
 
+    /// A misplaced folder is still on its disk, and the metadata still assigns its partition.
+    pub(crate) fn loses_more_than_misplaced_folders(&self) -> bool {
+        !self.losses.is_empty() || !self.audit.missing.is_subset(&self.audit.misplaced)
+    }
+
     /// The nodes that have exited, hang, know no leader or have a fenced broker at the end of the phase, unless a step has stopped them.
     pub fn unhealthy(&self) -> impl Iterator<Item = NodeId> {
         let unhealthy = self.nodes.iter().filter(|(id, node)| {

@@ -88,10 +88,9 @@ impl RunResults {
             RunAudit {
                 logs: logs.find(|logs| !logs.is_empty()).unwrap_or_default(),
                 losses: phases.iter().flat_map(|phase| &phase.losses).collect(),
-                loses_metadata: phases.iter().any(|phase| {
-                    !phase.losses.is_empty()
-                        || !phase.audit.missing.is_subset(&phase.audit.misplaced)
-                }),
+                loses_metadata: phases
+                    .iter()
+                    .any(PhaseOutcome::loses_more_than_misplaced_folders),
                 has_misplaced_folder: phases.iter().any(|phase| !phase.audit.misplaced.is_empty()),
                 is_end_compared: phases.last().is_some_and(|phase| phase.audit.is_compared),
             }

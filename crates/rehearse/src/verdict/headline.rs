@@ -9,12 +9,17 @@ use super::inputs::EarlyExit;
 use super::problem::{Problem, ProblemKind};
 use super::status::unmet_headline;
 use super::{brokers, text};
-use crate::{DamageKind, FileDamage, MessageLoss, RunResults};
+use crate::{DamageKind, FileDamage, MessageLoss, PhaseOutcome, RunResults};
 
-fn loss_frequency(results: &RunResults) -> String {
+fn loss_headline(results: &RunResults) -> String {
     let count =
-        results.count_where(|run| run.phases.iter().any(crate::PhaseOutcome::loses_metadata));
-    text::frequency(count, results)
+        |loses: fn(&PhaseOutcome) -> bool| results.count_where(|run| run.phases.iter().any(loses));
+    let loss = match count(PhaseOutcome::loses_more_than_misplaced_folders) {
+        0 => "LOSS of messages whose folder a node does not load",
+        _ => "LOSS",
+    };
+    let frequency = text::frequency(count(PhaseOutcome::loses_metadata), results);
+    format!("{loss}{frequency}")
 }
 
 fn message_loss_headline(losses: &BTreeSet<MessageLoss>) -> String {
@@ -85,7 +90,7 @@ impl Problem {
             format!("after step {step}")
         };
         match &self.kind {
-            Kind::Loss { .. } => format!("LOSS{}", loss_frequency(results)),
+            Kind::Loss { .. } => loss_headline(results),
             Kind::Messages(losses) => format!("{}{in_runs}", message_loss_headline(losses)),
             Kind::NoVolume { node, .. } => no_volume_headline(*node, step),
             Kind::Fault(finding) | Kind::Irregularity(finding) => finding.headline().to_owned(),
