@@ -111,6 +111,48 @@ fn two_folders_of_one_broker_are_not_replicas_that_agree() {
 }
 
 #[test]
+fn two_folders_of_one_broker_can_differ() {
+    let cluster = super::Incident::new("seed-150013");
+    cluster.shell("cp -a data-2/b/logs-1 data-2/a; truncate -s 0 data-2/a/logs-1/*.log");
+    let document = cluster.json("diagnose --on 4.4.0 --now 2027-01-02T12:36:59Z --seeds 1");
+    let compared = &document["verdict"]["answers"]["compared"]["differing_partitions"];
+    assert_eq!(compared, &json!(["logs-1"]));
+}
+
+#[test]
+fn records_that_a_copy_of_the_folder_may_have_are_not_called_gone() {
+    let cluster = super::Incident::new("seed-150013");
+    let has_cause = |cause: &str| {
+        let document = cluster.json("diagnose --on 4.4.0 --now 2027-01-02T12:36:59Z --seeds 1");
+        let mut findings = document["findings"].as_array().unwrap().iter();
+        findings.any(|finding| finding["cause"] == cause)
+    };
+    cluster.shell("cp -a data-2/b/logs-1 data-2/b/logs-1.bak; truncate -s 0 data-2/b/logs-1/*.log");
+    assert!(has_cause("damaged-file") && !has_cause("replicas-gone"));
+    cluster.shell("rm -r data-2/b/logs-1.bak");
+    assert!(has_cause("replicas-gone"));
+}
+
+#[test]
+fn a_folder_behind_a_link_is_not_searched_and_counts_as_a_copy() {
+    let cluster = super::Incident::new("seed-150013");
+    let is_unknown = || {
+        let document = cluster.json("diagnose --on 4.4.0 --now 2027-01-02T12:36:59Z --seeds 1");
+        let mut unknown = document["verdict"]["messages"]["unknown"]
+            .as_array()
+            .unwrap()
+            .iter();
+        unknown
+            .any(|entry| entry["reason"] == "stray-folder" && entry.to_string().contains("logs-1"))
+    };
+    cluster.shell("mkdir -p far/away/disk; mv data-2/b/logs-1 far/away/disk; ln -s $PWD/far/away/disk/logs-1 data-2/b");
+    cluster.shell("mkdir data-2/b/logs-1/lost+found");
+    assert!(!is_unknown());
+    cluster.shell("mkdir data-2/b/logs-1/etc");
+    assert!(is_unknown());
+}
+
+#[test]
 fn a_disk_that_is_not_loaded_is_no_loss_of_metadata() {
     let cluster = super::Incident::new("seed-150013");
     cluster.shell("mv data-2/b data-2/b_old; mkdir data-2/b");
