@@ -103,7 +103,7 @@ impl Directories {
         let (paths, mut copies) = (self.paths(), Vec::new());
         for (dir, mount) in mounts {
             if matches!(mount, Mount::Bind(path) if path == dir) {
-                copies.extend(neighbours::unowned_folders(dir, &paths, config.node_id));
+                copies.extend(neighbours::unowned_copies(dir, &paths, config.node_id));
             }
         }
         if source.service().is_some()

@@ -62,9 +62,9 @@ pub(super) fn find(dirs: &[String], node: NodeId, search: Search) -> Vec<String>
     neighbours
 }
 
-/// The folders around `dir` that may hold records of `node`, but whose owner is unknown: loose segments, log folders such as
+/// The files and folders around `dir` that may hold records of `node`, but whose owner is unknown: loose segments, log folders such as
 /// `orders-0.bak`, unreadable folders, and log directories that [`find`] has not taken. `dirs` are all directories of the node, which are read anyway.
-pub(super) fn unowned_folders(dir: &str, dirs: &[String], node: NodeId) -> Vec<String> {
+pub(super) fn unowned_copies(dir: &str, dirs: &[String], node: NodeId) -> Vec<String> {
     // A partition folder can be a link to a folder outside the log directory.
     let read_folders = dirs.iter().cloned().chain(children(dir));
     let read_folders: Vec<_> = read_folders.flat_map(fs::canonicalize).collect();
@@ -77,16 +77,13 @@ pub(super) fn unowned_folders(dir: &str, dirs: &[String], node: NodeId) -> Vec<S
         let is_unlisted_log = |log: &String| {
             has_log(log) && !is_recovery_backup(log) && !nearby.contains(log) && is_unread(log)
         };
+        let has_own_log = |folder: &str, place: Place| {
+            owner(node, &configured, place, read_ids(folder).as_ref()) != Owner::Foreign
+                && children(folder).iter().any(is_unlisted_log)
+        };
         let may_be_copy = |folder: &&String| match fs::read_dir(folder) {
             Ok(entries) => {
-                entries.flatten().any(holds_records)
-                    || (owner(
-                        node,
-                        &configured,
-                        place_of(folder, &dir),
-                        read_ids(folder).as_ref(),
-                    ) != Owner::Foreign
-                        && children(folder).iter().any(is_unlisted_log))
+                entries.flatten().any(holds_records) || has_own_log(folder, place_of(folder, &dir))
             }
             Err(_) => is_named_after(folder, &dir),
         };
@@ -96,15 +93,11 @@ pub(super) fn unowned_folders(dir: &str, dirs: &[String], node: NodeId) -> Vec<S
                 may_hold_records(path::file_name(file)) && Path::new(file).is_file()
             }),
         );
-        let is_of_node = |folder: &String| {
-            let place = Place::Nearby {
-                is_sibling: false,
-                has_same_name: false,
-            };
-            !nearby.contains(folder)
-                && owner(node, &configured, place, read_ids(folder).as_ref()) != Owner::Foreign
-                && children(folder).iter().any(is_unlisted_log)
+        let place = Place::Nearby {
+            is_sibling: false,
+            has_same_name: false,
         };
+        let is_of_node = |folder: &String| !nearby.contains(folder) && has_own_log(folder, place);
         folders.extend(in_renamed_parents(&dir).filter(is_of_node));
     }
     folders.retain(|folder| is_unread(folder));

@@ -11,7 +11,7 @@ use world::{Machine, World};
 
 use super::facts::NodeFacts;
 use crate::facts::{has_running_leader, replica_key};
-use crate::inventory::meta_property_in;
+use crate::inventory::{directory_id_in, meta_property_in};
 
 /// The on-disk state and the running processes of all nodes.
 pub(super) struct Quorum<'a> {
@@ -95,7 +95,7 @@ impl<'a> Quorum<'a> {
 }
 
 pub(super) fn directory_id(machine: &Machine, dir: &str) -> Option<Uuid> {
-    meta_property_in(machine.disk(), dir, "directory.id").and_then(|id| id.parse().ok())
+    directory_id_in(machine.disk(), dir)
 }
 
 /// Like `meta_property_in`, but tries the metadata directory first, and then each of `log.dirs`.

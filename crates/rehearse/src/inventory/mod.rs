@@ -49,7 +49,7 @@ pub(crate) use self::obligation::{Obligation, ObligationScope};
 pub(crate) use self::recorded::Recorded;
 pub(crate) use self::relation::Relation;
 pub use self::salvage::{DamageKind, FileDamage};
-pub(super) use self::stored_log::{StoredLog, meta_property_in};
+pub(super) use self::stored_log::{StoredLog, directory_id_in, meta_property_in};
 use super::messages::{CopySummaries, Metadata, Partitions, Segments};
 use super::plan::{Plan, PlannedNode};
 

@@ -17,7 +17,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state::{self, QuorumStateFile};
 use raft_log::{FileKind, leader_epochs, legacy};
 use records::control::ControlRecord;
-use records::{NodeId, OffsetAndEpoch};
+use records::{NodeId, OffsetAndEpoch, Uuid};
 use world::SimDisk;
 
 use super::relation::Cache;
@@ -90,6 +90,10 @@ pub(crate) fn meta_property_in(disk: &SimDisk, dir: &str, key: &str) -> Option<S
     let file = path::join(dir, meta_properties::FILE_NAME);
     let properties = Properties::parse(&file, &disk.peek(&file)?).ok()?;
     properties.get(key).map(str::to_owned)
+}
+
+pub(crate) fn directory_id_in(disk: &SimDisk, dir: &str) -> Option<Uuid> {
+    meta_property_in(disk, dir, "directory.id")?.parse().ok()
 }
 
 impl StoredLog {

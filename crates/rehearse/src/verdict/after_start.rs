@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::problem::{Problem, ProblemKind};
 use crate::diagnose::{Assumption, Cause};
-use crate::inventory::meta_property_in;
+use crate::inventory::directory_id_in;
 use crate::messages::Partitions;
 use crate::{Plan, RunResults, serial};
 
@@ -73,11 +73,7 @@ impl AfterStart {
 /// The ids of the log directories of each node. A node is left out if one of its ids is unknown.
 fn directory_ids(plan: &Plan) -> BTreeMap<NodeId, BTreeSet<Uuid>> {
     let nodes = plan.nodes.iter().filter_map(|node| {
-        let id = |dir: &String| {
-            meta_property_in(&node.disk, dir, "directory.id")?
-                .parse()
-                .ok()
-        };
+        let id = |dir: &String| directory_id_in(&node.disk, dir);
         let ids: Option<_> = node.server().log_dirs.iter().map(id).collect();
         Some((node.id(), ids?))
     });

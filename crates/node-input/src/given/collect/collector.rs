@@ -221,7 +221,7 @@ impl<'a> Writer<'a> {
         let directory = |dir: &String| Directory {
             path: dir.clone(),
             identity: directory_identity(dir),
-            unloaded_copies: neighbours::unowned_folders(dir, dirs, node),
+            unloaded_copies: neighbours::unowned_copies(dir, dirs, node),
             ..Directory::default()
         };
         let mut writer = Writer {
