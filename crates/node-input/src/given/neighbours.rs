@@ -1,6 +1,7 @@
 //! Finds directories of a node that its configuration no longer lists, such as a disk that was dropped from `log.dirs`, or the
 //! directory that a restore or a new format has replaced.
 
+use std::collections::BTreeMap;
 use std::fs::{self, DirEntry};
 use std::path::{Path, PathBuf};
 
@@ -72,7 +73,7 @@ pub(super) fn unowned_copies(dir: &str, dirs: &[String], node: NodeId) -> Vec<St
     let is_unread = |folder: &str| fs::canonicalize(folder).is_ok_and(is_outside);
     let holds_records = |entry: DirEntry| may_hold_records(&entry.file_name().to_string_lossy());
     let (mut folders, configured) = (Vec::new(), Vec::from_iter(read_ids(dir)));
-    for dir in with_link_target(dir) {
+    for dir in with_link_target(dir).into_iter().chain(linked_places(dir)) {
         let nearby = surroundings(&dir);
         let is_unlisted_log = |log: &String| {
             has_log(log) && !is_recovery_backup(log) && !nearby.contains(log) && is_unread(log)
@@ -147,6 +148,18 @@ fn with_link_target(dir: &str) -> Vec<String> {
     let target = fs::read_link(&dir).and_then(|_| fs::canonicalize(&dir));
     let target = target.map(|target| target.display().to_string());
     std::iter::once(dir).chain(target).collect()
+}
+
+/// Each folder into which the partition folders of `dir` are linked, and one link's target in it. Copies can lie around both.
+fn linked_places(dir: &str) -> impl Iterator<Item = String> + use<> {
+    let targets = children(dir)
+        .into_iter()
+        .filter(|folder| has_log(folder))
+        .filter_map(|folder| with_link_target(&folder).into_iter().nth(1));
+    let by_parent: BTreeMap<String, String> = targets
+        .map(|target| (path::parent(&target).to_owned(), target))
+        .collect();
+    by_parent.into_iter().flat_map(<[String; 2]>::from)
 }
 
 /// The folders next to `dir`, and the subfolders of those that are not log directories. A deeper search could cover the whole machine.

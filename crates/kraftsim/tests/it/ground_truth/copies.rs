@@ -116,6 +116,13 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
     for to in ["data-1-2025", "data-1_1"] {
         ways.push((format!("{numbered}; {}", copy_dir(to)), 2..4));
     }
+    let linked_log = "to=$PWD/../d/1/2/3; mkdir -p $to; mv $log $to; ln -s $to/$log; cd $to";
+    for to in ["$log.bak", "backup/$log", "../3.bak/$log"] {
+        ways.push((
+            format!("{linked_log}; mkdir -p {to}; cp -r $from/. {to}"),
+            2..4,
+        ));
+    }
     let mut copies = ways_to_copy(true);
     copies.extend(["data2", "backup/data"].map(copy_dir));
     for way in copies {
@@ -134,7 +141,8 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
     }
     let other_owners = [other_cluster, "sed -i /^node.id/s/1/7/ $meta"];
     let others = other_owners.map(|change| format!("{}; {change}", copy_dir("demo/logs")));
-    let local = [link, "ln -s . current", &others[0], &others[1]].map(|way| (way, 3..4));
+    let local =
+        [link, linked_log, "ln -s . current", &others[0], &others[1]].map(|way| (way, 3..4));
     for (way, inputs) in local.into_iter().chain([(harmless, 0..4)]) {
         for verdict in verdicts(way, inputs) {
             assert_eq!(verdict["metadata"]["state"], "kept", "{way}");
