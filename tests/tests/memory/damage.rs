@@ -1,7 +1,8 @@
 //! Changes, truncates and lengthens the files of real Kafka at every byte. A reader (file parser) must never panic, must use memory
 //! in proportion to the file, and must report a position inside the file.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 
 use bytes::Bytes;
 use kraftsim_tests::kafka_files::{KafkaFile, distinct_files};
@@ -13,7 +14,7 @@ use rayon::prelude::*;
 enum Positions {
     /// All bytes of files up to `SMALL_FILE_BYTES`, and some bytes of all others. This is for normal test runs.
     Sample,
-    /// All bytes of all files. This takes minutes, so its test is ignored by default.
+    /// All bytes of all text files, and of the smallest file with each kind of record. This takes minutes, so its test is ignored by default.
     All,
 }
 
@@ -41,13 +42,41 @@ fn distinct_by_size(name_filter: fn(&str) -> bool) -> Vec<KafkaFile> {
     distinct_by_size.into_values().collect()
 }
 
-fn batch_files() -> Vec<KafkaFile> {
+fn batch_files(selection: Positions) -> Vec<KafkaFile> {
     let mut files = distinct_by_size(|name| {
         matches!(name.rsplit('.').next(), Some("log" | "checkpoint")) && name != "quorum-state"
     });
     // Skip large files, which add run time but no coverage.
     files.retain(|file| file.content.len() <= 16 * 1024);
+    if matches!(selection, Positions::All) {
+        // The time grows with the square of a file's size, and most files repeat the same few records.
+        let mut seen = BTreeSet::new();
+        files.sort_by_key(|file| file.content.len());
+        files.retain(|file| {
+            let known_count = seen.len();
+            seen.extend(record_kinds(file));
+            seen.len() > known_count
+        });
+        assert!(seen.len() > 25, "{seen:?}");
+    }
     files
+}
+
+/// The type and version of each record.
+fn record_kinds(file: &KafkaFile) -> Vec<String> {
+    let mut kinds = Vec::new();
+    for batch in raft_log::batch::read_batches(FILE, &file.content, 0).flatten() {
+        if batch.is_control() {
+            let records = batch.control_records().unwrap_or_default().into_iter();
+            kinds.extend(records.map(|record| format!("control {:?}", discriminant(&record))));
+        } else {
+            let records = batch.data_records().unwrap_or_default().into_iter();
+            kinds.extend(
+                records.map(|data| format!("{:?} {}", discriminant(&data.record), data.version)),
+            );
+        }
+    }
+    kinds
 }
 
 fn positions(file: &KafkaFile, selection: Positions) -> impl Iterator<Item = usize> {
@@ -103,7 +132,7 @@ fn read_damaged_batches(bytes: &Bytes, context: &str) {
 }
 
 fn check_bit_flips(selection: Positions) {
-    batch_files().par_iter().for_each(|file| {
+    batch_files(selection).par_iter().for_each(|file| {
         warm_up(file);
         for position in positions(file, selection) {
             let mut bytes = file.content.to_vec();
@@ -135,7 +164,7 @@ fn is_in_base_offset_or_epoch(file: &KafkaFile, position: usize) -> bool {
 }
 
 fn check_truncations(selection: Positions) {
-    batch_files().par_iter().for_each(|file| {
+    batch_files(selection).par_iter().for_each(|file| {
         warm_up(file);
         let mut batch_boundaries = vec![0];
         for batch in raft_log::batch::read_batches(FILE, &file.content, 0).flatten() {
@@ -156,7 +185,7 @@ fn check_truncations(selection: Positions) {
 }
 
 fn check_insertions(selection: Positions) {
-    batch_files().par_iter().for_each(|file| {
+    batch_files(selection).par_iter().for_each(|file| {
         warm_up(file);
         for position in positions(file, selection) {
             let (before, after) = file.content.split_at(position);
@@ -228,7 +257,7 @@ fn damaged_text_files_are_handled() {
 
 #[test]
 #[ignore = "minutes; `cargo test --release -p kraftsim-tests --test memory -- damage --ignored`"]
-fn every_byte_of_every_file() {
+fn every_byte_of_every_kind_of_record() {
     check_bit_flips(Positions::All);
     check_truncations(Positions::All);
     check_insertions(Positions::All);
