@@ -10,7 +10,7 @@ use world::unloaded_copies::{copy_of, is_in_nested_log_dir};
 
 use crate::plan::PlannedNode;
 
-/// The unloaded copies on the simulated disk, in the log directories `dirs`.
+/// The unloaded copies on the simulated disk, in the log directories `dirs` and outside them.
 pub(super) fn on_disk(node: &PlannedNode, dirs: &[String]) -> Vec<String> {
     let mut copies = Vec::new();
     for dir in dirs {
@@ -27,6 +27,13 @@ pub(super) fn on_disk(node: &PlannedNode, dirs: &[String]) -> Vec<String> {
             }
         }
     }
+    // A folder with only some partition folders, such as `data.old/orders-0`, is read but is no log directory.
+    let prefixes: Vec<String> = dirs.iter().map(|dir| path::join(dir, "")).collect();
+    let outside = node.disk.files_in("").filter(|file| {
+        path::file_name(file.name) == partition_metadata::FILE_NAME
+            && !prefixes.iter().any(|dir| file.name.starts_with(dir))
+    });
+    copies.extend(outside.map(|file| path::parent(path::parent(file.name)).to_owned()));
     copies
 }
 
