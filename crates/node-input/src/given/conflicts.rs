@@ -1,5 +1,6 @@
 //! Detects shared directories and unreachable containers. The simulation would hide both, as each node gets its own disk and address.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use config::{ProcessRole, ServerConfig};
@@ -8,6 +9,7 @@ use terminal::Diagnosis;
 use super::container::mounts::Mount;
 use super::container::service::Service;
 use super::directories::Directories;
+use super::neighbours::linked_logs;
 use super::node_source::NodeSource;
 use super::not_checked::UncheckedInput;
 
@@ -101,9 +103,12 @@ fn shared_directory_error(a: &Node, b: &Node) -> Option<Diagnosis> {
         (Directories::Archive(archive, _), Directories::Archive(other, _)) => {
             // An archive also has the nearby directories with its node's id, even if `log.dirs` does not list them.
             advice = "check log.dirs of both nodes and node.id in the directory's meta.properties, then collect again";
-            archive.shared_directory(other)?
+            archive.shared_directory(other)?.clone()
         }
-        _ => paths_a.iter().find(|path| paths_b.contains(path))?,
+        _ => paths_a
+            .into_iter()
+            .find(|path| paths_b.contains(path))
+            .or_else(|| shared_log(&a.2, &b.2))?,
     };
     let error = Diagnosis::new(format!(
         "nodes {} and {} have the same directory",
@@ -112,6 +117,23 @@ fn shared_directory_error(a: &Node, b: &Node) -> Option<Diagnosis> {
     .at(shared)
     .advice(advice);
     Some(error)
+}
+
+/// A partition folder of `b` on this machine to which `a` has a link.
+fn shared_log(a: &Directories, b: &Directories) -> Option<String> {
+    let local_dirs = |directories: &Directories| -> Vec<String> {
+        let is_local = matches!(directories, Directories::Local(_));
+        let real = directories.real_paths().into_iter().flatten();
+        real.filter(|_| is_local)
+            .map(|path| path.display().to_string())
+            .collect()
+    };
+    let (dirs_a, dirs_b) = (local_dirs(a), local_dirs(b));
+    let targets: BTreeSet<String> = dirs_b.iter().flat_map(|dir| linked_logs(dir)).collect();
+    let mut linked = dirs_a.iter().flat_map(|dir| linked_logs(dir));
+    linked.find(|log| {
+        targets.contains(log) || dirs_b.iter().any(|dir| dir == disk::path::parent(log))
+    })
 }
 
 /// The node's Compose service, unless keys such as `network_mode` or `extra_hosts` change how host names resolve.

@@ -150,13 +150,17 @@ fn with_link_target(dir: &str) -> Vec<String> {
     std::iter::once(dir).chain(target).collect()
 }
 
+/// The targets of the partition folders of `dir` that are links.
+pub(super) fn linked_logs(dir: &str) -> impl Iterator<Item = String> {
+    entries(dir).filter_map(|folder| {
+        let target = with_link_target(&folder).into_iter().nth(1)?;
+        has_log(&folder).then_some(target)
+    })
+}
+
 /// Each folder into which the partition folders of `dir` are linked, and one link's target in it. Copies can lie around both.
 fn linked_places(dir: &str) -> impl Iterator<Item = String> + use<> {
-    let targets = children(dir)
-        .into_iter()
-        .filter(|folder| has_log(folder))
-        .filter_map(|folder| with_link_target(&folder).into_iter().nth(1));
-    let by_parent: BTreeMap<String, String> = targets
+    let by_parent: BTreeMap<String, String> = linked_logs(dir)
         .map(|target| (path::parent(&target).to_owned(), target))
         .collect();
     by_parent.into_iter().flat_map(<[String; 2]>::from)

@@ -153,6 +153,39 @@ fn a_folder_behind_a_link_is_not_searched_and_counts_as_a_copy() {
 }
 
 #[test]
+fn a_copy_of_some_partition_folders_is_named_wherever_it_is() {
+    for to in ["b.old", "b-copy", "backup", "old/b"] {
+        let cluster = super::Incident::new("seed-150013");
+        cluster.shell(&format!(
+            "mkdir -p data-2/{to}; cp -a data-2/b/logs-1 data-2/{to}"
+        ));
+        let document = cluster.json("diagnose --on 4.4.0 --now 2027-01-02T12:36:59Z --seeds 1");
+        let unchecked = document["verdict"]["not_checked"].to_string();
+        assert!(unchecked.contains(&format!("data-2/{to}")), "{unchecked}");
+        assert_ne!(document["verdict"]["messages"]["state"], "kept");
+    }
+}
+
+#[test]
+fn nodes_that_link_to_one_partition_folder_are_refused() {
+    let folder = "__cluster_metadata-0";
+    for own_link in [
+        "true".to_owned(),
+        format!("mv data-1/a/{folder} .; ln -s $PWD/{folder} data-1/a"),
+    ] {
+        let cluster = super::Incident::new("seed-150013");
+        let status =
+            || cluster.exit_code("diagnose --on 4.4.0 --now 2027-01-02T12:36:59Z --seeds 1 --json");
+        cluster.shell(&own_link);
+        assert_ne!(status(), Some(2));
+        cluster.shell(&format!(
+            "rm -r data-2/a/{folder}; ln -s $PWD/data-1/a/{folder} data-2/a"
+        ));
+        assert_eq!(status(), Some(2));
+    }
+}
+
+#[test]
 fn a_disk_that_is_not_loaded_is_no_loss_of_metadata() {
     let cluster = super::Incident::new("seed-150013");
     cluster.shell("mv data-2/b data-2/b_old; mkdir data-2/b");
