@@ -18,14 +18,16 @@ pub(super) type Node = (NodeSource, ServerConfig, Directories);
 
 /// Rejects setups that cannot work, and records for each node the connections that could not be verified.
 pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
+    let local: Vec<LocalLogs> = nodes.iter().map(|node| LocalLogs::of(&node.2)).collect();
     for index in 0..nodes.len() {
         let a = &nodes[index];
         let mut unverified: Vec<UncheckedInput> =
             unknown_bootstrap_host(a, nodes).into_iter().collect();
         unverified.extend(foreign_bind_addresses(a));
-        for b in nodes.iter().filter(|b| b.1.node_id != a.1.node_id) {
-            if let Some(error) =
-                shared_directory_error(a, b).or_else(|| unreachable_controller(a, b, nodes))
+        let others = nodes.iter().zip(&local);
+        for (b, logs) in others.filter(|(b, _)| b.1.node_id != a.1.node_id) {
+            if let Some(error) = shared_directory_error(a, b, local[index].link_to(logs))
+                .or_else(|| unreachable_controller(a, b, nodes))
             {
                 return Err(error);
             }
@@ -74,7 +76,7 @@ fn mark_unknown_hosts(source: &mut NodeSource) {
     }
 }
 
-fn shared_directory_error(a: &Node, b: &Node) -> Option<Diagnosis> {
+fn shared_directory_error(a: &Node, b: &Node, shared_log: Option<&String>) -> Option<Diagnosis> {
     let [paths_a, paths_b] = [a, b].map(|(source, config, directories)| {
         let dirs = config.all_directories();
         let real = directories
@@ -108,7 +110,7 @@ fn shared_directory_error(a: &Node, b: &Node) -> Option<Diagnosis> {
         _ => paths_a
             .into_iter()
             .find(|path| paths_b.contains(path))
-            .or_else(|| shared_log(&a.2, &b.2))?,
+            .or_else(|| shared_log.cloned())?,
     };
     let error = Diagnosis::new(format!(
         "nodes {} and {} have the same directory",
@@ -119,21 +121,30 @@ fn shared_directory_error(a: &Node, b: &Node) -> Option<Diagnosis> {
     Some(error)
 }
 
-/// A partition folder of `b` on this machine to which `a` has a link.
-fn shared_log(a: &Directories, b: &Directories) -> Option<String> {
-    let local_dirs = |directories: &Directories| -> Vec<String> {
+/// The log directories of a node on this machine, and the targets of the partition folders in them that are links.
+struct LocalLogs {
+    dirs: BTreeSet<String>,
+    targets: BTreeSet<String>,
+}
+
+impl LocalLogs {
+    fn of(directories: &Directories) -> Self {
         let is_local = matches!(directories, Directories::Local(_));
         let real = directories.real_paths().into_iter().flatten();
-        real.filter(|_| is_local)
+        let dirs: BTreeSet<String> = real
+            .filter(|_| is_local)
             .map(|path| path.display().to_string())
-            .collect()
-    };
-    let (dirs_a, dirs_b) = (local_dirs(a), local_dirs(b));
-    let targets: BTreeSet<String> = dirs_b.iter().flat_map(|dir| linked_logs(dir)).collect();
-    let mut linked = dirs_a.iter().flat_map(|dir| linked_logs(dir));
-    linked.find(|log| {
-        targets.contains(log) || dirs_b.iter().any(|dir| dir == disk::path::parent(log))
-    })
+            .collect();
+        let targets = dirs.iter().flat_map(|dir| linked_logs(dir)).collect();
+        Self { dirs, targets }
+    }
+
+    /// A partition folder of `other` to which this node has a link.
+    fn link_to(&self, other: &Self) -> Option<&String> {
+        self.targets.iter().find(|log| {
+            other.targets.contains(*log) || other.dirs.contains(disk::path::parent(log))
+        })
+    }
 }
 
 /// The node's Compose service, unless keys such as `network_mode` or `extra_hosts` change how host names resolve.
