@@ -17,7 +17,7 @@ use super::finding::{Finding, RecoveryProcedure};
 use super::logs::{copy_log, log_difference_findings, restore_log};
 use super::quorum::Quorum;
 use super::shared_procedures::{move_away, newest_release};
-use crate::inventory::{DamageKind, Inventory, Relation, StoredLog, meta_property_in};
+use crate::inventory::{DamageKind, Inventory, Relation, StoredLog, directory_id_in};
 use crate::plan::{Edit, Plan, PlannedNode};
 use crate::plan_runner::PlanRunner;
 
@@ -69,7 +69,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
 
 /// Whether `dir` is outside the configured directories, has the `directory.id` of one, and has no message that the node lacks.
 fn is_outdated_copy(inventory: &Inventory, node: &PlannedNode, dir: &str) -> bool {
-    let directory_id = |dir: &str| meta_property_in(&node.disk, dir, "directory.id");
+    let directory_id = |dir: &str| directory_id_in(&node.disk, dir);
     let (id, configured) = (directory_id(dir), node.server().all_directories());
     id.is_some()
         && !configured
