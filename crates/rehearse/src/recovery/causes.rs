@@ -31,7 +31,16 @@ pub(super) fn collect(
         let ProblemKind::MissingLogEnd(id, folder) = &problem.kind else {
             return None;
         };
-        let fact = format!("shows in {folder} that the newest metadata records are on no node: restore the last segments of __cluster_metadata-0 before any start");
+        // The batches of a topic partition do not name it, so a wrong restore looks like missing metadata.
+        let (alternative, missing) = if world::is_metadata_log(disk::path::file_name(folder)) {
+            ("", "the last segments of __cluster_metadata-0")
+        } else {
+            (
+                ", or that the folder is a copy of another partition",
+                "the last segments of __cluster_metadata-0 or the right folder",
+            )
+        };
+        let fact = format!("shows in {folder} that the newest metadata records are on no node{alternative}: restore {missing} before any start");
         Some(Finding::for_node(Cause::DamagedFile, *id, &fact))
     }));
     findings.extend(new_disk_findings(inputs).filter(|_| verdict.status() >= Status::Unhealthy));

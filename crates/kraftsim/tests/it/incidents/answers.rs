@@ -197,6 +197,21 @@ fn a_disk_that_is_not_loaded_is_no_loss_of_metadata() {
         (&verdict["lossless"], &verdict["exit_status"]),
         (&json!(false), &json!(1))
     );
+    let headline = verdict["headline"].as_str().unwrap();
+    assert!(headline.contains("LOSS of messages"), "{headline}");
+}
+
+#[test]
+fn a_later_epoch_in_a_partition_folder_may_come_from_another_partition() {
+    let cluster = super::Incident::new("seed-150013");
+    let names_wrong_restore = || {
+        let document = cluster.json("diagnose --on 4.4.0 --now 2027-01-02T12:36:59Z --seeds 1");
+        let findings = document["findings"].to_string();
+        findings.contains("a copy of another partition")
+    };
+    assert!(!names_wrong_restore());
+    cluster.shell("printf '0\\n1\\n99 0\\n' >data-2/b/logs-1/leader-epoch-checkpoint");
+    assert!(names_wrong_restore());
 }
 
 #[test]
