@@ -188,7 +188,8 @@ impl ProblemKind {
             Self::Leftover(leftover) => match leftover.blocks {
                 _ if leftover.is_absent_voter() => ("voter-not-given", Status::Unhealthy, 4),
                 Some(_) => ("leftover-registration", Status::Unhealthy, 4),
-                None => ("leftover-registration", Status::Warning, 0),
+                // It can only block a later upgrade, so an outage comes first.
+                None => ("leftover-registration", Status::Warning, 3),
             },
             Self::DynamicQuorum { is_requested: true } => ("dynamic-quorum", Status::Passed, 0),
             Self::DynamicQuorum { .. } => ("dynamic-quorum", Status::Warning, 4),

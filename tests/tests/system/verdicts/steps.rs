@@ -247,6 +247,14 @@ fn a_decommissioned_broker_blocks_an_upgrade_until_unregistered() {
 }
 
 #[test]
+fn offline_partitions_come_before_the_registration_of_their_stopped_broker() {
+    let report = report(&with_brokers(""), "on 3.9.2; stop 11");
+    let kinds = strings_at(&report["verdict"]["problems"], "kind");
+    assert_eq!(kinds[0], "partitions-unavailable", "{kinds:?}");
+    assert!(kinds.contains(&STALE_NODE), "{kinds:?}");
+}
+
+#[test]
 fn the_rollback_of_half_a_roll_does_not_upgrade_the_other_nodes() {
     let report = assert_problems(
         &three_controllers("4.1.2", ""),
