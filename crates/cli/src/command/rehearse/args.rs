@@ -181,7 +181,7 @@ pub enum Requirement {
     #[value(alias = "way-back")]
     Rollback,
     /// The verdict is passed or warning: no file is damaged, and after every step all nodes run and follow an active controller,
-    /// every given broker is unfenced, and no request is refused
+    /// every given broker is unfenced, and no request is refused. It accepts nodes that a step stops, and offline partitions
     Healthy,
     /// The same as active, no partition is ever offline or below min.insync.replicas, and no configuration prevents a connection
     Available,
