@@ -146,15 +146,18 @@ impl<'a> Verdict<'a> {
             .unmet_reason(requirement)
             .filter(|_| self.results().count() > 0 || requirement != Requirement::NoLoss);
         let violates = |problem: &&Problem| match (requirement, &problem.kind) {
+            (_, Kind::Unmet(..) | Kind::Interrupted) => false,
+            (Requirement::Passed, kind) => kind.status() > Status::Passed,
             (_, Kind::Assumption(assumption)) => assumption.is_needed_for_quorum(),
-            (_, Kind::Unmet(..)) => false,
             // The runs may not show the effect of a wrong address or a damaged file.
             (_, Kind::Fault(finding))
                 if matches!(finding.cause, Cause::OtherAddress | Cause::DamagedFile) =>
             {
                 true
             }
-            (Requirement::Available, Kind::Fault(finding)) => finding.cause == Cause::Configuration,
+            (Requirement::Available | Requirement::Quorum, Kind::Fault(finding)) => {
+                finding.cause == Cause::Configuration
+            }
             (Requirement::Active, kind) => matches!(kind, Kind::NoController | Kind::RollStopped),
             // `claim_failure` decides whether the requirement fails. The matching problem only supplies the message.
             (Requirement::NoLoss | Requirement::Messages | Requirement::Metadata, kind) => {
@@ -168,6 +171,17 @@ impl<'a> Verdict<'a> {
                 Kind::Partitions(_)
                     | Kind::OfflineNow(_)
                     | Kind::NoController
+                    | Kind::NotCompared
+                    | Kind::RollStopped
+                    | Kind::Degraded(Cause::Configuration)
+                    | Kind::Unstable(Instability::LeaderChanges)
+            ),
+            (Requirement::Quorum, kind) => matches!(
+                kind,
+                Kind::Outage(_)
+                    | Kind::Downtime
+                    | Kind::NoController
+                    | Kind::NoMetadataVersion
                     | Kind::NotCompared
                     | Kind::RollStopped
                     | Kind::Degraded(Cause::Configuration)

@@ -43,6 +43,10 @@ pub enum Requirement {
     Messages,
     /// No loss was found, and the metadata of every voter and broker is shown to be kept.
     Metadata,
+    /// Like `Active`, and a majority of the voters stays up during every step.
+    Quorum,
+    /// The status is [`Status::Passed`], so there is no warning.
+    Passed,
 }
 
 impl Requirement {
@@ -56,6 +60,8 @@ impl Requirement {
             Requirement::Available => "available",
             Requirement::Messages => "messages",
             Requirement::Metadata => "metadata",
+            Requirement::Quorum => "quorum",
+            Requirement::Passed => "passed",
         }
     }
 }

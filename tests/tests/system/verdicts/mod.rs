@@ -8,4 +8,5 @@ mod env;
 mod loss;
 mod mistakes;
 mod output_formats;
+mod requirements;
 mod steps;

@@ -20,7 +20,7 @@ fn three_controllers(release: &str, format_options: &str) -> TestEnv {
 }
 
 /// Three controllers of 3.9.2, and brokers 11 (with a replica) and 12 (without). `configs` lists only the controllers.
-fn with_brokers(extra_commands: &str) -> TestEnv {
+pub(super) fn with_brokers(extra_commands: &str) -> TestEnv {
     let mut env = TestEnv::from_scenario(&format!(
         "seed 1000\ncontrollers 1 2 3\nbrokers 11 12\nrelease 3.9.2\nformat all\nstart all\nrun 15s\ncreate-topic orders on 11\nrun 2s\n{extra_commands}\nrun 3s\ncrash 1 2 3\n"
     ));
@@ -55,7 +55,7 @@ fn run(env: &TestEnv, path: &str) -> CliOutput {
     )
 }
 
-fn report(env: &TestEnv, path: &str) -> Value {
+pub(super) fn report(env: &TestEnv, path: &str) -> Value {
     let output = run(env, &format!("{path}; json"));
     serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{path}: {output:?}"))
 }

@@ -177,14 +177,20 @@ pub enum Requirement {
     Active,
     /// A controller is active at the end, and no loss was found
     NoLoss,
-    /// After every step the cluster can roll back to the earlier releases
+    /// After every step a controller is active, and the cluster can roll back to the earlier releases
     #[value(alias = "way-back")]
     Rollback,
     /// The verdict is passed or warning: no file is damaged, and after every step all nodes run and follow an active controller,
-    /// every given broker is unfenced, and no request is refused. It accepts nodes that a step stops, and offline partitions
+    /// every given broker is unfenced, and no request is refused. It accepts nodes that a step stops, offline partitions, a quorum
+    /// that is lost during a step, and an implied roll of the brokers
     Healthy,
-    /// The same as active, no partition is ever offline or below min.insync.replicas, and no configuration prevents a connection
+    /// The same as active, no partition is ever offline or below min.insync.replicas, and no configuration prevents a connection.
+    /// It accepts a quorum that is lost during a step
     Available,
+    /// The same as active, a majority of the voters stays up during every step, and no configuration prevents a connection
+    Quorum,
+    /// The same as healthy, and there is no warning. It accepts the downtime of a step that restarts all nodes
+    Passed,
     /// The same as no-loss, and the messages of every partition were checked
     Messages,
     /// The same as no-loss, every voter and broker is given, and each metadata log is shown to be kept
@@ -201,6 +207,8 @@ impl From<Requirement> for verdict::Requirement {
             Requirement::Available => Self::Available,
             Requirement::Messages => Self::Messages,
             Requirement::Metadata => Self::Metadata,
+            Requirement::Quorum => Self::Quorum,
+            Requirement::Passed => Self::Passed,
         }
     }
 }
