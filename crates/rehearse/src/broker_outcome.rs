@@ -119,6 +119,7 @@ impl BrokerMonitor {
         };
         if ids.iter().any(is_broker) {
             add_unavailable(run, &mut self.during);
+            add_without_failover(run, &mut self.during);
         }
     }
 
@@ -236,6 +237,26 @@ fn add_unavailable(run: &Run, unavailable: &mut UnavailablePartitions) -> usize 
         }
     });
     under_replicated
+}
+
+/// Adds the partitions whose leader is down, if too few voters run to elect another one.
+fn add_without_failover(run: &Run, unavailable: &mut UnavailablePartitions) {
+    let Some(node) = best_informed(run) else {
+        return;
+    };
+    let voters = node.voters();
+    let running = voters.iter().filter(|voter| run.is_up(voter.voter_key.id));
+    if running.count() > voters.len() / 2 {
+        return;
+    }
+    let running_brokers: BTreeSet<NodeId> = run.brokers().map(|broker| broker.id()).collect();
+    for topic in node.image().topics().iter() {
+        for partition in topic.partitions() {
+            if !running_brokers.contains(&NodeId(partition.leader)) {
+                unavailable.insert((topic.name().to_owned(), partition.partition_id), true);
+            }
+        }
+    }
 }
 
 /// Finds brokers whose heartbeat interval is not below the session timeout. They lose their session between any two heartbeats, although

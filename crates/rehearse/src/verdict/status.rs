@@ -43,7 +43,7 @@ pub enum Requirement {
     Messages,
     /// No loss was found, and the metadata of every voter and broker is shown to be kept.
     Metadata,
-    /// Like `Active`, and a majority of the voters stays up during every step.
+    /// Like `Active`, and a majority of the voters stays up after the first start.
     Quorum,
     /// The status is [`Status::Passed`], so there is no warning.
     Passed,

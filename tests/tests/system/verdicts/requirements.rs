@@ -1,4 +1,4 @@
-//! Tests that a pipeline can fail on an outage of the quorum, and on every warning.
+//! Tests that a pipeline can fail on an outage of the quorum or of a partition, and on every warning.
 
 use serde_json::Value;
 
@@ -39,6 +39,29 @@ fn quorum_is_met_only_while_a_majority_stays_up() {
                     "{voters} voters: {path}"
                 );
             }
+        }
+    }
+}
+
+/// One of the running nodes leads the only partition. If it is killed, only a quorum can elect another leader.
+#[test]
+fn a_partition_is_offline_while_no_quorum_can_replace_its_leader() {
+    for release in ["3.7.2", "4.4.0"] {
+        let env = TestEnv::from_scenario(&format!(
+            "version 3\nseed 1000\nrelease {release}\ncontrollers 1 2 3\nbrokers 1 2 3\nformat all\nstart all\nrun until stable\n\
+             admin create-topic orders on 1 2 3\nrun until stable\n"
+        ));
+        let is_available =
+            |steps: &str| is_met(&env, &format!("on {release}; {steps}"), "available");
+        for node in 1..=3 {
+            assert!(is_available(&format!("kill {node}")), "{release}: {node}");
+            // A clean shutdown hands the partition over while there is still a quorum.
+            let roll = format!("stop {node}; roll {release}");
+            assert!(is_available(&roll), "{release}: {roll}");
+            let others = (1..=3).filter(|other| *other != node);
+            let leaders =
+                others.filter(|other| !is_available(&format!("stop {node}; kill {other}")));
+            assert_eq!(leaders.count(), 1, "{release}: stop {node}");
         }
     }
 }
