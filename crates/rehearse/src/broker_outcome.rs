@@ -111,7 +111,7 @@ pub(crate) struct BrokerMonitor {
 
 impl BrokerMonitor {
     /// Records the unavailable partitions after the nodes `ids` have stopped.
-    pub(crate) fn record_outage(&mut self, run: &Run, ids: &[NodeId]) {
+    pub(crate) fn record_outage(&mut self, run: &Run, ids: &[NodeId], has_quorum: bool) {
         let is_broker = |id: &NodeId| {
             run.world()
                 .machine(*id)
@@ -119,7 +119,9 @@ impl BrokerMonitor {
         };
         if ids.iter().any(is_broker) {
             add_unavailable(run, &mut self.during);
-            add_without_failover(run, &mut self.during);
+            if !has_quorum {
+                add_without_failover(run, &mut self.during);
+            }
         }
     }
 
@@ -239,17 +241,12 @@ fn add_unavailable(run: &Run, unavailable: &mut UnavailablePartitions) -> usize 
     under_replicated
 }
 
-/// Adds the partitions whose leader is down, if too few voters run to elect another one.
+/// Adds the partitions whose leader is down. Without a quorum, no other replica can take over.
 fn add_without_failover(run: &Run, unavailable: &mut UnavailablePartitions) {
     let Some(node) = best_informed(run) else {
         return;
     };
-    let voters = node.voters();
-    let running = voters.iter().filter(|voter| run.is_up(voter.voter_key.id));
-    if running.count() > voters.len() / 2 {
-        return;
-    }
-    let running_brokers: BTreeSet<NodeId> = run.brokers().map(|broker| broker.id()).collect();
+    let running_brokers: BTreeSet<NodeId> = run.brokers().map(node::Broker::id).collect();
     for topic in node.image().topics().iter() {
         for partition in topic.partitions() {
             if !running_brokers.contains(&NodeId(partition.leader)) {

@@ -72,7 +72,7 @@ impl PlanRunner<'_> {
         if !self.cluster.run_until(STOP_TIMEOUT, is_down) {
             return false;
         }
-        self.brokers.record_outage(&self.cluster.run, &[id]);
+        self.record_outage(&[id]);
         true
     }
 

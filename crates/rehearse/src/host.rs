@@ -131,7 +131,7 @@ impl Host for StepHost<'_, '_> {
                     runner.cluster.director.disable_restart(*id);
                 }
             }
-            Moment::AfterStop(ids) => runner.brokers.record_outage(&runner.cluster.run, ids),
+            Moment::AfterStop(ids) => runner.record_outage(ids),
             Moment::WhileDown(id) => runner.apply_changes(id, self.changes),
             Moment::BeforeReformat(id) => runner.replication.record_wipe(id),
         }

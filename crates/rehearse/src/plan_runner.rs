@@ -170,6 +170,13 @@ impl<'a> PlanRunner<'a> {
         }
     }
 
+    /// Records the unavailable partitions after the nodes `ids` have stopped.
+    pub(super) fn record_outage(&mut self, ids: &[NodeId]) {
+        let has_quorum = !ids.iter().any(|id| self.no_quorum_without.contains(id));
+        self.brokers
+            .record_outage(&self.cluster.run, ids, has_quorum);
+    }
+
     /// Starts the nodes, and waits until a controller is active.
     pub(super) fn run_until_active(&mut self) {
         self.start(&self.cluster.ids(), &self.plan.order);
@@ -332,7 +339,7 @@ impl<'a> PlanRunner<'a> {
         self.cluster.crash_without_restart(id);
         let has_leader = |run: &Run| !run.is_up(id) && run.active().is_some();
         self.run_until(self.plan.wait_limit(), has_leader);
-        self.brokers.record_outage(&self.cluster.run, &[id]);
+        self.record_outage(&[id]);
         self.start(&[id], &StartOrder::default());
     }
 

@@ -43,13 +43,19 @@ fn quorum_is_met_only_while_a_majority_stays_up() {
     }
 }
 
-/// One of the running nodes leads the only partition. If it is killed, only a quorum can elect another leader.
+/// One of the nodes leads the only partition. If it is killed, only a quorum can elect another leader.
 #[test]
 fn a_partition_is_offline_while_no_quorum_can_replace_its_leader() {
-    for release in ["3.7.2", "4.4.0"] {
+    // In a dynamic quorum, a reformatted node runs but is no longer a voter.
+    for (release, format, lose_vote) in [
+        ("3.7.2", "", "stop"),
+        ("4.4.0", "", "stop"),
+        ("4.1.0", "initial-controllers", "stop"),
+        ("4.1.0", "initial-controllers", "reformat"),
+    ] {
         let env = TestEnv::from_scenario(&format!(
-            "version 3\nseed 1000\nrelease {release}\ncontrollers 1 2 3\nbrokers 1 2 3\nformat all\nstart all\nrun until stable\n\
-             admin create-topic orders on 1 2 3\nrun until stable\n"
+            "version 3\nseed 1000\nrelease {release}\ncontrollers 1 2 3\nbrokers 1 2 3\nformat all {format}\nstart all\n\
+             run until stable\nadmin create-topic orders on 1 2 3\nrun until stable\n"
         ));
         let is_available =
             |steps: &str| is_met(&env, &format!("on {release}; {steps}"), "available");
@@ -60,8 +66,8 @@ fn a_partition_is_offline_while_no_quorum_can_replace_its_leader() {
             assert!(is_available(&roll), "{release}: {roll}");
             let others = (1..=3).filter(|other| *other != node);
             let leaders =
-                others.filter(|other| !is_available(&format!("stop {node}; kill {other}")));
-            assert_eq!(leaders.count(), 1, "{release}: stop {node}");
+                others.filter(|other| !is_available(&format!("{lose_vote} {node}; kill {other}")));
+            assert_eq!(leaders.count(), 1, "{release}: {lose_vote} {node}");
         }
     }
 }

@@ -185,11 +185,11 @@ pub enum Requirement {
     /// that is lost during a step, and an implied roll of the brokers
     Healthy,
     /// The same as active, no partition is ever offline or below min.insync.replicas, and no configuration prevents a connection.
-    /// It accepts the time of a failover, and a quorum that is lost during a step while every partition's leader runs
+    /// It accepts the first start, the time of a failover, and a quorum that is lost during a step while every partition's leader runs
     Available,
     /// The same as active, a majority of the voters stays up after the first start, and no configuration prevents a connection
     Quorum,
-    /// The same as healthy, and there is no warning. It accepts the downtime of a step that restarts all nodes
+    /// The verdict is passed, without any of the warnings that healthy accepts. It accepts the downtime of --then
     Passed,
     /// The same as no-loss, and the messages of every partition were checked
     Messages,

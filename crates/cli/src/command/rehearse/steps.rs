@@ -27,7 +27,7 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
     (
         "then",
         "[ID=]RELEASE,…",
-        "Stop all nodes cleanly, and start them on these releases; a node that is not named keeps its own",
+        "Stop all given nodes cleanly, and start them on these releases; a node that is not named keeps its own",
         |text| Assignments::parse(text, parse_release).map(StepArg::Then),
     ),
     (
@@ -45,7 +45,7 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
     (
         "then-config",
         "ID=FILE",
-        "Give a node another server.properties, which it reads at the next --then or --roll; without one, all nodes are \
+        "Give a node another server.properties, which it reads at the next --then or roll; without one, all nodes are \
          restarted for it",
         |text| parse_node_and_value(text).map(|(id, file)| StepArg::Config(id, file.to_owned())),
     ),
