@@ -43,7 +43,8 @@ pub struct OverrideArgs {
     /// Fix a known bug in every release that has it
     #[arg(long = "without", value_name = "BUG", value_parser = KnownBugParser, hide_possible_values = true)]
     pub mended: Vec<&'static str>,
-    /// Give a rule another behaviour, in the release of --kafka, or else in every release (kraftsim explain activation lists some)
+    /// Give a rule another behaviour, in the release of --kafka or the target of an upgrade, or else in every release
+    /// (kraftsim explain activation lists some)
     #[arg(id = "rule", long = "rule", value_name = "RULE=BEHAVIOUR")]
     pub rules: Vec<RuleChange>,
 }
