@@ -22,7 +22,7 @@ const MAX_SHARDS: u64 = 100_000;
 pub const MAX_SEEDS_PER_SHARD: u64 = 10_000_000;
 /// The kraftsim versions that produce the same run and verdict for every seed, so that their shards can be merged. The shards of
 /// 0.1.1 carry the version 0.1.0. Add a version only if it reproduces the stored shard files in `tests/compat`.
-const COMPATIBLE_VERSIONS: [&str; 4] = ["0.1.0", "0.1.2", "0.1.3", "0.1.4"];
+const COMPATIBLE_VERSIONS: [&str; 5] = ["0.1.0", "0.1.2", "0.1.3", "0.1.4", "0.1.5"];
 
 /// One of `count` shards of a campaign. `index` starts at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
