@@ -1,9 +1,12 @@
-//! Selects the size of a test. `cargo test` runs a sample of the seeds or inputs, and `.ci/long` runs all of them.
+//! Selects the size of a test by its tier. `crates/kraftsim/tests/it` shares this file.
 
-/// Returns `full` if the environment variable `KRAFTSIM_LONG` is set, and `sample` otherwise.
-pub fn sample_or_full<T>(sample: T, full: T) -> T {
-    match std::env::var_os("KRAFTSIM_LONG") {
-        Some(_) => full,
-        None => sample,
+/// Returns `default` in `cargo test --workspace`, `full` in `.ci/run`, and `long` in `.ci/long`.
+pub fn by_tier<T>(default: T, full: T, long: T) -> T {
+    if cfg!(feature = "long-tests") {
+        long
+    } else if cfg!(feature = "full-tests") {
+        full
+    } else {
+        default
     }
 }

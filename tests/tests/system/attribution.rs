@@ -7,7 +7,7 @@ use kraftsim::upgrade::{
 use kraftsim_tests::bug_search::read_searches;
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use kraftsim_tests::mutants::{RESULTS, mutant_target, searched_mutants};
-use kraftsim_tests::tier::sample_or_full;
+use kraftsim_tests::tier::by_tier;
 use rayon::prelude::*;
 use releases::Mutant;
 use simulator::TraceOptions;
@@ -19,11 +19,11 @@ use simulator::world::TraceEvent;
 
 use crate::support::{Workdir, assert_exit, elements, list, split_args};
 
-/// Runs `check`, which returns an error message or `None`, on each mutant. Without `KRAFTSIM_LONG`, checks only every sixth.
+/// Runs `check`, which returns an error message or `None`, on each mutant. Outside the long tier, checks only every sixth.
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
     let describe_error = |mutant: &Mutant| Some(format!("{}: {}", mutant.name(), check(*mutant)?));
     let mutants = searched_mutants();
-    let mutants = mutants.par_iter().step_by(sample_or_full(6, 1));
+    let mutants = mutants.par_iter().step_by(by_tier(6, 6, 1));
     let errors: Vec<String> = mutants.filter_map(describe_error).collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }

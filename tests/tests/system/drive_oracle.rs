@@ -7,7 +7,7 @@ use kraftsim_tests::repository;
 use kraftsim_tests::schedules::{
     Recording, first_difference, is_unsupported_command, simulate_schedule,
 };
-use kraftsim_tests::tier::sample_or_full;
+use kraftsim_tests::tier::by_tier;
 use rayon::prelude::*;
 use releases::Release;
 use serde_json::{Value, json};
@@ -48,7 +48,7 @@ fn random_schedules_match_their_recorded_responses() {
     let files = repository::files(&folder, &[".jsonl.gz"]);
     assert!(files.len() >= 10, "recordings are missing");
     // A few very long recordings take half of the time, so only the full test suite replays them.
-    let max_bytes = sample_or_full(64 << 10, u64::MAX);
+    let max_bytes = by_tier(64 << 10, 64 << 10, u64::MAX);
     let files: Vec<&PathBuf> = files
         .iter()
         .filter(|path| path.metadata().unwrap().len() <= max_bytes)

@@ -12,7 +12,7 @@ use kraftsim::archive;
 use kraftsim::drive::{ScheduleLine, ScheduleSession};
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::hostile::{self, Sampler};
-use kraftsim_tests::tier::sample_or_full;
+use kraftsim_tests::tier::by_tier;
 use releases::Release;
 
 use crate::support::{Workdir, files, split_args};
@@ -52,7 +52,7 @@ fn archives() {
     let config = format!("{config}log.dirs={}\n", path("unpacked"));
     let config = folder.write("server.properties", config);
     bolero::check!()
-        .with_iterations(sample_or_full(30, 150))
+        .with_iterations(by_tier(30, 30, 150))
         .with_max_len(2_048)
         .for_each(|input: &[u8]| {
             folder.write("x.tar", hostile::archive::archive(&mut Sampler::new(input)));
@@ -115,7 +115,7 @@ fn scenarios() {
     let path = folder.path().join("a.scenario");
     let path_arg = path.display().to_string();
     bolero::check!()
-        .with_iterations(sample_or_full(80, 400))
+        .with_iterations(by_tier(80, 80, 400))
         .with_max_len(1_024)
         .for_each(|input: &[u8]| {
             fs::write(&path, hostile::scenario::scenario(&mut Sampler::new(input))).unwrap();
@@ -128,7 +128,7 @@ fn scenarios() {
 #[test]
 fn schedules() {
     bolero::check!()
-        .with_iterations(sample_or_full(60, 300))
+        .with_iterations(by_tier(60, 60, 300))
         .with_max_len(1_024)
         .for_each(|input: &[u8]| {
             let mut sampler = Sampler::new(input);
@@ -148,7 +148,7 @@ fn configurations() {
     let data = folder.arg("data");
     let releases = Release::ALL.map(Release::name);
     bolero::check!()
-        .with_iterations(sample_or_full(80, 400))
+        .with_iterations(by_tier(80, 80, 400))
         .with_max_len(512)
         .for_each(|input: &[u8]| {
             let mut sampler = Sampler::new(input);

@@ -7,7 +7,7 @@ use std::fs;
 use kraftsim_tests::bug_search::{Hit, read_searches};
 use kraftsim_tests::museum::{RESULTS, check_reproduction, page, search_target};
 use kraftsim_tests::repository;
-use kraftsim_tests::tier::sample_or_full;
+use kraftsim_tests::tier::by_tier;
 use simulator::search::{Failure, Signature};
 
 fn code_spans(page: &str) -> impl Iterator<Item = &str> {
@@ -100,7 +100,11 @@ fn the_recorded_seeds_still_find_their_bugs() {
             bugs_without_seed.extend(is_searched.then_some(bug.id));
             continue;
         };
-        if !sample_or_full(index % 8 == 0 && !is_stall(hit), true) {
+        if !by_tier(
+            index % 8 == 0 && !is_stall(hit),
+            index % 8 == 0 && !is_stall(hit),
+            true,
+        ) {
             if search_target(bug).violated_by(hit) != hit.invariants {
                 errors.push(format!(
                     "{}, {hit:?}: other invariants are violated",

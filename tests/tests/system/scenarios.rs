@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use kraftsim::Exit;
 use kraftsim_tests::repository;
-use kraftsim_tests::tier::sample_or_full;
+use kraftsim_tests::tier::by_tier;
 use rayon::prelude::*;
 use serde_json::Value;
 
@@ -37,7 +37,7 @@ fn every_scenario_passes_with_and_without_encoded_messages() {
         if exit != Exit::SUCCESS {
             return Some(format!("{name} fails: {encoded_run:#}"));
         }
-        let compare_without_encoding = index.is_multiple_of(sample_or_full(4, 1));
+        let compare_without_encoding = index.is_multiple_of(by_tier(4, 4, 1));
         (compare_without_encoding && encoded_run != run(path, &["--wire", "off"]).1)
             .then(|| format!("{name} changes when messages are encoded"))
     };

@@ -9,7 +9,7 @@ use kafka_protocol::protocol::{
     Decodable as _, Encodable as _, HeaderVersion as _, Request, StrBytes,
 };
 use kraftsim_tests::hostile::Sampler;
-use kraftsim_tests::tier::sample_or_full;
+use kraftsim_tests::tier::by_tier;
 use live::recording::Start;
 use node::Node;
 use protocol::wire::frame::FrameLimit;
@@ -374,7 +374,7 @@ fn fuzzed_streams() {
         valid_frames(),
     );
     bolero::check!()
-        .with_iterations(sample_or_full(600, 3_000))
+        .with_iterations(by_tier(600, 600, 3_000))
         .for_each(|bytes: &[u8]| {
             let mut sampler = Sampler::new(bytes);
             let frame = sampler.pick(&frames);

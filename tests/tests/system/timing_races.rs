@@ -7,7 +7,7 @@ use std::fs;
 use kraftsim_tests::agree::Kraftsim;
 use kraftsim_tests::cli::unpack_golden;
 use kraftsim_tests::repository::root;
-use kraftsim_tests::tier::sample_or_full;
+use kraftsim_tests::tier::by_tier;
 use serde::Deserialize;
 use serde_json::Value;
 use simulator::observer::EventData;
@@ -76,7 +76,11 @@ fn activation_races_with_the_exit_after_a_loader_fault() {
                 "seed {seed} on {release}"
             );
             simulated_outcomes.insert(outcome);
-            if sample_or_full(simulated_outcomes == recorded, false) {
+            if by_tier(
+                simulated_outcomes == recorded,
+                simulated_outcomes == recorded,
+                false,
+            ) {
                 break;
             }
         }

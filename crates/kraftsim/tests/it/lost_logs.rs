@@ -137,7 +137,7 @@ fn simulate_loss(
 #[test]
 fn the_manual_lists_the_worst_impact_for_every_subset() {
     let manual = read("docs/activation.md");
-    let seed_count = std::env::var_os("KRAFTSIM_LONG").map_or(1, |_| 10);
+    let seed_count = crate::tier::by_tier(1, 1, 10);
     let releases = [
         Release::V4_4_0,
         load_rule_set("after-commit"),

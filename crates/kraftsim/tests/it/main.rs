@@ -22,4 +22,7 @@ mod rule_sets;
 mod scenario_versions;
 mod stable;
 mod terminal_and_signals;
+#[path = "../../../../tests/src/tier.rs"]
+#[allow(unreachable_pub, reason = "the system tests export it")]
+mod tier;
 mod workdir;

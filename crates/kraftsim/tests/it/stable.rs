@@ -35,7 +35,7 @@ const MINUTE: Time = Time::from_secs(60);
 
 /// Runs of every profile without a violation, with the known bugs fixed.
 fn runs() -> impl Iterator<Item = (String, SeedOutcome)> {
-    let count = std::env::var_os("KRAFTSIM_LONG").map_or(4, |_| 60);
+    let count = crate::tier::by_tier(4, 4, 60);
     let cases = (1..=count).flat_map(|seed| PROFILES.map(|profile| (seed, profile)));
     cases.filter_map(|(seed, profile)| {
         let releases = RELEASES[seed as usize % RELEASES.len()];

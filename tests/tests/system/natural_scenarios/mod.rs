@@ -5,7 +5,7 @@ mod generator;
 use std::collections::BTreeMap;
 
 use kraftsim_tests::cli::run_cli;
-use kraftsim_tests::tier::sample_or_full;
+use kraftsim_tests::tier::by_tier;
 use releases::{KNOWN_BUGS, KnownBug};
 use simulator::scenario::parse;
 use simulator::scenario::run::Options;
@@ -14,7 +14,7 @@ use simulator::search::{InputFiles, Sweep, SweepOutcome, SweepPoint};
 use crate::support::Workdir;
 
 fn seeds() -> std::ops::Range<u64> {
-    0..sample_or_full(4, 80)
+    0..by_tier(4, 4, 80)
 }
 
 fn known_bugs() -> impl Iterator<Item = &'static str> {
@@ -57,7 +57,7 @@ fn a_natural_scenario_passes_run_with_any_seed() {
         "--jobs",
         "1",
     ];
-    args.extend(["--seeds", sample_or_full("3", "10")]);
+    args.extend(["--seeds", by_tier("3", "3", "10")]);
     args.extend(known_bugs().flat_map(|bug| ["--without", bug]));
     let output = run_cli(&args);
     assert_eq!(output.code, 0, "{}{}", output.out, output.err);
@@ -73,7 +73,7 @@ fn a_natural_scenario_survives_any_single_fault() {
         assert_eq!(*sweep.without.outcome(), SweepOutcome::PASSED, "{text}");
         assert_eq!(sweep.unmet_liveness_property(), None, "{text}");
         // A whole sweep has thousands of runs, so each seed takes other ones.
-        let counts = sample_or_full([2, 20, 6], [4, 60, 16]);
+        let counts = by_tier([2, 20, 6], [2, 20, 6], [4, 60, 16]);
         for (points, count) in by_kind(&sweep.points).into_iter().zip(counts) {
             let stride = points.len().div_ceil(count);
             for point in points

@@ -39,7 +39,7 @@ fn any_release_generator() -> Generator {
 fn shrink(checker: &Checker, path: &UpgradePath) -> Verdict {
     checker.shrink(
         checker.verdict(path).unwrap(),
-        tier::sample_or_full(60_000, 15_000_000), // The budget in simulated events. The larger one is `DEFAULT_EVENT_BUDGET`.
+        tier::by_tier(60_000, 60_000, 15_000_000), // The budget in simulated events. The larger one is `DEFAULT_EVENT_BUDGET`.
         &|| false,
     )
 }
@@ -48,7 +48,7 @@ fn shrink(checker: &Checker, path: &UpgradePath) -> Verdict {
 fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
     let baseline_checker = Checker::accepting_known_hazards();
     let mutants = Mutant::ALL.iter().filter(|mutant| needs_upgrade(**mutant));
-    for mutant in mutants.step_by(tier::sample_or_full(3, 1)) {
+    for mutant in mutants.step_by(tier::by_tier(3, 3, 1)) {
         let checker = baseline_checker.clone().with_bug(mutant.name());
         let generator = match mutant {
             // Only `latest` lets the new release bootstrap.
@@ -76,7 +76,7 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
 
 #[test]
 fn every_upgrade_hazard_is_reported_and_shrinks_to_five_steps() {
-    for (name, from, to, seed) in KNOWN_HAZARDS.iter().step_by(tier::sample_or_full(2, 1)) {
+    for (name, from, to, seed) in KNOWN_HAZARDS.iter().step_by(tier::by_tier(2, 2, 1)) {
         assert!(*seed <= MAX_PATHS);
         let path = Generator::new([*from], [*to]).generate(*seed).unwrap();
         let hazards = Checker::accepting_known_hazards()
@@ -154,7 +154,7 @@ fn paths_cover_every_release_and_feature() {
 fn a_path_executes_its_steps_and_matches_its_scenario() {
     let mut fired = Vec::new(); // For each scheduled fault, whether it was triggered.
     // Seed 305 covers a path on which KAFKA-19497 keeps a broker fenced.
-    for seed in (1..=tier::sample_or_full(60, 1_000)).chain([305]) {
+    for seed in (1..=tier::by_tier(60, 60, 1_000)).chain([305]) {
         let path = any_release_generator().generate(seed).unwrap();
         let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
         fired.extend(
@@ -236,7 +236,7 @@ fn only_two_known_bugs_cannot_be_injected_into_a_path() {
 fn a_rule_override_fails_the_same_paths_as_the_buggy_release() {
     let (checker, mut trigger_count) = (Checker::accepting_known_hazards(), 0);
     let modified_release: Release = "4.0.1+legacy_file_level=CheckedAtStart".parse().unwrap();
-    for seed in 1..=tier::sample_or_full(40, MAX_PATHS) {
+    for seed in 1..=tier::by_tier(40, 40, MAX_PATHS) {
         let check = |to| {
             checker.check(
                 &Generator::new([V3_9_2], [to])

@@ -34,7 +34,7 @@ const SCENARIO_SUFFIXES: [(&str, bool); 4] = [
 ];
 
 fn case_count(quick_count: usize) -> usize {
-    tier::sample_or_full(quick_count, 10 * quick_count)
+    tier::by_tier(quick_count, quick_count, 10 * quick_count)
 }
 
 /// Generates `unmutated_count` scenarios without a mutant, followed by one scenario per mutant.
@@ -83,7 +83,7 @@ fn every_mutant_fails_in_every_entry_point() {
     let searches = read_searches(RESULTS).unwrap();
     for mutant in searched_mutants()
         .into_iter()
-        .step_by(tier::sample_or_full(8, 1))
+        .step_by(tier::by_tier(8, 8, 1))
     {
         let search = &searches[mutant.name()];
         let hits = search

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use determinism::Rng;
 use image::{Delta, Dialect, MetadataImage, metadata_records};
-use kraftsim_tests::tier::sample_or_full;
+use kraftsim_tests::tier::by_tier;
 use raft_log::batch::read_batches;
 use releases::Release;
 use serde_json::Value;
@@ -246,7 +246,7 @@ fn check_seed(seed: u64) -> Vec<String> {
 #[test]
 fn a_claim_of_no_loss_is_true() {
     let requested_count = std::env::var("KRAFTSIM_MISTAKES").ok();
-    let may_end_early = sample_or_full(requested_count.is_none(), false);
+    let may_end_early = by_tier(requested_count.is_none(), requested_count.is_none(), false);
     let count = requested_count.map_or(60, |count| count.parse().unwrap());
     let mut observed_results = BTreeSet::new();
     // These results must occur, so that the property cannot hold vacuously. The quick test tier stops once they all have.

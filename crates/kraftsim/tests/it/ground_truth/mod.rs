@@ -71,7 +71,7 @@ impl<'a> Archives<'a> {
 }
 
 fn seeds(default_count: u8) -> std::ops::Range<u8> {
-    0..std::env::var_os("KRAFTSIM_LONG").map_or(default_count, |_| 200)
+    0..crate::tier::by_tier(default_count, default_count, 200)
 }
 
 struct Sampler(Rng);

@@ -91,7 +91,7 @@ fn every_incident_has_the_same_diagnosis() {
     names.sort();
     assert!(names.len() > 100);
     // Check every 12th incident, or all of them in a long test run.
-    let stride = std::env::var_os("KRAFTSIM_LONG").map_or(12, |_| 1);
+    let stride = crate::tier::by_tier(12, 12, 1);
     let mismatches = names.iter().step_by(stride).filter(|name| {
         let [mut from_dirs, from_archives] = diagnose_both(name, "");
         // An archive records whether its node was running, so only plain directories get the hint about `--live-copies`.

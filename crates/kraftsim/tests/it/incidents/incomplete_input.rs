@@ -19,7 +19,7 @@ use super::evidence::strip_segments;
 use super::{Incident, incidents_with, read_recording, strings};
 
 const SEED_COUNT: u64 = 2;
-/// The broken clusters in `tests/incidents` that always run. The others run only if `KRAFTSIM_LONG` is set.
+/// The broken clusters in `tests/incidents` that always run. The others run only in the long tier.
 const REGRESSIONS: [&str; 9] = [
     "disk-lost-while-node-down",
     "empty-partitions",
@@ -243,7 +243,7 @@ fn presumes_lost_nodes(procedure: &Procedure) -> bool {
 #[test]
 fn incomplete_input_never_gives_a_misleading_diagnosis() {
     let mut names = BTreeSet::from(REGRESSIONS.map(str::to_owned));
-    if std::env::var_os("KRAFTSIM_LONG").is_some() {
+    if cfg!(feature = "long-tests") {
         names.extend(EXTRA_INCIDENTS.map(str::to_owned));
         names.extend(incidents_with("result.json"));
     }

@@ -56,7 +56,7 @@ impl Holders {
 #[test]
 fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
     let incident = Incident::new("seed-1059");
-    let count = std::env::var_os("KRAFTSIM_LONG").map_or(24, |_| 300);
+    let count = crate::tier::by_tier(24, 24, 300);
     let (mut kept_count, mut destroyed_count) = (0, 0);
     for seed in 0..count {
         let mut rng = Rng::from_seed(seed);

@@ -155,10 +155,10 @@ fn check_incident(name: &str) -> Option<bool> {
 fn no_incident_passes_wrongly_or_loses_more_than_reported() {
     let folders = fs::read_dir(repo_root().join("tests/incidents")).unwrap();
     let names = folders.map(|entry| entry.unwrap().file_name().into_string().unwrap());
-    // Without `KRAFTSIM_LONG`, only the three-digit seeds and these regression cases run.
+    // Outside the long tier, only the three-digit seeds and these regression cases run.
     let regressions =
         [1023, 1045, 1117, 4013, 4018, 10005, 60025].map(|seed| format!("seed-{seed}"));
-    let is_long_test_run = std::env::var_os("KRAFTSIM_LONG").is_some();
+    let is_long_test_run = cfg!(feature = "long-tests");
     let results: Vec<bool> = names
         .filter(|name| name.starts_with("seed-"))
         .filter(|name| is_long_test_run || name.len() < 9 || regressions.contains(name))

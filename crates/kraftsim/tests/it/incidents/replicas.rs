@@ -309,7 +309,7 @@ fn emptied_segments_are_detected_even_with_damaged_checkpoints() {
 /// plan must report a loss in the same partitions as it does with the starts appended.
 #[test]
 fn a_plan_that_ends_offline_reports_the_loss_that_follows() {
-    let stride = std::env::var_os("KRAFTSIM_LONG").map_or(10, |_| 1);
+    let stride = crate::tier::by_tier(10, 10, 1);
     for (name, count) in [("seed-1059", 3), ("seed-1015", 2)] {
         let incident = Incident::new(name);
         let steps = |step: &str, set: u32| -> String {
