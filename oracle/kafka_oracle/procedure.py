@@ -98,6 +98,8 @@ class Executor:
             raise CommandError(f"it is for node {node}, which is not given")
         host = self.config(node).parent if is_created else self.nodes.folder
         host.mkdir(exist_ok=True)
+        if check := command.get("host_check"):
+            run_shell(f"SERVER_PROPERTIES={shlex.quote(str(self.config(node).resolve()))}; {check}", host, release)
         if command["shell"] and action == "wait":
             # The operator has nothing but this command, so the oracle adds no wait of its own.
             run_shell(command["shell"], host, release)

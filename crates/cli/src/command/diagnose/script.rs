@@ -1,7 +1,8 @@
 //! Renders the instructions of a procedure as blocks that can be pasted into a POSIX shell.
 //!
-//! A block stops at its first error, and ends before a wait, a transfer or the stop of a running node. The next one runs only after the
-//! operator has set `DONE` to its number, so pasting everything at once cannot skip a wait.
+//! A block is for one node. It begins with a check of the host, and stops at its first error. A stage has at most one block for each node,
+//! so no edit can follow a failed backup. The blocks of the next stage run only after the operator has set `DONE` to its number, so pasting
+//! everything at once cannot skip a wait.
 
 use engine::describe::{self, escape_unprintable};
 use rehearse::recovery::{Action, Instruction};
@@ -9,10 +10,14 @@ use terminal::console::Tone;
 
 use crate::command::rehearse::summary::{SummaryLine, line};
 
-const WHERE_TO_RUN: &str = "# Paste each block on the named node's host, as Kafka's user, in a folder on persistent storage outside the log directories.";
+const WHERE_TO_RUN: &str = "# Paste the next line on every host, and each block on the named node's host, as Kafka's user, in a folder on persistent storage outside the log directories.";
 
 fn is_wait(step: &Instruction) -> bool {
     matches!(step.action, Action::Wait | Action::Transfer) || step.stops_running_node
+}
+
+fn has_command(step: &Instruction) -> bool {
+    step.shell.is_some()
 }
 
 /// Everything but the commands is a comment.
@@ -20,42 +25,67 @@ pub(super) fn script_lines(instructions: &[Instruction]) -> Vec<SummaryLine> {
     let mut lines = vec![line(Tone::Faint, WHERE_TO_RUN)];
     // An earlier procedure may have left the variable set.
     lines.push(line(Tone::Strong, "unset DONE"));
-    let (mut rest, mut wait_count) = (instructions, 0);
-    while let Some(first) = rest.iter().position(|step| step.shell.is_some()) {
-        let (manual, block) = rest.split_at(first);
-        let before_wait = block.iter().take_while(|step| !is_wait(step));
-        let commands = before_wait
-            .enumerate()
-            .filter(|(_, step)| step.shell.is_some());
-        let (block, later) = block.split_at(commands.last().map_or(1, |(index, _)| index + 1));
+    let (mut rest, mut done) = (instructions, 0);
+    while let Some(first) = rest.iter().position(has_command) {
+        let is_first_stage = rest.len() == instructions.len();
+        let (manual, commands) = rest.split_at(first);
+        let (stage, later) = commands.split_at(stage_length(commands));
         lines.extend(commented(manual));
-        let follows_wait = manual.iter().any(is_wait);
-        wait_count += usize::from(follows_wait);
-        if follows_wait {
-            lines.push(line(
-                Tone::Warning,
-                format!("# only then type DONE={wait_count}, and paste the next block"),
-            ));
+        done += usize::from(!is_first_stage || manual.iter().any(is_wait));
+        let mut stage = stage.to_vec();
+        while let Some(node) = stage.first().map(|step| step.node) {
+            let of_node: Vec<_> = stage.extract_if(.., |step| step.node == node).collect();
+            lines.extend(block(&of_node, done));
         }
-        lines.push(line(Tone::Strong, "(set -e"));
-        if follows_wait {
-            let guard = format!(
-                r#"[ "${{DONE-}}" = {wait_count} ] || {{ echo "first do the steps before DONE={wait_count}" >&2; exit 1; }}"#
-            );
-            lines.push(line(Tone::Strong, guard));
-        }
-        let by_host: Vec<_> = block.chunk_by(|a, b| a.node == b.node).collect();
-        for part in &by_host {
-            // The operator can then paste the part of one host alone.
-            let is_nested = by_host.len() > 1 && part.iter().any(|step| step.shell.is_some());
-            lines.extend(is_nested.then(|| line(Tone::Strong, "(set -e")));
-            lines.extend(commented(part));
-            lines.extend(is_nested.then(|| line(Tone::Strong, ")")));
-        }
-        lines.push(line(Tone::Strong, ")"));
         rest = later;
     }
     lines.extend(commented(rest));
+    lines
+}
+
+/// How many instructions, from the command at the start to another command, need no order between their nodes. That holds for the files
+/// of stopped nodes, but not for requests to the cluster.
+fn stage_length(steps: &[Instruction]) -> usize {
+    let is_request = |step: &Instruction| step.action == Action::Admin;
+    let is_in_stage = |step: &&Instruction| {
+        let is_ordered = is_request(step) || is_request(&steps[0]);
+        !is_wait(step)
+            && step.action != Action::Start
+            && (!is_ordered || step.node == steps[0].node)
+    };
+    let stage = &steps[..steps.iter().take_while(is_in_stage).count()];
+    stage.iter().rposition(has_command).unwrap_or(0) + 1
+}
+
+/// The instructions of one node. Unless `done` is 0, the commands run only if `DONE` has that value.
+fn block(steps: &[Instruction], done: usize) -> Vec<SummaryLine> {
+    let first = steps.iter().position(has_command);
+    let (Some(first), Some(last)) = (first, steps.iter().rposition(has_command)) else {
+        return commented(steps);
+    };
+    let mut lines = commented(&steps[..first]);
+    if let Some(node) = steps[first].node {
+        let heading = format!("# on the host of node {node}:");
+        lines.push(line(Tone::Strong, heading));
+    }
+    if done > 0 {
+        let hint = format!("# only then type DONE={done}, and paste the next block");
+        lines.push(line(Tone::Warning, hint));
+    }
+    lines.push(line(Tone::Strong, "(set -e"));
+    if let Some(check) = &steps[first].host_check {
+        let check = format!("{} || exit", escape_unprintable(check));
+        lines.push(line(Tone::Faint, check));
+    }
+    if done > 0 {
+        let check = format!(
+            r#"[ "${{DONE-}}" = {done} ] || {{ echo "first do the steps before DONE={done}" >&2; exit 1; }}"#
+        );
+        lines.push(line(Tone::Strong, check));
+    }
+    lines.extend(commented(&steps[first..=last]));
+    lines.push(line(Tone::Strong, ")"));
+    lines.extend(commented(&steps[last + 1..]));
     lines
 }
 

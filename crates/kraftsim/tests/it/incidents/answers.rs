@@ -418,18 +418,24 @@ fn a_pasted_procedure_stops_at_an_error_and_before_a_wait() {
     assert_eq!(document["procedures"][0]["kind"], "elect-leaders");
     assert_eq!(document["procedures"][0]["then"]["losses"], json!([]));
     assert_eq!(document["unread_replicas"], json!({}));
-    copies
-        .dir
-        .write("script", copies.text("diagnose --procedure 1"));
-    // Every program only records its call, and the first one fails.
+    // The folder stands for the hosts of all nodes, so their checks are left out.
+    let commands = list(&document["procedures"][0]["commands"]).iter();
+    let checks = commands.filter_map(|command| command["host_check"].as_str());
+    let script = copies.text("diagnose --procedure 1");
+    let script = checks.fold(script, |script, check| script.replace(check, "true"));
+    copies.dir.write("script", script);
+    // Every program only records its call, and the first one of each node fails.
     copies.dir.shell(
         r"mkdir bin; for name in mkdir cp sed rm kafka-leader-election.sh; do
              printf '#!/bin/sh\necho %s >>calls\n[ %s != mkdir ]\n' $name $name >bin/$name; chmod +x bin/$name
            done",
     );
     for (typed, expected) in [
-        ("", json!(["mkdir"])),
-        ("DONE=1", json!(["mkdir", "kafka-leader-election.sh"])),
+        ("", json!(["mkdir", "mkdir", "mkdir"])),
+        (
+            "DONE=1",
+            json!(["mkdir", "mkdir", "mkdir", "kafka-leader-election.sh"]),
+        ),
     ] {
         // The value in the environment is left over from an earlier procedure.
         copies.dir.shell(&format!(

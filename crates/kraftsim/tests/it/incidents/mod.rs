@@ -8,6 +8,7 @@ mod collect;
 mod collected_configurations;
 mod damaged_replicas;
 mod evidence;
+mod hosts;
 mod identical_damage;
 mod incomplete_input;
 mod kept;

@@ -204,6 +204,7 @@ impl Script<'_> {
         self.add(Some(*node), Action::Edit, text, None);
         let dir = self.server(*node).metadata_log_dir;
         self.stopped.insert(*node);
+        self.templates.insert(*node, *template);
         let meta = MetaProperties::v1(&created.cluster_id, *node, created.directory);
         self.put(*node, &path::join(&dir, META_FILE), &meta.to_bytes(""));
     }

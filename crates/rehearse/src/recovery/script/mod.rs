@@ -4,6 +4,7 @@
 
 mod deployment;
 mod file_edits;
+mod host_check;
 mod tools;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,6 +52,9 @@ pub struct Instruction {
     pub text: String,
     /// The shell command, or `None` if it depends on how Kafka is deployed.
     pub shell: Option<String>,
+    /// A shell command that changes nothing, and fails unless it runs on the host of `node`. Run it before `shell`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub host_check: Option<String>,
     /// The release that the node runs, and whose tools the command uses.
     #[serde(serialize_with = "serial::optional_release")]
     pub release: Option<Release>,
@@ -78,6 +82,8 @@ struct Script<'a> {
     /// Paths that earlier instructions created (true) or moved away (false).
     changed: BTreeMap<(NodeId, String), bool>,
     archived_nodes: BTreeSet<NodeId>,
+    /// For each node that an instruction has created, the node whose configuration it copies.
+    templates: BTreeMap<NodeId, NodeId>,
     instructions: Vec<Instruction>,
 }
 
@@ -117,6 +123,7 @@ pub(super) fn instructions(
         serving: Vec::new(),
         changed: BTreeMap::new(),
         archived_nodes: BTreeSet::new(),
+        templates: BTreeMap::new(),
         instructions: Vec::new(),
     };
     for step in steps {
@@ -135,7 +142,9 @@ impl<'a> Script<'a> {
     ) {
         let release = node.and_then(|id| self.releases.get(&id).copied());
         let is_running = node.map_or(self.inputs.is_live, |id| self.inputs.is_live_copy(id));
+        let host = node.filter(|_| shell.is_some());
         self.instructions.push(Instruction {
+            host_check: host.map(|id| self.host_check(id)),
             stops_running_node: action == Action::Stop && is_running,
             node,
             action,

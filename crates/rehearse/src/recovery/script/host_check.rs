@@ -1,0 +1,142 @@
+//! The command that fails on every host but that of one node.
+//!
+//! Hosts often have the same paths, so it compares the node ids in two files. The configuration identifies a node whose disk is empty, and
+//! `meta.properties` one whose configuration is on every host. If neither has an id, the operator names the node in `THIS_NODE`.
+
+use std::collections::BTreeSet;
+
+use config::meta_properties::FILE_NAME as META_FILE;
+use disk::path;
+use records::NodeId;
+
+use super::{Script, Syntax, operand, quoted};
+use crate::edits::NODE_ID;
+use crate::inventory::meta_property_in;
+
+/// An awk program that prints the `node.id` of a Java properties file, or else its `broker.id`. It prints nothing unless that is a number.
+const ID_IN_PROPERTIES: &str = concat!(
+    // Replaces escape sequences. Only printable ASCII can be part of these keys and of a number.
+    r#"function u(s,r,c,j){while(match(s,/\\./)){r=r substr(s,1,RSTART-1);c=substr(s,RSTART+1,1);s=substr(s,RSTART+2);"#,
+    r#"if(c=="u"){c=0;for(j=1;j<5;j++)c=c*16+index("123456789abcdef",tolower(substr(s,j,1)));s=substr(s,5);"#,
+    r#"c=c>32&&c<127?sprintf("%c",c):" "}else if(c~/[tnrf]/)c=" ";r=r c}return r s}"#,
+    // Splits the lines at CR, LF or both, and skips comments.
+    r#"{t=t $0 "\n"}END{gsub(/\r\n?/,"\n",t);n=split(t,a,"\n");for(i=1;i<=n;i++){s=a[i];sub(/^[ \t\f]+/,"",s);if(l==""&&s~/^[#!]/)continue;"#,
+    // An odd number of backslashes continues the line.
+    r#"l=l s;if(match(s,/\\+$/)&&RLENGTH%2){sub(/.$/,"",l);continue}"#,
+    // The last value of a key wins.
+    r#"match(l,/^([^\\=: \t\f]|\\.)*/);k=substr(l,1,RLENGTH);v=substr(l,RLENGTH+1);sub(/^[ \t\f]*[=:]?/,"",v);p[u(k)]=u(v);l=""}"#,
+    r#"v=("node.id" in p)?p["node.id"]:p["broker.id"];if(v~/^[ \t\f]*[+]?[0-9]+[ \t\f]*$/)print v+0}"#,
+);
+
+/// An awk program that prints the value of the variables `names` in an environment or Compose file, if it is the same number everywhere.
+const ID_IN_VARIABLES: &str = concat!(
+    r#"{sub(/(^|[ \t])#.*/,"");n=split($0,a,names);for(i=2;i<=n;i++){v=a[i];if(v~/^[A-Za-z0-9_]/)continue;"#,
+    r#"sub(/^["\047 \t]*[=:]["\047 \t]*/,"",v);sub(/[]"\047 \t\r,}].*/,"",v);if(!(v in p))c++;p[v];id=v}}"#,
+    r"END{if(c==1&&id~/^[0-9]+$/)print id+0}",
+);
+
+/// Defines a shell function that runs awk on the file `$1`, if that exists.
+fn reader(name: &str, options: &str, program: &str) -> String {
+    format!(r#"{name}() {{ [ ! -e "$1" ] || LC_ALL=C awk {options}'{program}' <"$1"; }}; "#)
+}
+
+impl Script<'_> {
+    /// The check for the next instruction. It is a subshell, so that it cannot close the operator's shell.
+    pub(super) fn host_check(&self, id: NodeId) -> String {
+        let mut functions = reader("id_in", "", ID_IN_PROPERTIES);
+        let template = self.templates.get(&id).copied();
+        let setting = |key| self.deployment.setting(template.unwrap_or(id), key);
+        let (mut files, mut read_config) = (Vec::new(), String::new());
+        if let Some(config) = setting(NODE_ID) {
+            let file = operand(&config.file);
+            read_config = if config.syntax == Syntax::Other {
+                let alias = setting("broker.id").map(|alias| format!("|{}", alias.name));
+                let names = quoted(&format!(
+                    "names={}{}",
+                    config.name,
+                    alias.unwrap_or_default()
+                ));
+                functions += &reader("id_in_env", &format!("-v {names} "), ID_IN_VARIABLES);
+                format!("$(id_in_env {file})")
+            } else if template.is_some() {
+                files.push("$SERVER_PROPERTIES".to_owned());
+                format!(r#"$(file={file}; id_in "${{SERVER_PROPERTIES:-$file}}")"#)
+            } else {
+                format!("$(id_in {file})")
+            };
+            files.push(config.file);
+        }
+        let (meta_file, stored_ids) = self.expected_meta_properties(id);
+        let meta_file = self
+            .deployment
+            .host_path(template.unwrap_or(id), &meta_file);
+        let read_meta = format!("$(id_in {})", operand(&meta_file));
+        files.push(meta_file);
+        let patterns = self.accepted_ids(id, &stored_ids).join("|");
+        let message = quoted(&format!(
+            "nothing was changed: this block is for the host of node {id}, and these files do not identify it: {}. If they have no node id, and this is that host, type THIS_NODE={id}",
+            files.join(", ")
+        ));
+        format!(
+            r#"({functions}case "{read_config}/{read_meta}/${{THIS_NODE-}}" in {patterns}) ;; *) printf '%s\n' {message} >&2; exit 1;; esac)"#
+        )
+    }
+
+    /// The `case` patterns for `CONFIGURED/STORED/THIS_NODE` that identify a node.
+    fn accepted_ids(&self, id: NodeId, stored_ids: &BTreeSet<Option<NodeId>>) -> Vec<String> {
+        let others = || self.plan.node_ids().filter(|other| *other != id);
+        // Swapped ids, or a cloned or swapped disk, make an id appear on another host too.
+        let is_configured_elsewhere = |found: NodeId| {
+            others().any(|other| [other, self.plan.renumbered(other)].contains(&found))
+        };
+        let is_stored_elsewhere = |found: NodeId| {
+            others().any(|other| match self.stored_id(other) {
+                Some((_, stored)) if stored == found => true,
+                _ => self.plan.renumbered(other) == found,
+            })
+        };
+        // The operator may change the id in an environment before or after pasting a block.
+        let configured_ids = BTreeSet::from([None, Some(id), Some(self.plan.renumbered(id))]);
+        let text = |id: Option<NodeId>| id.map(|id| id.to_string()).unwrap_or_default();
+        let mut patterns = Vec::new();
+        for configured in configured_ids {
+            for stored in stored_ids {
+                let is_proof = configured.is_some_and(|found| !is_configured_elsewhere(found))
+                    || stored.is_some_and(|found| !is_stored_elsewhere(found));
+                let named = if is_proof { "*" } else { &id.to_string() };
+                patterns.push(format!("{}/{}/{named}", text(configured), text(*stored)));
+            }
+        }
+        patterns
+    }
+
+    /// The first directory of a given node whose `meta.properties` has a node id, and that id.
+    fn stored_id(&self, id: NodeId) -> Option<(String, NodeId)> {
+        let node = self.input_node(id)?;
+        let input = self.inputs.nodes.get(&id);
+        if input.is_some_and(|input| input.is_formatted_in_memory) {
+            return None;
+        }
+        node.server().all_directories().into_iter().find_map(|dir| {
+            let property = |key| meta_property_in(&node.disk, &dir, key);
+            let stored = property(NODE_ID).or_else(|| property("broker.id"))?;
+            Some((dir, NodeId(stored.trim().parse().ok()?)))
+        })
+    }
+
+    /// A `meta.properties` of the node, and the ids that it can have after the instructions so far. `None` stands for no id or no file.
+    fn expected_meta_properties(&self, id: NodeId) -> (String, BTreeSet<Option<NodeId>>) {
+        let later_ids = BTreeSet::from([None, Some(self.plan.renumbered(id))]);
+        let Some((dir, stored)) = self.stored_id(id) else {
+            let dir = self.server(id).metadata_log_dir;
+            return (path::join(&dir, META_FILE), later_ids);
+        };
+        let file = path::join(&dir, META_FILE);
+        let is_changed = |path: &String| self.changed.contains_key(&(id, path.clone()));
+        if is_changed(&file) || is_changed(&dir) {
+            (file, later_ids)
+        } else {
+            (file, BTreeSet::from([Some(stored)]))
+        }
+    }
+}
