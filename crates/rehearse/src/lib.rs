@@ -8,6 +8,7 @@
 mod broker_outcome;
 mod broker_roll;
 mod compat;
+mod config_override;
 mod crash;
 pub mod diagnose;
 mod edits;

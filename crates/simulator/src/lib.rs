@@ -191,9 +191,9 @@ pub mod rehearse {
     /// The verdict that `rehearse` and `diagnose` print.
     pub mod verdict {
         pub use ::rehearse::verdict::{
-            Answer, EarlyExit, Inputs, LeftoverRegistration, LostRange, MetadataState, NodeInput,
-            Problem, ProblemKind, Requirement, Status, Unavailable, Unchecked, Verdict,
-            VerdictReport,
+            Answer, ConfigOverride, EarlyExit, Inputs, LeftoverRegistration, LostRange,
+            MetadataState, NodeInput, Problem, ProblemKind, Requirement, Status, Unavailable,
+            Unchecked, Verdict, VerdictReport,
         };
     }
 

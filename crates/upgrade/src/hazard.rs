@@ -1,9 +1,11 @@
 //! Describes the triggers and workarounds of the known Kafka problems that upgrades can hit.
 
 use invariants::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
+use releases::replication::EligibleLeaders;
 use releases::{KnownBug, Release};
 
-/// A known Kafka bug, or a finding (a Kafka problem for which no fix is modelled). `kraftsim explain NAME` has its details.
+/// A known Kafka bug, a finding (a Kafka problem for which no fix is modelled), or a side effect of an upgrade.
+/// `kraftsim explain NAME` has its details.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Hazard {
@@ -41,6 +43,27 @@ const PRECONDITIONS_OF_UPGRADES: [Precondition; 9] = [
 ];
 
 impl Hazard {
+    /// Kafka documents this behaviour (4.4:docs/operations/eligible-leader-replicas.md), so no path fails because of it.
+    pub const MIN_ISR_OVERRIDDEN: Hazard = Hazard {
+        name: "min-isr-overridden",
+        precondition: "Eligible leader replicas get enabled: by their feature, or from 4.1 on by `upgrade --release-version` or at bootstrap. \
+            Unless the cluster has a dynamic min.insync.replicas, the value in the active controller's file, by default 1, then overrides \
+            the brokers' files. Dynamic values of single brokers are removed.",
+        workaround: Some(
+            "First set min.insync.replicas in the files of all controllers, or run `kafka-configs.sh --bootstrap-server BROKER --alter \
+            --entity-type brokers --entity-default --add-config min.insync.replicas=N`. `kraftsim rehearse` compares the files.",
+        ),
+    };
+
+    /// The hazards that an upgrade between one of these pairs of releases can have although every step succeeds. The old release does not
+    /// matter, because a cluster keeps its feature levels until it is finalized.
+    pub fn side_effects(pairs: &[(Release, Release)]) -> Vec<Hazard> {
+        let has_elr =
+            |to: Release| to.rules().replication.eligible_leaders == EligibleLeaders::ByFeature;
+        let can_enable_elr = pairs.iter().any(|(_, to)| has_elr(*to));
+        Vec::from_iter(can_enable_elr.then_some(Self::MIN_ISR_OVERRIDDEN))
+    }
+
     /// Whether an upgrade between one of these pairs of releases causes the hazard: it needs another release or level, or the upgrade brings the bug.
     /// The other hazards also come with restarts and maintenance on the old release.
     pub fn is_of_upgrade(&self, pairs: &[(Release, Release)]) -> bool {
@@ -48,6 +71,7 @@ impl Hazard {
         needs
             .iter()
             .any(|needed| PRECONDITIONS_OF_UPGRADES.contains(needed))
+            || Self::side_effects(pairs).contains(self)
             || KnownBug::named(self.name).is_ok_and(|bug| {
                 BUGS_OF_UPGRADES.contains(&bug)
                     || pairs
@@ -56,8 +80,11 @@ impl Hazard {
             })
     }
 
-    /// Looks up a bug by its id, or a finding by its name.
+    /// Looks up a bug by its id, or a finding or side effect by its name.
     pub fn named(name: &str) -> Option<Self> {
+        if name.eq_ignore_ascii_case(Self::MIN_ISR_OVERRIDDEN.name) {
+            return Some(Self::MIN_ISR_OVERRIDDEN);
+        }
         let finding = KNOWN_FAILURES.iter().find_map(|row| {
             let (name, description) = row
                 .finding

@@ -244,6 +244,12 @@ fn print_index(console: &mut Console) -> io::Result<()> {
         let releases = affected_releases(bug);
         writeln!(console.out, "  {:<12} {releases}: {}", bug.id, bug.summary)?;
     }
+    print_line(console, Tone::Strong, "side effects of upgrades")?;
+    writeln!(
+        console.out,
+        "  {}",
+        upgrade::Hazard::MIN_ISR_OVERRIDDEN.name
+    )?;
     print_line(console, Tone::Strong, "invariants")?;
     for (id, description, _) in Invariants::catalogue() {
         writeln!(console.out, "  {id}: {description}")?;

@@ -13,6 +13,7 @@ use super::comparison::{compare_with_leader, lost_span};
 use super::contents::Lookup;
 use super::{Entity, Folder, Inventory, LogStatus};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
+use crate::config_override::{MIN_ISR, OverrideMonitor, Overrides};
 use crate::facts::requested_levels;
 use crate::leftover::LeftoverRegistration;
 use crate::loss::{LogsByNode, Loss, LossCause};
@@ -48,6 +49,7 @@ pub struct Audit {
     pub(crate) leftovers: Vec<LeftoverRegistration>,
     /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled eligible leader replicas (ELR).
     pub(crate) removed_configs: BTreeSet<Entity>,
+    pub(crate) overrides: Overrides,
 }
 
 /// Compares the phases of one run with the inventory, and reports each loss once.
@@ -60,6 +62,7 @@ pub(crate) struct Auditor<'a> {
     has_compared_logs: bool,
     /// Whether a step since the last comparison has requested eligible leader replicas.
     requests_elr: bool,
+    overrides: OverrideMonitor,
 }
 
 impl<'a> Auditor<'a> {
@@ -70,6 +73,7 @@ impl<'a> Auditor<'a> {
             reported_or_changed: BTreeSet::new(),
             has_compared_logs: false,
             requests_elr: false,
+            overrides: OverrideMonitor::default(),
         }
     }
 
@@ -148,6 +152,10 @@ impl<'a> Auditor<'a> {
             misplaced: misplaced.map(|folder| folder.entity()).collect(),
             logs,
             removed_configs,
+            overrides: self.overrides.end_phase(run, leader, || {
+                let mut expected = self.inventory.expected.iter();
+                expected.any(|(entity, _)| min_isr_broker(entity) == Some(""))
+            }),
             ..Audit::default()
         }
     }
@@ -212,9 +220,7 @@ fn min_isr_broker(entity: &Entity) -> Option<&str> {
             resource_type,
             resource,
             key,
-        } if *resource_type == ResourceKind::Broker as i8 && key == "min.insync.replicas" => {
-            Some(resource)
-        }
+        } if *resource_type == ResourceKind::Broker as i8 && key == MIN_ISR => Some(resource),
         _ => None,
     }
 }

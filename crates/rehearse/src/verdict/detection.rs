@@ -258,6 +258,12 @@ fn lasting_problems(
     if !audit.removed_configs.is_empty() {
         kinds.push(ProblemKind::RemovedConfigs(audit.removed_configs.clone()));
     }
+    if !audit.overrides.of_given_brokers.is_empty() {
+        kinds.push(ProblemKind::OverriddenConfigs {
+            overrides: audit.overrides.of_given_brokers.clone(),
+            is_first_start: step.is_none(),
+        });
+    }
     if audit.has_late_voter {
         kinds.push(ProblemKind::Irregularity(crate::late_voters::warning()));
     }

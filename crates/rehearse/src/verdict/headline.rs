@@ -63,6 +63,15 @@ fn missing_log_end_headline(node: NodeId, folder: &str) -> String {
     )
 }
 
+/// Names the lowest new value, because it endangers messages.
+fn override_headline(overrides: &[super::ConfigOverride], step: usize) -> String {
+    let worst = overrides
+        .iter()
+        .min_by_key(|one| (one.in_force, one.in_force - one.replaced));
+    let change = worst.map(|one| one.change(one.if_active.is_empty()));
+    format!("step {step} {}", change.unwrap_or_default())
+}
+
 fn interruption_headline(results: &RunResults) -> String {
     let (count, unit) = (results.count(), text::run_noun(results));
     format!("interrupted after {count} of the {unit}")
@@ -135,6 +144,7 @@ impl Problem {
                 format!("step {step} makes the quorum dynamic, which cannot be undone")
             }
             Kind::RemovedConfigs(_) => format!("step {step} removes settings of brokers"),
+            Kind::OverriddenConfigs { overrides, .. } => override_headline(overrides, step),
             Kind::NoEffect(effect) => format!("step {step} lacks its effect{in_runs}: {effect}"),
             Kind::Refused => format!("the request is refused{in_runs}"),
             Kind::Degraded(cause) => {

@@ -38,6 +38,7 @@ pub use self::status::{Requirement, Status};
 pub(crate) use self::text::message_losses;
 pub use self::text::{LostRange, run_noun};
 pub use self::unchecked::Unchecked;
+pub use crate::config_override::ConfigOverride;
 use crate::diagnose::{Assumption, Cause, Trial};
 pub use crate::effect::MissingEffect;
 use crate::inventory::{LogStatus, Obligation, Uncertainty};
@@ -76,6 +77,7 @@ impl<'a> Verdict<'a> {
         let messages = Trial::of(results).messages;
         let obligations = inputs.inventory.obligations_after(&results.audits());
         let mut not_checked = unchecked::collect(inputs, &obligations, &messages);
+        not_checked.extend(unchecked::overridden_configs(results));
         not_checked.extend(unchecked::skipped_for_jars(results));
         let unverified_logs = obligations.iter().filter(|log| {
             matches!(

@@ -12,6 +12,7 @@ use super::brokers::{self, OutagePeriod, Unavailable, describe_old_brokers};
 use super::inputs::EarlyExit;
 use super::status::{Requirement, Status, unmet_headline};
 use super::text::{self, LostRange};
+use crate::config_override::{self, ConfigOverride};
 use crate::diagnose::{Assumption, Cause, Finding};
 use crate::effect::MissingEffect;
 use crate::leftover::LeftoverRegistration;
@@ -120,6 +121,13 @@ pub enum ProblemKind {
     },
     /// The metadata of a running cluster records this many partitions without a leader.
     OfflineNow(usize),
+    /// Records that the controller writes unasked change the configs that are in force on brokers.
+    #[non_exhaustive]
+    OverriddenConfigs {
+        overrides: Vec<ConfigOverride>,
+        /// Whether the records are a part of the bootstrap at the first start.
+        is_first_start: bool,
+    },
 }
 
 impl From<ProblemKind> for Problem {
@@ -194,6 +202,7 @@ impl ProblemKind {
             Self::DynamicQuorum { is_requested: true } => ("dynamic-quorum", Status::Passed, 0),
             Self::DynamicQuorum { .. } => ("dynamic-quorum", Status::Warning, 4),
             Self::RemovedConfigs(_) => ("removed-configs", Status::Warning, 1),
+            Self::OverriddenConfigs { .. } => (config_override::KIND, Status::Warning, 0),
             Self::NoEffect(_) => ("no-effect", Status::Unhealthy, 5),
             Self::UnknownLogs(_) => ("unknown-logs", Status::Warning, 0),
             Self::Refused => ("refused", Status::Unhealthy, 5),
@@ -248,6 +257,7 @@ impl ProblemKind {
                 | Self::Downtime
                 | Self::DynamicQuorum { .. }
                 | Self::RemovedConfigs(_)
+                | Self::OverriddenConfigs { .. }
                 | Self::BrokersDown(_)
                 | Self::BrokerWarnings(_)
                 | Self::Partitions(_)
@@ -310,6 +320,9 @@ impl ProblemKind {
                 "with eligible leader replicas, Kafka removes {}",
                 entity_list(configs)
             )],
+            Self::OverriddenConfigs { overrides, .. } => {
+                overrides.iter().map(ToString::to_string).collect()
+            }
             _ => Vec::new(),
         }
     }
@@ -325,6 +338,10 @@ impl ProblemKind {
             Self::RemovedConfigs(_) => {
                 Some("set min.insync.replicas for the cluster or for topics first".to_owned())
             }
+            Self::OverriddenConfigs {
+                overrides,
+                is_first_start,
+            } => config_override::remedy(overrides, *is_first_start),
             _ => None,
         }
     }

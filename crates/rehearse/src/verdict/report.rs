@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::answers::AnswersReport;
 use super::claim::{self, Claim, MetadataState};
-use super::{ProblemKind, Status, Verdict};
+use super::{ConfigOverride, ProblemKind, Status, Verdict};
 use crate::inventory::{LogStatus, ObligationScope, Uncertainty};
 use crate::{Entity, MessageLoss, MessageState, Messages};
 
@@ -60,6 +60,8 @@ struct ProblemReport {
     details: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     remedy: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    overrides: Vec<ConfigOverride>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -159,6 +161,10 @@ impl Verdict<'_> {
             text: problem.headline(run_results),
             details: problem.kind.details(),
             remedy: problem.kind.remedy(),
+            overrides: match &problem.kind {
+                ProblemKind::OverriddenConfigs { overrides, .. } => overrides.clone(),
+                _ => Vec::new(),
+            },
         });
         let missing = self
             .problems

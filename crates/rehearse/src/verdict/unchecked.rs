@@ -8,6 +8,7 @@ use invariants::Skip;
 use records::NodeId;
 
 use super::inputs::Inputs;
+use crate::config_override;
 use crate::inventory::{LogStatus, Obligation, ObligationScope, Uncertainty};
 use crate::messages::Placement;
 use crate::text::partition_list;
@@ -121,6 +122,21 @@ pub(super) fn collect(
         None,
     );
     all
+}
+
+/// The value that the controller writes unasked for brokers whose files are not given; `None` if there is none.
+pub(super) fn overridden_configs(results: &RunResults) -> Option<Unchecked> {
+    let phases = results
+        .groups()
+        .iter()
+        .flat_map(|group| &group.example.phases);
+    let values = phases.flat_map(|phase| &phase.audit.overrides.of_other_brokers);
+    let values: BTreeSet<i32> = values.copied().collect();
+    (!values.is_empty()).then(|| Unchecked {
+        name: config_override::KIND,
+        description: config_override::describe_unchecked(&values),
+        nodes: BTreeSet::new(),
+    })
 }
 
 /// The checks that are skipped on nodes that run real Kafka jars; `None` without such a node.

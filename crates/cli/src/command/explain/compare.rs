@@ -7,7 +7,9 @@ use releases::{KNOWN_BUGS, Release, RuleRow, Rules};
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
+use upgrade::Hazard;
 
+use super::terms::{self, Definition};
 use crate::output::join;
 
 /// The rules that affect controller activation, in addition to those of the `bootstrap` component.
@@ -39,6 +41,8 @@ pub(super) struct Comparison {
     rows: Vec<Vec<RuleRow>>,
     /// The differences in supported versions and known bugs: a label, and the value in each release.
     other_diffs: Vec<(String, Vec<String>)>,
+    /// The side effects of an upgrade from the first release to the second.
+    side_effects: Vec<Definition>,
 }
 
 #[derive(Serialize)]
@@ -61,6 +65,8 @@ struct Document<'a> {
     rules: Vec<RuleDifference>,
     #[serde(rename = "others")]
     other_diffs: Vec<OtherDifference<'a>>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    side_effects: &'a [Definition],
 }
 
 impl Comparison {
@@ -91,7 +97,15 @@ impl Comparison {
             .into_iter()
             .chain(bugs);
         let other_diffs = other_diffs.filter(|(_, values)| differ(values)).collect();
+        let side_effects = match *releases {
+            [from, to] if from != to => Hazard::side_effects(&[(from, to)]),
+            _ => Vec::new(),
+        };
         Comparison {
+            side_effects: side_effects
+                .iter()
+                .filter_map(|hazard| terms::find(hazard.name))
+                .collect(),
             release_names: rules.iter().map(|rules| rules.release.name()).collect(),
             rows,
             other_diffs,
@@ -119,11 +133,11 @@ impl Comparison {
     pub(super) fn print(&self, console: &mut Console) -> io::Result<()> {
         let names = &self.release_names;
         if self.rows.is_empty() && self.other_diffs.is_empty() {
-            return writeln!(
+            writeln!(
                 console.out,
                 "no rule differs between {}",
                 names.join(" and ")
-            );
+            )?;
         }
         for row in &self.rows {
             let name = console.paint(Tone::Strong, &row[0].full_name());
@@ -141,7 +155,8 @@ impl Comparison {
             let heading = console.paint(Tone::Strong, label);
             writeln!(console.out, "{heading}\n  {}", join(columns, "; "))?;
         }
-        Ok(())
+        let mut side_effects = self.side_effects.iter();
+        side_effects.try_for_each(|definition| definition.print(console))
     }
 
     pub(super) fn document(&self) -> impl Serialize {
@@ -158,6 +173,7 @@ impl Comparison {
             releases: self.release_names.clone(),
             rules: rules.collect(),
             other_diffs: other_diffs.collect(),
+            side_effects: &self.side_effects,
         }
     }
 }

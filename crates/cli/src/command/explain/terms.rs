@@ -7,6 +7,7 @@ use rehearse::diagnose::ProcedureKind;
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
+use upgrade::Hazard;
 
 const KNOWN_BUG: &str = "A bug of Kafka that kraftsim recognises as the cause of a failure. Rust and JSON also call it a hazard.";
 
@@ -33,6 +34,7 @@ enum Kind {
     Assumption,
     Procedure,
     UnknownReason,
+    SideEffect,
 }
 
 #[derive(Serialize)]
@@ -40,12 +42,18 @@ pub(super) struct Definition {
     name: String,
     kind: Kind,
     summary: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    workaround: Option<&'static str>,
 }
 
 fn listed() -> impl Iterator<Item = (Kind, &'static str, &'static str)> {
     let procedures = ProcedureKind::DESCRIPTIONS.iter();
     let procedures = procedures.map(|(kind, text)| (Kind::Procedure, kind.name(), *text));
-    TERMS.iter().copied().chain(procedures)
+    let Hazard {
+        name, precondition, ..
+    } = Hazard::MIN_ISR_OVERRIDDEN;
+    let side_effect = (Kind::SideEffect, name, precondition);
+    TERMS.iter().copied().chain(procedures).chain([side_effect])
 }
 
 /// The names to suggest for a typo.
@@ -62,6 +70,7 @@ pub(super) fn find(query: &str) -> Option<Definition> {
         (Kind::UnknownReason, reason.to_string())
     };
     Some(Definition {
+        workaround: Hazard::named(&name).and_then(|hazard| hazard.workaround),
         name,
         kind,
         summary,
@@ -76,8 +85,11 @@ impl Definition {
             Kind::Assumption => ": an assumption that --assume confirms",
             Kind::Procedure => ": a kind of recovery procedure",
             Kind::UnknownReason => ": a reason why the messages of a replica are unknown",
+            Kind::SideEffect => ": a side effect of an upgrade",
         };
         let name = console.paint(Tone::Strong, &self.name);
-        writeln!(console.out, "{name}{kind}\n  {}", self.summary)
+        writeln!(console.out, "{name}{kind}\n  {}", self.summary)?;
+        let mut workaround = self.workaround.iter();
+        workaround.try_for_each(|text| writeln!(console.out, "  workaround: {text}"))
     }
 }

@@ -28,7 +28,7 @@ pub(super) fn parse_cause(text: &str) -> Result<&'static str, String> {
     let finding_names = || findings().map(|(name, _)| name);
     let mut other_names = finding_names()
         .chain(invariants::bugs_of_real_nodes())
-        .chain([ALL, NONE]);
+        .chain([upgrade::Hazard::MIN_ISR_OVERRIDDEN.name, ALL, NONE]);
     let text = text.trim();
     if is_signature(text) {
         return Ok(text.to_owned().leak());

@@ -17,7 +17,7 @@ use super::as_scenario::run_as_scenario;
 use super::coverage::saturation;
 use super::path_failures::{FailedPath, introduced_signatures};
 use super::upgrade_args::ReleaseList;
-use super::upgrade_table::{FaultCounts, UpgradeTable};
+use super::upgrade_table::{FaultCounts, HazardRow, UpgradeTable};
 use crate::command::checks;
 use crate::command::run::report::RunReport;
 use crate::output::{join, print_line};
@@ -154,7 +154,7 @@ fn details(
                 .iter()
                 .filter(|row| row.of_upgrade == is_of_upgrade);
             let mut lines: Vec<_> = rows
-                .flat_map(|row| section(row.lines(args), Some(Example::Seed(row.first_seed))))
+                .flat_map(|row| section(row.lines(args), row.example().map(Example::Seed)))
                 .collect();
             if is_of_upgrade && is_sample {
                 lines.extend(section(
@@ -226,7 +226,7 @@ pub(super) fn html(
     // The report has each failure, and one path for each known bug and each accepted cause. If there are none, it has the last path.
     let accepted = summary.excused.iter().map(|(_, count)| count.first_seed);
     let mut seeds: BTreeSet<u64> = accepted
-        .chain(hazards.iter().map(|row| row.first_seed))
+        .chain(hazards.iter().filter_map(HazardRow::example))
         .collect();
     if seeds.is_empty() && failures.is_empty() {
         seeds.extend(summary.last_seed());
@@ -237,7 +237,7 @@ pub(super) fn html(
     }
     for seed in &seeds {
         let mut run = run_as_scenario(args, &campaign.replay(*seed))?;
-        let shown = hazards.iter().filter(|row| row.first_seed == *seed);
+        let shown = hazards.iter().filter(|row| row.example() == Some(*seed));
         let names = join(shown.map(|row| row.name), ", ");
         if let Some(title) = run.outcome.title.as_mut().filter(|_| !names.is_empty()) {
             *title = format!("{names}: {title}");

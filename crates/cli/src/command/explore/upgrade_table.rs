@@ -32,6 +32,7 @@ pub(super) struct UpgradeTable {
 #[derive(Serialize)]
 pub(super) struct HazardRow {
     pub(super) name: &'static str,
+    /// 0 for a side effect, which fails no path. `first_seed` is then only the first seed of the search.
     paths: u64,
     pub(super) first_seed: u64,
     precondition: &'static str,
@@ -73,10 +74,18 @@ impl FaultCounts {
 }
 
 impl HazardRow {
+    /// The seed of a path that shows it; `None` for a side effect.
+    pub(super) fn example(&self) -> Option<u64> {
+        (self.paths > 0).then_some(self.first_seed)
+    }
+
     pub(super) fn lines(&self, args: &ExploreArgs) -> Vec<String> {
-        let (name, paths, seed) = (self.name, counted(self.paths, "path"), self.first_seed);
+        let (name, paths) = (self.name, counted(self.paths, "path"));
         let profile = args.latest.map_or("", |_| "--profile latest ");
-        let mut lines = vec![format!("{name}: {paths}, such as {profile}--seeds {seed}")];
+        let mut lines = vec![match self.example() {
+            Some(seed) => format!("{name}: {paths}, such as {profile}--seeds {seed}"),
+            None => format!("{name}: a side effect that depends on your files, and fails no path"),
+        }];
         lines.extend(wrap_with_label("  when:        ", self.precondition));
         let workaround = self.workaround.unwrap_or("None is recorded.");
         lines.extend(wrap_with_label("  workaround:  ", workaround));
@@ -128,15 +137,17 @@ impl UpgradeTable {
             let PathEvent::Hazard(name) = event else {
                 return None;
             };
-            let hazard = Hazard::named(name)?;
-            Some(HazardRow {
-                name: hazard.name,
-                paths: count.times,
-                first_seed: count.first_seed,
-                precondition: hazard.precondition,
-                workaround: hazard.workaround,
-                of_upgrade: hazard.is_of_upgrade(&pairs),
-            })
+            Some((Hazard::named(name)?, count.times, count.first_seed))
+        });
+        let side_effects = Hazard::side_effects(&pairs).into_iter();
+        let hazards = hazards.chain(side_effects.map(|hazard| (hazard, 0, args.seeds.from)));
+        let hazards = hazards.map(|(hazard, paths, first_seed)| HazardRow {
+            name: hazard.name,
+            paths,
+            first_seed,
+            precondition: hazard.precondition,
+            workaround: hazard.workaround,
+            of_upgrade: hazard.is_of_upgrade(&pairs),
         });
         let mut hazards: Vec<_> = hazards.collect();
         hazards.sort_by_key(|row| Reverse((row.of_upgrade, row.paths)));

@@ -13,6 +13,7 @@ mod identical_damage;
 mod incomplete_input;
 mod kept;
 mod library;
+mod min_isr;
 mod offline_partitions;
 mod pitfalls;
 mod recorded;

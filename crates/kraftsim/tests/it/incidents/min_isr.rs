@@ -1,0 +1,265 @@
+//! Tests the warning that enabling eligible leader replicas changes the `min.insync.replicas` of brokers.
+//!
+//! Real Kafka 4.4.0, with 2 only in the brokers' files, acknowledged a write with one replica after `upgrade --release-version 4.4`.
+
+use serde_json::{Value, json};
+
+use crate::workdir::{Workdir, assert_contains, list};
+
+const KIND: &str = "min-isr-overridden";
+const NEW: &str = "--new-cluster --on 4.4.0";
+const FINALIZE: &str = "--release-version 4.4";
+const ROLL: &str = "--on 3.9.2 --roll 4.4.0 --roll-brokers 4.4.0";
+
+/// A node's id, roles, and `min.insync.replicas` in its file.
+type Node = (i32, &'static str, Option<i32>);
+
+const CONTROLLER: &str = "controller";
+const BROKER: &str = "broker";
+const COMBINED: &str = "broker,controller";
+const ONLY_BROKERS_HAVE_2: [Node; 3] = [
+    (1, CONTROLLER, None),
+    (11, BROKER, Some(2)),
+    (12, BROKER, Some(2)),
+];
+
+struct Cluster {
+    dir: Workdir,
+    inputs: String,
+}
+
+impl Cluster {
+    fn new(nodes: &[Node]) -> Self {
+        let dir = Workdir::new();
+        let voters = nodes.iter().filter(|node| node.1 != BROKER);
+        let voters: Vec<_> = voters
+            .map(|(id, ..)| format!("{id}@host-{id}:9093"))
+            .collect();
+        let mut inputs = Vec::new();
+        for (id, roles, min_isr) in nodes {
+            let listeners = roles
+                .replace(BROKER, &format!("PLAINTEXT://host-{id}:9092"))
+                .replace(CONTROLLER, &format!("CONTROLLER://host-{id}:9093"));
+            let min_isr = min_isr.map(|value| format!("min.insync.replicas={value}"));
+            let text = format!(
+                "node.id={id}\nprocess.roles={roles}\nlisteners={listeners}\ncontroller.listener.names=CONTROLLER\n\
+                controller.quorum.voters={}\nlog.dirs=data-{id}\n{}\n",
+                voters.join(","),
+                min_isr.unwrap_or_default()
+            );
+            dir.write(&format!("{id}.properties"), text);
+            inputs.push(format!("-c {id}.properties"));
+        }
+        let inputs = inputs.join(" ");
+        Cluster { dir, inputs }
+    }
+
+    /// The archives of controller 1, and of broker 11 with 2 in its file, after a scenario with these commands.
+    fn collected(release: &str, commands: &str) -> Self {
+        let dir = Workdir::new();
+        let scenario = format!(
+            "seed 1000\ncontrollers 1\nbrokers 11\nset 11 min.insync.replicas 2\nrelease {release}\nformat all\nstart all\nrun 10s\n{commands}\nrun 2s\nstop 11\nrun 2s\nstop 1\nrun 2s\n"
+        );
+        dir.write("a.scenario", scenario);
+        dir.run_ok("run a.scenario --bless --keep kept");
+        for id in [1, 11] {
+            dir.run_ok(&format!(
+                "collect -c kept/a/node-{id}/server.properties -o {id}.tar.gz"
+            ));
+        }
+        let inputs = "1.tar.gz 11.tar.gz".to_owned();
+        Cluster { dir, inputs }
+    }
+
+    fn verdict(&self, options: &str) -> Value {
+        let line = format!("rehearse {} --seeds 1 --jobs 1 {options}", self.inputs);
+        self.dir.json(&line)["verdict"].take()
+    }
+
+    /// Each change as `[step, nodes, in_file, replaced, in_force, if_active]`.
+    fn changes(&self, options: &str) -> Value {
+        let (verdict, mut changes) = (self.verdict(options), Vec::new());
+        assert!(
+            ["passed", "warning"].contains(&verdict["status"].as_str().unwrap()),
+            "{verdict}"
+        );
+        for problem in of_kind(&verdict["problems"]) {
+            assert_eq!(problem["status"], "warning");
+            for change in list(&problem["overrides"]) {
+                assert_eq!(change["key"], "min.insync.replicas");
+                let values = ["nodes", "in_file", "replaced", "in_force", "if_active"]
+                    .map(|key| &change[key]);
+                changes.push(json!([&[&problem["step"]][..], &values].concat()));
+            }
+        }
+        json!(changes)
+    }
+}
+
+fn of_kind(entries: &Value) -> Vec<&Value> {
+    list(entries)
+        .iter()
+        .filter(|entry| entry["kind"] == KIND)
+        .collect()
+}
+
+#[test]
+fn a_step_that_enables_elr_lowers_the_value() {
+    let cluster = Cluster::new(&ONLY_BROKERS_HAVE_2);
+    let by_feature = "--upgrade-feature metadata.version=4.1 --upgrade-feature eligible.leader.replicas.version=1";
+    for (steps, expected) in [
+        (FINALIZE, json!([[4, [11, 12], 2, 2, 1, []]])),
+        (by_feature, json!([[5, [11, 12], 2, 2, 1, []]])),
+        ("--upgrade-feature metadata.version=4.1", json!([])),
+    ] {
+        assert_eq!(
+            cluster.changes(&format!("--new-cluster {ROLL} {steps}")),
+            expected,
+            "{steps}"
+        );
+    }
+    cluster
+        .dir
+        .shell("cat 1.properties >new.properties; echo min.insync.replicas=2 >>new.properties");
+    let remedied = format!(
+        "--new-cluster --on 3.9.2 --then-config 1=new.properties --roll 4.4.0 --roll-brokers 4.4.0 {FINALIZE}"
+    );
+    assert_eq!(cluster.changes(&remedied), json!([]));
+}
+
+#[test]
+fn a_bootstrap_fails_only_require_passed_until_the_remedy_is_followed() {
+    let cluster = Cluster::new(&ONLY_BROKERS_HAVE_2);
+    assert_eq!(cluster.changes(NEW), json!([[1, [11, 12], 2, 2, 1, []]]));
+    let status = |requirement| {
+        cluster.verdict(&format!("{NEW} --require {requirement}"))["exit_status"].take()
+    };
+    assert_eq!([status("healthy"), status("passed")], [0, 1]);
+    let verdict = cluster.verdict(NEW);
+    let remedy = of_kind(&verdict["problems"])[0]["remedy"].as_str().unwrap();
+    let setting = remedy.rsplit(' ').next().unwrap();
+    cluster.dir.shell(&format!("echo {setting} >>1.properties"));
+    assert_eq!(status("passed"), 0);
+}
+
+#[test]
+fn every_difference_between_the_files_counts() {
+    let cases: [(&[Node], Value); 5] = [
+        (
+            &[(1, CONTROLLER, Some(2)), (11, BROKER, None)],
+            json!([[1, [11], null, 1, 2, []]]),
+        ),
+        (&[(1, CONTROLLER, None), (11, BROKER, Some(1))], json!([])),
+        (&[(1, COMBINED, Some(2))], json!([])),
+        (
+            &[
+                (1, COMBINED, Some(2)),
+                (2, COMBINED, Some(2)),
+                (3, COMBINED, None),
+            ],
+            json!([[1, [3], null, 1, 2, [1, 2]], [1, [1, 2], 2, 2, 1, [3]]]),
+        ),
+        (
+            &[
+                (1, CONTROLLER, Some(2)),
+                (2, CONTROLLER, None),
+                (3, CONTROLLER, Some(2)),
+                (11, BROKER, Some(2)),
+            ],
+            json!([[1, [11], 2, 2, 1, [2]]]),
+        ),
+    ];
+    for (nodes, expected) in cases {
+        assert_eq!(Cluster::new(nodes).changes(NEW), expected, "{nodes:?}");
+    }
+}
+
+#[test]
+fn a_later_change_of_a_file_is_overridden_too() {
+    let cluster = Cluster::new(&[(1, CONTROLLER, None), (11, BROKER, None)]);
+    cluster
+        .dir
+        .shell("cat 11.properties >new.properties; echo min.insync.replicas=2 >>new.properties");
+    let changes = cluster.changes(&format!(
+        "{NEW} --then-config 11=new.properties --roll 4.4.0"
+    ));
+    assert_eq!(changes, json!([[2, [11], 2, 2, 1, []]]));
+}
+
+#[test]
+fn freshly_formatted_directories_are_checked() {
+    let cluster = Cluster::new(&ONLY_BROKERS_HAVE_2);
+    for (id, ..) in ONLY_BROKERS_HAVE_2 {
+        cluster.dir.run_ok(&format!(
+            "format --kafka 4.4.0 -t a3JhZnRzaW0tb3JhY2xlMQ -c {id}.properties"
+        ));
+    }
+    assert_eq!(
+        cluster.changes("--on 4.4.0"),
+        json!([[1, [11, 12], 2, 2, 1, []]])
+    );
+    let output = cluster
+        .dir
+        .run_ok(&format!("diagnose --on 4.4.0 --seeds 1 {}", cluster.inputs));
+    assert_contains(
+        &String::from_utf8_lossy(&output.stdout),
+        "in the file: 2; in force: 1",
+    );
+}
+
+#[test]
+fn archives_are_compared_with_their_dynamic_values() {
+    for (commands, expected) in [
+        ("", json!([[4, [11], 2, 2, 1, []]])),
+        ("alter-config cluster set min.insync.replicas 2", json!([])),
+        ("alter-config cluster set min.insync.replicas 1", json!([])),
+        (
+            "alter-config broker 11 set min.insync.replicas 3",
+            json!([[4, [11], 2, 3, 1, []]]),
+        ),
+    ] {
+        let changes = Cluster::collected("3.9.2", commands).changes(&format!("{ROLL} {FINALIZE}"));
+        assert_eq!(changes, expected, "{commands}");
+    }
+    // The value is in force already, so no step changes it.
+    assert_eq!(
+        Cluster::collected("4.4.0", "").changes("--on 4.4.0"),
+        json!([])
+    );
+}
+
+#[test]
+fn brokers_that_are_not_given_are_listed_as_not_checked() {
+    let mut cluster = Cluster::collected("3.9.2", "");
+    let count = |cluster: &Cluster, steps| {
+        of_kind(&cluster.verdict(&format!("{ROLL}{steps}"))["not_checked"]).len()
+    };
+    assert_eq!(count(&cluster, " --release-version 4.4"), 0);
+    "1.tar.gz".clone_into(&mut cluster.inputs);
+    assert_eq!(count(&cluster, " --release-version 4.4"), 1);
+    assert_eq!(count(&cluster, ""), 0);
+}
+
+#[test]
+fn explore_and_explain_list_it_for_every_release_with_elr() {
+    let dir = Workdir::new();
+    for (from, to, is_listed) in [
+        ("3.9.2", "4.0.2", true),
+        ("4.3.1", "4.4.0", true),
+        ("3.9.1", "3.9.2", false),
+    ] {
+        let line =
+            format!("explore --from {from} --to {to} --seeds 1 --voters 1 --jobs 1 --no-failures");
+        let document = dir.json(&line);
+        let mut hazards = list(&document["hazards"]).iter();
+        assert_eq!(
+            hazards.any(|row| row["name"] == KIND && row["of_upgrade"] == true),
+            is_listed
+        );
+        for line in [line, format!("explain {from} {to}")] {
+            let text = String::from_utf8(dir.run_ok(&line).stdout).unwrap();
+            assert_eq!(text.contains(KIND), is_listed, "{line}");
+        }
+    }
+    assert_eq!(dir.json(&format!("explain {KIND}"))["kind"], "side-effect");
+}
