@@ -18,7 +18,6 @@ use serde::Serialize;
 use world::Machine;
 
 use crate::serial;
-use crate::verdict::named_brokers;
 
 pub(crate) const MIN_ISR: &str = "min.insync.replicas";
 /// The kind of the problem, and of the unchecked part, in JSON.
@@ -59,7 +58,7 @@ impl ConfigOverride {
 
 impl fmt::Display for ConfigOverride {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (brokers, change) = (named_brokers(&self.nodes), self.change(true));
+        let (brokers, change) = (nodes(&self.nodes), self.change(true));
         write!(
             f,
             "{brokers}: with eligible leader replicas, the controller {change}"
