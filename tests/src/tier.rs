@@ -1,12 +1,23 @@
 //! Selects the size of a test by its tier. `crates/kraftsim/tests/it` shares this file.
 
+/// Whether this is the default tier. Its few cases cannot meet a test's demands on coverage, or reproduce a generated page.
+pub const IS_DEFAULT: bool = !cfg!(feature = "full-tests");
+
 /// Returns `default` in `cargo test --workspace`, `full` in `.ci/run`, and `long` in `.ci/long`.
 pub fn by_tier<T>(default: T, full: T, long: T) -> T {
-    if cfg!(feature = "long-tests") {
-        long
-    } else if cfg!(feature = "full-tests") {
-        full
-    } else {
+    if IS_DEFAULT {
         default
+    } else if cfg!(feature = "long-tests") {
+        long
+    } else {
+        full
     }
+}
+
+/// Returns at most `count` evenly spaced items in the default tier, and all of them in the others.
+pub fn sample<T>(count: usize, items: impl IntoIterator<Item = T>) -> Vec<T> {
+    let items = Vec::from_iter(items);
+    assert!(!items.is_empty(), "there is nothing to sample");
+    let stride = by_tier(items.len().div_ceil(count), 1, 1);
+    items.into_iter().step_by(stride).collect()
 }

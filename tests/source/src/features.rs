@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::workspace::{cargo, packages};
+use crate::workspace::{cargo, packages, read, root};
 
 /// The packages that cargo builds for `selection` (such as `-p NAME`), each with its version and enabled features.
 fn resolved_packages(selection: &str) -> BTreeSet<String> {
@@ -50,5 +50,32 @@ fn a_feature_mismatch_is_detected() {
         rebuilt
             .iter()
             .any(|package| package.contains("kraftsim-releases"))
+    );
+}
+
+#[test]
+fn the_larger_tiers_add_dependencies_but_change_none() {
+    let default_tier = resolved_packages("--workspace");
+    let long_tier = resolved_packages("--workspace --features long-tests");
+    let names = |packages: &BTreeSet<String>, except| -> Vec<String> {
+        let lines = packages.difference(except);
+        lines
+            .map(|line| line.split(' ').next().unwrap().to_owned())
+            .collect()
+    };
+    assert_eq!(
+        names(&default_tier, &long_tier),
+        ["kraftsim", "kraftsim-tests"]
+    );
+    assert!(names(&long_tier, &default_tier).contains(&"bolero".to_owned()));
+}
+
+#[test]
+fn the_default_tests_use_the_profile_of_cargo_run() {
+    let manifest = read(&root().join("Cargo.toml"));
+    assert!(
+        !manifest
+            .lines()
+            .any(|line| line.starts_with("[profile.test"))
     );
 }

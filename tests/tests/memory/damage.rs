@@ -256,7 +256,7 @@ fn damaged_text_files_are_handled() {
 }
 
 #[test]
-#[ignore = "minutes; `cargo test --release -p kraftsim-tests --test memory -- damage --ignored`"]
+#[cfg(feature = "long-tests")]
 fn every_byte_of_every_kind_of_record() {
     check_bit_flips(Positions::All);
     check_truncations(Positions::All);

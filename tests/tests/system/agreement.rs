@@ -3,11 +3,13 @@
 use kraftsim_tests::agree::{Kraftsim, cases_in, compare_case, page};
 use kraftsim_tests::recorded::KnownDifferences;
 use kraftsim_tests::repository::{golden, root};
+use kraftsim_tests::tier;
 use rayon::prelude::*;
 
 #[test]
 fn every_golden_case_matches_and_agreement_md_is_current() {
     let cases = cases_in(&golden()).expect("the repository carries its cases");
+    let cases = tier::sample(60, cases);
     let verdicts: Vec<_> = cases
         .par_iter()
         .map(|case| (case.id(), compare_case(&Kraftsim::in_process(), case)))
@@ -23,7 +25,7 @@ fn every_golden_case_matches_and_agreement_md_is_current() {
     let stored_page =
         std::fs::read_to_string(root().join("docs/generated/agreement.md")).unwrap_or_default();
     assert!(
-        page(&verdicts, &known_differences) == stored_page,
+        tier::IS_DEFAULT || page(&verdicts, &known_differences) == stored_page,
         "the page is out of date: run .ci/renew"
     );
 }

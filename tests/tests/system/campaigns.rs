@@ -1,4 +1,5 @@
 //! Tests `explore --shard`, which runs a part of a seed range, and `merge`, which combines the result files of such shards.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 

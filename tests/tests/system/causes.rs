@@ -7,6 +7,7 @@ use kraftsim_tests::agree::{
     diagnose_phase,
 };
 use kraftsim_tests::repository::root;
+use kraftsim_tests::tier;
 use rayon::prelude::*;
 
 fn cases(folder: &str) -> Vec<RecordedCase> {
@@ -14,6 +15,7 @@ fn cases(folder: &str) -> Vec<RecordedCase> {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn causes_md_lists_the_cause_of_every_outage() {
     // The recordings of startup cases, of long cluster histories, and of recovery procedures.
     let cases: Vec<RecordedCase> = ["golden", "lived", "ways-out"]
@@ -45,7 +47,7 @@ fn procedures_that_recovered_real_kafka_are_offered_and_work() {
     let kraftsim = Kraftsim::in_process();
     let cases = cases("ways-out");
     assert!(cases.len() >= 10);
-    cases.par_iter().for_each(|case| {
+    tier::sample(1, cases).par_iter().for_each(|case| {
         let unpacked = case.unpack().unwrap();
         // Convert the recorded description of the procedure to the wording that `diagnose` prints.
         let applied_procedure = unpacked

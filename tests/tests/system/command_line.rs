@@ -1,6 +1,6 @@
 //! Compares the complete output of commands with the expected output in `tests/cli` (test snapshots, not Raft snapshots).
 //! `unpack_golden` extracts the node directories of a case that was recorded from real Kafka.
-//! `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- command_line` regenerates the files.
+//! `SNAPSHOTS=overwrite cargo test-full command_line` regenerates the files.
 
 use kraftsim_tests::cli::{Session, unpack_golden};
 
@@ -99,6 +99,7 @@ fn trace_options_select_messages_and_disk_operations() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn matrix_output() {
     let mut session = Session::default();
     session.run(&["matrix"]);

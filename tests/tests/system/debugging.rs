@@ -1,4 +1,5 @@
 //! Tests that `shrink`, `sweep`, `explain` and the causal trace of a violation identify the cause of a failure.
+#![cfg(feature = "full-tests")]
 
 use kraftsim_tests::cli::run_cli;
 use serde_json::Value;

@@ -47,8 +47,8 @@ fn random_schedules_match_their_recorded_responses() {
     let folder: PathBuf = repository::root().join("tests/fixtures/schedules");
     let files = repository::files(&folder, &[".jsonl.gz"]);
     assert!(files.len() >= 10, "recordings are missing");
-    // A few very long recordings take half of the time, so only the full test suite replays them.
-    let max_bytes = by_tier(64 << 10, 64 << 10, u64::MAX);
+    // A few very long recordings take half of the time, so only the long tier replays them.
+    let max_bytes = by_tier(8 << 10, 64 << 10, u64::MAX);
     let files: Vec<&PathBuf> = files
         .iter()
         .filter(|path| path.metadata().unwrap().len() <= max_bytes)
@@ -77,6 +77,7 @@ fn one_changed_number_is_detected() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_controller_resigns_on_exactly_ten_thousand_records() {
     let path = repository::root().join("oracle/findings/ten-thousand-records.jsonl");
     let schedule = std::fs::read_to_string(path).unwrap();

@@ -1,4 +1,5 @@
 //! Tests size limits, typos, secrets, control characters, and a closed stdout pipe.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 use std::io::{self, Write};

@@ -1,4 +1,5 @@
 //! Tests `kraftsim exhaust`, which checks every combination of faults up to a bound. Exit status 130 means an incomplete search.
+#![cfg(feature = "full-tests")]
 
 use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::repository::root;

@@ -1,6 +1,8 @@
 //! Tests `kraftsim explore`, which runs seeded random simulations.
+#![cfg(feature = "full-tests")]
 
 use kraftsim::Exit;
+use kraftsim_tests::cli::run_line;
 use simulator::explore::Workload;
 
 use crate::support::{
@@ -407,4 +409,13 @@ fn only_safety_is_checked_outside_the_fault_model() {
     assert_contains(&printed, "outside of the fault contract");
     // Only the first election, before any fault, must succeed.
     assert_eq!(printed.matches("else LIVE-1").count(), 1, "{printed}");
+}
+
+#[test]
+fn the_raft_workload_has_two_names() {
+    for name in ["raft-simulation", "rig"] {
+        let output = run_line(&format!("bench --runs 1 {name} --json"));
+        assert_eq!(output.json()["workload"], "rig");
+    }
+    run_line("bench --help").assert_out(0, "raft-simulation");
 }

@@ -1,5 +1,6 @@
 //! Tests the exit status and JSON report of `explore`, which CI pipelines rely on. A failure is "excused" if all its causes
 //! are accepted known bugs, and then does not affect the exit status. `--with` injects a bug; `--beyond` allows unsupported upgrade steps.
+#![cfg(feature = "full-tests")]
 
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use serde_json::{Value, json};

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::root;
+use kraftsim_tests::tier;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -137,7 +138,7 @@ fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
 #[test]
 fn paths_agree_with_real_servers() {
     let scenarios = files(&root().join(FIXTURES), ".scenario");
-    for file in &scenarios {
+    for file in tier::sample(2, &scenarios) {
         let (scenario, recording) = read_case(file);
         let mismatches = differences(&scenario, &recording);
         assert!(mismatches.is_empty(), "{}: {mismatches:#?}", file.display());
@@ -149,6 +150,7 @@ fn paths_agree_with_real_servers() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_changed_response_feature_or_voter_is_detected() {
     let (scenario, mut recording) =
         read_case(&root().join(FIXTURES).join("1002-3.9.2-to-4.4.0.scenario"));

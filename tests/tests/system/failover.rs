@@ -1,4 +1,5 @@
 //! Compares the model's failover times with those of real controllers, which `kafka-oracle failover` has recorded.
+#![cfg(feature = "full-tests")]
 
 use engine::playback::Options;
 use serde::Deserialize;

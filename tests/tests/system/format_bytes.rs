@@ -16,6 +16,7 @@ use kraftsim::cli::{Cli, CliCommand};
 use kraftsim_tests::agree::{PlaceholderValues, UnpackedCase, cases_in, files_below, node_folders};
 use kraftsim_tests::recorded::golden::FormatInvocation;
 use kraftsim_tests::repository;
+use kraftsim_tests::tier;
 use raft_log::batch::read_batches;
 use records::Uuid;
 use records::control::ControlRecord;
@@ -33,7 +34,7 @@ pub(crate) type Files = BTreeMap<String, Bytes>;
 fn every_formatted_directory_is_the_same_byte_for_byte() {
     let mut differences = String::new();
     let mut count = 0;
-    for case in cases_in(&repository::golden()).unwrap() {
+    for case in tier::sample(40, cases_in(&repository::golden()).unwrap()) {
         let unpacked = case.unpack().unwrap();
         let Some(folder) = formatted_folder(&unpacked) else {
             continue;
@@ -48,7 +49,10 @@ fn every_formatted_directory_is_the_same_byte_for_byte() {
         }
     }
     assert!(differences.is_empty(), "{differences}");
-    assert!(count >= 360, "{count} nodes compared");
+    assert!(
+        count >= tier::by_tier(20, 360, 360),
+        "{count} nodes compared"
+    );
 }
 
 /// The folder with the freshly formatted directories. `None` if the case edited files, formatted a node twice, or had a failed format.

@@ -10,8 +10,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository;
+use kraftsim_tests::tier;
 use rayon::prelude::*;
-use regex::Regex;
+use regex_lite::Regex;
 use serde::Deserialize;
 
 use crate::support::files;
@@ -228,7 +229,7 @@ fn kraftsim_formats_and_refuses_as_the_releases_do() {
         accepted.len() >= 100 && refused.len() >= 300,
         "too few cases"
     );
-    let differences: Vec<String> = cases
+    let differences: Vec<String> = tier::sample(60, &cases)
         .par_iter()
         .filter_map(|(release, case)| {
             let problem = compare(&kinds, release, case).err()?;

@@ -1,9 +1,10 @@
 //! Fuzz targets for all inputs of the command line: archives, scenarios, schedules (the input of `drive`) and configurations. For any
 //! input, the exit status must be 0, 1 or 2. The program must print no control characters, and must write only the requested files.
 //!
-//! `cargo test` runs each target with a limited number of random inputs. `BOLERO_RANDOM_TEST_TIME_MS=3600000
-//! BOLERO_RANDOM_ITERATIONS=1000000000 cargo test --release -p kraftsim-tests --test system fuzz_edges::TARGET` runs one
+//! `cargo test-full` runs each target with a limited number of random inputs. `BOLERO_RANDOM_TEST_TIME_MS=3600000
+//! BOLERO_RANDOM_ITERATIONS=1000000000 cargo test-full fuzz_edges::TARGET` runs one
 //! target for an hour. docs/validation.md#fuzzing contains the results.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,5 +1,6 @@
-//! Fuzz targets for all file parsers. `cargo test` runs each of them with its corpus and a limited number of
-//! random inputs. `cargo bolero test fuzz_readers::…` runs one target without a limit.
+//! Fuzz targets for all file parsers. `cargo test-full` runs each of them with its corpus and a limited number of
+//! random inputs. `cargo bolero test --features full-tests fuzz_readers::…` runs one target without a limit.
+#![cfg(feature = "full-tests")]
 
 use bytes::Bytes;
 use kraftsim_tests::readers::{FILE, by_name, with_valid_checksums};

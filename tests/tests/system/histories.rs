@@ -12,6 +12,7 @@ use kraftsim_tests::histories::{
 use kraftsim_tests::recorded::Batch;
 use kraftsim_tests::recorded::histories::{Outcome, RecordedAction};
 use kraftsim_tests::repository::root;
+use kraftsim_tests::tier;
 use rayon::prelude::*;
 use serde_json::json;
 
@@ -19,7 +20,7 @@ fn verdicts() -> &'static [(String, HistoryVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, HistoryVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
         let cases = cases_in(&root().join("tests/lived")).expect("the recordings exist");
-        cases
+        tier::sample(3, cases)
             .par_iter()
             .map(|case| (case.id(), compare_history(&recording(&case.id()))))
             .collect()
@@ -42,10 +43,11 @@ fn histories_agree_or_differ_for_a_known_reason() {
         })
         .collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
-    assert!(verdicts().len() >= 40);
+    assert!(verdicts().len() >= tier::by_tier(3, 40, 40));
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_generated_table_is_current() {
     let expected = page(verdicts(), &KnownDifferences::histories());
     let path = root().join("docs/generated/agreement-lived.md");
@@ -98,6 +100,7 @@ fn batches(outcome: &mut Outcome) -> impl Iterator<Item = &mut Batch> {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_removed_record_is_detected() {
     let differences = differences_after("l3-membership-4.4.0", |outcome| {
         let is_target_config = |batch: &Batch| batch.records[0].field("resourceName") == "m2-1";
@@ -114,6 +117,7 @@ fn a_removed_record_is_detected() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_changed_voter_set_is_detected() {
     let differences = differences_after("l3-membership-4.4.0", |outcome| {
         for batch in batches(outcome) {
@@ -128,6 +132,7 @@ fn a_changed_voter_set_is_detected() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_changed_leader_or_record_order_is_detected() {
     let differences = differences_after("l5-failover-3.9.2", |outcome| {
         let mut changes = batches(outcome).filter(|batch| batch.leader().is_some());
@@ -143,6 +148,7 @@ fn a_changed_leader_or_record_order_is_detected() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_changed_checkpoint_is_detected() {
     let differences = differences_after("l2-snapshots-4.3.1", |outcome| {
         let mut checkpoints = outcome.checkpoints_seen.iter_mut();
@@ -164,6 +170,7 @@ fn a_changed_checkpoint_is_detected() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_changed_quorum_state_or_process_exit_is_detected() {
     let differences = differences_after("l3-autojoin-4.4.0", |outcome| {
         let nodes = outcome.directories.get_mut("final").unwrap();
@@ -182,6 +189,7 @@ fn a_changed_quorum_state_or_process_exit_is_detected() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_changed_response_is_detected() {
     let mut modified_recording = recording("l3-membership-4.4.0");
     let actions = &mut modified_recording.outcome.actions;
@@ -204,6 +212,7 @@ fn a_changed_response_is_detected() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_changed_state_of_a_broker_or_partition_is_detected() {
     let verdicts_with_brokers = verdicts()
         .iter()

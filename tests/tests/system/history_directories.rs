@@ -1,5 +1,6 @@
 //! Tests the data directories of recorded real clusters. Every release from 3.9 on must open them and recover the log, checkpoints,
 //! epochs and voters. A simulated cluster must be able to start on them.
+#![cfg(feature = "full-tests")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

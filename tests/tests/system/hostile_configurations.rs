@@ -1,4 +1,5 @@
 //! Tests that malicious `server.properties` files are rejected quickly, with a short and clear error.
+#![cfg(feature = "full-tests")]
 
 use std::iter::repeat;
 use std::os::unix::fs::symlink;

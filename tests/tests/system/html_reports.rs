@@ -1,4 +1,5 @@
 //! Tests the run data that `--report` embeds in an HTML report. `tests/page` tests the report's JavaScript.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 

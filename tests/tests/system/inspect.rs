@@ -1,4 +1,5 @@
 //! Runs `kraftsim inspect` on all files recorded from real Kafka, both intact and damaged.
+#![cfg(feature = "full-tests")]
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,4 +1,5 @@
 //! Tests that the Kafka bugs that the simulator reproduces are detected, attributed, and reported once.
+#![cfg(feature = "full-tests")]
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -6,7 +7,7 @@ use std::fs;
 use kraftsim_tests::cli::{run_cli, run_line};
 use kraftsim_tests::repository::{files, root};
 use kraftsim_tests::tier::by_tier;
-use regex::Regex;
+use regex_lite::Regex;
 use serde_json::{Value, json};
 
 fn run_json(line: &str) -> Value {

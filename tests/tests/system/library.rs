@@ -65,6 +65,7 @@ fn wait_until_returns_an_invariant_violation_as_an_error() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_feature_can_be_upgraded_after_a_roll() {
     for quorum in [QuorumKind::Static, QuorumKind::Dynamic] {
         for seed in 1..=40 {

@@ -1,6 +1,15 @@
 //! The tests of the whole system. They are one binary, because linking a binary for each file takes minutes.
+//! A module or test with `cfg(feature = "full-tests")` or `"long-tests"` is compiled only in that tier: see CONTRIBUTING.md.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+#![cfg_attr(
+    not(feature = "long-tests"),
+    allow(
+        dead_code,
+        unused_imports,
+        reason = "only a larger tier uses some helpers"
+    )
+)]
 
 mod agreement;
 mod attribution;

@@ -214,6 +214,7 @@ fn the_sum_of_partition_counts_overflows_before_4_4() {
 
 /// LIN-3 must check most requests of the `metadata` profile, or the profile would pass vacuously.
 #[test]
+#[cfg(feature = "full-tests")]
 fn most_requests_of_the_metadata_profile_are_checked() {
     let releases = [Release::V4_4_0];
     let exploration = Exploration::new(

@@ -1,4 +1,5 @@
 //! Tests misconfigurations that real operators have reported. kraftsim must behave like Kafka, and must explain the problem.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 use std::path::Path;

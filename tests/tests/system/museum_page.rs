@@ -7,7 +7,6 @@ use std::fs;
 use kraftsim_tests::bug_search::{Hit, read_searches};
 use kraftsim_tests::museum::{RESULTS, check_reproduction, page, search_target};
 use kraftsim_tests::repository;
-use kraftsim_tests::tier::by_tier;
 use simulator::search::{Failure, Signature};
 
 fn code_spans(page: &str) -> impl Iterator<Item = &str> {
@@ -60,6 +59,7 @@ fn the_bug_table_is_current() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn every_scenario_reproduces_its_bug_and_passes_without_it() {
     let root = repository::root();
     let errors: Vec<String> = releases::KNOWN_BUGS
@@ -87,6 +87,7 @@ fn is_stall(hit: &Hit) -> bool {
 
 /// Every seed must fail as recorded. Attributing a failure to its bug takes many reruns, so only `.ci/long` does it for all seeds.
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_recorded_seeds_still_find_their_bugs() {
     let searches = read_searches(RESULTS).unwrap();
     let (mut bugs_without_seed, mut errors) = (BTreeSet::new(), Vec::new());
@@ -100,11 +101,7 @@ fn the_recorded_seeds_still_find_their_bugs() {
             bugs_without_seed.extend(is_searched.then_some(bug.id));
             continue;
         };
-        if !by_tier(
-            index % 8 == 0 && !is_stall(hit),
-            index % 8 == 0 && !is_stall(hit),
-            true,
-        ) {
+        if !(cfg!(feature = "long-tests") || index % 8 == 0 && !is_stall(hit)) {
             if search_target(bug).violated_by(hit) != hit.invariants {
                 errors.push(format!(
                     "{}, {hit:?}: other invariants are violated",

@@ -48,6 +48,7 @@ fn the_comparison_detects_a_deleted_log_segment() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn explore_uses_only_static_quorums_before_3_9() {
     let explore = |options: &str| {
         let line =

@@ -11,6 +11,7 @@ use kraftsim::Exit;
 use kraftsim_tests::agree::files_below;
 use kraftsim_tests::checksum::sha256;
 use kraftsim_tests::repository;
+use kraftsim_tests::tier;
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
@@ -66,7 +67,7 @@ fn simulated_file_hashes(
 
 #[test]
 fn simulated_files_equal_those_that_real_kafka_opened() {
-    fixtures().par_iter().for_each(|fixture| {
+    tier::sample(3, fixtures()).par_iter().for_each(|fixture| {
         let (scenario, release) = (text(&fixture["scenario"]), text(&fixture["release"]));
         let nodes = simulated_file_hashes(scenario, release);
         let changed_files: Vec<String> = nodes

@@ -154,6 +154,7 @@ fn final_node_states_match_real_kafka() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn proposed_fixes_make_the_cluster_healthy() {
     let mut fixed_count = 0;
     let default_mechanism = case_with_overrides(

@@ -5,7 +5,7 @@ use std::fs;
 
 use kraftsim_tests::cli::Session;
 use kraftsim_tests::repository::root;
-use regex::Regex;
+use regex_lite::Regex;
 
 #[test]
 fn every_command_exists() {

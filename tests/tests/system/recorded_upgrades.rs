@@ -6,6 +6,7 @@ use std::sync::OnceLock;
 use kraftsim_tests::agree::cases_in;
 use kraftsim_tests::histories::Recording;
 use kraftsim_tests::repository::root;
+use kraftsim_tests::tier;
 use kraftsim_tests::upgrade_paths::{PathVerdict, compare_path, known_differences, page};
 use rayon::prelude::*;
 use records::NodeId;
@@ -17,6 +18,7 @@ fn verdicts() -> &'static [(String, PathVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, PathVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
         let cases = cases_in(&root().join("tests/paths")).unwrap();
+        let cases = tier::sample(6, cases);
         let verdicts = cases.par_iter().map(|case| {
             let recording = Recording::read(case.folder()).unwrap();
             (case.id(), compare_path(&recording, SEED_COUNT).unwrap())
@@ -39,6 +41,7 @@ fn paths_match_their_prediction_or_a_known_difference() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_generated_page_is_up_to_date() {
     let stored_page = fs::read_to_string(root().join("docs/generated/agreement-paths.md")).unwrap();
     let expected = page(verdicts(), &known_differences());

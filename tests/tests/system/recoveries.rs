@@ -7,7 +7,8 @@ use std::path::Path;
 use flate2::read::GzDecoder;
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::{files, root};
-use regex::{Captures, Regex};
+use kraftsim_tests::tier;
+use regex_lite::{Captures, Regex};
 use serde_json::Value;
 
 use crate::support::{elements, list, read_json, split_args};
@@ -42,7 +43,8 @@ fn step_sequence(procedure: &Value) -> Vec<String> {
 #[test]
 fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
     let mut lossless_flags = Vec::new();
-    for path in files(&root().join("tests/recoveries"), &["result.json"]) {
+    let paths = files(&root().join("tests/recoveries"), &["result.json"]);
+    for path in tier::sample(1, paths) {
         let name = path.display();
         let recorded = read_json(&path);
         let folder = tempfile::tempdir().unwrap();
@@ -83,5 +85,5 @@ fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
         }
         lossless_flags.push(is_intact);
     }
-    assert!(lossless_flags.contains(&true) && lossless_flags.contains(&false));
+    assert!(tier::IS_DEFAULT || lossless_flags.contains(&true) && lossless_flags.contains(&false));
 }

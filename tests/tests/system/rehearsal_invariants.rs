@@ -1,4 +1,5 @@
 //! Tests that `rehearse`, which simulates a start from existing data directories, reports invariant violations only where they exist.
+#![cfg(feature = "full-tests")]
 
 use std::collections::BTreeSet;
 

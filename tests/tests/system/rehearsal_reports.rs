@@ -1,4 +1,5 @@
 //! Tests the HTML reports on existing data directories. A report must match the printed verdict, omit secrets, and be bounded in size.
+#![cfg(feature = "full-tests")]
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -15,7 +16,7 @@ use records::metadata::{
     ConfigRecord, DelegationTokenRecord, MetadataRecord, NoOpRecord, UserScramCredentialRecord,
     VersionedRecord,
 };
-use regex::bytes::Regex;
+use regex_lite::bytes::Regex;
 use serde_json::Value;
 
 use crate::html_reports::runs;

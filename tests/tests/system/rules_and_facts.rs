@@ -35,6 +35,7 @@ fn rules_per_minor_version() -> impl Iterator<Item = (RuleSet, Rules)> {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_model_uses_every_rule() {
     let sources = repository::files(&repository::root().join("crates"), &[".rs"]);
     // The model reads one rule through `SupportedConfigs`.

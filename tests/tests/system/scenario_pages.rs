@@ -4,7 +4,8 @@
 //! contains command lines after `$ kraftsim`, each with its standard output. A line `…` stands for any number of
 //! lines. The commands of a page run in a new folder, with `simulations` and the files that the page tells its reader to save.
 //!
-//! `UPDATE_EXPECT=1 cargo test -p kraftsim-tests --test system -- scenario_pages` regenerates all blocks without `…`.
+//! `UPDATE_EXPECT=1 cargo test-full scenario_pages` regenerates all blocks without `…`.
+#![cfg(feature = "full-tests")]
 
 #[allow(unreachable_pub, reason = "the manual shows this program")]
 mod cluster_example;
@@ -14,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 use kraftsim::Exit;
 use kraftsim_tests::repository;
-use regex::Regex;
+use regex_lite::Regex;
 
 use crate::support::run_captured;
 

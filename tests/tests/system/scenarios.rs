@@ -4,11 +4,16 @@ use std::path::{Path, PathBuf};
 
 use kraftsim::Exit;
 use kraftsim_tests::repository;
-use kraftsim_tests::tier::by_tier;
+use kraftsim_tests::tier::{self, by_tier};
 use rayon::prelude::*;
 use serde_json::Value;
 
 use crate::support::run_captured;
+
+/// The folders and scenarios that the default tier leaves out, one in each line.
+const LONG_SCENARIOS: &str = include_str!("../../long-scenarios.txt");
+/// The most events that a scenario of the default tier may have. That tier is not optimised.
+const MAX_SHORT_EVENTS: u64 = 4_000;
 
 fn scenarios() -> Vec<PathBuf> {
     let paths = repository::files(&repository::root().join("simulations"), &[".scenario"]);
@@ -18,6 +23,12 @@ fn scenarios() -> Vec<PathBuf> {
         paths.len()
     );
     paths
+}
+
+fn is_long(path: &Path) -> bool {
+    let folder = repository::root().join("simulations");
+    let mut names = LONG_SCENARIOS.lines();
+    names.any(|name| path.starts_with(folder.join(name)))
 }
 
 /// Runs `kraftsim run --json` on a scenario. Returns the exit status and the scenario's entry in the JSON output.
@@ -37,13 +48,17 @@ fn every_scenario_passes_with_and_without_encoded_messages() {
         if exit != Exit::SUCCESS {
             return Some(format!("{name} fails: {encoded_run:#}"));
         }
-        let compare_without_encoding = index.is_multiple_of(by_tier(4, 4, 1));
+        if !is_long(path) && encoded_run["events"].as_u64().unwrap() > MAX_SHORT_EVENTS {
+            return Some(format!("add {name} to tests/long-scenarios.txt"));
+        }
+        let compare_without_encoding = index.is_multiple_of(by_tier(16, 4, 1));
         (compare_without_encoding && encoded_run != run(path, &["--wire", "off"]).1)
             .then(|| format!("{name} changes when messages are encoded"))
     };
     let errors: Vec<String> = scenarios()
         .par_iter()
         .enumerate()
+        .filter(|(_, path)| !(tier::IS_DEFAULT && is_long(path)))
         .filter_map(check_scenario)
         .collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));

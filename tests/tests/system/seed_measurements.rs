@@ -1,4 +1,5 @@
 //! Tests the simulated times that `run --seeds` reports.
+#![cfg(feature = "full-tests")]
 
 use serde_json::{Value, json};
 

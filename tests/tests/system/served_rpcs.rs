@@ -1,4 +1,5 @@
 //! Tests the RPC handling of the network server, without sockets. The kafka-protocol crate serves as an independent client.
+#![cfg(feature = "full-tests")]
 
 use bytes::{Bytes, BytesMut};
 use config::ServerConfig;

@@ -1,5 +1,6 @@
 //! Tests the timing-dependent outcomes of real Kafka. Every recorded result must occur with some seed, no other result may
 //! occur, and a seed must always give the same result.
+#![cfg(feature = "full-tests")]
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -7,7 +8,6 @@ use std::fs;
 use kraftsim_tests::agree::Kraftsim;
 use kraftsim_tests::cli::unpack_golden;
 use kraftsim_tests::repository::root;
-use kraftsim_tests::tier::by_tier;
 use serde::Deserialize;
 use serde_json::Value;
 use simulator::observer::EventData;
@@ -76,11 +76,7 @@ fn activation_races_with_the_exit_after_a_loader_fault() {
                 "seed {seed} on {release}"
             );
             simulated_outcomes.insert(outcome);
-            if by_tier(
-                simulated_outcomes == recorded,
-                simulated_outcomes == recorded,
-                false,
-            ) {
+            if simulated_outcomes == recorded && !cfg!(feature = "long-tests") {
                 break;
             }
         }

@@ -1,5 +1,6 @@
 //! Tests that unreadable files are not treated as missing. The output must list them first and claim nothing about their content.
 //! No file may block the program or cause unbounded memory use.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};

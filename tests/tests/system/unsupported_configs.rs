@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::{files, root};
-use regex::Regex;
+use regex_lite::Regex;
 use releases::{Release, SupportedConfigs};
 
 use crate::support::{Workdir, split_args};

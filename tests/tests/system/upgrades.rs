@@ -1,4 +1,5 @@
 //! Tests the text and machine-readable output of `rehearse` for upgrades on the directories of real controllers.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 use std::path::Path;

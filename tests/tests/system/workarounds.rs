@@ -1,4 +1,5 @@
 //! Tests that the workarounds for the Kafka bugs in `docs/findings` succeed in the simulator.
+#![cfg(feature = "full-tests")]
 
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::root;

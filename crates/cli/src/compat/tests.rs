@@ -80,14 +80,6 @@ fn rehearse_requires_and_reports_a_rollback() {
 }
 
 #[test]
-fn the_raft_workload_has_two_names() {
-    for line in ["bench --runs 1 raft-simulation", "bench --runs 1 rig"] {
-        assert_eq!(document(line, &[])["workload"], "rig");
-    }
-    assert!(output(&["bench", "--help"]).contains("raft-simulation"));
-}
-
-#[test]
 fn a_failure_folder_is_recognised_under_its_legacy_name() {
     let folder = tempfile::tempdir().unwrap();
     let line = "explore --jobs 1 --seeds 1..4 --effort 0 --with MUTANT-BOOTSTRAP-LACKS-A-RECORD --failures";

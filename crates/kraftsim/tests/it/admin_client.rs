@@ -74,6 +74,7 @@ fn a_request_follows_the_leader() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_retry_accepts_its_own_change_and_no_other() {
     let topic = "admin create-topic t on 11 12\n";
     let cases = [
@@ -235,6 +236,7 @@ fn the_debugger_replays_a_request_that_timed_out() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_request_that_passes_has_made_its_own_change_despite_a_rival() {
     let pairs = [
         (

@@ -1,4 +1,5 @@
 //! Tests upgrades of clusters with brokers. A path passes if the cluster ends as requested, or if a known bug (`causes`) explains why not.
+#![cfg(feature = "full-tests")]
 
 use std::collections::BTreeSet;
 

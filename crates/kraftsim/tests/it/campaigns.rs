@@ -1,4 +1,5 @@
 //! Tests sharded `explore` campaigns as processes: the Slurm and Kubernetes scripts, and resuming after SIGTERM.
+#![cfg(feature = "full-tests")]
 #![cfg(all(feature = "cli", unix))]
 
 use std::fs;

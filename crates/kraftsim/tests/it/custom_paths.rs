@@ -21,6 +21,7 @@ fn crash_count(outcome: &Outcome) -> usize {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_crash_either_happens_or_is_reported_as_unfired() {
     let builders: [fn() -> PathBuilder; 3] = [
         || Path::builder(Release::V4_4_0),

@@ -7,6 +7,7 @@ mod own_invariant;
 mod proposal;
 #[path = "../../examples/scenario.rs"]
 mod scenario;
+#[cfg(feature = "full-tests")]
 #[path = "../../examples/upgrade_property.rs"]
 mod upgrade_property;
 
@@ -16,6 +17,7 @@ fn scenario_example_passes() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn upgrade_property_example_passes() {
     upgrade_property::main().expect("the property holds");
 }

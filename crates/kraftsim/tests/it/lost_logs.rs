@@ -1,4 +1,5 @@
 //! Checks the table in docs/activation.md that shows what happens when any subset of three voters loses its metadata log.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 

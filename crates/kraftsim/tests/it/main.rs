@@ -1,5 +1,13 @@
 //! The integration tests. They form a single binary, because each additional one adds link time.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+#![cfg_attr(
+    not(feature = "long-tests"),
+    allow(
+        dead_code,
+        unused_imports,
+        reason = "only a larger tier uses some helpers"
+    )
+)]
 
 mod admin_client;
 mod broker_upgrades;
@@ -9,7 +17,10 @@ mod compat;
 mod custom_paths;
 mod driver_failure;
 mod edges;
+mod every_command;
 mod examples;
+// The guide shows this file, which runs 256 paths. `upgrade_property` runs fewer.
+#[cfg(feature = "long-tests")]
 mod first_property;
 mod ground_truth;
 mod incidents;
@@ -25,4 +36,5 @@ mod terminal_and_signals;
 #[path = "../../../../tests/src/tier.rs"]
 #[allow(unreachable_pub, reason = "the system tests export it")]
 mod tier;
+mod upgrade_property;
 mod workdir;

@@ -1,5 +1,6 @@
 //! Tests `remove_timing_mismatches`, which excuses a difference between a scenario's expected output and the output of real Kafka
 //! nodes if timing alone can explain it. The tests use simulated nodes, so they need no JVM.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 

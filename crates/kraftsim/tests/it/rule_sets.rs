@@ -1,4 +1,5 @@
 //! Tests user-defined rule sets, which override a release's behaviour, and the bootstrap outcomes that commands report for them.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 

@@ -48,6 +48,7 @@ fn migration_does_not_hide_a_failure() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_migrated_roll_waits_for_the_isrs() {
     let text =
         format!("version 2\ncontrollers 1\nbrokers 11 12 13\n{START_WITH_TOPIC}roll brokers\n");
@@ -56,6 +57,7 @@ fn a_migrated_roll_waits_for_the_isrs() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn cluster_roll_keeps_partitions_online() {
     for nodes in [
         "controllers 1\nbrokers 11 12 13",

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::tier::{by_tier, sample};
 use determinism::{Rng, Time};
 use kraftsim::Release;
 use kraftsim::releases::raft::UpdateVoter;
@@ -35,9 +36,9 @@ const MINUTE: Time = Time::from_secs(60);
 
 /// Runs of every profile without a violation, with the known bugs fixed.
 fn runs() -> impl Iterator<Item = (String, SeedOutcome)> {
-    let count = crate::tier::by_tier(4, 4, 60);
+    let count = by_tier(1, 4, 60);
     let cases = (1..=count).flat_map(|seed| PROFILES.map(|profile| (seed, profile)));
-    cases.filter_map(|(seed, profile)| {
+    sample(2, cases).into_iter().filter_map(|(seed, profile)| {
         let releases = RELEASES[seed as usize % RELEASES.len()];
         let bugs = BugOverrides::default().without_known_bugs(releases);
         let exploration = Exploration::new(profile, releases, bugs).unwrap();
@@ -151,6 +152,7 @@ fn has_future_fault(script: &[Command], end: Time) -> bool {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn nothing_changes_once_a_run_is_stable() {
     let (mut stable_count, mut early_count, mut failures) = (0, 0, Vec::new());
     for (name, outcome) in runs() {
@@ -210,7 +212,10 @@ fn a_run_becomes_stable_after_its_faults_and_stays_so() {
         );
     }
     assert!(failures.is_empty(), "of {count}:\n{}", failures.join("\n"));
-    assert!(count >= 25, "only {count} runs had no violation");
+    assert!(
+        count >= by_tier(1, 25, 25),
+        "only {count} runs had no violation"
+    );
 }
 
 /// Whether a voter before 4.1 has a new address. It can wait very long for a chance to report that.

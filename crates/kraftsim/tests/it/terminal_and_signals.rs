@@ -75,6 +75,7 @@ fn the_terminal_is_restored_on_exit() {
 
 /// When the terminal window is closed, the program must exit instead of looping on EOF.
 #[test]
+#[cfg(feature = "full-tests")]
 #[cfg(target_os = "linux")]
 fn step_exits_when_its_terminal_closes() {
     let line = format!("stty rows 24 cols 80; echo \"[$$]\"; exec {PROGRAM} step {SCENARIO}");
@@ -106,6 +107,7 @@ fn step_exits_when_its_terminal_closes() {
 
 /// The coverage counts are written every few seconds, and the next run resumes from them.
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_killed_explore_resumes_from_its_last_saved_counts() {
     let dir = Workdir::new();
     let options = "--profile tiny --kafka 4.4.0 --resume --coverage reached.tsv";
@@ -135,6 +137,7 @@ fn a_killed_explore_resumes_from_its_last_saved_counts() {
 
 /// Without Ctrl-C, these commands would run for minutes.
 #[test]
+#[cfg(feature = "full-tests")]
 fn ctrl_c_interrupts_a_running_simulation() {
     let dir = Workdir::new();
     let text = "controllers 1 2 3\nformat all\nstart all\nrun 15h\nexpect active\n";
@@ -154,6 +157,7 @@ fn ctrl_c_interrupts_a_running_simulation() {
 
 /// `timeout` signals both the process and its process group. The duplicate signal must not suppress the summary.
 #[test]
+#[cfg(feature = "full-tests")]
 #[cfg(target_os = "linux")]
 fn explore_prints_its_summary_under_timeout() {
     for profile in ["chaos3", "upgrade"] {
@@ -169,6 +173,7 @@ fn explore_prints_its_summary_under_timeout() {
 
 /// The progress bar counts finished runs. After Ctrl-C those runs are reported, but the command must not pass.
 #[test]
+#[cfg(feature = "full-tests")]
 #[cfg(target_os = "linux")]
 fn an_interrupted_rehearsal_prints_a_partial_result() {
     let arguments = "rehearse --path simulations/upgrades/restart.path --seeds 10000 --jobs 1";

@@ -53,7 +53,7 @@ expect 0 kraftsim "${upgrade[@]}" --write "$work/rehearsed"
 expect 0 kraftsim run "$work/rehearsed/ending-1.scenario" --jars "4.3.1+jars=$JARS_4_3_1" --jars "4.4.0+jars=$JARS_4_4_0"
 expect 1 kraftsim "${upgrade[@]}" --release-version 4.4
 
-cargo test --locked -p kraftsim --test jars
+cargo test --locked --profile fast --features long-tests -p kraftsim --test jars
 
 # Every shipped scenario passes on the jars that the oracle has fetched, or needs the model.
 bound=()

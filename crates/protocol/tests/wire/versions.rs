@@ -70,23 +70,23 @@ fn released_versions(api: Api, release: Release) -> RangeInclusive<i16> {
 
 #[test]
 fn all_release_pairs_negotiate_their_highest_common_version() {
-    for local in Release::ALL {
-        for remote in Release::ALL {
-            for api in Api::all().filter(|api| api.name() != "UnregisterController") {
-                let is_before_kip_853 = local.min(remote).rule_set() < RuleSet::V3_9;
-                let is_voter_change_api = (80..=82).contains(&api.code());
-                if is_before_kip_853 && is_voter_change_api {
-                    assert_eq!(version_between(api, &local.rules(), &remote.rules()), None);
-                    continue;
-                }
-                let (local_range, remote_range) = (
-                    released_versions(api, local),
-                    released_versions(api, remote),
-                );
-                let highest = *local_range.end().min(remote_range.end());
-                assert!(local_range.contains(&highest) && remote_range.contains(&highest));
-                let version = version_between(api, &local.rules(), &remote.rules());
-                assert_eq!(version, Some(highest), "{api} {local} {remote}");
+    for api in Api::all().filter(|api| api.name() != "UnregisterController") {
+        let is_voter_change_api = (80..=82).contains(&api.code());
+        let sides = Release::ALL.map(|release| {
+            let is_missing = is_voter_change_api && release.rule_set() < RuleSet::V3_9;
+            let range = (!is_missing).then(|| released_versions(api, release));
+            (release, release.rules(), range)
+        });
+        for (local, local_rules, local_range) in &sides {
+            for (remote, remote_rules, remote_range) in &sides {
+                let ranges = local_range.as_ref().zip(remote_range.as_ref());
+                let highest = ranges.map(|(local_range, remote_range)| {
+                    let highest = *local_range.end().min(remote_range.end());
+                    assert!(local_range.contains(&highest) && remote_range.contains(&highest));
+                    highest
+                });
+                let version = version_between(api, local_rules, remote_rules);
+                assert_eq!(version, highest, "{api} {local} {remote}");
             }
         }
     }

@@ -14,7 +14,7 @@ use simulator::search::{InputFiles, Sweep, SweepOutcome, SweepPoint};
 use crate::support::Workdir;
 
 fn seeds() -> std::ops::Range<u64> {
-    0..by_tier(4, 4, 80)
+    0..by_tier(1, 4, 80)
 }
 
 fn known_bugs() -> impl Iterator<Item = &'static str> {
@@ -73,7 +73,7 @@ fn a_natural_scenario_survives_any_single_fault() {
         assert_eq!(*sweep.without.outcome(), SweepOutcome::PASSED, "{text}");
         assert_eq!(sweep.unmet_liveness_property(), None, "{text}");
         // A whole sweep has thousands of runs, so each seed takes other ones.
-        let counts = by_tier([2, 20, 6], [2, 20, 6], [4, 60, 16]);
+        let counts = by_tier([1, 3, 1], [2, 20, 6], [4, 60, 16]);
         for (points, count) in by_kind(&sweep.points).into_iter().zip(counts) {
             let stride = points.len().div_ceil(count);
             for point in points
@@ -102,7 +102,7 @@ fn a_natural_scenario_survives_any_single_fault() {
         }
     }
     println!("{run_count} runs, {finding_count} with a documented finding");
-    assert!(run_count > 80 && finding_count * 200 <= run_count);
+    assert!(run_count > by_tier(2, 80, 80) && finding_count * 200 <= run_count);
     assert!(
         failures.is_empty(),
         "{}",
@@ -111,6 +111,7 @@ fn a_natural_scenario_survives_any_single_fault() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_sweep_finds_the_loss_of_an_acknowledged_change() {
     let mut losses = 0;
     for seed in seeds() {

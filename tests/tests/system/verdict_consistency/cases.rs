@@ -1,4 +1,5 @@
 //! Tests the verdicts of hand-written scenarios. `version N` selects the version of the scenario language.
+#![cfg(feature = "full-tests")]
 
 use invariants::{ExitJustification, StrictProperty};
 use kraftsim::judge::{CheckResult, NotChecked, Status};

@@ -33,18 +33,19 @@ const SCENARIO_SUFFIXES: [(&str, bool); 4] = [
     ),
 ];
 
-fn case_count(quick_count: usize) -> usize {
-    tier::by_tier(quick_count, quick_count, 10 * quick_count)
+fn case_count(full_count: usize) -> usize {
+    tier::by_tier(full_count.div_ceil(80), full_count, 10 * full_count)
 }
 
-/// Generates `unmutated_count` scenarios without a mutant, followed by one scenario per mutant.
+/// Generates `unmutated_count` scenarios without a mutant, followed by one scenario for each mutant of the tier.
 fn with_mutants(
     unmutated_count: usize,
     node_lists: &'static [&'static str],
     max_steps: usize,
 ) -> Vec<GeneratedScenario> {
-    let mut all = scenarios(unmutated_count + Mutant::ALL.len(), node_lists, max_steps);
-    for (generated, mutant) in all[unmutated_count..].iter_mut().zip(Mutant::ALL) {
+    let mutants = tier::sample(1, Mutant::ALL);
+    let mut all = scenarios(unmutated_count + mutants.len(), node_lists, max_steps);
+    for (generated, mutant) in all[unmutated_count..].iter_mut().zip(mutants) {
         for text in [&mut generated.text, &mut generated.rewritten] {
             *text = text.replace("format all", &format!("with {}\nformat all", mutant.name()));
         }
@@ -79,6 +80,7 @@ fn cross_check_with_explore(exploration: Exploration, seed: u64) -> Judgement {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn every_mutant_fails_in_every_entry_point() {
     let searches = read_searches(RESULTS).unwrap();
     for mutant in searched_mutants()
@@ -104,6 +106,7 @@ fn every_mutant_fails_in_every_entry_point() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn all_entry_points_agree_on_random_runs() {
     let (mut passes, mut causes) = (0, BTreeSet::new());
     for (profile, release) in [
@@ -121,7 +124,10 @@ fn all_entry_points_agree_on_random_runs() {
             causes.extend(judgement.causes());
         }
     }
-    assert!(passes > 10 && !causes.is_empty(), "{passes} {causes:?}");
+    assert!(
+        tier::IS_DEFAULT || passes > 10 && !causes.is_empty(),
+        "{passes} {causes:?}"
+    );
 }
 
 #[test]
@@ -175,7 +181,7 @@ fn all_entry_points_agree_on_generated_scenarios() {
             );
         }
     }
-    assert!(causes.len() >= 2, "{causes:?}");
+    assert!(tier::IS_DEFAULT || causes.len() >= 2, "{causes:?}");
 }
 
 #[test]
@@ -240,7 +246,7 @@ fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
         }
     }
     assert!(
-        recovery_count > 50 && outage_count > 0,
+        tier::IS_DEFAULT || recovery_count > 50 && outage_count > 0,
         "{recovery_count} {outage_count}"
     );
 }
@@ -285,7 +291,7 @@ fn each_exhaust_path_has_the_same_verdict_as_its_exported_scenario() {
             }
         }
     }
-    assert!(statuses.is_superset(&[0, 1].into()));
+    assert!(tier::IS_DEFAULT || statuses.is_superset(&[0, 1].into()));
 }
 
 #[test]
@@ -307,10 +313,11 @@ fn equivalent_syntax_gives_the_same_verdict() {
         });
         assert_eq!(first, second, "{text}\n{rewritten}");
     }
-    assert!(exit_count > 20, "{exit_count}");
+    assert!(tier::IS_DEFAULT || exit_count > 20, "{exit_count}");
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn sweep_and_exhaust_detect_a_stalled_broker() {
     let mut stall_count = 0;
     for GeneratedScenario { text, .. } in scenarios(case_count(3), &["1\nbrokers 11"], 0) {

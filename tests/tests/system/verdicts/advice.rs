@@ -1,4 +1,5 @@
 //! Tests that `diagnose` proposes a lossless recovery procedure for faults whose obvious fix would lose data.
+#![cfg(feature = "full-tests")]
 
 use super::env::{TestEnv, edit_file, files, list, set_property, strings_at};
 

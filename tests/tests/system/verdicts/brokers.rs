@@ -5,6 +5,7 @@ use std::fs;
 
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::root;
+use kraftsim_tests::tier;
 use rayon::prelude::*;
 use releases::Release;
 use serde_json::{Value, json};
@@ -81,7 +82,8 @@ fn prediction_errors(name: &str, real: &[Value]) -> Vec<String> {
 #[test]
 fn real_outcomes_are_predicted() {
     let folders = files(&root().join("tests/broker-paths"), "");
-    let names = folders
+    let sampled_folders = tier::sample(3, &folders);
+    let names = sampled_folders
         .par_iter()
         .map(|folder| folder.file_name().unwrap().to_str().unwrap());
     let errors: Vec<String> = names
@@ -92,6 +94,7 @@ fn real_outcomes_are_predicted() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_modified_recording_is_detected() {
     for (phase, key, value) in [
         (1, "offline", json!(0)),
@@ -105,6 +108,7 @@ fn a_modified_recording_is_detected() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_refusal_or_an_error_at_startup_is_reported() {
     for (name, steps, phrase) in [
         (
@@ -139,6 +143,7 @@ fn a_refusal_or_an_error_at_startup_is_reported() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn stray_partitions_match_real_kafka() {
     for name in ["stray-partition", "partition-without-id"] {
         let (env, real) = (TestEnv::with_brokers(name), &recorded_phases(name)[0]);
@@ -154,6 +159,7 @@ fn stray_partitions_match_real_kafka() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_registered_broker_is_rolled_even_without_its_config() {
     let env = TestEnv::with_brokers("path-002");
     let line = "rehearse --on 3.9.2 --roll-brokers 4.4.0";
@@ -184,6 +190,7 @@ fn a_registered_broker_is_rolled_even_without_its_config() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_fenced_broker_is_not_healthy() {
     let env = TestEnv::with_brokers("path-002");
     env.set_config(2, VOTERS_KEY, "1@nowhere:9093");
@@ -195,6 +202,7 @@ fn a_fenced_broker_is_not_healthy() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_broker_cannot_roll_back_below_a_finalized_level() {
     let line = "rehearse --on 3.9.2 --roll 4.4.0 --upgrade-feature metadata.version=4.4-IV2";
     let env = TestEnv::with_brokers("path-002");
@@ -215,6 +223,7 @@ fn a_broker_cannot_roll_back_below_a_finalized_level() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn suspicious_broker_settings_and_directories_are_reported() {
     let line = "rehearse --on 3.9.2 --require healthy";
     let env = TestEnv::with_brokers("path-002");
@@ -237,6 +246,7 @@ fn suspicious_broker_settings_and_directories_are_reported() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_new_broker_config_is_applied_when_the_broker_is_rolled() {
     let env = TestEnv::with_brokers("path-002");
     let config = format!("--then-config=11={}", env.configs[1]);
@@ -250,6 +260,7 @@ fn a_new_broker_config_is_applied_when_the_broker_is_rolled() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_rehearsal_continues_from_its_own_directories() {
     let mut env = TestEnv::with_brokers("path-002");
     let line = "rehearse --on 3.9.2 --seeds 1 --require available";
@@ -288,6 +299,7 @@ fn a_rehearsal_continues_from_its_own_directories() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn an_unknown_release_in_a_path_file_is_reported_with_its_line() {
     let env = TestEnv::with_brokers("path-002");
     write_file(
@@ -300,6 +312,7 @@ fn an_unknown_release_in_a_path_file_is_reported_with_its_line() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_roll_without_brokers_is_bad_usage() {
     let output =
         TestEnv::with_brokers("small-segments").run("rehearse --on 3.9.2 --roll-brokers 4.0.2");

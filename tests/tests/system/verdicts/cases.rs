@@ -1,4 +1,5 @@
 //! Tests the verdicts and recovery procedures for the misconfigured clusters in `tests/operators`.
+#![cfg(feature = "full-tests")]
 
 use super::env::{TestEnv, VOTERS_KEY, assert_output, get_property, list, strings_at};
 

@@ -1,4 +1,5 @@
 //! Tests that a verdict or a recovery procedure is reported as lossless only if the input metadata logs prove it.
+#![cfg(feature = "full-tests")]
 
 use super::env::{TestEnv, assert_output, list, strings_at};
 

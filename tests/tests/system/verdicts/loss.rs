@@ -1,4 +1,5 @@
 //! Tests which states of the input files `rehearse` and `diagnose` report as data loss or as damage.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 

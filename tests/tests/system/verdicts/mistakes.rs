@@ -7,7 +7,7 @@ use std::path::Path;
 
 use determinism::Rng;
 use image::{Delta, Dialect, MetadataImage, metadata_records};
-use kraftsim_tests::tier::by_tier;
+use kraftsim_tests::tier;
 use raft_log::batch::read_batches;
 use releases::Release;
 use serde_json::Value;
@@ -246,10 +246,10 @@ fn check_seed(seed: u64) -> Vec<String> {
 #[test]
 fn a_claim_of_no_loss_is_true() {
     let requested_count = std::env::var("KRAFTSIM_MISTAKES").ok();
-    let may_end_early = by_tier(requested_count.is_none(), requested_count.is_none(), false);
-    let count = requested_count.map_or(60, |count| count.parse().unwrap());
+    let may_end_early = requested_count.is_none() && !cfg!(feature = "long-tests");
+    let count = requested_count.map_or(tier::by_tier(2, 60, 60), |count| count.parse().unwrap());
     let mut observed_results = BTreeSet::new();
-    // These results must occur, so that the property cannot hold vacuously. The quick test tier stops once they all have.
+    // These results must occur, so that the property cannot hold vacuously. The full tier stops once they all have.
     let required_results = [
         "intact false, claimed false",
         "intact true, claimed true",
@@ -272,5 +272,8 @@ fn a_claim_of_no_loss_is_true() {
             break;
         }
     }
-    assert!(is_complete(&observed_results), "{observed_results:?}");
+    assert!(
+        tier::IS_DEFAULT || is_complete(&observed_results),
+        "{observed_results:?}"
+    );
 }

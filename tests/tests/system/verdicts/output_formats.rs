@@ -1,4 +1,5 @@
 //! Tests that the text, JSON, Markdown and `JUnit` outputs of `rehearse` show the same verdict.
+#![cfg(feature = "full-tests")]
 
 use super::env::{TestEnv, assert_output, strings_at};
 use crate::support::assert_starts_with;

@@ -1,4 +1,5 @@
 //! Tests that a pipeline can fail on an outage of the quorum or of a partition, and on every warning.
+#![cfg(feature = "full-tests")]
 
 use serde_json::Value;
 

@@ -1,4 +1,5 @@
 //! Tests rehearsals of the steps in Kafka's upgrade guide, including stale registrations that block an upgrade.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 

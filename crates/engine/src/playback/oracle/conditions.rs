@@ -392,9 +392,17 @@ fn run_seed(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
 #[test]
 fn every_condition_has_its_documented_value() {
     let mut comparison = Comparison::new();
-    let never: BTreeSet<Value> = (0..40)
-        .flat_map(|seed| run_seed(&mut comparison, seed))
+    let never: BTreeSet<Value> = super::seeds(40)
+        .flat_map(|seed| run_seed(&mut comparison, seed as u64))
         .collect();
+    assert!(
+        comparison.mismatches.is_empty(),
+        "{:#?}",
+        comparison.mismatches
+    );
+    if super::IS_DEFAULT_TIER {
+        return;
+    }
     let boolean_cases = TWO_VALUED
         .iter()
         .chain(THREE_VALUED)
@@ -403,10 +411,9 @@ fn every_condition_has_its_documented_value() {
     let uncovered_cases: Vec<_> = documented
         .filter(|case| !comparison.coverage.contains(case))
         .collect();
-    let mismatches = comparison.mismatches;
     assert!(
-        mismatches.is_empty() && uncovered_cases.is_empty(),
-        "{mismatches:#?}\nnot reached: {uncovered_cases:?}"
+        uncovered_cases.is_empty(),
+        "not reached: {uncovered_cases:?}"
     );
     assert_eq!(never, BTreeSet::from([None, Some(false), Some(true)]));
 }

@@ -186,7 +186,7 @@ fn exemption(
 #[test]
 fn a_command_that_changes_nothing_is_reported() {
     let (mut counts, mut unreported) = (BTreeMap::<&str, u32>::new(), Vec::new());
-    for seed in 0..ROUND_ROBIN_COUNT {
+    for seed in super::seeds(ROUND_ROBIN_COUNT) {
         let mut rng = Rng::from_seed(seed as u64);
         let (header, mut lines) = scenario(&mut rng, 3);
         lines.extend(round_robin_lines(&mut rng, seed));
@@ -243,6 +243,9 @@ fn a_command_that_changes_nothing_is_reported() {
     }
 
     assert!(unreported.is_empty(), "{unreported:#?}");
+    if super::IS_DEFAULT_TIER {
+        return;
+    }
     let (changed, reported) = (counts["changed"], counts["reported"]);
     let exempt = counts.values().sum::<u32>() - changed - reported;
     assert!(

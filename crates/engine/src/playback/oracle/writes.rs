@@ -81,8 +81,8 @@ fn each_obstacle_prevents_a_commit() {
 fn writable_predicts_a_commit_in_generated_runs() {
     let (writable, mut mismatches, mut counts) = (Fact::Writable.into(), Vec::new(), [0; 2]);
     // With seeds 73 and 212, a leader resigns just after it resumes.
-    for seed in (0..40).chain([73, 212]) {
-        let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 12);
+    for seed in super::seeds(40).chain([73, 212]) {
+        let (header, mut lines) = scenario(&mut Rng::from_seed(seed as u64), 12);
         // Drop clock jumps: they expire many timers at once, and `writable` ignores timers.
         lines.retain(|line| !line.contains("forward"));
         let (scenario, mut load) = (parse(&(header + &lines.join("\n"))).unwrap(), no_files);
@@ -111,7 +111,7 @@ fn writable_predicts_a_commit_in_generated_runs() {
         }
     }
     assert!(
-        mismatches.is_empty() && counts.iter().all(|count| *count > 20),
+        mismatches.is_empty() && (super::IS_DEFAULT_TIER || counts.iter().all(|count| *count > 20)),
         "{counts:?} {}",
         mismatches.join("\n")
     );

@@ -1,4 +1,5 @@
 //! Tests edge cases of the command line: interruptions, redaction of secrets, and writing of output files.
+#![cfg(feature = "full-tests")]
 #![cfg(feature = "cli")]
 
 mod interruptions;

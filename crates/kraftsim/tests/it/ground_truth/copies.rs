@@ -1,4 +1,5 @@
 //! Tests the verdict for copies of a metadata log that an operator has left in or around a log directory.
+#![cfg(feature = "full-tests")]
 
 use std::ops::Range;
 

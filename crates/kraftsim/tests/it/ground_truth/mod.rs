@@ -11,6 +11,7 @@ use determinism::Rng;
 use serde_json::{Value, json};
 
 use self::history::{FREQUENT_SNAPSHOTS, History, KINDS, Kind, SHORT_RETENTION};
+use crate::tier;
 use crate::workdir::{Workdir, assert_contains};
 
 const OPTIONS: &str = "--on 4.4.0 --now 2025-01-02 --seeds 1";
@@ -70,8 +71,8 @@ impl<'a> Archives<'a> {
     }
 }
 
-fn seeds(default_count: u8) -> std::ops::Range<u8> {
-    0..crate::tier::by_tier(default_count, default_count, 200)
+fn seeds(full_count: u8) -> std::ops::Range<u8> {
+    0..tier::by_tier(1, full_count, 200)
 }
 
 struct Sampler(Rng);
@@ -193,7 +194,8 @@ fn a_log_reported_as_kept_loses_no_acknowledged_change() {
             "seed {seed}"
         );
     }
-    assert_eq!((states.len(), kinds.len()), (3, KINDS.len()), "{states:?}");
+    let is_covered = (states.len(), kinds.len()) == (3, KINDS.len());
+    assert!(tier::IS_DEFAULT || is_covered, "{states:?} {kinds:?}");
 }
 
 /// How node 3's log overlaps the diverged logs of the other nodes, after retention has deleted old segments.
@@ -231,6 +233,7 @@ fn diverged_logs(kind: Kind, changes: usize, overlap: LogOverlap, restarts: usiz
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn diverged_logs_are_never_reported_as_kept() {
     for overlap in [
         LogOverlap::Complete,
@@ -253,6 +256,7 @@ fn diverged_logs_are_never_reported_as_kept() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_gap_between_logs_is_a_warning_that_lists_the_differences() {
     let history = diverged_logs(Kind::User, 1, LogOverlap::EndsBeforeTheOthers, 2);
     let archives = Archives::collect(&history);
@@ -279,6 +283,7 @@ fn a_gap_between_logs_is_a_warning_that_lists_the_differences() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn unreplicated_records_are_ignored_only_if_they_just_change_broker_liveness() {
     for (request, is_kept) in [("", true), ("try set-credential bob SCRAM-SHA-256", false)] {
         let mut history = History::new(0, "brokers 11 12", "format all");
@@ -297,6 +302,7 @@ fn unreplicated_records_are_ignored_only_if_they_just_change_broker_liveness() {
 
 /// The directories of running nodes are copied one at a time, so an election can happen in between, as seen on real Kafka 4.3.1.
 #[test]
+#[cfg(feature = "full-tests")]
 fn diagnose_passes_if_an_election_occurs_while_nodes_are_being_copied() {
     for copied_first in [[1, 2], [2, 3]] {
         let mut history = History::new(0, "", "format all");

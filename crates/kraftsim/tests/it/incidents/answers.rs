@@ -1,4 +1,5 @@
 //! The three answers, the causes and the procedures for the real clusters in `tests/fixtures/collected`.
+#![cfg(feature = "full-tests")]
 
 use serde_json::{Value, json};
 

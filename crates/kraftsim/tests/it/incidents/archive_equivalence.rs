@@ -1,4 +1,5 @@
 //! Tests that `diagnose` gives the same result for the archives of `kraftsim collect` as for the complete log directories.
+#![cfg(feature = "full-tests")]
 
 use std::fmt::Write as _;
 

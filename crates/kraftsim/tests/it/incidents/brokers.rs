@@ -1,5 +1,6 @@
 //! Tests broker faults that `diagnose` must find by inspecting files, because the simulation does not replicate topic messages.
 //! In the JSON output, `ways_out` lists the recovery procedures, and `then` is the result after a procedure.
+#![cfg(feature = "full-tests")]
 
 use serde_json::{Value, json};
 

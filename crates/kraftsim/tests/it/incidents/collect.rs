@@ -1,4 +1,5 @@
 //! Tests `kraftsim collect`: which files its archives include and omit, and how other commands read them.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 use std::io::Read as _;

@@ -7,6 +7,7 @@ use determinism::Rng;
 use serde_json::Value;
 
 use crate::common::strings_at;
+use crate::tier;
 use crate::workdir::Workdir;
 
 const SECRET: &str = "ZQXJ4711";
@@ -91,7 +92,8 @@ fn add_stray_backslash(text: &mut String, secret: &str, rng: &mut Rng) {
 
 #[test]
 fn no_typing_error_moves_a_secret_into_an_archive_or_an_error() {
-    let (folder, mut archive_counts, seed_count) = (Workdir::new(), [0; 2], 400);
+    let (folder, mut archive_counts, seed_count) =
+        (Workdir::new(), [0; 2], tier::by_tier(10, 400, 400));
     let account = format!(
         r#"{JAAS_KEY}={MODULE} required username="n" password="{SECRET}" user_n="{SECRET}";"#
     );
@@ -122,12 +124,14 @@ fn no_typing_error_moves_a_secret_into_an_archive_or_an_error() {
     // A stray backslash is often in a line that the archive needs, so fewer of those files are collected.
     let [damaged, continued] = archive_counts;
     assert!(
-        (seed_count / 4..seed_count / 2).contains(&damaged) && continued > seed_count / 10,
+        tier::IS_DEFAULT
+            || (seed_count / 4..seed_count / 2).contains(&damaged) && continued > seed_count / 10,
         "{archive_counts:?}"
     );
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn no_lost_line_end_moves_a_secret_into_an_archive_or_an_error() {
     let (folder, secret) = (Workdir::new(), "47114711");
     let plain_lines = LINES.lines().filter(|line| !line.contains(SECRET));
@@ -141,6 +145,7 @@ fn no_lost_line_end_moves_a_secret_into_an_archive_or_an_error() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_secret_in_a_user_name_or_in_a_refused_value_is_left_out() {
     let folder = Workdir::new();
     let jaas = |options: &str| format!("{JAAS_KEY}={MODULE} required {options};");
@@ -187,6 +192,7 @@ fn a_secret_in_a_user_name_or_in_a_refused_value_is_left_out() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_valid_value_is_stored_wherever_its_lines_end() {
     let (folder, mut rng) = (Workdir::new(), Rng::from_seed(1));
     let settings = [
@@ -233,6 +239,7 @@ fn verdicts(line: &str, options: &str) -> [Value; 2] {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn an_archive_shows_the_mistakes_in_a_jaas_entry() {
     for (options, exit_status) in [
         (r#"required username="a b" password="p" "user_a b"="p";"#, 0),
@@ -249,6 +256,7 @@ fn an_archive_shows_the_mistakes_in_a_jaas_entry() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn an_archive_shows_that_no_super_user_is_a_controller() {
     let settings = "listener.security.protocol.map=CONTROLLER:PLAINTEXT\n\
         authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\nsuper.users=User:";
@@ -270,6 +278,7 @@ fn an_archive_shows_that_no_super_user_is_a_controller() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn what_an_archive_leaves_out_is_not_checked() {
     let wrong_password =
         format!(r#"{JAAS_KEY}={MODULE} required username="a" password="p" user_a="q";"#);
@@ -317,6 +326,7 @@ fn what_an_archive_leaves_out_is_not_checked() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn only_a_directory_that_is_not_configured_can_be_excluded() {
     let folder = Workdir::new();
     fs::write(folder.join("s.properties"), BASE).unwrap();

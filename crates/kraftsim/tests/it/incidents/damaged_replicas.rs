@@ -1,5 +1,6 @@
 //! Tests that `diagnose` starts a damaged member of an ISR only after an intact replica leads. On real Kafka 3.9.2, a procedure that
 //! started all brokers together destroyed 170 of 2,210 acknowledged messages, all of which one replica had.
+#![cfg(feature = "full-tests")]
 
 use serde_json::{Value, json};
 

@@ -1,5 +1,6 @@
 //! Tests that `diagnose` neither recommends a recovery procedure nor reports messages as kept if the input files do not prove the
 //! log end offsets. In JSON, `procedures` and `ways_out` list the procedures, each with its description (`do`) and result (`then`).
+#![cfg(feature = "full-tests")]
 
 use serde_json::{Value, json};
 

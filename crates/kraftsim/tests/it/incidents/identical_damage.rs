@@ -1,4 +1,5 @@
 //! Tests that identical damage on every replica, such as from a disk cleanup script, is detected although the replicas still agree.
+#![cfg(feature = "full-tests")]
 
 use serde_json::Value;
 

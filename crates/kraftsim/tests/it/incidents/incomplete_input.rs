@@ -1,5 +1,6 @@
 //! Tests that incomplete input never causes a false all-clear, a false alarm or an unsafe recovery procedure. Each incident is
 //! diagnosed without one of its nodes, and without topic segments. The results are compared with those for the complete input.
+#![cfg(feature = "full-tests")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;

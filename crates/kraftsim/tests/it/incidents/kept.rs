@@ -1,4 +1,5 @@
 //! What it takes for the messages of a simulated cluster, to which real segments are added, to count as kept.
+#![cfg(feature = "full-tests")]
 
 use std::fs;
 

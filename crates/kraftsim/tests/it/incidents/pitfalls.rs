@@ -1,5 +1,6 @@
 //! Tests incidents in which a naive check would pass wrongly, or a naive recovery procedure would do harm.
 //! In the JSON output, `ways_out` lists the recovery procedures, and `then` is the result after a procedure.
+#![cfg(feature = "full-tests")]
 
 use serde_json::{Value, json};
 

@@ -1,8 +1,10 @@
 //! Compares `diagnose` with the random incidents that `oracle/kafka-oracle incidents` recorded on real Kafka (see `oracle/README.md`).
 //! In a diagnosis, `now` predicts a start without repair, `ways_out` lists the recovery procedures, and `then` predicts their result.
 
+use std::collections::BTreeSet;
 use std::fs;
 
+use crate::tier;
 use serde_json::{Value, json};
 
 use super::{Incident, causes, list, read_recording, repo_root, strings};
@@ -74,7 +76,8 @@ fn check_incident(name: &str) -> Option<bool> {
     let recording = read_recording(name).unwrap();
     let arguments: Vec<&str> = strings(&recording["arguments"]).collect();
     let incident = Incident::new(name);
-    let line = format!("diagnose --seeds 32 --jobs 1 {}", arguments.join(" "));
+    let seeds = tier::by_tier(2, 4, 32);
+    let line = format!("diagnose --seeds {seeds} --jobs 1 {}", arguments.join(" "));
     // `plain` is the real start without repair. `held` describes the disks before that start: it lists the partitions that had already
     // lost all (`gone`) or some (`diminished`) of their messages.
     let (unrepaired_run, prior_losses) = (&recording["plain"], &recording["held"]["gone"]);
@@ -159,20 +162,22 @@ fn no_incident_passes_wrongly_or_loses_more_than_reported() {
     let regressions =
         [1023, 1045, 1117, 4013, 4018, 10005, 60025].map(|seed| format!("seed-{seed}"));
     let is_long_test_run = cfg!(feature = "long-tests");
-    let results: Vec<bool> = names
+    let names: BTreeSet<String> = names
         .filter(|name| name.starts_with("seed-"))
         .filter(|name| is_long_test_run || name.len() < 9 || regressions.contains(name))
-        .filter_map(|name| check_incident(&name))
         .collect();
+    let results = tier::sample(3, &names).into_iter();
+    let results: Vec<bool> = results.filter_map(|name| check_incident(name)).collect();
     let diagnosed_count = results.iter().filter(|found_cause| **found_cause).count();
     assert!(
-        results.len() >= 15 && 5 * diagnosed_count >= 4 * results.len(),
+        tier::IS_DEFAULT || results.len() >= 15 && 5 * diagnosed_count >= 4 * results.len(),
         "{diagnosed_count} of {}",
         results.len()
     );
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_partition_can_stay_offline_if_a_killed_broker_has_lost_its_directory() {
     let name = "seed-150016";
     let document =
@@ -186,6 +191,7 @@ fn a_partition_can_stay_offline_if_a_killed_broker_has_lost_its_directory() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn clusters_that_stopped_under_load_raise_no_alarm() {
     for (name, release) in [("seed-2102", "3.9.2"), ("seed-2107", "4.4.0")] {
         let line = format!("diagnose --on {release} --now 2026-12-30");
@@ -198,6 +204,7 @@ fn clusters_that_stopped_under_load_raise_no_alarm() {
 
 /// With seed 29, node 2 wins and loses an election before another record is committed.
 #[test]
+#[cfg(feature = "full-tests")]
 fn one_record_after_a_snapshot_is_a_warning_also_if_a_run_would_forget_it() {
     let document = Incident::new("seed-40010")
         .json("diagnose --on 3.9.2 --now 2027-01-02T00:41:41Z --seeds 29..=29");
@@ -207,6 +214,7 @@ fn one_record_after_a_snapshot_is_a_warning_also_if_a_run_would_forget_it() {
 
 /// Broker 3 did not start in the real run, so its own partitions were offline too.
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_partitions_behind_a_damaged_checkpoint_stay_offline() {
     let document =
         Incident::new("seed-40013").json("diagnose --on 3.9.2 --now 2027-01-02T00:42:00Z");
@@ -223,6 +231,7 @@ fn the_partitions_behind_a_damaged_checkpoint_stay_offline() {
 
 /// The brokers were restored, and kept their shutdown markers. Only broker 11 has `logs-0`, and a snapshot of the controllers covers its shutdown.
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_disk_without_the_shutdown_of_its_broker_is_too_old() {
     let document = Incident::new("seed-70017")
         .json("diagnose --on 4.3.1 --now 2027-01-02T03:00:00Z --seeds 1");
@@ -232,6 +241,7 @@ fn a_disk_without_the_shutdown_of_its_broker_is_too_old() {
 
 /// Both brokers got `log.cleanup.policy=compact`, and real Kafka removed the first five messages of these partitions.
 #[test]
+#[cfg(feature = "full-tests")]
 fn messages_that_a_setting_can_clean_away_are_unknown() {
     let incident = Incident::new("compaction-enabled");
     let unknown = || {
@@ -262,6 +272,7 @@ fn messages_that_a_setting_can_clean_away_are_unknown() {
 
 /// The combined nodes were killed, and restored without their metadata logs.
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_disk_of_a_leader_without_its_epoch_is_too_old() {
     let document = Incident::new("seed-70027")
         .json("diagnose --on 4.4.0 --now 2027-01-02T03:00:00Z --seeds 1");
@@ -273,6 +284,7 @@ fn the_disk_of_a_leader_without_its_epoch_is_too_old() {
 
 /// Broker 2 registered again just before broker 1, which does not start, was fenced.
 #[test]
+#[cfg(feature = "full-tests")]
 fn partitions_that_a_race_can_leave_offline_are_listed() {
     let document = Incident::new("seed-60016")
         .json("diagnose --on 4.4.0 --now 2027-01-02T03:00:00Z --seeds 1");
@@ -288,6 +300,7 @@ fn partitions_that_a_race_can_leave_offline_are_listed() {
 
 /// Nodes 1 and 2 have lost their segments, and node 2 has the newest snapshot.
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_recorded_state_names_the_node_that_has_it() {
     let document = Incident::new("seed-60011")
         .json("diagnose --on 3.9.2 --now 2027-01-02T03:00:00Z --seeds 1");
@@ -297,6 +310,7 @@ fn the_recorded_state_names_the_node_that_has_it() {
 
 /// Broker 12 was down while `events` was recreated. With the new id in its old folder, real Kafka lost the new topic's messages.
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_folder_gets_no_topic_id_that_its_broker_never_replayed() {
     let incident = Incident::new("seed-3009");
     // Undo the other mistake of this incident, because of which no procedure is offered.

@@ -1,5 +1,6 @@
 //! Tests that the messages of a replica are reported as kept or lost only if the files prove it. Otherwise the replica is listed as
 //! unknown, with a reason.
+#![cfg(feature = "full-tests")]
 
 use std::collections::BTreeSet;
 

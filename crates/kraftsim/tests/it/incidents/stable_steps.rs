@@ -1,4 +1,5 @@
 //! Tests that each step of a rehearsal waits until the cluster is stable, and that one which never is counts as unhealthy.
+#![cfg(feature = "full-tests")]
 
 use serde_json::Value;
 

@@ -1,4 +1,5 @@
 //! Tests that `diagnose` reports common operator mistakes, and accepts the corrected setups.
+#![cfg(feature = "full-tests")]
 
 use std::fmt::Write as _;
 
@@ -201,7 +202,7 @@ fn the_advice_for_a_broker_among_the_voters_works() {
 }
 
 #[test]
-#[ignore = "a minute in a debug build"]
+#[cfg(feature = "long-tests")]
 fn diagnose_reports_the_resignation_loop_at_10_000_records() {
     for (topic_count, has_loop) in [(10, true), (9, false)] {
         let case = Case::empty();

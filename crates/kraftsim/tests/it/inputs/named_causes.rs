@@ -1,4 +1,5 @@
 //! Tests mistakes whose cause `diagnose` must name, each with a similar setup that is correct.
+#![cfg(feature = "full-tests")]
 
 use serde_json::Value;
 

@@ -1,5 +1,6 @@
 //! Tests that `diagnose` warns if and only if the next restart would replay the metadata log incorrectly, for example by restoring
 //! the config of a deleted topic. That violates SNAP-3: a snapshot and the records after it must give the same image as the whole log.
+#![cfg(feature = "full-tests")]
 
 use determinism::Rng;
 

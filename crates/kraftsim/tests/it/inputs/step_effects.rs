@@ -1,4 +1,5 @@
 //! Tests that a `rehearse` step fails if it has no effect, and that errors in an upgrade path file include the line number.
+#![cfg(feature = "full-tests")]
 
 use crate::inputs::case::{Case, Report};
 

@@ -18,6 +18,7 @@ fn contains(log: &[u8], value: &str) -> bool {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn three_nodes_keep_their_writes_through_a_kill_and_a_shutdown() {
     let mut cluster = LiveCluster::new(3);
     for node in 1..=3 {
