@@ -1,4 +1,5 @@
 //! Pastes every block of a procedure on every host. The hosts are folders with the same paths.
+#![cfg(feature = "full-tests")]
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,6 +1,7 @@
 //! Tests the warning that enabling eligible leader replicas changes the `min.insync.replicas` of brokers.
 //!
 //! Real Kafka 4.4.0, with 2 only in the brokers' files, acknowledged a write with one replica after `upgrade --release-version 4.4`.
+#![cfg(feature = "full-tests")]
 
 use serde_json::{Value, json};
 
