@@ -1,5 +1,5 @@
-#!/usr/bin/env python3
-"""Records what a release reads, writes and accepts: freeze.py CHECKOUT PROGRAM NEW.tar.xz (see README.md)."""
+#!/usr/bin/env -S python3 -B
+"""Records what a release newly reads, writes and accepts: freeze.py CHECKOUT PROGRAM NEW.tar.xz (see README.md)."""
 
 import json
 import re
@@ -14,6 +14,8 @@ import tomllib
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+
+from earlier import Answer, Earlier, contents
 
 
 def run(program: Path, work: Path, line: str, may_refuse: bool = False) -> subprocess.CompletedProcess[str]:
@@ -86,7 +88,7 @@ def flags(program: Path, work: Path, parent: str = "") -> Iterator[str]:
 
 def copy_inputs(checkout: Path, work: Path, plan: dict[str, Any]) -> None:
     for folder in ("simulations", "crates/campaign/profiles", "oracle/schedules"):
-        shutil.copytree(checkout / folder, work / Path(folder).name, ignore=shutil.ignore_patterns("answers"))
+        shutil.copytree(checkout / folder, work / Path(folder).name, ignore=shutil.ignore_patterns("answers", "*.rs", "*.md", "Cargo.toml"))
     scenarios = "".join(path.read_text() for path in work.rglob("*.scenario"))
     for name in set(re.findall(r"\.\./(tests/\S+\.(?:json|gz|xz))", scenarios)):
         (work / name).parent.mkdir(parents=True, exist_ok=True)
@@ -104,7 +106,8 @@ def copy_inputs(checkout: Path, work: Path, plan: dict[str, Any]) -> None:
         (work / name).write_text(text)
 
 
-def answers(program: Path, work: Path, plan: dict[str, Any]) -> Iterator[dict[str, object]]:
+def answers(program: Path, work: Path, plan: dict[str, Any]) -> Iterator[tuple[Answer, bool]]:
+    """The answer to each command, and whether the command has changed a file."""
     for group in dict.fromkeys(case["group"] for case in plan["case"]):
         with tempfile.TemporaryDirectory() as copy:
             shutil.copytree(work, copy, dirs_exist_ok=True)
@@ -112,9 +115,11 @@ def answers(program: Path, work: Path, plan: dict[str, Any]) -> Iterator[dict[st
                 for line in case["commands"]:
                     is_text = case.get("text", False)
                     line += "" if is_text or line.startswith("drive ") else " --json"
+                    before = contents(Path(copy))
                     done = run(program, Path(copy), line, may_refuse=is_text)
                     out = "" if is_text else done.stdout
-                    yield {"group": group, "line": line, "same": case["same"], "status": done.returncode, "out": out}
+                    answer = {"group": group, "line": line, "same": case["same"], "status": done.returncode, "out": out}
+                    yield answer, contents(Path(copy)) != before
 
 
 def anonymous(member: tarfile.TarInfo) -> tarfile.TarInfo:
@@ -128,18 +133,20 @@ def main() -> None:
     if archive.exists():
         sys.exit(f"{archive} exists: a release is frozen once")
     plan = tomllib.loads(Path(__file__).with_name("cases.toml").read_text())
-    with tempfile.TemporaryDirectory() as folder:
-        work = Path(folder)
+    with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryDirectory() as stored:
+        work, new, earlier = Path(folder), Path(stored), Earlier()
         copy_inputs(checkout, work, plan)
         (work / "shards").mkdir()
         for line in plan["setup"]:
             run(program, work, line)
         for group in plan["interrupted"]:
             interrupt(program, work, group)
-        (work / "answers.json").write_text(json.dumps(list(answers(program, work, plan)), indent=1))
-        (work / "flags.txt").write_text("\n".join(flags(program, work)) + "\n")
+        new_answers = earlier.new_answers(work, list(answers(program, work, plan)))
+        (new / "answers.json").write_text(json.dumps(new_answers, indent=1))
+        (new / "flags.txt").write_text("".join(f"{flag}\n" for flag in flags(program, work) if flag not in earlier.flags))
+        earlier.copy_new_files(work, new)
         with tarfile.open(archive, "x:xz") as tar:
-            tar.add(work, ".", filter=anonymous)
+            tar.add(new, ".", filter=anonymous)
 
 
 if __name__ == "__main__":

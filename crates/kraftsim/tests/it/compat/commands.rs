@@ -129,6 +129,11 @@ fn drop_redundant_scenarios(release: &Release, files: &Fixture, out: &str) -> St
     }
     let mut document: Value = serde_json::from_str(out).unwrap();
     let scenarios = document["scenarios"].as_array_mut().unwrap();
+    // An incremental release does not list the scenarios that it has inherited.
+    let listed = scenarios.iter().map(|run| run["file"].as_str().unwrap());
+    let listed: Vec<String> = listed.map(|file| format!("! -path {file}")).collect();
+    let unlisted = format!("find simulations -name '*.scenario' {}", listed.join(" "));
+    files.0.shell(&format!("{unlisted} -delete"));
     scenarios.retain(|scenario| {
         let is_redundant = is_corrected(release, scenario)
             || earlier_scenarios.contains(&text_and_hash(files, scenario));

@@ -26,22 +26,30 @@ fn decompress(name: &str) -> Vec<u8> {
 pub(crate) struct Fixture(pub Workdir);
 
 impl Fixture {
+    /// The files of a release. An incremental one stores only how they differ from those of its predecessor.
     pub(crate) fn extract(release: &Release) -> Self {
+        let base = release.earlier().last().filter(|_| release.is_incremental);
+        let files = base.map_or_else(|| Fixture(Workdir::new()), Self::extract);
         let archive = format!("{}/files.tar.xz", release.name);
-        Self::unpack(release.tar.get_or_init(|| decompress(&archive)))
+        files.unpack(release.tar.get_or_init(|| decompress(&archive)));
+        if release.is_incremental {
+            for name in files.read("removed.txt").lines() {
+                fs::remove_file(files.0.join(name)).unwrap();
+            }
+        }
+        files
     }
 
     /// The scenarios of format version 0, with the recordings that some of them load.
     pub(crate) fn extract_version_0() -> Self {
-        let files = Self::unpack(&decompress("scenarios-0.tar.xz"));
+        let files = Fixture(Workdir::new());
+        files.unpack(&decompress("scenarios-0.tar.xz"));
         std::os::unix::fs::symlink(TESTS_DIR, files.0.join("tests")).unwrap();
         files
     }
 
-    fn unpack(tar: &[u8]) -> Self {
-        let folder = Workdir::new();
-        tar::Archive::new(tar).unpack(folder.path()).unwrap();
-        Fixture(folder)
+    fn unpack(&self, tar: &[u8]) {
+        tar::Archive::new(tar).unpack(self.0.path()).unwrap();
     }
 
     pub(crate) fn read(&self, name: &str) -> String {

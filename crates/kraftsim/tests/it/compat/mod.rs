@@ -35,7 +35,7 @@ fn assert_compatible(group: &str) -> Vec<(&'static Release, Fixture)> {
         records.retain(|record| record.group == group);
         if records.is_empty() {
             assert!(
-                results.is_empty(),
+                results.is_empty() || release.is_incremental,
                 "{} lacks the group {group}",
                 release.name
             );
@@ -203,7 +203,7 @@ fn a_failure_folder_reproduces_and_keeps_its_layout() {
 fn commands_keep_their_flags() {
     for release in &RELEASES {
         let recorded_flags = Fixture::extract(release).read("flags.txt");
-        assert!(recorded_flags.contains("run --json"), "{}", release.name);
+        assert!(release.is_incremental || recorded_flags.contains("run --json"));
         assert_eq!(
             flags::missing_flag_specs(&recorded_flags, Cli::command()),
             [""; 0]

@@ -7,6 +7,8 @@ pub(crate) type Program = (&'static str, fn());
 
 pub(crate) struct Release {
     pub name: &'static str,
+    /// Whether the release stores only what the earlier ones lack.
+    pub is_incremental: bool,
     frozen_file_sha256s: [&'static str; 4],
     /// Scenarios whose result was wrong, each with a substring of the corrected output.
     pub corrected_scenarios: &'static [(&'static str, &'static str)],
@@ -49,9 +51,10 @@ macro_rules! frozen_code {
 }
 
 /// All past releases, oldest first.
-pub(crate) static RELEASES: [Release; 4] = [
+pub(crate) static RELEASES: [Release; 5] = [
     Release {
         name: "0.1.0",
+        is_incremental: false,
         frozen_file_sha256s: [
             "21f291c57a2977ff8236a551b49c19d1373d125d832d7d662c82cca2ae974162",
             "97e698237aa2267064c21eb6bb094e9f050c05f9bdab3fdee518469bf7f8d087",
@@ -75,6 +78,7 @@ pub(crate) static RELEASES: [Release; 4] = [
     },
     Release {
         name: "0.1.1",
+        is_incremental: false,
         frozen_file_sha256s: [
             "762b955c22d6af458b3f461cbfabf40477fafa5a798e21ee1fe0a10226cf229a",
             "15d6a51a7210873c7fb5ae22a907624b6def3d0581563d5db473649be4e7dbd4",
@@ -89,6 +93,7 @@ pub(crate) static RELEASES: [Release; 4] = [
     },
     Release {
         name: "0.1.2",
+        is_incremental: false,
         frozen_file_sha256s: [
             "cacbca317d46f4f557e201d0e8d676164c855b1176315ee3dd3087045fd1b406",
             "557e8061941c14bdccccf9125d1c424af47cae8ba9977bacc217d60d01f79bfd",
@@ -112,6 +117,7 @@ pub(crate) static RELEASES: [Release; 4] = [
     },
     Release {
         name: "0.1.3",
+        is_incremental: false,
         frozen_file_sha256s: [
             "0a834bbbea77c46c6299f7ffedda5e5fe70078c18b8e067881d7da9670d87b88",
             "592bcb3fc556149221b3b7343ef9daa46beba488296b672e9e04fba3b3de9fc9",
@@ -152,6 +158,21 @@ pub(crate) static RELEASES: [Release; 4] = [
             ),
         ],
         programs: frozen_code!("0.1.3"),
+        superseded_programs: &[],
+        tar: OnceLock::new(),
+    },
+    Release {
+        name: "0.1.4",
+        is_incremental: true,
+        frozen_file_sha256s: [
+            "9a1061de10b12a61ce3a06b761d753d4c48e658d6cbdaf8da4c0d6c85fa5ecfb",
+            "166e9cb48f4de632322b7ae0a5fc51738e4a84e3104c294139212f0630461d3a",
+            "83ce8da6143757ce9d1f6d55bb05cd09f42b1822da32a530b74021005142b77d",
+            "d750ceba86977f9d8423569aa7ec234aaa1230bde016f6ebf8379388b39cf46f",
+        ],
+        corrected_scenarios: &[],
+        corrected_commands: &[],
+        programs: frozen_code!("0.1.4"),
         superseded_programs: &[],
         tar: OnceLock::new(),
     },
