@@ -1,16 +1,15 @@
 //! Compares the command output recorded from a past release of kraftsim with the output of the current binary.
 
 use std::collections::BTreeMap;
-use std::fs;
 
 use serde::Deserialize;
 use serde_json::Value;
 
+use crate::compat::corrections::corrected_commands;
 use crate::compat::files::Fixture;
 use crate::compat::json;
 use crate::compat::release::Release;
-
-const RUN_ALL_SCENARIOS: &str = "run simulations --json";
+use crate::compat::scenarios::RUN_ALL_SCENARIOS;
 
 /// A command line, with the exit status and output that the released binary produced.
 #[derive(Deserialize)]
@@ -63,7 +62,7 @@ impl RecordedCommand {
     }
 }
 
-/// Runs the recorded commands with the current binary, and describes each incompatibility.
+/// Runs the recorded commands with the current binary, unless it has run them on the same files, and describes each incompatibility.
 pub(crate) fn incompatibilities(
     release: &Release,
     files: &Fixture,
@@ -74,16 +73,16 @@ pub(crate) fn incompatibilities(
     let mut outputs: BTreeMap<&str, (String, String)> = BTreeMap::new();
     for record in &mut records {
         if record.line == RUN_ALL_SCENARIOS {
-            record.out = drop_redundant_scenarios(release, files, &record.out);
+            keep_scenarios_with_own_keys(release, record);
         }
     }
     for record in &records {
         let line = record.line.as_str();
-        let mut corrections = release.corrected_commands.iter();
+        let mut corrections = corrected_commands(release).iter();
         if corrections.any(|(entry, _)| *entry == line) {
             continue;
         }
-        let current = files.run(line);
+        let current = files.run_once(line);
         let status = current.status.code();
         if !status.is_some_and(|code| record.accepts_status(code)) {
             let error = String::from_utf8_lossy(&current.stderr);
@@ -105,43 +104,25 @@ pub(crate) fn incompatibilities(
     incompatibilities
 }
 
-/// Deletes the scenarios whose result has since been corrected, and those that an earlier release has with the same text and hash.
-/// Returns the recorded output `out` without these scenarios.
-fn drop_redundant_scenarios(release: &Release, files: &Fixture, out: &str) -> String {
-    let text_and_hash = |files: &Fixture, scenario: &Value| {
-        let text = files.read(scenario["file"].as_str().unwrap());
-        (text, scenario["hash"].clone())
-    };
-    let is_corrected = |release: &Release, scenario: &Value| {
-        let mut corrections = release.corrected_scenarios.iter();
-        corrections.any(|(file, _)| scenario["file"] == *file)
-    };
-    let mut earlier_scenarios = Vec::new();
-    for earlier in release.earlier() {
-        let files = Fixture::extract(earlier);
-        let record = RecordedCommand::load(&files)
-            .into_iter()
-            .find(|record| record.line == RUN_ALL_SCENARIOS);
-        let document: Value = serde_json::from_str(&record.unwrap().out).unwrap();
-        let scenarios = document["scenarios"].as_array().unwrap().iter();
-        let valid_scenarios = scenarios.filter(|scenario| !is_corrected(earlier, scenario));
-        earlier_scenarios.extend(valid_scenarios.map(|scenario| text_and_hash(&files, scenario)));
-    }
-    let mut document: Value = serde_json::from_str(out).unwrap();
+/// `scenarios.rs` checks the runs of all scenarios. This leaves the JSON keys, so keep only the shortest scenario that has each of them.
+fn keep_scenarios_with_own_keys(release: &Release, record: &mut RecordedCommand) {
+    let file = |scenario: &Value| scenario["file"].as_str().unwrap().to_owned();
+    let mut document: Value = serde_json::from_str(&record.out).unwrap();
     let scenarios = document["scenarios"].as_array_mut().unwrap();
-    // An incremental release does not list the scenarios that it has inherited.
-    let listed = scenarios.iter().map(|run| run["file"].as_str().unwrap());
-    let listed: Vec<String> = listed.map(|file| format!("! -path {file}")).collect();
-    let unlisted = format!("find simulations -name '*.scenario' {}", listed.join(" "));
-    files.0.shell(&format!("{unlisted} -delete"));
+    scenarios.retain(|scenario| !release.is_corrected(&file(scenario)));
+    scenarios.sort_by_key(|scenario| scenario["events"].as_u64());
+    let mut seen = json::ValuesByPath::new();
     scenarios.retain(|scenario| {
-        let is_redundant = is_corrected(release, scenario)
-            || earlier_scenarios.contains(&text_and_hash(files, scenario));
-        if is_redundant {
-            fs::remove_file(files.0.join(scenario["file"].as_str().unwrap())).unwrap();
+        let paths = json::flatten(&scenario.to_string());
+        let has_own_key = !json::missing_paths(&paths, &seen).is_empty();
+        for (path, values) in paths.into_iter().filter(|_| has_own_key) {
+            seen.entry(path).or_default().extend(values);
         }
-        !is_redundant
+        has_own_key
     });
-    document["held"] = scenarios.len().into(); // The number of passing scenarios.
-    document.to_string()
+    scenarios.sort_by_key(file);
+    let files: Vec<String> = scenarios.iter().map(file).collect();
+    document["held"] = files.len().into(); // The number of passing scenarios.
+    record.line = format!("run {} --json", files.join(" "));
+    record.out = document.to_string();
 }

@@ -1,23 +1,79 @@
-//! Runs the test programs of past releases against the current library. Building this test also checks that the API uses recorded
-//! in `api.rs.frozen` and `model.rs.frozen` still compile.
+//! Runs the test programs of past releases against the current library. `tests/compat/api` checks their recorded uses of the API.
 
 use std::panic::catch_unwind;
 
-use crate::compat::files::read_frozen;
 use crate::compat::release::RELEASES;
-use crate::workdir::Workdir;
+
+/// The name and the function of a test program, which asserts the library's behaviour.
+type Program = (&'static str, fn());
+
+/// The name of a program that now fails, and that of the program of a later release which asserts the new behaviour.
+type Superseded = (&'static str, &'static str);
+
+macro_rules! frozen_programs {
+    ($name:literal) => {{
+        #[allow(warnings, clippy::all, clippy::pedantic, reason = "frozen code")]
+        mod frozen {
+            include!(concat!(
+                "../../../../../tests/compat/programs/",
+                $name,
+                ".rs.frozen"
+            ));
+        }
+        frozen::PROGRAMS
+    }};
+}
+
+/// The programs of each release, in the order of `RELEASES`.
+static PROGRAMS: [(&[Program], &[Superseded]); RELEASES.len()] = [
+    (frozen_programs!("0.1.0"), &SUPERSEDED_PROGRAMS_OF_0_1_0),
+    (frozen_programs!("0.1.1"), &[]),
+    (frozen_programs!("0.1.2"), &[]),
+    (frozen_programs!("0.1.3"), &[]),
+    (frozen_programs!("0.1.4"), &[]),
+];
+
+/// Library behaviour that changed after 0.1.0, as pairs of the old test program and its replacement. The changelog has an upgrade
+/// step for each.
+const SUPERSEDED_PROGRAMS_OF_0_1_0: [Superseded; 11] = [
+    ("a_timeout_is_false", "a_timeout_is_an_error"),
+    ("a_failed_roll_is_false", "a_failed_roll_is_an_error"),
+    (
+        "a_roll_does_not_wait_for_an_isolated_node",
+        "a_roll_waits_for_every_node",
+    ),
+    (
+        "a_missing_response_is_a_text",
+        "a_missing_response_is_an_error",
+    ),
+    (
+        "a_failed_expectation_is_no_error",
+        "a_failed_expectation_is_an_error",
+    ),
+    (
+        "a_late_declaration_is_ignored",
+        "a_late_declaration_is_an_error",
+    ),
+    ("an_unknown_node_is_ignored", "an_unknown_node_is_an_error"),
+    ("a_cluster_has_any_size", "a_cluster_has_at_most_64_nodes"),
+    (
+        "an_unsupported_step_excuses_a_violation",
+        "no_step_excuses_a_violation",
+    ),
+    ("an_unknown_bug_is_ignored", "an_unknown_bug_panics"),
+    ("a_path_without_voters_runs", "an_invalid_path_panics"),
+];
 
 #[test]
 fn the_programs_of_each_release_pass() {
     let mut incompatibilities = Vec::new();
-    for release in &RELEASES {
-        let failed_programs = release
-            .programs
+    for (index, (programs, superseded)) in PROGRAMS.iter().enumerate() {
+        let failed_programs = programs
             .iter()
             .filter(|(_, program)| catch_unwind(program).is_err());
         let mut failed_programs: Vec<&str> = failed_programs.map(|(name, _)| *name).collect();
-        for (name, successor) in release.superseded_programs {
-            let mut later_programs = release.later().flat_map(|later| later.programs);
+        for (name, successor) in *superseded {
+            let mut later_programs = PROGRAMS[index + 1..].iter().flat_map(|later| later.0);
             assert!(
                 later_programs.any(|(other, _)| other == successor),
                 "no later release has {successor}"
@@ -28,64 +84,10 @@ fn the_programs_of_each_release_pass() {
             );
         }
         for name in failed_programs {
-            incompatibilities.push(format!("{}: {name}", release.name));
+            incompatibilities.push(format!("{}: {name}", RELEASES[index].name));
         }
     }
     assert_eq!(incompatibilities, [""; 0]);
-}
-
-/// Compiles the block of a frozen file that has `marker` against `library`, a stand-in for the real crate. Asserts that it compiles,
-/// and that each of the `breaks`, a replacement in `library`, keeps it from compiling.
-fn assert_rejects_only(file: &str, marker: &str, library: &str, breaks: &[(&str, &str)]) {
-    let api = String::from_utf8(read_frozen(file)).unwrap();
-    let mut blocks = api.split("const _");
-    let uses = blocks.find(|block| block.contains(marker)).unwrap();
-    let compiles = |library: &str| {
-        let dir = Workdir::new();
-        let source = format!("{library} use std::mem::forget as is; const _{uses}");
-        dir.write("uses.rs", &source);
-        let mut rustc = std::process::Command::new("rustc");
-        rustc.args(["--edition=2024", "--crate-type=lib", "--emit=metadata"]);
-        rustc.arg("--out-dir").arg(dir.path());
-        rustc.arg(dir.join("uses.rs"));
-        rustc.output().unwrap().status.success()
-    };
-    assert!(compiles(library), "{uses}");
-    for (from, to) in breaks {
-        assert!(!compiles(&library.replace(from, to)), "{from}");
-    }
-}
-
-#[test]
-fn recorded_api_uses_reject_only_breaking_changes() {
-    const COMPATIBLE_API: &str =
-        "mod kraftsim { pub mod json { pub use crate::Renamed as Secrets; } }
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)] pub enum Renamed { Shown, Redacted, Added }
-        impl Renamed { pub fn shown_if(_: bool) -> Self { loop {} } }";
-    let breaks = [
-        ("Shown,", ""),
-        ("Copy,", ""),
-        ("bool", "u8"),
-        ("-> Self", ""),
-        (" as Secrets", ""),
-    ];
-    let marker = "v: kraftsim::json::Secrets)";
-    assert_rejects_only("0.1.0/api.rs.frozen", marker, COMPATIBLE_API, &breaks);
-}
-
-/// 0.1.3 renamed `Leftover` and its variants without an alias.
-#[test]
-fn recorded_uses_of_the_model_crates_reject_a_new_name_or_signature() {
-    let leftover = "mod raft_log { pub mod file {
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)] pub enum Leftover { Stays, Removed } } }";
-    let (file, marker) = ("0.1.2/model.rs.frozen", "v: raft_log::file::Leftover)");
-    let breaks = [("Leftover", "TempFileCleanup"), ("Stays", "Keep")];
-    assert_rejects_only(file, marker, leftover, &breaks);
-
-    let function = "mod raft_log { pub mod log {
-        pub fn segment_file_name(_: i64) -> String { loop {} } } }";
-    let breaks = [("i64", "u64"), ("String", "Vec<u8>")];
-    assert_rejects_only(file, "log::segment_file_name(", function, &breaks);
 }
 
 /// These were public in 0.1.2, but hidden from rustdoc, so `api.rs.frozen` lacks them.

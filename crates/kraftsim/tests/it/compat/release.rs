@@ -1,9 +1,6 @@
-//! Lists the past kraftsim releases with frozen fixtures in `tests/compat`, and the intended behaviour changes since each of them.
+//! Lists the past kraftsim releases with frozen fixtures in `tests/compat`, and their scenarios whose result has since been corrected.
 
 use std::sync::OnceLock;
-
-/// The name and the function of a test program, which asserts the library's behaviour.
-pub(crate) type Program = (&'static str, fn());
 
 pub(crate) struct Release {
     pub name: &'static str,
@@ -12,42 +9,8 @@ pub(crate) struct Release {
     frozen_file_sha256s: [&'static str; 4],
     /// Scenarios whose result was wrong, each with a substring of the corrected output.
     pub corrected_scenarios: &'static [(&'static str, &'static str)],
-    /// Commands whose result was wrong, each with substrings of the corrected output.
-    pub corrected_commands: &'static [(&'static str, &'static [&'static str])],
-    pub programs: &'static [Program],
-    /// Programs that fail with the current library, each with the program of a later release that asserts the new behaviour.
-    pub superseded_programs: &'static [(&'static str, &'static str)],
     /// The content of `files.tar.xz`, which is decompressed once for all tests.
     pub tar: OnceLock<Vec<u8>>,
-}
-
-/// Compiles the uses of a release's API, and evaluates to its test programs.
-macro_rules! frozen_code {
-    ($name:literal) => {{
-        #[allow(warnings, clippy::all, clippy::pedantic, reason = "frozen code")]
-        mod frozen {
-            pub mod api {
-                include!(concat!(
-                    "../../../../../tests/compat/",
-                    $name,
-                    "/api.rs.frozen"
-                ));
-            }
-            pub mod model {
-                include!(concat!(
-                    "../../../../../tests/compat/",
-                    $name,
-                    "/model.rs.frozen"
-                ));
-            }
-            include!(concat!(
-                "../../../../../tests/compat/programs/",
-                $name,
-                ".rs.frozen"
-            ));
-        }
-        frozen::PROGRAMS
-    }};
 }
 
 /// All past releases, oldest first.
@@ -62,18 +25,6 @@ pub(crate) static RELEASES: [Release; 5] = [
             "833e59cc42149c1984651586c9d5fb23974151831dafd11603ace114ecab5d85",
         ],
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_0,
-        // 0.1.0 passed the first command, although a replica loses entries of its leader epoch cache, which invariant DUR-3 now checks.
-        // Real Kafka loses them too: tests/reproduced/missing-epochs@4.4.0.json.
-        corrected_commands: &[
-            (
-                "explore --kafka 4.4.0 --seeds 1..2 --no-failures --profile profiles/snapshot.toml --json",
-                &["DUR-3", "MISSING-EPOCHS"],
-            ),
-            EXITED_NODE_COMMAND,
-            GROUPED_FAILURES_COMMAND,
-        ],
-        programs: frozen_code!("0.1.0"),
-        superseded_programs: &SUPERSEDED_PROGRAMS_OF_0_1_0,
         tar: OnceLock::new(),
     },
     Release {
@@ -86,9 +37,6 @@ pub(crate) static RELEASES: [Release; 5] = [
             "4ac1421484e4f7aa7d654ab89d54921002895cd8b65b878965ec996f0c2703a2",
         ],
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_1,
-        corrected_commands: &[EXITED_NODE_COMMAND, GROUPED_FAILURES_COMMAND],
-        programs: frozen_code!("0.1.1"),
-        superseded_programs: &[],
         tar: OnceLock::new(),
     },
     Release {
@@ -101,18 +49,6 @@ pub(crate) static RELEASES: [Release; 5] = [
             "7ab9b611cd9cd4949c9a721049eb96fb2dd5ec294e7dcd899942bde86a6101b9",
         ],
         corrected_scenarios: &[RECORDS_FROM_A_LOCAL_FILE, FENCED_LEADER],
-        // 0.1.2 listed only the first process exit of each run, although the transcripts show more. The run hashes below are unchanged.
-        corrected_commands: &[
-            (
-                "run failures --json",
-                &["1ec6f7ec0377d025", "0dbc799824344b99", "15625362"],
-            ),
-            GROUPED_FAILURES_COMMAND,
-            UNSKIPPED_COMMANDS[0],
-            UNSKIPPED_COMMANDS[1],
-        ],
-        programs: frozen_code!("0.1.2"),
-        superseded_programs: &[],
         tar: OnceLock::new(),
     },
     Release {
@@ -143,22 +79,6 @@ pub(crate) static RELEASES: [Release; 5] = [
                 "BOOT-4 violated",
             ),
         ],
-        // The brokers of the archives were killed, and 0.1.3 did not verify the batches that Kafka verifies at their start.
-        // `tests/fixtures/collected/corrupt-batch` has lost messages in this way.
-        corrected_commands: &[
-            UNSKIPPED_COMMANDS[0],
-            UNSKIPPED_COMMANDS[1],
-            (
-                "rehearse --seeds 1 --on 4.4.0 host-1.tar.gz host-2.tar.gz host-3.tar.gz --require messages --json",
-                &["unverified-batches"],
-            ),
-            (
-                "diagnose --seeds 1 --on 4.4.0 host-1.tar.gz host-2.tar.gz host-3.tar.gz --json",
-                &["unverified-batches"],
-            ),
-        ],
-        programs: frozen_code!("0.1.3"),
-        superseded_programs: &[],
         tar: OnceLock::new(),
     },
     Release {
@@ -171,37 +91,8 @@ pub(crate) static RELEASES: [Release; 5] = [
             "d750ceba86977f9d8423569aa7ec234aaa1230bde016f6ebf8379388b39cf46f",
         ],
         corrected_scenarios: &[],
-        corrected_commands: &[],
-        programs: frozen_code!("0.1.4"),
-        superseded_programs: &[],
         tar: OnceLock::new(),
     },
-];
-
-/// The manuals of 0.1.0 and 0.1.1 show this command as passing. The scenario expects that node 3 has loaded no metadata.version, but
-/// on Kafka 4.4.0 the node has already exited. Those releases let any exited process meet that expectation. The run hash is unchanged.
-const EXITED_NODE_COMMAND: (&str, &[&str]) = (
-    "run simulations/museum/KAFKA-20839.scenario --kafka 4.4.0 --with KAFKA-20839",
-    &["expected no metadata-version on 3", "effea1821ff8d0eb"],
-);
-
-/// 0.1.1 and 0.1.2 wrote three failure folders for the one bug KAFKA-20839. Its violations now share one folder, which has a shorter name.
-/// Folders that those releases wrote are still recognised.
-pub(crate) const GROUPED_FAILURES_COMMAND: (&str, &[&str]) = (
-    "explore --profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seeds 448..450 --effort 1 --failures new-failures --json",
-    &["new-failures/BOOT-1-", r#""grouped_with": "BOOT-1""#],
-);
-
-/// 0.1.2 and 0.1.3 skipped checks in these runs, which now hold. The run hashes are unchanged.
-const UNSKIPPED_COMMANDS: [(&str, &[&str]); 2] = [
-    (
-        "explore --profile directories --kafka 4.4.0,legacy-wins.toml --new-only --seeds 1..5 --no-failures --json",
-        &["833637c4a63452e5", r#""skipped": {}"#, r#""new": 0"#],
-    ),
-    (
-        "explore --profile full --kafka 4.4.0 --rule both_files=ZeroCheckpoint --new-only --seeds 1..3 --no-failures --json",
-        &["25a050f011710fc0", r#""skipped": {}"#, r#""new": 0"#],
-    ),
 ];
 
 const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
@@ -269,37 +160,6 @@ const REFUSED_UPGRADE: (&str, &str) = (
 );
 const TRANSCRIPT_DIFFERS: &str = "only the transcript differs";
 
-/// Library behaviour that changed after 0.1.0, as pairs of the old test program and its replacement. The changelog has an upgrade
-/// step for each.
-const SUPERSEDED_PROGRAMS_OF_0_1_0: [(&str, &str); 11] = [
-    ("a_timeout_is_false", "a_timeout_is_an_error"),
-    ("a_failed_roll_is_false", "a_failed_roll_is_an_error"),
-    (
-        "a_roll_does_not_wait_for_an_isolated_node",
-        "a_roll_waits_for_every_node",
-    ),
-    (
-        "a_missing_response_is_a_text",
-        "a_missing_response_is_an_error",
-    ),
-    (
-        "a_failed_expectation_is_no_error",
-        "a_failed_expectation_is_an_error",
-    ),
-    (
-        "a_late_declaration_is_ignored",
-        "a_late_declaration_is_an_error",
-    ),
-    ("an_unknown_node_is_ignored", "an_unknown_node_is_an_error"),
-    ("a_cluster_has_any_size", "a_cluster_has_at_most_64_nodes"),
-    (
-        "an_unsupported_step_excuses_a_violation",
-        "no_step_excuses_a_violation",
-    ),
-    ("an_unknown_bug_is_ignored", "an_unknown_bug_panics"),
-    ("a_path_without_voters_runs", "an_invalid_path_panics"),
-];
-
 impl Release {
     /// The paths below `tests/compat`, with their SHA-256 sums.
     pub(crate) fn frozen_files(&self) -> impl Iterator<Item = (String, &'static str)> {
@@ -317,7 +177,8 @@ impl Release {
         RELEASES.iter().take_while(|other| other.name != self.name)
     }
 
-    pub(crate) fn later(&self) -> impl Iterator<Item = &'static Release> {
-        RELEASES.iter().skip(self.earlier().count() + 1)
+    pub(crate) fn is_corrected(&self, scenario: &str) -> bool {
+        let mut corrections = self.corrected_scenarios.iter();
+        corrections.any(|(file, _)| *file == scenario)
     }
 }

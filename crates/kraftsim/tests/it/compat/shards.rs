@@ -5,9 +5,9 @@ use std::fs;
 use determinism::Digest;
 use serde_json::{Value, json};
 
-use crate::compat::assert_compatible;
 use crate::compat::commands::RecordedCommand;
 use crate::compat::files::Fixture;
+use crate::compat::groups::assert_compatible;
 use crate::compat::release::RELEASES;
 
 /// The sharded command in the fixtures. Of its three shards, the first is complete and the second was interrupted.
@@ -18,7 +18,7 @@ const MERGE: &str =
 
 fn run_shard(files: &Fixture, index: u8) -> Option<i32> {
     let line = format!("{EXPLORE} --shard {index}/3 --out shards/tiny-{index}.json");
-    files.output(&line).0
+    files.run_once(&line).status.code()
 }
 
 fn read_shard(files: &Fixture, index: u8) -> Value {

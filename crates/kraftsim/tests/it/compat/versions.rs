@@ -1,13 +1,17 @@
 //! Tests that older file formats are migrated, and newer ones are refused.
 
 use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
 
 use serde_json::Value;
 
-use crate::compat::FAILURE_DIR;
-use crate::compat::files::Fixture;
+use crate::compat::files::{Fixture, TESTS_DIR, decompress};
+use crate::compat::groups::FAILURE_DIR;
+use crate::compat::inputs::files_below;
 use crate::compat::release::RELEASES;
-use crate::workdir::assert_contains;
+use crate::compat::scenarios::{ScenarioFile, pins};
+use crate::workdir::{Workdir, assert_contains};
 
 /// Scenarios of version 0 whose expectations held only under the schedule that their seed produced in that version.
 const TIMING_DEPENDENT: [&str; 3] = [
@@ -40,9 +44,36 @@ fn authored_lines(text: &str) -> Vec<&str> {
     text.lines().filter(|line| !is_generated(line)).collect()
 }
 
+/// The scenarios of format version 0, with the recordings that some of them load.
+fn extract_version_0() -> Fixture {
+    let files = Fixture(Workdir::new());
+    files.unpack(&decompress("scenarios-0.tar.xz"));
+    std::os::unix::fs::symlink(TESTS_DIR, files.0.join("tests")).unwrap();
+    files
+}
+
+/// Deletes the scenarios that 0.1.0 shipped with the same commands, and returns their number. Both are read as version 1, and a
+/// migration only renews the transcript, so it would write a file that `scenarios.rs` checks.
+fn remove_pinned_scenarios(files: &Fixture) -> usize {
+    let released = Fixture::extract(&RELEASES[0]);
+    let pins = pins(&RELEASES[0], &released, |_| true);
+    let mut paths = files_below(files.0.path(), Path::new("simulations"));
+    paths.retain(|path| {
+        path.extension() == Some("scenario".as_ref()) && {
+            let old = ScenarioFile::read(files, path.to_str().unwrap());
+            pins.iter().any(|pin| pin.text.does_the_same_as(&old))
+        }
+    });
+    for path in &paths {
+        fs::remove_file(files.0.path().join(path)).unwrap();
+    }
+    paths.len()
+}
+
 #[test]
 fn scenarios_of_version_0_pass_after_migration() {
-    let (old, new) = (Fixture::extract_version_0(), Fixture::extract_version_0());
+    let (old, new) = (extract_version_0(), extract_version_0());
+    let pinned_count = remove_pinned_scenarios(&new);
     let files_with_status = |text: &str, prefix: &str| -> BTreeSet<String> {
         let lines = text.lines().filter_map(|line| line.split_once(": "));
         lines
@@ -75,7 +106,9 @@ fn scenarios_of_version_0_pass_after_migration() {
 
     let results: Value = serde_json::from_slice(&new.run("run --json simulations").stdout).unwrap();
     let results = results["scenarios"].as_array().unwrap();
-    assert_eq!(results.len(), 153);
+    assert_eq!(pinned_count + results.len(), 153);
+    // More than the exceptions must be left, or no ordinary migration is tested.
+    assert!(results.len() >= 10);
     for result in results {
         let name = result["file"].as_str().unwrap();
         let passed = result["verdict"] == "held";
