@@ -234,7 +234,8 @@ impl Bug {
 }
 
 /// Whether violating this invariant counts as detecting a mutant. The liveness checks LIVE-3 and LIVE-4 and the opt-in strict
-/// properties do not: they fire for most mutants, and would mask a broken basic check.
+/// properties do not: they fire for most mutants, and would mask a broken basic check. Like every invariant, they have a stored input
+/// that violates them (`tests/tests/system/failing_inputs.rs`).
 pub fn is_tested_by_mutants(id: &str) -> bool {
     !["LIVE-3", "LIVE-4"].contains(&id) && !Invariants::needs_strict(id)
 }

@@ -184,26 +184,19 @@ mod tests {
 
     use super::{BUNDLED_FILES, ProfileKind, bundled_recipe};
 
+    /// The system tests run more seeds, and the profiles with long runs.
     #[test]
-    fn every_bundled_profile_runs_and_passes() {
+    fn every_bundled_profile_is_valid_and_the_shortest_passes() {
+        let explore = |name| {
+            let bugs = BugOverrides::default();
+            Exploration::from_recipe(bundled_recipe(name), &[Release::V4_4_0], bugs).expect(name)
+        };
         for (name, _) in BUNDLED_FILES {
-            let releases = [Release::V4_4_0];
-            let bug_overrides = BugOverrides {
-                with: Vec::new(),
-                without: vec![
-                    "VOTERS-AFTER-TRUNCATION".to_owned(),
-                    "MISSING-EPOCHS".to_owned(),
-                ],
-            };
-            let exploration =
-                Exploration::from_recipe(bundled_recipe(name), &releases, bug_overrides).unwrap();
-            for seed in 1..=3 {
-                let outcome = exploration.run_seed(seed);
-                assert_eq!(outcome.violations, [], "{name} {seed}");
-                let description = &outcome.drawn;
-                assert!(outcome.faults > 0 || seed > 1, "{name}: {description}");
-            }
+            explore(name);
         }
+        let outcome = explore("tiny").run_seed(1);
+        assert!(outcome.faults > 0);
+        assert_eq!(outcome.all_violations().next(), None);
     }
 
     /// Resume files identify a profile by `stored_identity`, which must not change. If `Debug` output changes, hard-code the old text.

@@ -1,62 +1,4 @@
-use releases::Release;
-use search::explore::{BugOverrides, Exploration, Profile};
-use upgrade::profile::Scope;
-
-use crate::{Campaign, CoveragePoint, Overlap, SeedResult, Summary};
-
-fn merge_all(parts: impl IntoIterator<Item = Summary>) -> Summary {
-    let mut all = Summary::default();
-    for part in parts {
-        all.merge(part).unwrap();
-    }
-    all
-}
-
-#[test]
-fn merging_is_associative_and_commutative() {
-    let bug_overrides = BugOverrides {
-        with: vec!["MUTANT-BOOTSTRAP-LACKS-A-RECORD".to_owned()],
-        without: Vec::new(),
-    };
-    let exploration = Exploration::new(
-        Profile::Bootstrap,
-        &[Release::V4_4_0],
-        bug_overrides.clone(),
-    )
-    .unwrap();
-    for campaign in [
-        Campaign::from_exploration(exploration, false),
-        Campaign::from_upgrade_profile(
-            Release::DEFAULT_UPGRADE_POOL.to_vec(),
-            Scope::Supported,
-            bug_overrides,
-        ),
-    ] {
-        let per_seed: Vec<Summary> = (1..=6)
-            .map(|seed| Summary::of(&campaign.run_seed(seed, &[])))
-            .collect();
-        let expected = merge_all(per_seed.clone());
-        assert!(expected.failed > 1, "failures must be merged too");
-        let shard = |indexes: &[usize]| {
-            let stored = serde_json::to_string(&merge_all(
-                indexes.iter().map(|index| per_seed[*index].clone()),
-            ));
-            serde_json::from_str(&stored.unwrap()).unwrap()
-        };
-        assert_eq!(
-            merge_all([shard(&[5, 1]), shard(&[3]), shard(&[4, 0, 2])]),
-            expected
-        );
-        assert_ne!(
-            merge_all([shard(&[0, 1, 2]), shard(&[4, 5])]).hash(),
-            expected.hash()
-        );
-
-        let mut overlapping = expected.clone();
-        assert_eq!(overlapping.merge(shard(&[2, 3])), Err(Overlap(3)));
-        assert_eq!(overlapping, expected);
-    }
-}
+use crate::{CoveragePoint, Overlap, SeedResult, Summary};
 
 #[test]
 fn coverage_is_saturated_when_the_second_half_of_the_seeds_adds_no_point() {
@@ -81,4 +23,17 @@ fn coverage_is_saturated_when_the_second_half_of_the_seeds_adds_no_point() {
         );
     }
     assert_eq!(summary.seeds_until_last_new(), 1_001);
+}
+
+#[test]
+fn a_seed_cannot_be_merged_twice() {
+    let of = |seed| {
+        Summary::of(&SeedResult {
+            seed,
+            ..SeedResult::default()
+        })
+    };
+    let mut summary = of(3);
+    summary.merge(of(4)).unwrap();
+    assert_eq!(summary.merge(of(3)), Err(Overlap(3)));
 }

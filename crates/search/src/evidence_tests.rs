@@ -6,12 +6,10 @@ use determinism::Time;
 use engine::playback::{Options, attempt};
 use engine::run::Run;
 use invariants::known_failures::{KnownFailure, Precondition};
-use invariants::{CheckSummary, ExitJustification, Invariants, Skip};
+use invariants::{CheckSummary, ExitJustification, Skip};
 use records::NodeId;
-use releases::Release;
 use scenario::Scenario;
 
-use crate::explore::{BugOverrides, Exploration, FaultContract, Profile, Recipe};
 use crate::shrink::file_loader;
 use crate::{InputFiles, named_causes};
 
@@ -72,39 +70,6 @@ fn invariants_without_input_are_not_reported_as_checked() {
     ] {
         assert!(!checked.contains(id), "{id}");
     }
-}
-
-#[test]
-fn seeds_cover_every_invariant_and_their_scenarios_agree() {
-    let mut unchecked: BTreeSet<_> = Invariants::catalogue()
-        .into_iter()
-        .map(|(id, ..)| id)
-        // These need `pedantic`, which no profile sets. Their museum scenarios cover them.
-        .filter(|id| !["BRK-7", "META-3", "PART-4"].contains(id))
-        .collect();
-    let seeds = (1..20).flat_map(|seed| Profile::ALL.map(|profile| (profile, seed)));
-    for (profile, seed) in seeds {
-        let exploration = Exploration::new(profile, &[Release::V4_4_0], BugOverrides::default())
-            .expect("no bug is named");
-        let outcome = exploration.run_seed(seed);
-        let checked = &outcome.check_summary().checked;
-        assert!(
-            outcome
-                .all_violations()
-                .all(|violation| checked.contains(violation.id))
-        );
-        let replay = run_of(&outcome.scenario_with_all_violations()).check_summary();
-        assert_eq!(
-            (&replay.checked, &replay.process_exits),
-            (checked, &outcome.check_summary().process_exits),
-            "{profile:?} {seed}"
-        );
-        unchecked = &unchecked - checked;
-        if unchecked.is_empty() {
-            return;
-        }
-    }
-    panic!("no seed checks {unchecked:?}");
 }
 
 #[test]
@@ -267,34 +232,8 @@ fn the_reference_model_accepts_what_kafka_does() {
         let run = run_of(&parse_semicolon_separated(&format!(
             "{WITH_BROKER}; start 11; run 3s; create-topic b; run 1s; {commands}; run 1s"
         )));
-        assert_eq!(run.observer().invariants().violations(), [], "{commands}");
+        let violation = run.observer().invariants().all_violations().next();
+        assert_eq!(violation, None, "{commands}");
         assert!(run.check_summary().checked.contains("LIN-2"));
     }
-}
-
-/// In this seed, the loser of an election restarts as a candidate, and again requests a vote that it was already granted.
-#[test]
-fn a_voter_may_repeat_its_vote_after_its_log_has_grown() {
-    let recipe = Recipe {
-        voters: vec![5],
-        faults_for_ms: (90_000, 180_000),
-        longest_pause_ms: 20_000, // Between two faults.
-        clients: true,
-        faults: ["crash", "stop", "isolation"]
-            .map(|kind| (kind.to_owned(), 1))
-            .into(),
-        most_observers: 0,
-        quorum: None,
-        // No extra snapshots, disk faults, faults timed to elections, or admin changes.
-        small_checkpoints: 0,
-        disk_mishaps: 0,
-        at_activations: false,
-        changes: false,
-        contract: FaultContract::WITHIN,
-    };
-    let exploration = Exploration::from_recipe(recipe, &[Release::V4_4_0], BugOverrides::default());
-    let outcome = exploration.expect("the recipe is valid").run_seed(44);
-    let text = outcome.scenario().to_string();
-    assert!(text.contains("at 76.017357s start 2"));
-    assert_eq!(outcome.violations, []);
 }

@@ -1,6 +1,18 @@
 //! Runs that are correct, although they resemble a violation.
 
-use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
+use determinism::Time;
+use engine::observer::JournalEvent;
+use invariants::Symptom;
+use kraftsim::EventData;
+use kraftsim_tests::cli::{CliOutput, run_cli};
+use raft::Role;
+use records::NodeId;
+use records::metadata::MetadataRecord;
+
+use crate::stored::{causes_of, checkers_after, partition_changes, replay, text_of, without_lines};
+use crate::support::outcome_of;
+
+const RECOVERING: i8 = 1;
 
 fn run_text(text: &str) -> CliOutput {
     let folder = tempfile::tempdir().unwrap();
@@ -51,8 +63,13 @@ fn the_storage_tool_itself_refuses_an_unknown_feature_that_is_no_typo() {
 
 #[test]
 fn a_deposed_leader_confirms_a_config_that_was_in_effect() {
-    run_line("explore --profile all --kafka 4.4.0 --new-only --seeds 7500532 --no-failures")
-        .assert_code(0);
+    let outcome = replay("false-alarms/deposed-leader-confirms");
+    let responders = outcome.journal.iter().filter_map(|entry| match entry.data {
+        EventData::Response(_, code) if code == kraftsim::ResponseCode::NONE => entry.node,
+        _ => None,
+    });
+    let last: Vec<_> = responders.rev().take(2).collect();
+    assert!(last[0] == NodeId(1) && last[1] != NodeId(1), "{last:?}");
 }
 
 #[test]
@@ -76,20 +93,75 @@ fn a_shutdown_that_began_at_an_old_metadata_version_is_not_recorded_later() {
 
 #[test]
 fn a_vote_may_be_gone_after_a_crash_between_the_next_write_and_its_sync() {
-    run_line("explore --profile all --kafka 3.9.2 --new-only --seeds 7700350 --no-failures")
-        .assert_code(0);
+    let outcome = replay("false-alarms/vote-dropped-before-a-crash");
+    let time_of = |node, data: EventData| -> Time {
+        let mut entries = outcome.journal.iter();
+        let entry = entries.find(|entry| entry.node == Some(NodeId(node)) && entry.data == data);
+        entry.unwrap_or_else(|| panic!("{node}: {data:?}")).at
+    };
+    // Node 1 needs the vote of node 2, which first follows it at its restart, and so by the file of the crashed process.
+    let mut entries = outcome.journal.iter();
+    let election = entries
+        .find(|entry| entry.what == JournalEvent::Leads(1))
+        .unwrap();
+    assert!(election.node == Some(NodeId(1)) && election.at < time_of(2, EventData::Exit(None)));
+    assert_eq!(
+        time_of(2, EventData::Role(Role::Follower)),
+        Time::from_millis(400)
+    );
 }
 
 #[test]
 fn the_fix_of_leader_without_address_covers_a_leader_that_cannot_read_its_log() {
-    run_line("explore --profile all --kafka 4.1.2 --new-only --seeds 7807657 --no-failures")
-        .assert_code(0);
+    let name = "false-alarms/leader-cannot-read-its-log";
+    _ = replay(name);
+    let unfixed = outcome_of(&without_lines(&text_of(name), "without"));
+    let mut exits = unfixed.unexpected_violations();
+    assert!(exits.any(|exit| (exit.id, exit.node) == ("EXIT-1", Some(NodeId(2)))));
 }
 
 #[test]
 fn a_request_is_judged_by_the_state_before_all_of_its_records() {
-    // It reassigns partition 0, whose former replicas still cap min.insync.replicas of partition 1.
-    run_line("explore --profile latest --seeds 1002178 --no-failures").assert_code(0);
+    let name = "false-alarms/partition-0-reassigned-first";
+    _ = replay(name);
+    let batches = partition_changes(&text_of(name));
+    assert_eq!(batches[0][0].eligible_leader_replicas, Some(vec![12]));
+    let [first, second] = &batches.last().unwrap()[..] else {
+        panic!("{batches:?}")
+    };
+    assert_eq!(
+        (first.partition_id, &first.replicas),
+        (0, &Some(vec![11, 12]))
+    );
+    assert_eq!(
+        (
+            second.partition_id,
+            &second.isr,
+            &second.eligible_leader_replicas
+        ),
+        (1, &None, &Some(Vec::new()))
+    );
+}
+
+#[test]
+fn an_unclean_election_of_an_elr_member_may_clear_the_elr() {
+    let name = "false-alarms/unclean-election-of-an-elr-member";
+    _ = replay(name);
+    let changes = partition_changes(&text_of(name)).concat();
+    let (election, earlier) = changes.split_last().unwrap();
+    let elr = earlier
+        .iter()
+        .rev()
+        .find_map(|change| change.eligible_leader_replicas.clone());
+    assert_eq!(elr, Some(vec![12]));
+    assert_eq!(
+        (
+            election.leader,
+            election.leader_recovery_state,
+            &election.eligible_leader_replicas
+        ),
+        (12, RECOVERING, &Some(Vec::new()))
+    );
 }
 
 #[test]
@@ -118,7 +190,7 @@ expect records PartitionChangeRecord at-least 8
 #[test]
 fn a_record_for_kraft_version_binds_brokers_only_if_the_controller_stores_it() {
     for (fix, code) in [("", "UNSUPPORTED_VERSION"), ("without KAFKA-18979", "NONE")] {
-        let outcome = crate::support::outcome_of(&format!(
+        let outcome = outcome_of(&format!(
             "version 3\ncontrollers 1\nrelease 3.9.2\n{fix}\nformat all\nstart all\nrun until stable
 try admin upgrade-feature kraft.version 1\ntry admin register-broker 101 with missing-features\nexpect response {code}\n"
         ));
@@ -180,27 +252,59 @@ expect violation PART-3
 
 #[test]
 fn these_failures_have_their_cause() {
-    for (options, cause) in [
+    for (name, symptom, cause) in [
         (
-            "--profile directories --kafka 3.8.1 --seeds 6",
+            "formatted-by-4.4-for-3.8",
+            Symptom::NoActiveController,
             "formatted-by-4.4-for-an-older-server",
         ),
         (
-            "--profile latest --new-only --accept none --seeds 18706233",
+            "unclean-election-ends-recovery",
+            Symptom::PartitionState,
             "unclean-election-ends-recovery",
         ),
         (
-            "--profile latest --new-only --with KAFKA-18106 --seeds 177",
+            "KAFKA-18106-injected",
+            Symptom::ElrMemberDropped,
             "KAFKA-18106",
         ),
+        (
+            "VOTER-UPDATE-SPINS-injected",
+            Symptom::RaftSpins,
+            "VOTER-UPDATE-SPINS",
+        ),
+        (
+            "leader-goes-and-returns-offline",
+            Symptom::ElectedWhileGoingOffline,
+            "OFFLINE-REPLICA-ELECTED",
+        ),
     ] {
-        let report = run_line(&format!("explore --no-failures --json {options}")).json();
-        assert_eq!(
-            report["distinct"][0]["known_bugs"],
-            serde_json::json!([cause]),
-            "{options}"
-        );
+        let causes = causes_of(&format!("causes/{name}"));
+        assert_eq!(causes.first(), Some(&(symptom, vec![cause])), "{name}");
     }
+}
+
+#[test]
+fn an_assignment_that_ends_a_reassignment_elects_the_removed_replica() {
+    let symptoms = [Symptom::ElectedWhileGoingOffline, Symptom::PartitionState];
+    assert_eq!(
+        causes_of("causes/assignment-ends-a-reassignment"),
+        symptoms.map(|symptom| (symptom, vec!["OFFLINE-REPLICA-ELECTED"]))
+    );
+}
+
+#[test]
+fn only_the_real_cause_is_blamed_if_an_invariant_has_several_symptoms() {
+    let causes = causes_of("causes/second-symptom-of-SNAP-3");
+    let has = |symptom| causes.iter().any(|(other, _)| *other == symptom);
+    assert!(
+        has(Symptom::ImageDiffers) && has(Symptom::SnapshotDiffers),
+        "{causes:?}"
+    );
+    assert!(
+        causes.iter().all(|(_, bugs)| *bugs == ["LOST-SCRAM-USERS"]),
+        "{causes:?}"
+    );
 }
 
 #[test]
@@ -310,12 +414,21 @@ run 8s
 }
 
 #[test]
-fn these_seeds_have_no_new_failure() {
-    // A stranded node has no process. In the others, a leader comes and goes within operations whose batches are full.
-    for seed in [18_509_342, 18_600_718, 18_600_921] {
-        run_line(&format!(
-            "explore --profile latest --new-only --no-failures --seeds {seed}"
-        ))
-        .assert_code(0);
-    }
+fn a_leader_can_come_and_go_within_operations_whose_batches_are_full() {
+    let name = "false-alarms/leader-comes-and-goes";
+    _ = replay(name);
+    let checkers = checkers_after(&text_of(name));
+    let batches = checkers.logs().committed();
+    let leader_after = |batch: &invariants::CommittedBatch| match batch.metadata() {
+        [first, _] => match &first.record {
+            MetadataRecord::PartitionChange(change) => Some(change.leader),
+            _ => None,
+        },
+        _ => None,
+    };
+    let leaders: Vec<_> = batches.iter().map(leader_after).collect();
+    assert!(
+        leaders.windows(2).any(|pair| pair == [Some(12), Some(-1)]),
+        "{leaders:?}"
+    );
 }

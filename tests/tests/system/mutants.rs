@@ -1,10 +1,11 @@
-//! Random runs must find the mutants (deliberately injected bugs), and `docs/generated/mutants.md` must list all of them.
+//! The invariants must detect every mutant (a deliberately injected bug), and `docs/generated/mutants.md` must list all of them.
 
-use kraftsim_tests::bug_search::{is_tested_by_mutants, read_searches};
-use kraftsim_tests::mutants::{RESULTS, caught_only_by, mutant_target, page, searched_mutants};
+use kraftsim_tests::bug_search::read_searches;
+use kraftsim_tests::mutants::{RESULTS, page};
+use rayon::prelude::*;
 use releases::Mutant;
-use simulator::invariants::Invariants;
 
+use crate::stored::{replay_text, text_of, without_lines};
 use crate::support::read_repo_file;
 
 #[test]
@@ -16,46 +17,79 @@ fn mutants_md_is_current() {
     );
 }
 
-/// Searches a single seed range, so `median` is the first hit (a seed that violates an invariant) of that range.
 #[test]
-fn selected_mutants_are_detected_within_a_few_seeds() {
-    for (mutant, invariant) in [
-        (Mutant::VoteNotStored, "DUR-2"),
-        (Mutant::EpochNotStored, "DUR-2"),
-        (Mutant::CommittedWithoutMajority, "LOG-3"),
-    ] {
-        let hit = mutant_target(mutant).search(None, 1, 20).median.unwrap();
-        assert_eq!(hit.invariants[0], invariant, "{}", mutant.name());
-    }
+fn the_scenario_of_each_mutant_has_its_violations_only_with_the_mutant() {
+    Mutant::ALL.par_iter().for_each(|mutant| {
+        let text = text_of(&format!("mutants/{}", mutant.name()));
+        assert!(!replay_text(&text).expected_violations.is_empty(), "{text}");
+        let control = without_lines(&text, &format!("with {}", mutant.name()));
+        _ = replay_text(&without_lines(&control, "expect violation"));
+    });
 }
 
+#[cfg(feature = "full-tests")]
 #[test]
-fn every_mutant_fails_as_recorded() {
-    let searches = read_searches(RESULTS).unwrap();
-    for mutant in &searched_mutants() {
-        let name = mutant.name();
-        let hit = searches[name].median.as_ref().expect(name);
-        assert_eq!(
-            mutant_target(*mutant).violated_by(hit),
-            hit.invariants,
-            "if the random runs have changed, run `mutants --search 10000 --only {name}`"
-        );
-    }
+fn no_known_bug_is_blamed_in_the_scenario_of_a_mutant() {
+    Mutant::ALL.par_iter().for_each(|mutant| {
+        let causes = crate::stored::causes_of(&format!("mutants/{}", mutant.name()));
+        let is_new = !causes.is_empty() && causes.iter().all(|(_, bugs)| bugs.is_empty());
+        assert!(is_new, "{mutant:?}: {causes:?}");
+    });
 }
 
-#[test]
-fn every_invariant_is_the_only_one_violated_in_some_run() {
-    let searches = read_searches(RESULTS).unwrap();
-    for (id, ..) in Invariants::catalogue()
+/// Repeats the seeds that `docs/generated/mutants.md` reports. They are of frozen profiles.
+#[cfg(feature = "full-tests")]
+mod random_runs {
+    use kraftsim_tests::bug_search::{is_tested_by_mutants, read_searches};
+    use kraftsim_tests::mutants::{RESULTS, caught_only_by, mutant_target, searched_mutants};
+    use kraftsim_tests::tier::by_tier;
+    use releases::Mutant;
+    use simulator::invariants::Invariants;
+
+    /// Searches a single seed range, so `median` is the first hit (a seed that violates an invariant) of that range.
+    #[test]
+    fn selected_mutants_are_detected_within_a_few_seeds() {
+        for (mutant, invariant) in [
+            (Mutant::VoteNotStored, "DUR-2"),
+            (Mutant::EpochNotStored, "DUR-2"),
+            (Mutant::CommittedWithoutMajority, "LOG-3"),
+        ]
         .into_iter()
-        .filter(|(id, ..)| is_tested_by_mutants(id))
-    {
-        let (mutant, hit) = caught_only_by(id, &searches).expect(id);
-        assert_eq!(
-            mutant_target(mutant).violated_by(hit),
-            [id],
-            "{}",
-            mutant.name()
-        );
+        .take(by_tier(1, 1, 3))
+        {
+            let hit = mutant_target(mutant).search(None, 1, 20).median.unwrap();
+            assert_eq!(hit.invariants[0], invariant, "{}", mutant.name());
+        }
+    }
+
+    #[test]
+    fn every_mutant_fails_as_recorded() {
+        let searches = read_searches(RESULTS).unwrap();
+        for mutant in &searched_mutants() {
+            let name = mutant.name();
+            let hit = searches[name].median.as_ref().expect(name);
+            assert_eq!(
+                mutant_target(*mutant).violated_by(hit),
+                hit.invariants,
+                "if the random runs have changed, run `mutants --search 10000 --only {name}`"
+            );
+        }
+    }
+
+    #[test]
+    fn every_invariant_is_the_only_one_violated_in_some_run() {
+        let searches = read_searches(RESULTS).unwrap();
+        for (id, ..) in Invariants::catalogue()
+            .into_iter()
+            .filter(|(id, ..)| is_tested_by_mutants(id))
+        {
+            let (mutant, hit) = caught_only_by(id, &searches).expect(id);
+            assert_eq!(
+                mutant_target(mutant).violated_by(hit),
+                [id],
+                "{}",
+                mutant.name()
+            );
+        }
     }
 }

@@ -3,6 +3,9 @@
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use kraftsim_tests::repository::root;
 use releases::{BugProperty, KNOWN_BUGS};
+use simulator::invariants::Symptom;
+
+use crate::stored::causes_of;
 
 #[test]
 fn explore_accepts_a_former_rule_unless_it_is_injected_or_nothing_is_accepted() {
@@ -85,12 +88,6 @@ fn a_heartbeat_elects_a_replica_whose_directory_it_reports_as_offline() {
 }
 
 #[test]
-fn an_assignment_that_ends_a_reassignment_elects_the_removed_replica() {
-    let explore = "explore --profile all --kafka 3.9.2 --new-only --seeds 7603148 --no-failures";
-    run_line(explore).assert_out(0, "OFFLINE-REPLICA-ELECTED");
-}
-
-#[test]
 fn an_expected_violation_does_not_cover_a_later_symptom() {
     let path = root().join("simulations/findings/partial-new-partitions.scenario");
     let text = std::fs::read_to_string(path).unwrap();
@@ -103,12 +100,6 @@ fn an_expected_violation_does_not_cover_a_later_symptom() {
     run_text(&first, &[]).assert_code(0);
     run_text(&format!("{first}{second}"), &[]).assert_out(1, "this is KAFKA-19673");
     run_text(&format!("{first}{second}expect violation LIN-4\n"), &[]).assert_code(0);
-}
-
-#[test]
-fn an_unclean_election_of_an_elr_member_may_clear_the_elr() {
-    run_line("explore --profile all --kafka 4.4.0 --new-only --seeds 7101242 --no-failures")
-        .assert_code(0);
 }
 
 #[test]
@@ -137,9 +128,11 @@ fn an_acl_that_an_older_release_cannot_read_is_named() {
 
 #[test]
 fn a_split_vote_is_named_only_if_it_ends() {
-    for seed in [7_505_111, 7_608_317] {
-        let options = "--profile all --kafka 3.9.2 --new-only --no-failures";
-        run_line(&format!("explore {options} --seeds {seed}")).assert_out(0, "long-split-vote");
+    for name in ["on-slow-links", "with-default-timeouts"] {
+        assert_eq!(
+            causes_of(&format!("causes/split-vote-{name}")),
+            [(Symptom::NoActiveController, vec!["long-split-vote"])]
+        );
     }
     let lasting = "version 3\nrelease 3.9.2\ncontrollers 1 2\nformat all\ncut 1 2\nstart all\nrun until ready within 1min else LIVE-1\n";
     let failed = run_text(lasting, &[]);

@@ -1,7 +1,7 @@
 use engine::playback::{Options, run};
 use scenario::parse;
 
-use super::{Bounds, Counterexample, ExhaustiveSearch, Reductions, SearchResult, StartError};
+use super::{Bounds, Counterexample, ExhaustiveSearch, SearchResult, StartError};
 use crate::InputFiles;
 
 const ONE_NODE: &str = "controllers 1\nformat 1\n";
@@ -48,29 +48,6 @@ fn counterexample(search: &ExhaustiveSearch, depth: u32) -> Option<Counterexampl
 }
 
 #[test]
-fn reductions_prune_paths_but_keep_every_end_state() {
-    let window = determinism::Time::from_millis(2);
-    for (text, bounds) in [
-        (ONE_NODE, bounds(2, 0)),
-        (THREE_NODES, drops_within(2, window)),
-    ] {
-        let mut search = search(text, bounds);
-        search.keeps_ends = true;
-        let reduced = search_tasks(&search, 2, 0..1);
-        search.reductions = Reductions::Off;
-        let full = search_tasks(&search, 2, 0..1);
-        assert!(
-            reduced.paths < full.paths && full.ends.len() > 1,
-            "{text}: {} of {} paths",
-            reduced.paths,
-            full.paths
-        );
-        assert_eq!(reduced.ends, full.ends, "{text}");
-        assert_eq!((reduced.counterexample, full.pruned), (None, 0));
-    }
-}
-
-#[test]
 fn a_counterexample_is_a_scenario_with_the_same_hash() {
     let text = ONE_NODE.to_owned();
     let mut bounds = bounds(0, 0);
@@ -105,68 +82,6 @@ fn an_unhealed_scenario_fault_is_a_counterexample_without_deviations() {
         let example = example.map(|example| (example.violation.id, example.deviations.len()));
         assert_eq!(example, Some((invariant, 0)), "{fault}");
     }
-}
-
-#[test]
-fn a_search_covers_the_failover_from_a_leader_that_cannot_commit() {
-    for fault in [
-        "isolate leader",
-        "split 1 | 2 3",
-        "pause leader",
-        "pause leader for 5s",
-        "drop any 1 to 2\ndrop any 1 to 3",
-    ] {
-        let search = search(
-            &format!("{THREE_NODES}{fault}\nexpect writable and epoch at-least 2\n"),
-            bounds(0, 1),
-        );
-        assert!(search.tasks() > 10, "{fault}");
-        if search.is_partitioned() {
-            let last_tasks = search.tasks() - 8..search.tasks();
-            let results = [0, 1].map(|depth| search_tasks(&search, depth, last_tasks.clone()));
-            for result in results {
-                assert!(
-                    result.paths > 0 && result.counterexample.is_none(),
-                    "{fault}: {result:?}"
-                );
-                assert!(
-                    result
-                        .outcomes
-                        .keys()
-                        .all(|end| end.failed_lines.is_empty()),
-                    "{fault}"
-                );
-            }
-        }
-    }
-}
-
-#[test]
-fn a_path_waits_only_for_the_nodes_that_can_reach_the_leader() {
-    let violation = |lines: &str| {
-        let text = format!(
-            "controllers 1 2 3\nbrokers 11 12\nset 1 controller.quorum.election.timeout.ms 100\nformat all\nstart all\n\
-                            run until stable\n{lines}\n"
-        );
-        let search = search(&text, drops_within(0, determinism::Time::from_millis(2)));
-        counterexample(&search, 0).map(|example| example.violation.id)
-    };
-    for lines in [
-        "isolate 3",
-        "pause 3",
-        "isolate 11",
-        "isolate 3\ncreate-acl allow User:a read topic t",
-    ] {
-        assert_eq!(violation(lines), None, "{lines}");
-    }
-    assert_eq!(
-        violation(
-            "isolate 11\nset 3 controller.quorum.voters 1@node-1:1,2@node-2:1,3@node-3:9093\nrestart 3"
-        ),
-        Some("LIVE-3")
-    );
-    let refusal = try_search(&format!("{THREE_NODES}isolate 1\npause 2\n"), bounds(0, 0)).err();
-    assert_eq!(refusal, Some(StartError::NoMajority));
 }
 
 #[test]

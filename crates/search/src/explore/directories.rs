@@ -171,4 +171,38 @@ mod tests {
         assert_eq!(states.len(), 5);
         assert!((3..17).contains(&mixed_clusters), "{mixed_clusters}");
     }
+
+    /// A hundred directories for a static quorum of these releases, with all inputs.
+    fn directories(releases: &[Release]) -> Vec<Directory> {
+        let rules: Vec<_> = releases.iter().map(|release| release.rules()).collect();
+        let selection = (Some(QuorumKind::Static), Some(3));
+        let bugs = engine::run::BugOverrides::default();
+        let mut shape = ClusterShape::random(1, &[3], (&rules, &bugs), selection);
+        shape.has_all_inputs = true;
+        let mut rng = Rng::from_seed(1);
+        (0..100)
+            .map(|_| random_directory(&shape, &mut rng))
+            .collect()
+    }
+
+    #[test]
+    fn the_storage_tool_of_3_8_gets_only_the_level_that_it_accepts() {
+        let formats = directories(&[Release::V3_8_1]).into_iter();
+        let levels = formats.filter_map(|directory| directory.formats[0].metadata_version.clone());
+        assert_eq!(
+            levels.collect::<BTreeSet<_>>(),
+            ["3.7-IV4".to_owned()].into()
+        );
+    }
+
+    #[test]
+    fn only_a_cluster_of_one_release_can_lack_a_bootstrap_file() {
+        let lacks_file = |releases| {
+            directories(releases)
+                .iter()
+                .any(|directory| directory.state == 0)
+        };
+        assert!(lacks_file(&[Release::V4_3_1]));
+        assert!(!lacks_file(&[Release::V3_9_2, Release::V4_3_1]));
+    }
 }

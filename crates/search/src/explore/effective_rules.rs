@@ -52,36 +52,3 @@ impl SeedOutcome {
         effective_rules
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use releases::Release;
-
-    use crate::explore::{BugOverrides, Exploration, Profile};
-
-    #[test]
-    fn a_bug_is_reported_only_for_seeds_that_it_affects() {
-        let (with, without) = (vec!["KAFKA-20839".to_owned()], Vec::new());
-        let bugs = BugOverrides { with, without };
-        let exploration = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], bugs).unwrap();
-        let rules = exploration.active_rules();
-        for (seed, hits_the_bug) in [(1, false), (448, true)] {
-            let outcome = exploration.run_seed(seed);
-            let effective_rules = outcome.effective_rules(&rules);
-            let has = |name: &str| {
-                effective_rules
-                    .iter()
-                    .any(|rule| rule.to_string().starts_with(name))
-            };
-            assert_eq!(has("KAFKA-20839"), hits_the_bug, "{seed}");
-            assert!(
-                has("listener.zero_checkpoint = "),
-                "{seed}: {effective_rules:?}"
-            );
-            assert!(!has("safeguards.scram_is_written = "), "{seed}");
-            for rule in &effective_rules {
-                assert_eq!(outcome.effective_rules(&[*rule]), [*rule]);
-            }
-        }
-    }
-}

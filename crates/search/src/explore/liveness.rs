@@ -231,6 +231,21 @@ mod tests {
     use workload::{ClusterShape, Supervision, parse_action};
 
     #[test]
+    fn a_node_without_a_process_is_stranded_if_its_bootstrap_servers_are_gone() {
+        for (servers, is_stranded) in [("node-1:9093", false), ("node-7:9093", true)] {
+            let rules = Release::V4_4_0.rules();
+            let shape = ClusterShape::plain(1, QuorumKind::Dynamic, 1, &rules).with_observer(rules);
+            let mut cluster = shape.cluster(Supervision::RESTART_ALL);
+            let key = "controller.quorum.bootstrap.servers";
+            cluster.declare(workload::set_config(Some(NodeId(2)), key, servers));
+            cluster.act(parse_action("start 1"));
+            assert!(cluster.try_wait(Fact::READY, Time::from_secs(5)));
+            assert!(cluster.machine(NodeId(2)).last_process().is_none());
+            assert_eq!(can_find_leader(&cluster, NodeId(2)), !is_stranded);
+        }
+    }
+
+    #[test]
     fn a_handover_that_waits_for_a_timeout_is_a_violation() {
         for (fault, expected) in [
             ("heal", None),

@@ -90,3 +90,28 @@ fn start_cluster(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> (Cluste
     cluster.start_all(|| Time::from_millis(rng.below(300)));
     (cluster, shape)
 }
+
+#[cfg(test)]
+mod tests {
+    use scenario::Command;
+    use scenario::action::{Declaration, QuorumKind};
+
+    use super::*;
+
+    #[test]
+    fn a_run_on_3_7_is_never_pedantic() {
+        let has_pedantic_run = |release: Release| {
+            (1..=20).any(|seed| {
+                let rules = [release.rules()];
+                let shape = ClusterShape::plain(seed, QuorumKind::Static, 1, &rules[0]);
+                let (cluster, _) = start_cluster(shape, &rules, &mut Rng::from_seed(seed));
+                let script = cluster.into_script().0;
+                script.contains(&Command::Declaration(Declaration::Pedantic))
+            })
+        };
+        assert_eq!(
+            [Release::V3_7_2, Release::V3_8_1].map(has_pedantic_run),
+            [false, true]
+        );
+    }
+}

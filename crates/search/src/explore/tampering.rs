@@ -110,13 +110,13 @@ fn a_diverged_image_is_reported() {
     }
 }
 
-/// Three controllers with about 4,000 no-op records, and a snapshot after every 500.
+/// Two controllers with about 2,400 no-op records, and a snapshot after every 500.
 fn long_running_cluster() -> Cluster {
-    let shape = ClusterShape::plain(1, QuorumKind::Static, 3, &Release::V4_4_0.rules());
+    let shape = ClusterShape::plain(1, QuorumKind::Static, 2, &Release::V4_4_0.rules());
     let shape = shape.with_settings(&[("metadata.log.max.snapshot.interval.ms", "250000")]);
     let mut cluster = shape.cluster(Supervision::RESTART_ALL);
     cluster.start_all(|| Time::ZERO);
-    cluster.run_for(Time::from_secs(2_000));
+    cluster.run_for(Time::from_secs(1_200));
     cluster
 }
 
@@ -131,7 +131,7 @@ fn the_observer_prunes_old_no_op_records() {
     let mut cluster = long_running_cluster();
     let (observer, machine) = (cluster.run.observer(), cluster.machine(NodeId(2)));
     let logs = observer.invariants().logs();
-    assert!(logs.committed_end() > 3_900 && logs.committed().len() < 3_000);
+    assert!(logs.committed_end() > 2_300 && logs.committed().len() < 2_000);
     assert!(logs.replica(NodeId(2)).unwrap().batch_at(500).is_none());
     assert_eq!(observer.log_content(machine), log_reader::content(machine));
     restart(&mut cluster, NodeId(2));
@@ -151,6 +151,10 @@ fn a_wrong_snapshot_epoch_in_the_pruned_range_is_reported() {
 #[test]
 fn a_change_to_a_pruned_batch_is_reported() {
     assert_eq!(rewrite_pruned_batch(0), ["LOG-2"]);
+}
+
+#[test]
+fn a_change_to_the_epoch_of_a_pruned_batch_is_reported() {
     assert_eq!(rewrite_pruned_batch(-1), ["LOG-1", "LOG-2"]);
 }
 

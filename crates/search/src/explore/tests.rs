@@ -1,6 +1,6 @@
 use engine::playback::{Options, run};
 use releases::Release;
-use scenario::{Problem, parse};
+use scenario::parse;
 
 use super::{BugOverrides, Exploration, Profile, QuorumKind, Selection, Situation};
 
@@ -46,38 +46,7 @@ fn an_injected_bug_is_found_and_its_seed_passes_with_the_fix() {
         "{outcome:?}"
     );
     let fixed_outcome = bootstrap(BugOverrides::default()).run_seed(outcome.seed);
-    assert_eq!(fixed_outcome.violations, []);
-}
-
-#[test]
-fn a_sample_of_each_profile_passes() {
-    for profile in Profile::all() {
-        for release in [Release::V3_9_2, Release::V4_4_0] {
-            let known = releases::KNOWN_BUGS
-                .iter()
-                .filter(|bug| bug.affects.contains(&release) && !bug.is_outside_fault_model());
-            let bugs = with_fixes(&known.map(|bug| bug.id).collect::<Vec<_>>());
-            let exploration = explore(profile, &[release], bugs);
-            for seed in 1..=10 {
-                let outcome = exploration.run_seed(seed);
-                assert_eq!(outcome.violations, [], "{profile} {release}: {outcome:?}");
-            }
-        }
-    }
-}
-
-#[test]
-fn a_seed_determines_its_run() {
-    for profile in Profile::all() {
-        let exploration = explore(
-            profile,
-            &[Release::V4_3_1, Release::V4_4_0],
-            with_injected_bug(),
-        );
-        let first = exploration.run_seed(7);
-        assert_eq!(first, exploration.run_seed(7));
-        assert_ne!(first.hash, exploration.run_seed(8).hash);
-    }
+    assert_eq!(fixed_outcome.all_violations().next(), None);
 }
 
 #[test]
@@ -91,7 +60,7 @@ fn profile_membership_finds_voters_after_truncation() {
     );
     let passing = exploration(with_fixes(&["VOTERS-AFTER-TRUNCATION"]))
         .run_seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
-    assert_eq!(passing.violations, []);
+    assert_eq!(passing.all_violations().next(), None);
 }
 
 #[test]
@@ -129,71 +98,49 @@ fn selected_parameters_override_the_seed() {
     assert!(exploration.with_selection(impossible).is_err());
 }
 
-#[test]
-fn every_situation_passes_with_three_voters_and_with_five() {
-    for situation in Situation::ALL {
-        for voters in [3, 5] {
-            let selection = Selection {
-                situations: vec![situation],
-                voters: Some(voters),
-                quorum: None,
-            };
-            let exploration = explore(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
-            let outcome = exploration.with_selection(selection).unwrap().run_seed(3);
-            assert_eq!(outcome.violations, [], "{}: {outcome:?}", situation.name());
+/// The seed must pass every check, and its scenario must repeat it. The system tests run more seeds and releases.
+fn assert_a_seed_passes_and_replays(profile: Profile) {
+    let known = releases::KNOWN_BUGS
+        .iter()
+        .filter(|bug| bug.affects.contains(&Release::V4_4_0) && !bug.is_outside_fault_model());
+    let bugs = with_fixes(&known.map(|bug| bug.id).collect::<Vec<_>>());
+    let outcome = explore(profile, &[Release::V4_4_0], bugs).run_seed(1);
+    assert_eq!(outcome.all_violations().next(), None, "{profile}");
+    let scenario = parse(&outcome.scenario().to_string()).unwrap();
+    let replay = run(&scenario, &Options::default(), &mut |_| Err(String::new())).unwrap();
+    assert_eq!(
+        (replay.events, replay.simulated, replay.hash),
+        (outcome.events, outcome.simulated, outcome.hash),
+        "{profile}:\n{scenario}"
+    );
+}
+
+macro_rules! a_seed_passes_and_replays {
+    ($($test:ident: $profile:ident,)*) => {
+        $(#[test]
+        fn $test() {
+            assert_a_seed_passes_and_replays(Profile::$profile);
+        })*
+
+        #[test]
+        fn every_profile_has_a_test() {
+            let tested = [$(Profile::$profile),*];
+            assert!(Profile::all().all(|profile| tested.contains(&profile)));
         }
-    }
+    };
 }
 
-/// Asserts that each seed, exported as a scenario and replayed, gives the same events and the same hash.
-fn assert_seeds_replay(profile: Profile, seed_count: u64) {
-    let releases = [Release::V4_3_1, Release::V4_4_0];
-    let exploration = explore(profile, &releases, with_injected_bug());
-    for seed in 1..=seed_count {
-        let outcome = exploration.run_seed(seed);
-        let text = outcome.scenario().to_string();
-        let render = |problem: Problem| problem.render("seed", &text);
-        let scenario = parse(&text).map_err(render).unwrap();
-        let no_files = &mut |_: &str| Err("nothing is loaded".to_owned());
-        let run = run(&scenario, &Options::default(), no_files);
-        let run = run.map_err(render).unwrap();
-        assert_eq!(
-            (run.events, run.simulated, run.hash, run.violations),
-            (
-                outcome.events,
-                outcome.simulated,
-                outcome.hash,
-                outcome.violations
-            ),
-            "{profile}, seed {seed}:\n{text}"
-        );
-    }
-}
-
-#[test]
-fn bootstrap_seeds_replay_as_scenarios() {
-    assert_seeds_replay(Profile::Bootstrap, 200);
-}
-
-#[test]
-fn quorum_seeds_replay_as_scenarios() {
-    assert_seeds_replay(Profile::Quorum, 200);
-}
-
-#[test]
-fn membership_seeds_replay_as_scenarios() {
-    assert_seeds_replay(Profile::Membership, 200);
-}
-
-#[test]
-fn admin_metadata_voters_and_broker_seeds_replay_as_scenarios() {
-    for profile in [
-        Profile::Admin,
-        Profile::Metadata,
-        Profile::Voters,
-        Profile::Brokers,
-        Profile::Combined,
-    ] {
-        assert_seeds_replay(profile, 8);
-    }
+a_seed_passes_and_replays! {
+    a_seed_of_bootstrap_passes_and_replays: Bootstrap,
+    a_seed_of_directories_passes_and_replays: Directories,
+    a_seed_of_setup_passes_and_replays: Setup,
+    a_seed_of_quorum_passes_and_replays: Quorum,
+    a_seed_of_membership_passes_and_replays: Membership,
+    a_seed_of_voters_passes_and_replays: Voters,
+    a_seed_of_brokers_passes_and_replays: Brokers,
+    a_seed_of_combined_passes_and_replays: Combined,
+    a_seed_of_admin_passes_and_replays: Admin,
+    a_seed_of_metadata_passes_and_replays: Metadata,
+    a_seed_of_limits_passes_and_replays: Limits,
+    a_seed_of_storage_passes_and_replays: Storage,
 }

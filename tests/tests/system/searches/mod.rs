@@ -1,0 +1,7 @@
+//! The tests of the crates `search` and `campaign` that need too many runs for a unit test.
+
+mod exhaust;
+mod explore;
+mod shrink;
+mod summaries;
+mod sweep;
