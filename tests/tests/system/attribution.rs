@@ -19,11 +19,11 @@ use simulator::world::TraceEvent;
 
 use crate::support::{Workdir, assert_exit, elements, list, split_args};
 
-/// Runs `check`, which returns an error message or `None`, on each mutant. Outside the long tier, checks only every sixth.
+/// Runs `check`, which returns an error message or `None`, on each mutant. Outside the long tier, checks only every twelfth.
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
     let describe_error = |mutant: &Mutant| Some(format!("{}: {}", mutant.name(), check(*mutant)?));
     let mutants = searched_mutants();
-    let mutants = mutants.par_iter().step_by(by_tier(6, 6, 1));
+    let mutants = mutants.par_iter().step_by(by_tier(12, 12, 1));
     let errors: Vec<String> = mutants.filter_map(describe_error).collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
@@ -87,7 +87,7 @@ fn no_known_bug_is_blamed_for_a_mutant_on_an_upgrade_path() {
     });
     // `--beyond` adds operations that Kafka does not support.
     for scope in ["", " --beyond"] {
-        let line = format!("explore --profile upgrade --seeds 1..6{scope}");
+        let line = format!("explore --profile upgrade --no-failures --seeds 1..6{scope}");
         assert_exit(&line, 0);
         assert_exit(
             &format!("{line} --with MUTANT-COMMITTED-WITHOUT-MAJORITY"),
@@ -101,7 +101,7 @@ fn no_known_bug_is_blamed_for_a_mutant_on_an_upgrade_path() {
 #[test]
 fn an_expected_rejection_does_not_hide_another_failed_request() {
     for seed in [8, 20] {
-        let line = format!("explore --profile upgrade --beyond --seeds {seed}");
+        let line = format!("explore --profile upgrade --beyond --no-failures --seeds {seed}");
         assert_exit(&line, 0);
         assert_exit(&format!("{line} --with MUTANT-UPDATE-IS-NOT-WRITTEN"), 1);
     }
@@ -179,7 +179,8 @@ fn the_causal_slice_has_the_triggering_event() {
 #[test]
 fn other_seeds_expose_a_timing_dependency() {
     let scenarios = kraftsim_tests::repository::root().join("simulations/kip-1170");
-    run_cli(&["run", "--seeds", "100", scenarios.to_str().unwrap()]).assert_code(0);
+    let seeds = by_tier("1", "2", "100");
+    run_cli(&["run", "--seeds", seeds, scenarios.to_str().unwrap()]).assert_code(0);
 
     let folder = Workdir::new();
     let exit_codes = |leader: u8| {

@@ -79,60 +79,45 @@ fn a_stall_is_distinguished_from_an_unsatisfiable_wait_condition() {
     }
 }
 
-/// Each of these seeds shows correct behaviour, or a known bug, in a rare situation.
+/// The hash shows that the seed still has the run that it was chosen for.
+fn assert_same_run_passes(options: &str, hash: &str, subject: &str) {
+    let output = run_line(&format!(
+        "explore --new-only --no-failures --json {options}"
+    ));
+    assert_eq!(output.code, 0, "{subject}: {}", output.out);
+    assert_eq!(
+        output.json()["hash"],
+        hash,
+        "{options} may no longer reach its subject: {subject}"
+    );
+}
+
+/// The profile, seed and hash of runs that show correct behaviour, or a known bug, in a rare situation.
+#[rustfmt::skip]
+const RARE_SITUATIONS: [(&str, u64, &str, &str); 13] = [
+    ("admin", 10_164, "c8cca725975fe8c8", "a controller is unregistered before the response to its registration"),
+    ("admin", 26_921, "1ab7418ff48201aa", "a controller renounces after its own abort"),
+    ("brokers", 105_201, "a3eb2a14e9f16421", "two processes of a broker register at a paused controller"),
+    ("admin", 109_900, "a1b02291d50618ed", "a refused update names kraft.version"),
+    ("snapshot", 112_167, "72cf69c608abdeed", "a leader is paused before its activation"),
+    ("calm", 127_484, "44a14902450e8b44", "the loser of an election restarts"),
+    ("admin", 136_589, "afda7c879c22ca71", "the records of an activation are never appended"),
+    ("admin", 146_558, "250d3186cda19fdb", "a leader counts fetches from before its pause"),
+    ("admin", 158_185, "4b62a225dbd1a814", "a deposed controller refuses a request"),
+    ("membership", 158_405, "21afdff9751d334e", "the power fails before a voter set is synced"),
+    ("swarm", 1_009_711, "7c5f9377186d1e3c", "a static voter hears of a leader that has joined"),
+    ("membership", 21_747, "f4fbb69ffca3e1fb", "a leader has moved"),
+    ("admin", 2_484_338, "e3291e7be56bcd95", "a deposed controller accepts a dry run"),
+];
+
 #[test]
 fn rare_situations_are_not_reported_as_new_failures() {
-    for (profile, seed, situation) in [
-        (
-            "admin",
-            10_164,
-            "a controller is unregistered before the response to its registration",
-        ),
-        (
-            "admin",
-            26_921,
-            "a controller renounces after its own abort",
-        ),
-        (
-            "brokers",
-            105_201,
-            "two processes of a broker register at a paused controller",
-        ),
-        ("admin", 109_900, "a refused update names kraft.version"),
-        (
-            "snapshot",
-            112_167,
-            "a leader is paused before its activation",
-        ),
-        ("calm", 127_484, "the loser of an election restarts"),
-        (
-            "admin",
-            136_589,
-            "the records of an activation are never appended",
-        ),
-        (
-            "admin",
-            146_558,
-            "a leader counts fetches from before its pause",
-        ),
-        ("admin", 158_185, "a deposed controller refuses a request"),
-        (
-            "membership",
-            158_405,
-            "the power fails before a voter set is synced",
-        ),
-        (
-            "swarm",
-            1_009_711,
-            "a static voter hears of a leader that has joined",
-        ),
-        ("membership", 21_747, "a leader has moved"),
-        ("admin", 2_484_338, "a deposed controller accepts a dry run"),
-    ] {
-        let output = run_line(&format!(
-            "explore --profile {profile} --new-only --no-failures --seeds {seed}"
-        ));
-        assert_eq!(output.code, 0, "{situation}: {}", output.out);
+    for (profile, seed, hash, situation) in RARE_SITUATIONS {
+        assert_same_run_passes(
+            &format!("--profile {profile} --seeds {seed}"),
+            hash,
+            situation,
+        );
     }
 }
 
@@ -162,19 +147,17 @@ fn a_busy_loop_is_paused_and_reported() {
 /// Each seed exercises a difference between its releases, such as a feature level that only some of them support.
 #[test]
 fn mixed_releases_give_no_new_failures() {
-    for (releases, seed) in [
-        ("3.9.2,4.0.2,4.3.1", 5_000_035),
-        ("3.9.2,4.0.2,4.3.1", 5_000_051),
-        ("3.9.2,4.0.2,4.3.1", 5_000_072),
-        ("4.1.1,4.2.2,4.4.0", 5_000_305),
-        ("3.7.2,3.8.1", 5_001_458),
-        ("3.7.2,3.9.0,4.1.0,4.3.2", 5_001_294),
-        ("3.7.2,3.9.0,4.1.0,4.3.2", 5_002_074),
+    for (releases, seed, hash) in [
+        ("3.9.2,4.0.2,4.3.1", 5_000_035, "eda1da6ea9ee48a9"),
+        ("3.9.2,4.0.2,4.3.1", 5_000_051, "941c550e81ecfc0d"),
+        ("3.9.2,4.0.2,4.3.1", 5_000_072, "b1ede56fde568186"),
+        ("4.1.1,4.2.2,4.4.0", 5_000_305, "3ba765cd89a48743"),
+        ("3.7.2,3.8.1", 5_001_458, "8e7bca32aab28453"),
+        ("3.7.2,3.9.0,4.1.0,4.3.2", 5_001_294, "b102d29c7c4ad472"),
+        ("3.7.2,3.9.0,4.1.0,4.3.2", 5_002_074, "7074233f18b7f41c"),
     ] {
-        let line = format!(
-            "explore --profile all --new-only --no-failures --kafka {releases} --seeds {seed}"
-        );
-        run_line(&line).assert_code(0);
+        let options = format!("--profile all --kafka {releases} --seeds {seed}");
+        assert_same_run_passes(&options, hash, "a difference between releases");
     }
 }
 

@@ -47,7 +47,7 @@ fn a_violation_has_older_names_only_in_json() {
 
 #[test]
 fn a_known_bug_is_a_hazard_only_in_stored_text() {
-    let path = "explore --profile latest --from 3.9.2 --to 4.4.0 --seeds 11 --no-failures";
+    let path = "explore --from 3.9.2 --to 4.4.0 --seeds 11 --no-failures";
     let (_, out, _) = run_captured(&path.split(' ').collect::<Vec<_>>());
     assert!(
         out.contains("<- known bug") && !out.contains("hazard"),

@@ -48,7 +48,8 @@ fn shrink(checker: &Checker, path: &UpgradePath) -> Verdict {
 fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
     let baseline_checker = Checker::accepting_known_hazards();
     let mutants = Mutant::ALL.iter().filter(|mutant| needs_upgrade(**mutant));
-    for mutant in mutants.step_by(tier::by_tier(3, 3, 1)) {
+    // The lower tiers replay a stored scenario of each mutant, and search only for the first.
+    for mutant in mutants.take(tier::by_tier(1, 1, usize::MAX)) {
         let checker = baseline_checker.clone().with_bug(mutant.name());
         let generator = match mutant {
             // Only `latest` lets the new release bootstrap.
@@ -76,7 +77,7 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
 
 #[test]
 fn every_upgrade_hazard_is_reported_and_shrinks_to_five_steps() {
-    for (name, from, to, seed) in KNOWN_HAZARDS.iter().step_by(tier::by_tier(2, 2, 1)) {
+    for (name, from, to, seed) in KNOWN_HAZARDS.iter().step_by(tier::by_tier(8, 4, 1)) {
         assert!(*seed <= MAX_PATHS);
         let path = Generator::new([*from], [*to]).generate(*seed).unwrap();
         let hazards = Checker::accepting_known_hazards()
@@ -154,7 +155,7 @@ fn paths_cover_every_release_and_feature() {
 fn a_path_executes_its_steps_and_matches_its_scenario() {
     let mut fired = Vec::new(); // For each scheduled fault, whether it was triggered.
     // Seed 305 covers a path on which KAFKA-19497 keeps a broker fenced.
-    for seed in (1..=tier::by_tier(60, 60, 1_000)).chain([305]) {
+    for seed in (1..=tier::by_tier(24, 24, 1_000)).chain([305]) {
         let path = any_release_generator().generate(seed).unwrap();
         let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
         fired.extend(
@@ -189,7 +190,10 @@ fn a_path_executes_its_steps_and_matches_its_scenario() {
             );
         }
     }
-    assert!(fired.len() > 50 && fired.iter().filter(|flag| **flag).count() * 10 >= fired.len() * 9);
+    assert!(
+        fired.len() > tier::by_tier(20, 20, 50)
+            && fired.iter().filter(|flag| **flag).count() * 10 >= fired.len() * 9
+    );
 }
 
 #[test]

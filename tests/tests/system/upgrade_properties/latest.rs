@@ -9,6 +9,8 @@ use kraftsim::{NodeId, QuorumKind, Release};
 use kraftsim_tests::cli::{run_cli, run_line};
 use serde_json::json;
 
+use crate::support::split_args;
+
 fn small(release: Release) -> UpgradePathBuilder {
     UpgradePath::builder(release)
         .history(History::None)
@@ -201,14 +203,14 @@ fn the_command_of_a_failure_repeats_its_shrunk_path() {
 #[test]
 fn the_program_and_the_library_generate_the_same_paths() {
     let generator = Generator::new([V4_3_1], [V4_4_0]).latest();
-    let path = generator.generate(2).unwrap();
-    assert_ne!(
-        path,
-        Generator::new([V4_3_1], [V4_4_0]).generate(2).unwrap()
-    );
+    let frozen = Generator::new([V4_3_1], [V4_4_0]);
+    let mut paths = (1..=20).map(|seed| generator.generate(seed).unwrap());
+    let path = paths
+        .find(|path| *path != frozen.generate(path.seed).unwrap())
+        .unwrap();
     let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
-    let output =
-        run_line("explore --profile latest --from 4.3.1 --to 4.4.0 --seeds 2 --no-failures");
+    let line = "explore --profile latest --from 4.3.1 --to 4.4.0 --no-failures --seeds";
+    let output = run_line(&format!("{line} {}", path.seed));
     assert!(output.out.contains(&verdict.to_string()), "{}", output.out);
 }
 
@@ -220,11 +222,20 @@ fn a_target_that_ignores_its_bootstrap_records_fails_or_is_named_as_unreached() 
         frozen["rules_not_consulted"],
         json!(["MUTANT-ZERO-CHECKPOINT-IGNORED"])
     );
-    let latest = run_line(&format!("{line} --seeds 1..21 --profile latest"));
+    let steps =
+        "on 4.3.1; history None; no-clients; early-upgrade 4.4.0 BeforeStart; format by 4.4.0";
+    let reached = run_cli(&split_args(line, &["--seeds", "1", "--steps", steps]));
     assert_eq!(
-        (latest.code, &latest.json()["rules_not_consulted"]),
+        (reached.code, &reached.json()["rules_not_consulted"]),
         (1, &json!([]))
     );
+}
+
+#[cfg(feature = "long-tests")]
+#[test]
+fn latest_finds_a_target_that_ignores_its_bootstrap_records() {
+    let line = "explore --profile latest --from 4.3.1 --to 4.4.0 --with MUTANT-ZERO-CHECKPOINT-IGNORED --no-failures";
+    run_line(&format!("{line} --seeds 1..201")).assert_code(1);
 }
 
 #[test]
