@@ -8,7 +8,7 @@ use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Scenario, parse};
 use simulator::TraceOptions;
 use simulator::search::{InputFiles, Sweep, SweepOutcome, SweepPoint, SweepTrial};
-use world::TraceEvent;
+use simulator::world::TraceEvent;
 
 /// The time after which a sweep restarts a crashed process.
 const DOWNTIME: Time = Time::from_secs(1);
