@@ -1,5 +1,6 @@
 //! Tests that a failure caused by a mutant (a deliberately injected bug) is reported as new, and is never attributed to a
 //! known bug.
+#![cfg(feature = "full-tests")]
 
 use kraftsim::upgrade::{
     BugOverrides, OutcomeKind, Path, Scope, UnsupportedOperation, run, run_with,

@@ -1,6 +1,7 @@
 //! Tests when `explore` uses the profile `latest`, and what it accepts then.
 //!
 //! Its seeds change between releases, so no test relies on what one of them does.
+#![cfg(feature = "full-tests")]
 
 use campaign::{AcceptedBugs, Campaign, LATEST_REVISION};
 use kraftsim::Release;

@@ -1,4 +1,5 @@
 //! Tests that searches name the bugs that kraftsim 0.1.3 overlooked, and keep their exit status.
+#![cfg(feature = "full-tests")]
 
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use kraftsim_tests::repository::root;

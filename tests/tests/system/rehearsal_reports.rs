@@ -16,7 +16,7 @@ use records::metadata::{
     ConfigRecord, DelegationTokenRecord, MetadataRecord, NoOpRecord, UserScramCredentialRecord,
     VersionedRecord,
 };
-use regex_lite::bytes::Regex;
+use regex_lite::Regex;
 use serde_json::Value;
 
 use crate::html_reports::runs;
@@ -130,9 +130,9 @@ fn secrets_in(html: &str) -> Vec<String> {
             Value::Object(entries) => pending_values.extend(entries.into_values()),
             Value::String(text) => {
                 let decoded = BASE64_STANDARD.decode(&text).unwrap_or_default();
-                for bytes in [decoded, text.into()] {
-                    for name in pattern.captures_iter(&bytes) {
-                        secret_names.insert(String::from_utf8_lossy(&name[1]).into_owned());
+                for text in [String::from_utf8_lossy(&decoded), text.into()] {
+                    for name in pattern.captures_iter(&text) {
+                        secret_names.insert(name[1].to_owned());
                     }
                 }
             }

@@ -1,5 +1,6 @@
 //! Tests the liveness checks and the invariants that the scenario command `strict` enables. Each must fail with an injected
 //! bug, and pass on the same seed without the bug.
+#![cfg(feature = "full-tests")]
 
 use kraftsim_tests::bug_search::{Bug, Hit};
 use kraftsim_tests::cli::{run_cli, run_line};

@@ -1,5 +1,4 @@
 //! Tests the upgrade path builder, the checker and the proptest strategy of `kraftsim::property`.
-#![cfg(feature = "full-tests")]
 
 use kraftsim::Release::{V3_7_2, V3_9_2, V4_0_2, V4_4_0};
 use kraftsim::property::{

@@ -1,4 +1,5 @@
 //! Tests the generated upgrade paths of `explore --from … --to …` and of `kraftsim::property`.
+#![cfg(feature = "full-tests")]
 
 mod detection;
 mod latest;

@@ -1,5 +1,4 @@
 //! Tests `kraftsim explore --from … --to …`, which checks generated upgrade paths.
-#![cfg(feature = "full-tests")]
 
 use kraftsim::Release::{V3_9_2, V4_4_0};
 use kraftsim::property::{Checker, Generator, Outcome};
