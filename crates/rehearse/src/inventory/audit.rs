@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 
 use engine::run::Run;
 use node::ExitReason;
-use quorum_controller::request::ResourceKind;
 use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use world::Machine;
 
 use super::comparison::{compare_with_leader, lost_span};
 use super::contents::Lookup;
+use super::min_isr::min_isr_broker;
 use super::{Entity, Folder, Inventory, LogStatus};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
-use crate::config_override::{MIN_ISR, OverrideMonitor, Overrides};
+use crate::config_override::{OverrideMonitor, Overrides};
 use crate::facts::requested_levels;
 use crate::leftover::LeftoverRegistration;
 use crate::loss::{LogsByNode, Loss, LossCause};
@@ -73,7 +73,7 @@ impl<'a> Auditor<'a> {
             reported_or_changed: BTreeSet::new(),
             has_compared_logs: false,
             requests_elr: false,
-            overrides: OverrideMonitor::default(),
+            overrides: OverrideMonitor::new(plan),
         }
     }
 
@@ -139,10 +139,7 @@ impl<'a> Auditor<'a> {
         // With ELR, Kafka sets a cluster-wide `min.insync.replicas` if there is none, and removes those of single brokers.
         let (removed_configs, missing) = missing
             .filter(|entity| self.reported_or_changed.insert(entity.clone()))
-            .filter(|entity| {
-                !(enables_elr
-                    && matches!(entity, Entity::Deletion(config) if min_isr_broker(config) == Some("")))
-            })
+            .filter(|entity| !(enables_elr && self.inventory.is_harmless_with_elr(entity)))
             .partition(|entity| {
                 enables_elr && min_isr_broker(entity).is_some_and(|broker| !broker.is_empty())
             });
@@ -152,10 +149,9 @@ impl<'a> Auditor<'a> {
             misplaced: misplaced.map(|folder| folder.entity()).collect(),
             logs,
             removed_configs,
-            overrides: self.overrides.end_phase(run, leader, || {
-                let mut expected = self.inventory.expected.iter();
-                expected.any(|(entity, _)| min_isr_broker(entity) == Some(""))
-            }),
+            overrides: self
+                .overrides
+                .end_phase(run, leader, self.inventory.min_isr_author),
             ..Audit::default()
         }
     }
@@ -210,18 +206,6 @@ impl<'a> Auditor<'a> {
             }
         }
         results.into_iter().map(|result| result.status).collect()
-    }
-}
-
-/// The broker name of a `min.insync.replicas` config, empty for the cluster default. `None` for any other entity.
-fn min_isr_broker(entity: &Entity) -> Option<&str> {
-    match entity {
-        Entity::Config {
-            resource_type,
-            resource,
-            key,
-        } if *resource_type == ResourceKind::Broker as i8 && key == MIN_ISR => Some(resource),
-        _ => None,
     }
 }
 

@@ -3,7 +3,7 @@
 //! Reading order: `salvage` (the valid batches of a file, including those after damage), `stored_log` (one metadata log), `history`
 //! (logs that continue each other), `contents` (records replayed into entities), `bootstrap` (records from formatting),
 //! `recorded` (brokers and leaders), `folders` (topic data), `state` (a log at one offset), `obligation` (what must survive), `comparison` (kept or lost),
-//! `audit` (each phase of a run), `log_end` (records that all logs lack), `live` (copies of running nodes).
+//! `audit` (each phase of a run), `log_end` (records that all logs lack), `live` (copies of running nodes), `min_isr` (who set that config).
 //!
 //! Apart from `replay_hazards`, the inventory does not use the code with which a node opens its log or builds its image, because it
 //! checks that code's result.
@@ -19,6 +19,7 @@ mod history;
 mod live;
 mod liveness;
 mod log_end;
+mod min_isr;
 mod obligation;
 mod recorded;
 mod relation;
@@ -45,6 +46,7 @@ pub use self::entity::{Entity, entity_list};
 use self::folders::Folder;
 use self::history::History;
 pub use self::live::{Skew, catch_up};
+pub(crate) use self::min_isr::Author;
 pub(crate) use self::obligation::{Obligation, ObligationScope};
 pub(crate) use self::recorded::Recorded;
 pub(crate) use self::relation::Relation;
@@ -76,6 +78,8 @@ pub struct Inventory {
     pub(crate) unverified_folders: BTreeSet<Entity>,
     nodes_with_strays: BTreeSet<NodeId>,
     damage: Vec<FileDamage>,
+    /// Who wrote the cluster-wide `min.insync.replicas`; `None` if there is none.
+    min_isr_author: Option<Author>,
     pub(crate) recorded: Recorded,
     pub(crate) partitions: Arc<Partitions>,
     pub(crate) registered_directories: BTreeMap<NodeId, Vec<Uuid>>,
@@ -198,6 +202,7 @@ impl Inventory {
             ..Inventory::default()
         };
         inventory.obligations = inventory.list_obligations(plan, &voters, unloaded);
+        inventory.min_isr_author = inventory.find_min_isr_author();
         if inventory.has_complete_log() {
             let batches = inventory.histories[0].batches.values();
             inventory.first_checked_image = replay_hazards::last_correction(batches).unwrap_or(0);

@@ -121,7 +121,7 @@ pub enum ProblemKind {
     },
     /// The metadata of a running cluster records this many partitions without a leader.
     OfflineNow(usize),
-    /// Records that the controller writes unasked change the configs that are in force on brokers.
+    /// A cluster-wide config overrides that of brokers: the controller writes it unasked, or a step changes their files without effect.
     #[non_exhaustive]
     OverriddenConfigs {
         overrides: Vec<ConfigOverride>,

@@ -57,9 +57,13 @@ impl Cluster {
 
     /// The archives of controller 1, and of broker 11 with 2 in its file, after a scenario with these commands.
     fn collected(release: &str, commands: &str) -> Self {
+        Self::collected_with("", release, commands)
+    }
+
+    fn collected_with(settings: &str, release: &str, commands: &str) -> Self {
         let dir = Workdir::new();
         let scenario = format!(
-            "seed 1000\ncontrollers 1\nbrokers 11\nset 11 min.insync.replicas 2\nrelease {release}\nformat all\nstart all\nrun 10s\n{commands}\nrun 2s\nstop 11\nrun 2s\nstop 1\nrun 2s\n"
+            "version 3\nseed 1000\ncontrollers 1\nbrokers 11\n{settings}set 11 min.insync.replicas 2\nrelease {release}\nformat all\nstart all\nrun 10s\n{commands}\nrun 2s\nstop 11\nrun 2s\nstop 1\nrun 2s\n"
         );
         dir.write("a.scenario", scenario);
         dir.run_ok("run a.scenario --bless --keep kept");
@@ -75,6 +79,14 @@ impl Cluster {
     fn verdict(&self, options: &str) -> Value {
         let line = format!("rehearse {} --seeds 1 --jobs 1 {options}", self.inputs);
         self.dir.json(&line)["verdict"].take()
+    }
+
+    fn remedy(&self, options: &str) -> String {
+        let verdict = self.verdict(options);
+        of_kind(&verdict["problems"])[0]["remedy"]
+            .as_str()
+            .unwrap()
+            .to_owned()
     }
 
     /// Each change as `[step, nodes, in_file, replaced, in_force, if_active]`.
@@ -222,11 +234,100 @@ fn archives_are_compared_with_their_dynamic_values() {
         let changes = Cluster::collected("3.9.2", commands).changes(&format!("{ROLL} {FINALIZE}"));
         assert_eq!(changes, expected, "{commands}");
     }
-    // The value is in force already, so no step changes it.
-    assert_eq!(
-        Cluster::collected("4.4.0", "").changes("--on 4.4.0"),
-        json!([])
-    );
+}
+
+#[test]
+fn the_remedy_lowers_the_value_of_no_broker() {
+    for (controller, brokers, advised) in [
+        (Some(2), [Some(2), None], 2),
+        (Some(2), [None, None], 2),
+        (Some(2), [Some(3), Some(1)], 3),
+        (Some(3), [Some(2), Some(2)], 2),
+    ] {
+        let nodes = [
+            (1, CONTROLLER, controller),
+            (11, BROKER, brokers[0]),
+            (12, BROKER, brokers[1]),
+        ];
+        let remedy = Cluster::new(&nodes).remedy(NEW);
+        assert!(
+            remedy.ends_with(&format!("={advised}")),
+            "{nodes:?}: {remedy}"
+        );
+    }
+}
+
+#[test]
+fn a_value_in_force_is_a_warning_only_if_the_controller_wrote_it() {
+    const ENABLE: &str = "admin upgrade-feature eligible.leader.replicas.version 1";
+    for (release, commands, expected) in [
+        ("4.4.0", "", json!([[1, [11], 2, 2, 1, []]])),
+        ("4.0.2", ENABLE, json!([[1, [11], 2, 2, 1, []]])),
+        (
+            "4.4.0",
+            "alter-config cluster set min.insync.replicas 1",
+            json!([]),
+        ),
+    ] {
+        let cluster = Cluster::collected(release, commands);
+        assert_eq!(cluster.changes("--on 4.4.0"), expected, "{commands}");
+        if expected == json!([]) {
+            assert!(of_kind(&cluster.verdict("--on 4.4.0")["not_checked"]).is_empty());
+        } else {
+            let remedy = cluster.remedy("--on 4.4.0");
+            assert!(
+                remedy.starts_with("run kafka-configs.sh") && remedy.ends_with("=2"),
+                "{remedy}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_lower_value_that_only_a_snapshot_has_is_listed_as_not_checked() {
+    let settings = "set metadata.log.max.record.bytes.between.snapshots 1024\n";
+    let mut cluster = Cluster::collected_with(settings, "4.4.0", "run 30s");
+    // Retention has removed the log below each snapshot.
+    cluster
+        .dir
+        .shell("rm kept/a/node-*/data/__cluster_metadata-0/*.log");
+    "-c kept/a/node-1/server.properties -c kept/a/node-11/server.properties"
+        .clone_into(&mut cluster.inputs);
+    let verdict = cluster.verdict("--on 4.4.0");
+    let counts = ["problems", "not_checked"].map(|key| of_kind(&verdict[key]).len());
+    assert_eq!(counts, [0, 1], "{verdict}");
+}
+
+#[test]
+fn a_file_that_is_changed_under_a_dynamic_value_is_a_warning() {
+    let cluster = Cluster::collected("4.4.0", "alter-config cluster set min.insync.replicas 1");
+    cluster.dir.shell("cat kept/a/node-11/server.properties >new.properties; echo min.insync.replicas=3 >>new.properties");
+    let changes = cluster.changes("--on 4.4.0 --then-config 11=new.properties --roll 4.4.0");
+    assert_eq!(changes, json!([[2, [11], 3, 3, 1, []]]));
+}
+
+#[test]
+fn removing_the_value_of_a_broker_is_harmless_if_the_cluster_has_the_same() {
+    for (value, is_warning) in [(2, false), (3, true)] {
+        let commands = format!(
+            "admin alter-config broker 11 set min.insync.replicas {value}\nadmin alter-config cluster set min.insync.replicas 2"
+        );
+        let verdict = Cluster::collected("3.9.2", &commands).verdict(&format!("{ROLL} {FINALIZE}"));
+        for kind in [KIND, "removed-configs"] {
+            let mut problems = list(&verdict["problems"]).iter();
+            assert_eq!(
+                problems.any(|problem| problem["kind"] == kind),
+                is_warning,
+                "{verdict}"
+            );
+        }
+        assert_eq!(
+            verdict
+                .to_string()
+                .contains("from the dynamic value 3 to 2"),
+            is_warning
+        );
+    }
 }
 
 #[test]

@@ -1,0 +1,107 @@
+//! Finds out who wrote the cluster-wide `min.insync.replicas` of the given metadata.
+
+use invariants::records;
+use quorum_controller::request::ResourceKind;
+use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
+use records::metadata::MetadataRecord;
+
+use super::contents::Expectation;
+use super::{Entity, Inventory};
+use crate::config_override::MIN_ISR;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Author {
+    /// The active controller wrote it unasked, for eligible leader replicas (ELR).
+    Controller,
+    User,
+    /// Only a snapshot has it, or missing records may have set it again.
+    Unknown,
+}
+
+/// The broker name of a `min.insync.replicas` config, empty for the cluster default. `None` for any other entity.
+pub(super) fn min_isr_broker(entity: &Entity) -> Option<&str> {
+    match entity {
+        Entity::Config {
+            resource_type,
+            resource,
+            key,
+        } if *resource_type == ResourceKind::Broker as i8 && key == MIN_ISR => Some(resource),
+        _ => None,
+    }
+}
+
+fn sets_cluster_value(record: &MetadataRecord) -> bool {
+    matches!(record, MetadataRecord::Config(config)
+        if config.resource_type == ResourceKind::Broker as i8 && config.resource_name.is_empty() && config.name == MIN_ISR)
+}
+
+fn enables_elr(record: &MetadataRecord) -> bool {
+    matches!(record, MetadataRecord::FeatureLevel(feature)
+        if feature.name == ELIGIBLE_LEADER_REPLICAS_VERSION && feature.feature_level > 0)
+}
+
+impl Inventory {
+    /// The dynamic value of a broker, or of the cluster if the name is empty; `None` if there is none.
+    fn min_isr_of(&self, broker: &str) -> Option<&Expectation> {
+        let mut expected = self.expected.iter();
+        let (_, value) = expected.find(|(entity, _)| min_isr_broker(entity) == Some(broker))?;
+        (*value != Expectation::Deleted).then_some(value)
+    }
+
+    /// Whether a difference after enabling ELR is only a new value for the cluster, or the removal of a broker's value that the cluster had too.
+    pub(super) fn is_harmless_with_elr(&self, missing: &Entity) -> bool {
+        match missing {
+            Entity::Deletion(config) => min_isr_broker(config) == Some(""),
+            _ => min_isr_broker(missing).is_some_and(|broker| {
+                !broker.is_empty() && self.min_isr_of(broker) == self.min_isr_of("")
+            }),
+        }
+    }
+
+    /// `None` if the cluster has no value. It reads the whole log.
+    pub(super) fn find_min_isr_author(&self) -> Option<Author> {
+        self.min_isr_of("")?;
+        let history = self.histories.first()?;
+        let (mut last, mut is_in_transaction, mut is_in_bootstrap) = (None, false, false);
+        for (offset, batch) in history
+            .batches
+            .iter()
+            .filter(|(_, batch)| !batch.is_control())
+        {
+            let records = records(batch);
+            for (index, versioned) in records.iter().enumerate() {
+                match &versioned.record {
+                    MetadataRecord::BeginTransaction(_) => is_in_transaction = true,
+                    MetadataRecord::EndTransaction(_) | MetadataRecord::AbortTransaction(_) => {
+                        (is_in_transaction, is_in_bootstrap) = (false, false);
+                    }
+                    record if enables_elr(record) => is_in_bootstrap = is_in_transaction,
+                    record if sets_cluster_value(record) => {
+                        // The record follows the feature level in a bootstrap, and precedes it in an upgrade.
+                        let mut later = records[index..].iter();
+                        let is_unasked =
+                            is_in_bootstrap || later.any(|later| enables_elr(&later.record));
+                        last = Some((
+                            *offset,
+                            if is_unasked {
+                                Author::Controller
+                            } else {
+                                Author::User
+                            },
+                        ));
+                    }
+                    _ => {}
+                }
+            }
+        }
+        let is_last = |(offset, _): &(i64, Author)| {
+            let mut logs = history.member_logs(&self.sources);
+            logs.any(|log| log.contiguous_end_offset(*offset) >= history.base)
+                && history.holes.iter().all(|hole| hole.start < *offset)
+        };
+        Some(
+            last.filter(is_last)
+                .map_or(Author::Unknown, |(_, author)| author),
+        )
+    }
+}
