@@ -10,7 +10,45 @@ use terminal::console::Tone;
 
 use crate::command::rehearse::summary::{SummaryLine, line};
 
-const WHERE_TO_RUN: &str = "# Paste the next line on every host, and each block on the named node's host, as Kafka's user, in a folder on persistent storage outside the log directories.";
+const WHERE_TO_RUN: &str = "# Paste the next command on every host, and each block on the named node's host, as Kafka's user,";
+const IN_ANY_FOLDER: &str = "in a folder on persistent storage outside the log directories.";
+const IN_WORKING_DIRECTORY: &str = "in the folder from which its relative paths start: Kafka's working directory, or that of a container's mounts.";
+const TOOLS_ON_PATH: &str = "# Kafka's bin folder must be on the PATH.";
+const AFTER_A_FAILURE: &str = "# If a block fails after its backup, keep the backup folder: it can hold the only copy of a file. Fix the cause, then paste \"(set -e\" and the rest of the block from the failed command on.";
+const TOOLS: [&str; 4] = [
+    "kafka-storage.sh",
+    "kafka-features.sh",
+    "kafka-metadata-quorum.sh",
+    "kafka-leader-election.sh",
+];
+
+/// Kafka's tools that the instructions call.
+fn tools(steps: &[Instruction]) -> impl Iterator<Item = &'static str> {
+    TOOLS.into_iter().filter(|tool| {
+        let mut commands = steps.iter().filter_map(|step| step.shell.as_ref());
+        commands.any(|shell| shell.split(' ').any(|word| word == *tool))
+    })
+}
+
+fn header(steps: &[Instruction]) -> Vec<SummaryLine> {
+    let is_relative = steps.iter().any(|step| step.relative_directory.is_some());
+    let folder = if is_relative {
+        IN_WORKING_DIRECTORY
+    } else {
+        IN_ANY_FOLDER
+    };
+    let mut lines = vec![line(Tone::Faint, format!("{WHERE_TO_RUN} {folder}"))];
+    if tools(steps).next().is_some() {
+        lines.push(line(Tone::Faint, TOOLS_ON_PATH));
+    }
+    if steps
+        .iter()
+        .any(|step| step.action == Action::Edit && has_command(step))
+    {
+        lines.push(line(Tone::Faint, AFTER_A_FAILURE));
+    }
+    lines
+}
 
 fn is_wait(step: &Instruction) -> bool {
     matches!(step.action, Action::Wait | Action::Transfer) || step.stops_running_node
@@ -22,7 +60,7 @@ fn has_command(step: &Instruction) -> bool {
 
 /// Everything but the commands is a comment.
 pub(super) fn script_lines(instructions: &[Instruction]) -> Vec<SummaryLine> {
-    let mut lines = vec![line(Tone::Faint, WHERE_TO_RUN)];
+    let mut lines = header(instructions);
     // An earlier procedure may have left the variable set.
     lines.push(line(Tone::Strong, "unset DONE"));
     let (mut rest, mut done) = (instructions, 0);
@@ -64,13 +102,23 @@ fn block(steps: &[Instruction], done: usize) -> Vec<SummaryLine> {
         return commented(steps);
     };
     let mut lines = commented(&steps[..first]);
-    if let Some(node) = steps[first].node {
-        let heading = format!("# on the host of node {node}:");
-        lines.push(line(Tone::Strong, heading));
-    }
     if done > 0 {
         let hint = format!("# only then type DONE={done}, and paste the next block");
         lines.push(line(Tone::Warning, hint));
+    }
+    if let Some(node) = steps[first].node {
+        let dir = steps[first].relative_directory.as_deref();
+        let folder = dir.map(|dir| {
+            format!(
+                ", in the folder from which {} is its log directory",
+                escape_unprintable(dir)
+            )
+        });
+        let heading = format!(
+            "# on the host of node {node}{}:",
+            folder.unwrap_or_default()
+        );
+        lines.push(line(Tone::Strong, heading));
     }
     lines.push(line(Tone::Strong, "(set -e"));
     if let Some(check) = &steps[first].host_check {
@@ -82,6 +130,12 @@ fn block(steps: &[Instruction], done: usize) -> Vec<SummaryLine> {
             r#"[ "${{DONE-}}" = {done} ] || {{ echo "first do the steps before DONE={done}" >&2; exit 1; }}"#
         );
         lines.push(line(Tone::Strong, check));
+    }
+    for tool in tools(steps) {
+        let check = format!(
+            r#"command -v {tool} >/dev/null || {{ echo "nothing was changed: {tool} is not on the PATH" >&2; exit 1; }}"#
+        );
+        lines.push(line(Tone::Faint, check));
     }
     lines.extend(commented(&steps[first..=last]));
     lines.push(line(Tone::Strong, ")"));

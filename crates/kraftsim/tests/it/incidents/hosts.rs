@@ -96,13 +96,18 @@ impl Hosts {
         let index = procedures.position(|procedure| procedure["kind"] == kind);
         let number = index.unwrap_or_else(|| panic!("{document}")) + 1;
         let script = self.diagnose(config, &format!("--procedure {number}"));
-        let script = script
-            .replace("# only then type DONE=", "DONE=")
-            .replace(", and paste the next block", "");
-        let parts = script.split("# on the host of node ").skip(1);
-        let blocks = parts.map(|part| {
-            let (node, text) = part.split_once(":\n").unwrap();
-            let (node, text) = (node.parse().unwrap(), text.to_owned());
+        let parts: Vec<_> = script.split("# on the host of node ").collect();
+        let blocks = parts.windows(2).map(|pair| {
+            // The hint is the line before the heading.
+            let hint = pair[0].lines().last().unwrap();
+            let done = hint.strip_prefix("# only then type ").unwrap_or_default();
+            let (heading, text) = pair[1].split_once(":\n").unwrap();
+            assert!(
+                heading.ends_with("from which data is its log directory"),
+                "{heading}"
+            );
+            let [node, done] = [heading, done].map(|text| text.split(',').next().unwrap());
+            let (node, text) = (node.parse().unwrap(), format!("{done}\n{text}"));
             Block { node, text }
         });
         let blocks: Vec<_> = blocks.collect();
@@ -131,6 +136,15 @@ impl Hosts {
     }
 
     fn assert_refused(&self, host: i32, block: &Block) {
+        self.assert_stops(
+            host,
+            block,
+            &format!("for the host of node {},", block.node),
+        );
+    }
+
+    /// Asserts that a block fails with a message, and changes no file.
+    fn assert_stops(&self, host: i32, block: &Block, message: &str) {
         let files = || {
             let mut tree = BTreeMap::new();
             read_tree(self.dir.path(), &mut tree);
@@ -138,7 +152,7 @@ impl Hosts {
         };
         let before = files();
         let errors = self.paste(host, &block.text).expect_err(&block.text);
-        assert_contains(&errors, &format!("for the host of node {},", block.node));
+        assert_contains(&errors, message);
         assert!(files() == before, "host {host}: {}", block.text);
     }
 
@@ -191,6 +205,55 @@ fn the_configuration_identifies_a_host_whose_disk_is_empty_or_missing() {
         hosts.carry_out(&blocks);
         hosts.dir.shell("grep -q storage host-3/calls");
     }
+}
+
+#[test]
+fn a_node_with_the_same_id_in_another_cluster_is_refused() {
+    for (recovery, kind) in [
+        ("corrupt-segment", "copy-log"),
+        ("lost-disk-static", "format-missing"),
+    ] {
+        let hosts = Hosts::new(recovery, "3.9.2");
+        let blocks = hosts.blocks(PROPERTIES, kind);
+        hosts.dir.shell(
+            r"for id in 1 2 3; do printf 'version=1\nnode.id=%s\ncluster.id=other\n' $id >host-$id/data/meta.properties; done",
+        );
+        for block in &blocks {
+            hosts.assert_refused(block.node, block);
+        }
+    }
+}
+
+#[test]
+fn a_block_accepts_the_cluster_id_that_an_earlier_command_wrote() {
+    let hosts = Hosts::new("corrupt-segment", "3.9.2");
+    hosts.dir.shell(
+        "cp host-1/data/__cluster_metadata-0/*.log host-3/data/__cluster_metadata-0/
+        sed -i s/^cluster.id=.*/cluster.id=c2NlbmFyaW8tY2x1c3Rlcg/ host-2/data/meta.properties",
+    );
+    let document: serde_json::Value =
+        serde_json::from_str(&hosts.diagnose(PROPERTIES, "--json")).unwrap();
+    for command in list(&document["procedures"][0]["commands"]) {
+        if let (Some(check), Some(shell)) =
+            (command["host_check"].as_str(), command["shell"].as_str())
+        {
+            let node = command["node"].as_i64().unwrap().try_into().unwrap();
+            assert_eq!(
+                hosts.paste(node, &format!("{check} && {{ {shell}; }}")),
+                Ok(())
+            );
+        }
+    }
+    hosts.assert_healthy(PROPERTIES);
+}
+
+#[test]
+fn a_block_changes_nothing_if_a_tool_is_missing() {
+    let hosts = Hosts::new("lost-disk-static", "3.9.2");
+    let blocks = hosts.blocks(PROPERTIES, "format-missing");
+    hosts.dir.shell("rm bin/kafka-storage.sh");
+    let block = blocks.iter().find(|block| block.node == 3).unwrap();
+    hosts.assert_stops(3, block, "kafka-storage.sh is not on the PATH");
 }
 
 #[test]

@@ -6,6 +6,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME as LOG_FOLDER;
 use raft_log::{legacy, quorum_state};
 use records::NodeId;
 
+use super::host_check::CLUSTER_ID;
 use super::tools::CLUSTER_ID_VARIABLE;
 use super::{Action, Script, Setting, Syntax, operand, quoted};
 use crate::diagnose::{CreatedNode, UNKNOWN_CLUSTER_ID};
@@ -156,6 +157,10 @@ impl Script<'_> {
             self.host_path(id, file)
         );
         self.add_edit(id, format!("write {}", path::file_name(file)), shell);
+        let properties = content.lines().filter_map(|line| line.split_once('='));
+        let cluster_ids = properties.filter(|(key, _)| *key == CLUSTER_ID);
+        self.written_cluster_ids
+            .extend(cluster_ids.map(|(_, value)| value.to_owned()));
         self.changed.insert((id, file.to_owned()), true);
     }
 

@@ -2,6 +2,7 @@
 //!
 //! Hosts often have the same paths, so it compares the node ids in two files. The configuration identifies a node whose disk is empty, and
 //! `meta.properties` one whose configuration is on every host. If neither has an id, the operator names the node in `THIS_NODE`.
+//! The cluster id in `meta.properties` tells the node from the one with its id in another cluster.
 
 use std::collections::BTreeSet;
 
@@ -10,10 +11,15 @@ use disk::path;
 use records::NodeId;
 
 use super::{Script, Syntax, operand, quoted};
+use crate::diagnose::UNKNOWN_CLUSTER_ID;
 use crate::edits::NODE_ID;
 use crate::inventory::meta_property_in;
+use crate::plan::PlannedNode;
+
+pub(super) const CLUSTER_ID: &str = "cluster.id";
 
 /// An awk program that prints the `node.id` of a Java properties file, or else its `broker.id`. It prints nothing unless that is a number.
+/// If the variable `key` is set, it prints that property instead.
 const ID_IN_PROPERTIES: &str = concat!(
     // Replaces escape sequences. Only printable ASCII can be part of these keys and of a number.
     r#"function u(s,r,c,j){while(match(s,/\\./)){r=r substr(s,1,RSTART-1);c=substr(s,RSTART+1,1);s=substr(s,RSTART+2);"#,
@@ -25,6 +31,7 @@ const ID_IN_PROPERTIES: &str = concat!(
     r#"l=l s;if(match(s,/\\+$/)&&RLENGTH%2){sub(/.$/,"",l);continue}"#,
     // The last value of a key wins.
     r#"match(l,/^([^\\=: \t\f]|\\.)*/);k=substr(l,1,RLENGTH);v=substr(l,RLENGTH+1);sub(/^[ \t\f]*[=:]?/,"",v);p[u(k)]=u(v);l=""}"#,
+    r#"if(key!=""){v=p[key];gsub(/^[ \t\f]+|[ \t\f]+$/,"",v);print v;exit}"#,
     r#"v=("node.id" in p)?p["node.id"]:p["broker.id"];if(v~/^[ \t\f]*[+]?[0-9]+[ \t\f]*$/)print v+0}"#,
 );
 
@@ -43,7 +50,7 @@ fn reader(name: &str, options: &str, program: &str) -> String {
 impl Script<'_> {
     /// The check for the next instruction. It is a subshell, so that it cannot close the operator's shell.
     pub(super) fn host_check(&self, id: NodeId) -> String {
-        let mut functions = reader("id_in", "", ID_IN_PROPERTIES);
+        let mut functions = reader("id_in", r#"-v key="${2-}" "#, ID_IN_PROPERTIES);
         let template = self.templates.get(&id).copied();
         let setting = |key| self.deployment.setting(template.unwrap_or(id), key);
         let (mut files, mut read_config) = (Vec::new(), String::new());
@@ -71,6 +78,7 @@ impl Script<'_> {
             .deployment
             .host_path(template.unwrap_or(id), &meta_file);
         let read_meta = format!("$(id_in {})", operand(&meta_file));
+        let cluster_check = self.cluster_check(id, &meta_file).unwrap_or_default();
         files.push(meta_file);
         let patterns = self.accepted_ids(id, &stored_ids).join("|");
         let message = quoted(&format!(
@@ -78,8 +86,81 @@ impl Script<'_> {
             files.join(", ")
         ));
         format!(
-            r#"({functions}case "{read_config}/{read_meta}/${{THIS_NODE-}}" in {patterns}) ;; *) printf '%s\n' {message} >&2; exit 1;; esac)"#
+            r#"({functions}case "{read_config}/{read_meta}/${{THIS_NODE-}}" in {patterns}) ;; *) printf '%s\n' {message} >&2; exit 1;; esac{cluster_check})"#
         )
+    }
+
+    /// The command that compares the cluster id in `meta_file`; `None` if the id is unknown.
+    fn cluster_check(&self, id: NodeId, meta_file: &str) -> Option<String> {
+        let accepted = self.accepted_cluster_ids(id);
+        // The awk program reads only printable ASCII exactly.
+        let is_known = |one: &String| {
+            one != UNKNOWN_CLUSTER_ID && one.bytes().all(|byte| byte.is_ascii_graphic())
+        };
+        let named: Vec<_> = accepted
+            .iter()
+            .filter(|one| !one.is_empty())
+            .cloned()
+            .collect();
+        if named.is_empty() || !named.iter().all(is_known) {
+            return None;
+        }
+        // The prefix keeps an id from being a reserved word of the shell.
+        let patterns: Vec<_> = accepted
+            .iter()
+            .map(|one| format!("/{}", quoted(one)))
+            .collect();
+        let message = quoted(&format!(
+            "nothing was changed: this block is for the host of node {id}, with the cluster id {}, which {meta_file} does not have",
+            named.join(" or ")
+        ));
+        Some(format!(
+            r#"; case "/$(id_in {} {CLUSTER_ID})" in {}) ;; *) printf '%s\n' {message} >&2; exit 1;; esac"#,
+            operand(meta_file),
+            patterns.join("|")
+        ))
+    }
+
+    /// The cluster ids that the node's `meta.properties` can have after the instructions so far. An empty one stands for no id or no file.
+    fn accepted_cluster_ids(&self, id: NodeId) -> BTreeSet<String> {
+        let stored = |node: &PlannedNode, dir: &str| {
+            Some(
+                meta_property_in(&node.disk, dir, CLUSTER_ID)?
+                    .trim()
+                    .to_owned(),
+            )
+        };
+        if let Some((node, (dir, _))) = self.input_node(id).zip(self.stored_id(id))
+            && !self.is_meta_file_changed(id, &dir)
+        {
+            return stored(node, &dir).into_iter().collect();
+        }
+        let mut accepted = self.written_cluster_ids.clone();
+        accepted.insert(String::new());
+        let nodes = self.inputs.plans[0].nodes.iter();
+        for node in nodes.filter(|node| self.stored_id(node.id()).is_some()) {
+            let files = node
+                .disk
+                .files_in("")
+                .filter(|file| path::file_name(file.name) == META_FILE);
+            accepted.extend(files.filter_map(|file| stored(node, path::parent(file.name))));
+        }
+        accepted
+    }
+
+    fn is_meta_file_changed(&self, id: NodeId, dir: &str) -> bool {
+        let paths = [path::join(dir, META_FILE), dir.to_owned()];
+        paths
+            .into_iter()
+            .any(|path| self.changed.contains_key(&(id, path)))
+    }
+
+    /// A log directory of the node whose path on the host is relative, if there is one.
+    pub(super) fn relative_directory(&self, id: NodeId) -> Option<String> {
+        let template = self.templates.get(&id).copied().unwrap_or(id);
+        let dirs = self.server(id).all_directories().into_iter();
+        dirs.map(|dir| self.deployment.host_path(template, &dir))
+            .find(|dir| !dir.starts_with('/'))
     }
 
     /// The `case` patterns for `CONFIGURED/STORED/THIS_NODE` that identify a node.
@@ -132,8 +213,7 @@ impl Script<'_> {
             return (path::join(&dir, META_FILE), later_ids);
         };
         let file = path::join(&dir, META_FILE);
-        let is_changed = |path: &String| self.changed.contains_key(&(id, path.clone()));
-        if is_changed(&file) || is_changed(&dir) {
+        if self.is_meta_file_changed(id, &dir) {
             (file, later_ids)
         } else {
             (file, BTreeSet::from([Some(stored)]))

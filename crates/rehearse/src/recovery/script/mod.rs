@@ -55,6 +55,9 @@ pub struct Instruction {
     /// A shell command that changes nothing, and fails unless it runs on the host of `node`. Run it before `shell`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub host_check: Option<String>,
+    /// A log directory of `node` with a relative path. The commands must then run in the folder from which that path starts.
+    #[serde(skip)]
+    pub relative_directory: Option<String>,
     /// The release that the node runs, and whose tools the command uses.
     #[serde(serialize_with = "serial::optional_release")]
     pub release: Option<Release>,
@@ -84,6 +87,8 @@ struct Script<'a> {
     archived_nodes: BTreeSet<NodeId>,
     /// For each node that an instruction has created, the node whose configuration it copies.
     templates: BTreeMap<NodeId, NodeId>,
+    /// The cluster ids that earlier instructions have written into a `meta.properties`.
+    written_cluster_ids: BTreeSet<String>,
     instructions: Vec<Instruction>,
 }
 
@@ -124,6 +129,7 @@ pub(super) fn instructions(
         changed: BTreeMap::new(),
         archived_nodes: BTreeSet::new(),
         templates: BTreeMap::new(),
+        written_cluster_ids: BTreeSet::new(),
         instructions: Vec::new(),
     };
     for step in steps {
@@ -145,6 +151,7 @@ impl<'a> Script<'a> {
         let host = node.filter(|_| shell.is_some());
         self.instructions.push(Instruction {
             host_check: host.map(|id| self.host_check(id)),
+            relative_directory: host.and_then(|id| self.relative_directory(id)),
             stops_running_node: action == Action::Stop && is_running,
             node,
             action,

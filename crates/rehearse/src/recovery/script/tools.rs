@@ -5,7 +5,7 @@ use records::feature::METADATA_VERSION;
 use scenario::action::{Format, FormatVoters};
 
 use super::{Action, Script, Syntax, operand, quoted};
-use crate::diagnose::{is_blank, voter_directory};
+use crate::diagnose::{UNKNOWN_CLUSTER_ID, is_blank, voter_directory};
 use crate::{Step, level_name};
 
 /// A shell expansion that fails until the operator has set the variable.
@@ -61,6 +61,8 @@ impl Script<'_> {
         }));
         let text = "format the directories that have no meta.properties";
         self.add(Some(id), Action::Edit, text, Some(arguments.join(" ")));
+        let written = format.cluster_id.as_deref().unwrap_or(UNKNOWN_CLUSTER_ID);
+        self.written_cluster_ids.insert(written.to_owned());
     }
 
     pub(super) fn request(&mut self, step: &Step) {
