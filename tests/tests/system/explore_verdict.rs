@@ -40,38 +40,22 @@ fn known_bugs_are_not_reported_as_new() {
     assert_explore_exit("--profile all --seeds 769 --kafka 3.9.2 --new-only", 0);
 }
 
+/// The hash shows that a seed still has the run that it was chosen for.
 #[test]
 fn rare_states_of_correct_kafka_raise_no_alarm() {
-    for (profile, release, seed) in [
-        ("membership", "4.1.2", 1092),
-        ("all", "4.1.2", 7_101_883),
-        ("all", "4.1.2", 7_405_304),
-        ("all", "4.4.0", 7_104_335),
-        ("all", "4.4.0", 7_106_247),
-        ("all", "4.4.0", 7_201_812),
-        ("all", "4.4.0", 7_204_898),
-        ("all", "4.4.0", 7_208_508),
-        ("all", "4.4.0", 7_402_022),
+    for (profile, release, seed, hash) in [
+        ("membership", "4.1.2", 1092, "421ac325fcce6a77"),
+        ("all", "4.4.0", 7_104_335, "051372024eeafabe"),
+        ("all", "4.4.0", 7_106_247, "beb4699db3b0066c"),
+        ("all", "4.4.0", 7_201_812, "d66b9efb5078c5f1"),
+        ("all", "4.4.0", 7_204_898, "0e8175a5a246a306"),
+        ("all", "4.4.0", 7_208_508, "be0d865d6d4a1476"),
+        ("all", "4.4.0", 7_402_022, "ea51b60b9c8a8b34"),
     ] {
         let options = format!("--profile {profile} --seeds {seed} --kafka {release} --new-only");
-        assert_explore_exit(&options, 0);
-    }
-}
-
-#[test]
-fn a_rare_symptom_is_attributed_to_its_bug() {
-    for (release, seed, bug) in [
-        ("3.9.2", 1251, "KAFKA-19354"),
-        ("3.9.2", 4462, "RECORD-AFTER-CHECKPOINT"),
-        ("4.3.1", 607, "MISSING-EPOCHS"),
-        ("4.4.0", 1390, "VOTERS-AFTER-TRUNCATION"),
-        ("4.4.0", 4852, "REFUSED-UPGRADE"),
-    ] {
-        let report = json_report(&format!(
-            "--profile all --accept all --kafka {release} --seeds {seed}"
-        ));
-        assert_eq!(report["passed"], true, "{report}");
-        assert_eq!(report["excused"][bug]["first_seed"], seed, "{report}");
+        let output = explore(&format!("{options} --json"));
+        output.assert_code(0);
+        assert_eq!(output.json()["hash"], hash, "{options}");
     }
 }
 

@@ -60,6 +60,7 @@ mod opened_by_kafka;
 mod output_files;
 mod overlooked_bugs;
 mod preflight;
+mod rare_situations;
 mod read_only;
 mod readme;
 mod record_round_trip;

@@ -93,35 +93,6 @@ fn assert_same_run_passes(options: &str, hash: &str, subject: &str) {
     );
 }
 
-/// The profile, seed and hash of runs that show correct behaviour, or a known bug, in a rare situation.
-#[rustfmt::skip]
-const RARE_SITUATIONS: [(&str, u64, &str, &str); 13] = [
-    ("admin", 10_164, "c8cca725975fe8c8", "a controller is unregistered before the response to its registration"),
-    ("admin", 26_921, "1ab7418ff48201aa", "a controller renounces after its own abort"),
-    ("brokers", 105_201, "a3eb2a14e9f16421", "two processes of a broker register at a paused controller"),
-    ("admin", 109_900, "a1b02291d50618ed", "a refused update names kraft.version"),
-    ("snapshot", 112_167, "72cf69c608abdeed", "a leader is paused before its activation"),
-    ("calm", 127_484, "44a14902450e8b44", "the loser of an election restarts"),
-    ("admin", 136_589, "afda7c879c22ca71", "the records of an activation are never appended"),
-    ("admin", 146_558, "250d3186cda19fdb", "a leader counts fetches from before its pause"),
-    ("admin", 158_185, "4b62a225dbd1a814", "a deposed controller refuses a request"),
-    ("membership", 158_405, "21afdff9751d334e", "the power fails before a voter set is synced"),
-    ("swarm", 1_009_711, "7c5f9377186d1e3c", "a static voter hears of a leader that has joined"),
-    ("membership", 21_747, "f4fbb69ffca3e1fb", "a leader has moved"),
-    ("admin", 2_484_338, "e3291e7be56bcd95", "a deposed controller accepts a dry run"),
-];
-
-#[test]
-fn rare_situations_are_not_reported_as_new_failures() {
-    for (profile, seed, hash, situation) in RARE_SITUATIONS {
-        assert_same_run_passes(
-            &format!("--profile {profile} --seeds {seed}"),
-            hash,
-            situation,
-        );
-    }
-}
-
 #[test]
 fn a_busy_loop_is_paused_and_reported() {
     let violations_with = |setting: &str, start: &str| {
