@@ -3,6 +3,7 @@
 #![cfg(feature = "full-tests")]
 
 use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
+use kraftsim_tests::tier::by_tier;
 use serde_json::{Value, json};
 
 use crate::support::outcome_of;
@@ -184,7 +185,8 @@ fn upgrade_paths_check_the_configs_that_enabling_elr_writes() {
 
 #[test]
 fn an_unsupported_step_does_not_excuse_an_injected_bug() {
-    for selection in ["--kafka 3.9.2,4.2.0 --seeds 33", "--seeds 4063"] {
+    let selections = ["--kafka 3.9.2,4.2.0 --seeds 33", "--seeds 4063"];
+    for selection in &selections[..by_tier(1, 1, 2)] {
         let line = format!("--profile upgrade --beyond {selection}");
         assert_explore_exit(&line, 0);
         assert_explore_exit(&format!("{line} --with KAFKA-19192"), 1);

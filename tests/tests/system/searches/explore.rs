@@ -31,7 +31,7 @@ fn with_injected_bug(profile: Profile) -> Exploration {
 }
 
 /// Findings have no fix, so a violation may remain if it is not hashed, and one of them is its cause.
-fn assert_passes(exploration: Exploration, seeds: std::ops::RangeInclusive<u64>, name: &str) {
+fn assert_passes(exploration: &Exploration, seeds: std::ops::RangeInclusive<u64>, name: &str) {
     let campaign = Campaign::from_exploration(exploration.clone(), true);
     for seed in seeds {
         let outcome = exploration.run_seed(seed);
@@ -48,7 +48,11 @@ fn a_sample_of_each_profile_passes() {
     for profile in Profile::all() {
         for release in [Release::V3_9_2, Release::V4_4_0] {
             let runs = Exploration::new(profile, &[release], without_known_bugs(release)).unwrap();
-            assert_passes(runs, 1..=by_tier(1, 4, 10), &format!("{profile} {release}"));
+            assert_passes(
+                &runs,
+                1..=by_tier(1, 4, 10),
+                &format!("{profile} {release}"),
+            );
         }
     }
 }
@@ -61,7 +65,7 @@ fn every_bundled_profile_injects_faults_and_passes() {
             let bugs = without_known_bugs(Release::V4_4_0);
             let runs = Exploration::from_recipe(recipe, &[Release::V4_4_0], bugs).unwrap();
             assert!(runs.run_seed(1).faults > 0, "{name}");
-            assert_passes(runs, 1..=by_tier(1, 1, 3), name);
+            assert_passes(&runs, 1..=by_tier(1, 1, 3), name);
             count += 1;
         }
     }

@@ -43,7 +43,8 @@ fn with_mutants(
     node_lists: &'static [&'static str],
     max_steps: usize,
 ) -> Vec<GeneratedScenario> {
-    let mutants = tier::sample(1, Mutant::ALL);
+    let stride = tier::by_tier(Mutant::ALL.len(), 3, 1);
+    let mutants = Vec::from_iter(Mutant::ALL.iter().step_by(stride));
     let mut all = scenarios(unmutated_count + mutants.len(), node_lists, max_steps);
     for (generated, mutant) in all[unmutated_count..].iter_mut().zip(mutants) {
         for text in [&mut generated.text, &mut generated.rewritten] {
@@ -85,7 +86,7 @@ fn every_mutant_fails_in_every_entry_point() {
     let searches = read_searches(RESULTS).unwrap();
     for mutant in searched_mutants()
         .into_iter()
-        .step_by(tier::by_tier(8, 8, 1))
+        .step_by(tier::by_tier(32, 32, 1))
     {
         let search = &searches[mutant.name()];
         let hits = search

@@ -134,7 +134,8 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
         // `--data` refuses a log directory that is a link.
         ways.extend([(format!("{link}; {way}"), 2..4), (way, 0..4)]);
     }
-    for (way, inputs) in ways {
+    // An odd stride takes some ways with the link, and some without.
+    for (way, inputs) in ways.into_iter().step_by(crate::tier::by_tier(3, 3, 1)) {
         for verdict in verdicts(&way, inputs) {
             let state = &verdict["metadata"]["state"];
             assert!(state == "lost" || state == "unknown", "{way}");

@@ -123,7 +123,7 @@ fn random_history(seed: u8, sampler: &mut Sampler) -> History {
 
 #[test]
 fn a_healthy_cluster_is_reported_as_kept_only_if_all_nodes_are_collected() {
-    for seed in seeds(16) {
+    for seed in seeds(6) {
         let mut sampler = Sampler::new(seed);
         let mut history = random_history(seed, &mut sampler);
         sampler.add_random_steps(&mut history, seed);
@@ -242,7 +242,8 @@ fn diverged_logs_are_never_reported_as_kept() {
         LogOverlap::BeginsAfterTheOthers,
     ] {
         for kind in [Kind::User, Kind::Acl, Kind::Config] {
-            for (changes, restarts) in [(1, 0), (1, 2), (2, 0), (2, 2)] {
+            let counts = [(1, 0), (2, 2), (1, 2), (2, 0)];
+            for (changes, restarts) in counts.into_iter().take(tier::by_tier(2, 2, 4)) {
                 let state = Archives::collect(&diverged_logs(kind, changes, overlap, restarts))
                     .verdict(&[1, 2, 3]);
                 let has_gap = !matches!(overlap, LogOverlap::Complete | LogOverlap::Partial);

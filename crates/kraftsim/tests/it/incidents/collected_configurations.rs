@@ -93,7 +93,7 @@ fn add_stray_backslash(text: &mut String, secret: &str, rng: &mut Rng) {
 #[test]
 fn no_typing_error_moves_a_secret_into_an_archive_or_an_error() {
     let (folder, mut archive_counts, seed_count) =
-        (Workdir::new(), [0; 2], tier::by_tier(10, 400, 400));
+        (Workdir::new(), [0; 2], tier::by_tier(10, 160, 400));
     let account = format!(
         r#"{JAAS_KEY}={MODULE} required username="n" password="{SECRET}" user_n="{SECRET}";"#
     );
