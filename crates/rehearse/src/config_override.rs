@@ -17,13 +17,22 @@ use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use serde::Serialize;
 use world::Machine;
 
-use crate::inventory::Author;
 use crate::plan::Plan;
 use crate::serial;
 
 pub(crate) const MIN_ISR: &str = "min.insync.replicas";
 /// The kind of the problem, and of the unchecked part, in JSON.
 pub(crate) const KIND: &str = "min-isr-overridden";
+
+/// Who wrote the cluster-wide value of the given metadata.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Author {
+    /// The active controller wrote it unasked, for ELR.
+    Controller,
+    User,
+    /// Only a snapshot has it, or missing records may have set it again.
+    Unknown,
+}
 
 /// Why a cluster-wide value is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

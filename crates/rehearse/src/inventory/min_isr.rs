@@ -7,16 +7,7 @@ use records::metadata::MetadataRecord;
 
 use super::contents::Expectation;
 use super::{Entity, Inventory};
-use crate::config_override::MIN_ISR;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Author {
-    /// The active controller wrote it unasked, for eligible leader replicas (ELR).
-    Controller,
-    User,
-    /// Only a snapshot has it, or missing records may have set it again.
-    Unknown,
-}
+use crate::config_override::{Author, MIN_ISR};
 
 /// The broker name of a `min.insync.replicas` config, empty for the cluster default. `None` for any other entity.
 pub(super) fn min_isr_broker(entity: &Entity) -> Option<&str> {

@@ -46,7 +46,6 @@ pub use self::entity::{Entity, entity_list};
 use self::folders::Folder;
 use self::history::History;
 pub use self::live::{Skew, catch_up};
-pub(crate) use self::min_isr::Author;
 pub(crate) use self::obligation::{Obligation, ObligationScope};
 pub(crate) use self::recorded::Recorded;
 pub(crate) use self::relation::Relation;
@@ -54,6 +53,7 @@ pub use self::salvage::{DamageKind, FileDamage};
 pub(super) use self::stored_log::{StoredLog, directory_id_in, meta_property_in};
 use super::messages::{CopySummaries, Metadata, Partitions, Segments};
 use super::plan::{Plan, PlannedNode};
+use crate::config_override::Author;
 
 /// The data on a plan's nodes before the first start. It is read once, and serves all seeds and recovery procedures.
 #[derive(Clone, Debug, Default)]
