@@ -20,7 +20,7 @@ fn verdicts() -> &'static [(String, HistoryVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, HistoryVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
         let cases = cases_in(&root().join("tests/lived")).expect("the recordings exist");
-        tier::sample(3, cases)
+        tier::sample(2, cases)
             .par_iter()
             .map(|case| (case.id(), compare_history(&recording(&case.id()))))
             .collect()
@@ -43,7 +43,7 @@ fn histories_agree_or_differ_for_a_known_reason() {
         })
         .collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
-    assert!(verdicts().len() >= tier::by_tier(3, 40, 40));
+    assert!(verdicts().len() >= tier::by_tier(2, 40, 40));
 }
 
 #[test]

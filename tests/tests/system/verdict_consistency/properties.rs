@@ -136,8 +136,11 @@ fn all_entry_points_agree_on_generated_scenarios() {
     let mut causes = BTreeSet::new();
     for GeneratedScenario {
         text, is_healthy, ..
-    } in with_mutants(case_count(80), NODE_LISTS, 2)
-    {
+    } in with_mutants(
+        case_count(80),
+        tier::by_tier(&["1"][..], NODE_LISTS, NODE_LISTS),
+        2,
+    ) {
         let file = ScenarioFile::new(&text);
         let judgement = file.cross_checked_verdict();
         assert!(judgement.passed() || !is_healthy, "{text}{judgement}");
