@@ -44,7 +44,7 @@ fn with_mutants(
     max_steps: usize,
 ) -> Vec<GeneratedScenario> {
     let stride = tier::by_tier(Mutant::ALL.len(), 3, 1);
-    let mutants = Vec::from_iter(Mutant::ALL.iter().step_by(stride));
+    let mutants: Vec<_> = Mutant::ALL.iter().step_by(stride).collect();
     let mut all = scenarios(unmutated_count + mutants.len(), node_lists, max_steps);
     for (generated, mutant) in all[unmutated_count..].iter_mut().zip(mutants) {
         for text in [&mut generated.text, &mut generated.rewritten] {
