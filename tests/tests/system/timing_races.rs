@@ -1,6 +1,5 @@
 //! Tests the timing-dependent outcomes of real Kafka. Every recorded result must occur with some seed, no other result may
 //! occur, and a seed must always give the same result.
-#![cfg(feature = "full-tests")]
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,6 +7,7 @@ use std::fs;
 use kraftsim_tests::agree::Kraftsim;
 use kraftsim_tests::cli::unpack_golden;
 use kraftsim_tests::repository::root;
+use kraftsim_tests::tier;
 use serde::Deserialize;
 use serde_json::Value;
 use simulator::observer::EventData;
@@ -50,6 +50,7 @@ fn simulate_start(config: &str, release: &str, seed: u64) -> (Outcome, Vec<u8>) 
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn activation_races_with_the_exit_after_a_loader_fault() {
     let recorded = root().join("tests/fixtures/chance/loader-fault.json");
     let recorded = fs::read_to_string(recorded).expect("the fixture exists");
@@ -103,7 +104,7 @@ fn two_or_three_controllers_exit_on_a_record_that_is_fatal_for_all() {
         exits,
     } in serde_json::from_str::<Vec<_>>(&recorded).expect("the fixture is valid")
     {
-        let simulated = (1..=64).map(|seed| {
+        let simulated = (1..=tier::by_tier(2, 64, 64)).map(|seed| {
             let text = format!(
                 "seed {seed}\ncontrollers 1 2 3\nformat all with {release}\nset unstable.feature.versions.enable true\nstart all on 4.4.0\n\
                  run until registered 1 2 3 within 20s\nupgrade-feature metadata.version {level}\nrun 1500ms\ncrash all\n\
@@ -112,10 +113,9 @@ fn two_or_three_controllers_exit_on_a_record_that_is_fatal_for_all() {
             let journal = outcome_of(&text).journal;
             journal.iter().filter(|entry| matches!(entry.data, EventData::Exit(Some(_)))).count()
         });
-        assert_eq!(
-            simulated.collect::<BTreeSet<_>>(),
-            exits.into_iter().collect(),
-            "{release}"
-        );
+        let simulated: BTreeSet<usize> = simulated.collect();
+        let recorded: BTreeSet<usize> = exits.into_iter().collect();
+        assert!(simulated.is_subset(&recorded), "{release}: {simulated:?}");
+        assert!(tier::IS_DEFAULT || simulated == recorded, "{release}");
     }
 }

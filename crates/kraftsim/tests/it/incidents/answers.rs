@@ -1,5 +1,4 @@
 //! The three answers, the causes and the procedures for the real clusters in `tests/fixtures/collected`.
-#![cfg(feature = "full-tests")]
 
 use serde_json::{Value, json};
 
@@ -53,6 +52,7 @@ fn is_unknown(document: &Value, partition: &str, reason: &str) -> bool {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_fenced_broker_that_is_not_given_stays_down() {
     let copies = Copies::new("dead-node", "3.9.2", "*.gz");
     let verdict = &copies.json("diagnose")["verdict"];
@@ -79,6 +79,7 @@ fn a_fenced_broker_that_is_not_given_stays_down() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn now_describes_the_log_in_use_if_a_longer_one_nearby_is_older() {
     let [cluster, other] = ["empty-partitions", "seed-1101"].map(super::Incident::new);
     let now = || {
@@ -94,6 +95,7 @@ fn now_describes_the_log_in_use_if_a_longer_one_nearby_is_older() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn no_procedure_sets_what_the_configuration_already_has() {
     let cluster = super::Incident::new("seed-150013");
     cluster.shell("cp -a data-2/b data-2/b.old; truncate -s -312 data-2/b/logs-1/*10.log");
@@ -103,6 +105,7 @@ fn no_procedure_sets_what_the_configuration_already_has() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn two_folders_of_one_broker_are_not_replicas_that_agree() {
     let cluster = super::Incident::new("seed-150013");
     cluster.shell("cp -a data-2/b/logs-1 data-2/a");
@@ -112,6 +115,7 @@ fn two_folders_of_one_broker_are_not_replicas_that_agree() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn two_folders_of_one_broker_can_differ() {
     let cluster = super::Incident::new("seed-150013");
     cluster.shell("cp -a data-2/b/logs-1 data-2/a; truncate -s 0 data-2/a/logs-1/*.log");
@@ -121,6 +125,7 @@ fn two_folders_of_one_broker_can_differ() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn records_that_a_copy_of_the_folder_may_have_are_not_called_gone() {
     let cluster = super::Incident::new("seed-150013");
     let has_cause = |cause: &str| {
@@ -135,6 +140,7 @@ fn records_that_a_copy_of_the_folder_may_have_are_not_called_gone() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_folder_behind_a_link_is_not_searched_and_counts_as_a_copy() {
     let cluster = super::Incident::new("seed-150013");
     let is_unknown = || {
@@ -154,6 +160,7 @@ fn a_folder_behind_a_link_is_not_searched_and_counts_as_a_copy() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_copy_of_some_partition_folders_is_named_wherever_it_is() {
     for to in ["b.old", "b-copy", "backup", "old/b"] {
         let cluster = super::Incident::new("seed-150013");
@@ -168,6 +175,7 @@ fn a_copy_of_some_partition_folders_is_named_wherever_it_is() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn nodes_that_link_to_one_partition_folder_are_refused() {
     let folder = "__cluster_metadata-0";
     for own_link in [
@@ -187,6 +195,7 @@ fn nodes_that_link_to_one_partition_folder_are_refused() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_disk_that_is_not_loaded_is_no_loss_of_metadata() {
     let cluster = super::Incident::new("seed-150013");
     cluster.shell("mv data-2/b data-2/b_old; mkdir data-2/b");
@@ -203,6 +212,7 @@ fn a_disk_that_is_not_loaded_is_no_loss_of_metadata() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_later_epoch_in_a_partition_folder_may_come_from_another_partition() {
     let cluster = super::Incident::new("seed-150013");
     let names_wrong_restore = || {
@@ -216,6 +226,7 @@ fn a_later_epoch_in_a_partition_folder_may_come_from_another_partition() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_backup_is_not_a_replica_and_a_missing_replica_does_not_agree() {
     let cluster = super::Incident::new("empty-partitions");
     let verdict = || cluster.json("diagnose --on 4.3.1 --seeds 1")["verdict"].take();
@@ -238,6 +249,7 @@ fn a_backup_is_not_a_replica_and_a_missing_replica_does_not_agree() {
 
 /// Both brokers were killed, and restored from a backup that was a few seconds old. Real Kafka had lost acknowledged messages.
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_last_writes_of_killed_brokers_are_not_checked() {
     for (name, is_listed) in [("killed-and-restored", true), ("deleted-segments", false)] {
         let document = super::Incident::new(name).json("diagnose --on 4.3.1 --seeds 1");
@@ -248,6 +260,7 @@ fn the_last_writes_of_killed_brokers_are_not_checked() {
 
 /// The nodes were stopped in turn. Real Kafka elected node 1 for `orders-1`, and lost the offsets from 135 on.
 #[test]
+#[cfg(feature = "full-tests")]
 fn an_unclean_election_can_pick_the_shortest_replica() {
     let incident = super::Incident::new("unclean-election-race");
     let document = incident.json("diagnose --on 3.9.2 --now 2027-01-02T10:32:06Z");
@@ -256,6 +269,7 @@ fn an_unclean_election_can_pick_the_shortest_replica() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_worst_answer_comes_first_and_general_limits_need_verbose() {
     for (name, release, labels) in [
         ("dead-node", "3.9.2", ["Now", "After a start", "Compared"]),
@@ -289,6 +303,7 @@ fn the_worst_answer_comes_first_and_general_limits_need_verbose() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn messages_that_real_kafka_lost_are_not_called_kept() {
     for (name, release, partition, reason, status) in [
         (
@@ -325,6 +340,7 @@ fn messages_that_real_kafka_lost_are_not_called_kept() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn files_of_a_healthy_cluster_are_no_damage() {
     let stale_index = Copies::new(
         "stale-index",
@@ -345,6 +361,7 @@ fn files_of_a_healthy_cluster_are_no_damage() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_topic_created_between_two_copies_is_no_loss() {
     for (inputs, partition) in [("a-1.* a-11-earlier.* a-12.*", "tmp0-0"), ("b-*", "big-0")] {
         let document = Copies::new("topic-created", "4.4.0", inputs).json("diagnose");
@@ -368,6 +385,7 @@ fn a_log_that_retention_has_cut_between_two_copies_is_no_loss() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_cause_is_the_mistake_and_not_only_its_effect() {
     let swapped = diagnose("swapped-volumes", "4.3.1");
     assert_eq!(causes(&swapped)[0], "other-directory-id");
@@ -387,6 +405,7 @@ fn the_cause_is_the_mistake_and_not_only_its_effect() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_rewritten_meta_properties_gets_the_registered_directory_id() {
     let procedure = &diagnose("new-directory-ids", "3.9.2")["procedures"][0];
     // Broker 1 has registered this id for its first disk. The second is the one that the new format drew.
@@ -399,6 +418,7 @@ fn a_rewritten_meta_properties_gets_the_registered_directory_id() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_pasted_backup_waits_until_running_nodes_are_stopped() {
     for (option, is_backed_up) in [("", true), (" --live-copies", false)] {
         let incident = super::Incident::new("seed-2102");
@@ -413,6 +433,7 @@ fn a_pasted_backup_waits_until_running_nodes_are_stopped() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_pasted_procedure_stops_at_an_error_and_before_a_wait() {
     let copies = Copies::new("zeroed-tails", "3.9.2", "*.gz");
     let document = copies.json("diagnose");
