@@ -1,6 +1,8 @@
 //! The [facts](crate::fact::Fact) about the cluster's metadata: committed records with the state around them, and requests to a controller.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod operations;
+
+use std::collections::BTreeMap;
 
 use determinism::Time;
 use image::MetadataImage;
@@ -10,6 +12,7 @@ use records::feature::METADATA_VERSION;
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 
+pub(crate) use self::operations::{Course, Operations};
 use crate::inspection::LeaderSettings;
 
 pub(crate) const NO_LEADER: i32 = -1;
@@ -201,19 +204,6 @@ impl EarlierPartitions {
     }
 }
 
-/// See [`Change::partition`].
-pub(crate) fn changed_partition<'a>(
-    record: &MetadataRecord,
-    before: &'a Metadata,
-    after: &'a Metadata,
-) -> Option<(&'a PartitionRecord, &'a PartitionRecord)> {
-    let MetadataRecord::PartitionChange(change) = record else {
-        return None;
-    };
-    let find = |metadata: &'a Metadata| metadata.partition(change.topic_id, change.partition_id);
-    find(before).zip(find(after))
-}
-
 /// Whether a change looks like a directory assignment. That moves a replica, or, if it is in the directory already, only empties the ELR.
 fn is_assignment(old: &PartitionRecord, new: &PartitionRecord) -> bool {
     let is_moved = |id: &i32| {
@@ -247,7 +237,12 @@ pub struct Change<'a> {
 impl<'a> Change<'a> {
     /// The partition before and after the record, if the record changes one.
     pub(crate) fn partition(&self) -> Option<(&'a PartitionRecord, &'a PartitionRecord)> {
-        changed_partition(self.record, self.before, self.after)
+        let MetadataRecord::PartitionChange(change) = self.record else {
+            return None;
+        };
+        let find =
+            |metadata: &'a Metadata| metadata.partition(change.topic_id, change.partition_id);
+        find(self.before).zip(find(self.after))
     }
 
     /// Whether the record's operation may include a record for which `is_match` holds.
@@ -298,39 +293,6 @@ impl<'a> Change<'a> {
             MetadataRecord::UnregisterBroker(record) => record.broker_id == broker,
             _ => false,
         })
-    }
-}
-
-/// One or more complete operations of a controller. No transaction is open before or after them.
-#[derive(Clone, Copy, Debug)]
-pub struct Operations<'a> {
-    /// The offset of their last record.
-    pub(crate) offset: i64,
-    pub(crate) before: &'a Metadata,
-    pub(crate) after: &'a Metadata,
-    /// The topic, partition and broker of each leadership that a record has ended.
-    pub(crate) deposed: &'a BTreeSet<(Uuid, i32, i32)>,
-}
-
-impl<'a> Operations<'a> {
-    /// Whether the broker has lost its leadership, even if it was elected before or afterwards in the same operations.
-    pub(crate) fn has_deposed(&self, partition: &PartitionRecord, id: i32) -> bool {
-        self.deposed
-            .contains(&(partition.topic_id, partition.partition_id, id))
-    }
-
-    /// The partitions that existed before, each with its old and its new state. Without a change of a broker, only those that differ.
-    pub(crate) fn partitions(
-        &self,
-    ) -> impl Iterator<Item = (&'a PartitionRecord, &'a PartitionRecord)> {
-        let (before, after) = (&self.before.image, &self.after.image);
-        let brokers_differ = !before.cluster().brokers().eq(after.cluster().brokers());
-        let topics = after.topics().iter().filter_map(move |new| {
-            // An unchanged topic is the same allocation in both images.
-            let old = before.topics().by_id(new.id())?;
-            (brokers_differ || !std::ptr::eq(old, new)).then_some((old, new))
-        });
-        topics.flat_map(|(old, new)| old.partitions().zip(new.partitions()))
     }
 }
 

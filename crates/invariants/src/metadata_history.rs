@@ -6,16 +6,15 @@ use std::sync::{Arc, LazyLock};
 use determinism::Time;
 use image::{Delta, Dialect};
 use protocol::controller::ControllerRequest;
+use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
-use records::{NodeId, Uuid};
 use releases::Release;
 
 use crate::content::CommittedBatch;
 use crate::fact::Fact;
 use crate::inspection::{Inspection, RequestKey};
 use crate::metadata_facts::{
-    Change, EarlierPartitions, Exchange, ExchangeState, Leader, Metadata, Operations,
-    changed_partition,
+    Change, Course, EarlierPartitions, Exchange, ExchangeState, Leader, Metadata,
 };
 use crate::observation::{Observed, ObservedImage};
 
@@ -31,10 +30,10 @@ pub(crate) struct MetadataHistory {
     /// If set, records up to this offset are unknown, and so is `current` until a node has published an image that includes them.
     unknown_until: Option<i64>,
     before_transaction: Option<Metadata>,
-    /// The metadata before the operations that may be incomplete; `None` if there are none.
-    before_operations: Option<Metadata>,
-    /// See [`Operations::deposed`].
-    deposed: BTreeSet<(Uuid, i32, i32)>,
+    /// The operations that may be incomplete.
+    operations: Option<Course>,
+    /// The epochs and offsets at which an operation is known to begin. Only a modelled controller shows them, for its requests.
+    boundaries: BTreeSet<(i32, i64)>,
     /// The offset after the last committed batch, and the epoch of that batch.
     end: (i64, i32),
     was_last_batch_full: bool,
@@ -116,6 +115,16 @@ impl MetadataHistory {
                 self.on_request(now, node, key, request);
                 emit(&Fact::RequestArrived { now, request });
             }
+            Inspection::Processed {
+                node, processed, ..
+            } => {
+                let end = node.next_write_offset();
+                if let Some(end) = end.filter(|end| *end > processed.next_offset_before) {
+                    let offsets = [processed.next_offset_before, end];
+                    self.boundaries
+                        .extend(offsets.map(|offset| (processed.epoch, offset)));
+                }
+            }
             Inspection::ResponseSent { key, outcome } => {
                 let Some(pending) = self.pending.remove(&(node, key)) else {
                     return;
@@ -192,7 +201,7 @@ impl MetadataHistory {
 
     fn forget_until(&mut self, offset: i64) {
         self.unknown_until = Some(offset);
-        (self.before_transaction, self.before_operations) = (None, None);
+        (self.before_transaction, self.operations) = (None, None);
     }
 
     fn continue_from(&mut self, view: &ObservedImage<'_>) {
@@ -216,7 +225,7 @@ impl MetadataHistory {
         }
         if previous_epoch != epoch {
             // The new leader does not finish an operation of the old one.
-            (self.before_operations, self.was_last_batch_full) = (None, false);
+            (self.operations, self.was_last_batch_full) = (None, false);
         }
         let leader = self.leaders.get(&epoch).copied();
         let is_no_op = |record: &VersionedRecord| {
@@ -234,10 +243,13 @@ impl MetadataHistory {
                 self.forget_until(offset);
                 continue;
             }
+            if self.boundaries.contains(&(epoch, offset)) {
+                self.end_operations(offset - 1, emit);
+            }
             let before = self.current.clone();
             let is_applied = self.apply(record);
             if self.injected.contains(record) || leader.is_none() && !self.includes_recorded_log {
-                self.before_operations = None;
+                self.operations = None;
                 continue;
             }
             let change = Change {
@@ -253,34 +265,37 @@ impl MetadataHistory {
                 leader: leader.as_ref(),
             };
             emit(&Fact::Change(&change));
-            if self.before_operations.is_none() {
-                self.deposed.clear();
-            }
-            if let Some((old, new)) = changed_partition(&record.record, &before, &self.current) {
-                if offset < batch.last_offset() {
-                    earlier.add(old, new);
-                }
-                if old.leader != new.leader {
-                    self.deposed
-                        .insert((old.topic_id, old.partition_id, old.leader));
-                }
-            }
             if matches!(record.record, MetadataRecord::AbortTransaction(_)) {
-                self.before_operations = None;
+                self.operations = None;
             } else {
-                self.before_operations.get_or_insert(before);
+                let course = self
+                    .operations
+                    .get_or_insert_with(|| Course::new(before.clone()));
+                course.add(&change);
+            }
+            if offset < batch.last_offset()
+                && let MetadataRecord::PartitionChange(changed) = &record.record
+                && let Some(old) = before.partition(changed.topic_id, changed.partition_id)
+                && let Some(new) = self
+                    .current
+                    .partition(changed.topic_id, changed.partition_id)
+            {
+                earlier.add(old, new);
             }
         }
-        if !is_full
-            && self.before_transaction.is_none()
-            && let Some(before) = self.before_operations.take()
+        let end = (epoch, batch.next_offset());
+        if !is_full || self.boundaries.contains(&end) {
+            self.end_operations(batch.last_offset(), emit);
+        }
+        self.boundaries.retain(|boundary| *boundary > end);
+    }
+
+    /// Passes on the operations up to the record at `offset`, unless a transaction is open.
+    fn end_operations(&mut self, offset: i64, emit: &mut dyn FnMut(&Fact<'_>)) {
+        if self.before_transaction.is_none()
+            && let Some(course) = self.operations.take()
         {
-            emit(&Fact::Operations(&Operations {
-                offset: batch.last_offset(),
-                before: &before,
-                after: &self.current,
-                deposed: &self.deposed,
-            }));
+            emit(&Fact::Operations(&course.until(offset, &self.current)));
         }
     }
 

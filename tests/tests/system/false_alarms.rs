@@ -274,6 +274,16 @@ fn these_failures_have_their_cause() {
             "VOTER-UPDATE-SPINS",
         ),
         (
+            "new-partition-goes-offline",
+            Symptom::ElectedWhileGoingOffline,
+            "OFFLINE-REPLICA-ELECTED",
+        ),
+        (
+            "offline-leader-is-fenced-next",
+            Symptom::ElectedWhileGoingOffline,
+            "OFFLINE-REPLICA-ELECTED",
+        ),
+        (
             "leader-goes-and-returns-offline",
             Symptom::ElectedWhileGoingOffline,
             "OFFLINE-REPLICA-ELECTED",

@@ -2,5 +2,6 @@
 
 mod brokers;
 mod cluster;
+mod operations;
 mod partitions;
 mod records;

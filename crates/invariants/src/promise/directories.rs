@@ -16,8 +16,6 @@ use crate::{Breach, Context};
 pub(crate) struct DirectoriesAreTracked {
     /// The assignments that brokers have requested: topic, partition, broker and directory.
     requested: BTreeSet<(Uuid, i32, i32, Uuid)>,
-    /// The brokers that have registered in the current operations.
-    registered: Vec<i32>,
     /// The offset at which metadata.version began to support directories.
     supported_from: Option<i64>,
     /// For each broker process, its heartbeats that knew this offset while its registration had no directories.
@@ -54,7 +52,6 @@ impl Promise for DirectoriesAreTracked {
             Fact::Change(change) => match (change.record, change.partition()) {
                 (MetadataRecord::RegisterBroker(broker), _) => {
                     cx.coverage.mark_if(!broker.log_dirs.is_empty());
-                    self.registered.push(broker.broker_id);
                     check_owner(change, broker)
                 }
                 (MetadataRecord::Partition(new), _) => self.check_replicas(change, None, new),
@@ -72,7 +69,7 @@ impl Promise for DirectoriesAreTracked {
                 {
                     self.supported_from = Some(operations.offset);
                 }
-                check_leaders(operations, &std::mem::take(&mut self.registered))
+                check_leaders(operations)
             }
             _ => Ok(()),
         }
@@ -183,26 +180,34 @@ fn check_owner(change: &Change<'_>, broker: &RegisterBrokerRecord) -> Result<(),
     }
 }
 
-/// A registration replaces a broker's directories without a report that any has failed, so the `registered` brokers are exempt.
-fn check_leaders(operations: &Operations<'_>, registered: &[i32]) -> Result<(), Breach> {
-    let (before, after) = (operations.before, operations.after);
-    let offline = operations.partitions().find(|(old, new)| {
+fn check_leaders(operations: &Operations<'_>) -> Result<(), Breach> {
+    let after = operations.after;
+    for (before, old, new) in operations.partitions() {
         let leader = new.leader;
-        after.is_active(leader)
-            && !after.is_online(new, leader)
-            && !registered.contains(&leader)
-            && (old.leader != leader || before.is_online(old, leader))
-    });
-    let Some((old, new)) = offline else {
-        return Ok(());
-    };
-    let (subject, offset) = (after.describe_replica(new, new.leader), operations.offset);
-    let is_elected = old.leader != new.leader || operations.has_deposed(new, new.leader);
-    if is_elected && before.is_online(old, new.leader) {
-        Err(Breach::ElectedWhileGoingOffline { subject, offset })
-    } else {
-        Err(Breach::LeadsWhileOffline { subject, offset })
+        if !after.is_active(leader) || after.is_online(new, leader) {
+            continue;
+        }
+        // A registration replaces a broker's directories without a report that any has failed, so only what follows it counts.
+        let registered = operations.after_registration(leader).and_then(|metadata| {
+            Some((
+                metadata,
+                metadata.partition(new.topic_id, new.partition_id)?,
+            ))
+        });
+        let (before, old) = registered.unwrap_or((before, old));
+        let was_online = before.is_online(old, leader);
+        if old.leader == leader && !was_online {
+            continue;
+        }
+        let (subject, offset) = (after.describe_replica(new, leader), operations.offset);
+        let is_elected = old.leader != leader || operations.has_deposed(new, leader);
+        return Err(if is_elected && was_online {
+            Breach::ElectedWhileGoingOffline { subject, offset }
+        } else {
+            Breach::LeadsWhileOffline { subject, offset }
+        });
     }
+    Ok(())
 }
 
 #[derive(Clone, Debug, Default)]

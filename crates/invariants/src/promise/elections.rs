@@ -6,9 +6,7 @@ use protocol::controller::{ControllerRequest, ElectionKind};
 use records::metadata::PartitionRecord;
 
 use super::{Fact, Promise};
-use crate::metadata_facts::{
-    Change, Metadata, NO_LEADER, directory_of, elr, has_unclean_election, is_handover,
-};
+use crate::metadata_facts::{Change, Metadata, NO_LEADER, elr, has_unclean_election, is_handover};
 use crate::{Breach, Context};
 
 const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
@@ -147,18 +145,16 @@ impl Promise for PartitionsHaveLeaders {
         let Fact::Operations(operations) = *fact else {
             return Ok(());
         };
-        let (before, after) = (operations.before, operations.after);
-        for (old, new) in operations.partitions() {
+        let after = operations.after;
+        for (_, old, new) in operations.partitions() {
             cx.coverage.mark_if(old.leader != new.leader);
             // The metadata cannot say that a broker's last directory has failed, so the old leader may only seem able to lead.
             let is_occasion = |id: &i32| {
                 old.leader != NO_LEADER && !operations.has_deposed(new, *id)
-                    || before.broker(*id).is_none_or(|broker| broker.fenced)
+                    || operations.has_unfenced(new, *id)
             };
             // The assignment of an offline replica to a working directory starts no election, even if it shares a batch with one.
-            let has_come_online = |id: &i32| {
-                !before.is_online(old, *id) && directory_of(old, *id) != directory_of(new, *id)
-            };
+            let has_come_online = |id: &i32| operations.has_moved_while_offline(new, *id);
             if new.leader == NO_LEADER
                 && let Some(id) =
                     candidates(after, new).find(|id| is_occasion(id) && !has_come_online(id))

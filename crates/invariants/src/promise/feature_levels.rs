@@ -105,30 +105,49 @@ impl Promise for LevelsFitTogether {
     const EXERCISED_BY: &str = "a change of a feature level";
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Operations(operations) = *fact else {
-            return Ok(());
+        let operations = match *fact {
+            // A later operation of the same batch may restore the level.
+            Fact::Change(change) => return check_downgrade(change),
+            Fact::Operations(operations) => operations,
+            _ => return Ok(()),
         };
         let (before, after, offset) = (operations.before, operations.after, operations.offset);
         if before.levels().eq(after.levels()) {
             return Ok(());
         }
         cx.coverage.mark();
-        let mut versions = newest_table().metadata_versions.iter();
-        let lost = versions.find(|info| {
-            (after.version + 1..=before.version).contains(&info.version.0)
-                && info.changes_metadata == MetadataChange::Changed
-        });
-        if let Some(info) = lost {
-            return Err(Breach::LossyDowngrade {
-                subject: format!("{METADATA_VERSION} {}", info.name),
-                offset,
-            });
-        }
-        match unmet_dependency(after).filter(|_| unmet_dependency(before).is_none()) {
+        let is_reported =
+            || unmet_dependency(before).is_some() || lost_format(before, after).is_some();
+        match unmet_dependency(after).filter(|_| !is_reported()) {
             Some(subject) => Err(Breach::DependencyUnmet { subject, offset }),
             None => Ok(()),
         }
     }
+}
+
+fn check_downgrade(change: &Change<'_>) -> Result<(), Breach> {
+    match lost_format(change.before, change.after) {
+        Some(name) if !matches!(change.record, MetadataRecord::AbortTransaction(_)) => {
+            Err(Breach::LossyDowngrade {
+                subject: format!("{METADATA_VERSION} {name}"),
+                offset: change.offset,
+            })
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The first metadata.version that changed the format, and that a downgrade from `before` to `after` gives up.
+fn lost_format(before: &Metadata, after: &Metadata) -> Option<&'static str> {
+    if after.version >= before.version {
+        return None;
+    }
+    let mut versions = newest_table().metadata_versions.iter();
+    let lost = versions.find(|info| {
+        (after.version + 1..=before.version).contains(&info.version.0)
+            && info.changes_metadata == MetadataChange::Changed
+    });
+    lost.map(|info| info.name)
 }
 
 /// A published level never changes its meaning, so the newest description holds for every release.

@@ -7,10 +7,7 @@ use crate::metadata_facts::{Change, Operations, is_unmarked_cancellation};
 use crate::{Breach, Context};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct InactiveBrokersStayOut {
-    /// The brokers that the current operations have unfenced. They serve again, although the mark of their shutdown stays.
-    unfenced: Vec<i32>,
-}
+pub(crate) struct InactiveBrokersStayOut;
 
 impl Promise for InactiveBrokersStayOut {
     const ID: &str = "BRK-6";
@@ -24,10 +21,6 @@ impl Promise for InactiveBrokersStayOut {
             Fact::Change(change) => {
                 let (old, new) = match (change.record, change.partition()) {
                     (MetadataRecord::Partition(new), _) => (None, new),
-                    (MetadataRecord::BrokerRegistrationChange(record), _) if record.fenced < 0 => {
-                        self.unfenced.push(record.broker_id);
-                        return Ok(());
-                    }
                     (_, Some((old, new))) if !is_unmarked_cancellation(old, new) => {
                         (Some(old), new)
                     }
@@ -36,9 +29,7 @@ impl Promise for InactiveBrokersStayOut {
                 cx.coverage.mark();
                 check_partition(change, old, new)
             }
-            Fact::Operations(operations) => {
-                check_shutdowns(operations, &std::mem::take(&mut self.unfenced))
-            }
+            Fact::Operations(operations) => check_shutdowns(operations),
             _ => Ok(()),
         }
     }
@@ -76,18 +67,10 @@ fn check_partition(
     Ok(())
 }
 
-fn check_shutdowns(operations: &Operations<'_>, unfenced: &[i32]) -> Result<(), Breach> {
+fn check_shutdowns(operations: &Operations<'_>) -> Result<(), Breach> {
     let after = operations.after;
-    let brokers = after.image.cluster().brokers();
-    for broker in brokers.filter(|broker| {
-        broker.in_controlled_shutdown
-            && operations.before.is_active(broker.broker_id)
-            && !unfenced.contains(&broker.broker_id)
-    }) {
-        if let Some((_, new)) = operations
-            .partitions()
-            .find(|(_, new)| new.leader == broker.broker_id)
-        {
+    for id in operations.shutting_down() {
+        if let Some((_, _, new)) = operations.partitions().find(|(_, _, new)| new.leader == id) {
             return Err(Breach::LeadsInShutdown {
                 subject: after.describe_replica(new, new.leader),
                 offset: operations.offset,
