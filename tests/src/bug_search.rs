@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use kraftsim::command::explore::bundled_recipe;
 use rayon::prelude::*;
 use releases::mutant::MutantCategory;
-use releases::{BugProperty, KNOWN_BUGS, KnownBug, Mutant, Release};
+use releases::{KNOWN_BUGS, KnownBug, Mutant, Release};
 use serde::{Deserialize, Serialize};
 use simulator::explore::{Exploration, Profile, SeedOutcome};
 use simulator::invariants::Invariants;
@@ -110,10 +110,11 @@ impl Bug {
     /// Configures random runs of `profile` with the bug `injected` enabled, and most other known bugs disabled.
     pub fn exploration(self, profile: &str, injected: Option<&str>) -> Exploration {
         let releases = self.releases(profile);
-        // Former rules and bugs outside the fault model are never disabled. Minor (`is_pedantic`) bugs are disabled only in the `limits` profile.
+        // Bugs that stay in searches or are outside the fault model are never disabled.
+        // Minor (`is_pedantic`) bugs are disabled only in the `limits` profile.
         let other_bugs = KNOWN_BUGS
             .iter()
-            .filter(|bug| !bug.has(BugProperty::FormerRule))
+            .filter(|bug| !bug.stays_in_searches())
             .filter(|bug| {
                 !bug.is_outside_fault_model() && (profile == "limits" || !bug.is_pedantic())
             })

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use releases::{BugProperty, KNOWN_BUGS, KnownBug, Release};
+use releases::{KNOWN_BUGS, KnownBug, Release};
 use simulator::run::BugOverrides;
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
@@ -109,7 +109,7 @@ fn row(bug: &KnownBug, searches: &Searches) -> String {
     });
     let search_result = if bug.is_outside_fault_model() {
         "outside the fault model".to_owned()
-    } else if bug.has(BugProperty::FormerRule) && !searches.contains_key(bug.id) {
+    } else if bug.stays_in_searches() && !searches.contains_key(bug.id) {
         "not searched".to_owned()
     } else {
         seeds_until_found(searches.get(bug.id))

@@ -43,7 +43,12 @@ impl KnownFailure {
     /// The row of a known bug, or of the finding with this name.
     pub fn named(name: &str) -> Option<&'static KnownFailure> {
         let is_named = |row: &&KnownFailure| {
-            row.bugs.contains(&name) || row.finding.is_some_and(|(finding, _)| finding == name)
+            let mut names = row
+                .bugs
+                .iter()
+                .copied()
+                .chain(row.finding.map(|(name, _)| name));
+            names.any(|known| known.eq_ignore_ascii_case(name))
         };
         KNOWN_FAILURES.iter().find(is_named)
     }

@@ -16,10 +16,11 @@ pub enum BugProperty {
     DependsOnDelta,
     /// The bug needs a transaction of several batches, which random runs write only if all such bugs are fixed, or one is injected.
     NeedsSplitTransaction,
-    /// Up to kraftsim 0.1.3, the bug counted as ordinary behaviour. So that seeds keep their events and searches their exit
-    /// status, a search for new failures does not remove it, but accepts it. A rule change that selects its behaviour adds it.
+    /// Kept for earlier releases of kraftsim, and defined in `compat`. No declaration lists it.
+    #[doc(hidden)]
     FormerRule,
-    /// Up to kraftsim 0.1.3, only the bug's later consequences were reported. Its first symptom counts like that of a former rule.
+    /// Kept in the same way.
+    #[doc(hidden)]
     SymptomOverlooked,
 }
 
@@ -29,6 +30,7 @@ macro_rules! known_bugs {
     ($list:ident: $(
         $(#[doc = $summary:literal])+
         $name:ident = $id:literal {
+            harm: $severity:ident $harm:literal,
             sets: $component:ident.$rule:ident = $behaviour:expr,
             $(except_in: $release:ident => $other:expr,)?
             affects: $affects:expr,
@@ -47,6 +49,7 @@ macro_rules! known_bugs {
                 affects: $affects,
                 field: concat!(stringify!($component), ".", stringify!($rule)),
                 summary: concat!($($summary),+).trim_ascii(),
+                harm: $crate::Harm::new($crate::Severity::$severity, $harm),
                 source: $source,
                 scenario: [$($scenario,)? Some(concat!("simulations/museum/", $id, ".scenario"))][0],
                 properties: &[$($($crate::bug_declaration::BugProperty::$property),+)?],

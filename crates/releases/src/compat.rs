@@ -1,4 +1,6 @@
-//! Aliases that keep code written for earlier kraftsim releases compiling.
+//! Backward compatibility: the API names of earlier kraftsim releases, and the known bugs that their invocations accept.
+
+mod accepted_by_default;
 
 pub use crate::client::FeatureTableFormat as FeatureTableForm;
 use crate::definitions::Comparison;

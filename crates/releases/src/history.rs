@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_change_can_add_a_former_rule_and_an_injected_bug_overrides_a_built_in_one() {
+    fn a_rule_change_can_add_a_bug_and_an_injected_bug_overrides_a_built_in_one() {
         let bug = KnownBug::ELR_CLEARED_BY_ASSIGNMENT;
         let custom: Release = "4.4.0+eligible_leaders_at_assignment=Cleared"
             .parse()

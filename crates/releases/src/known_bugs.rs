@@ -86,25 +86,20 @@ impl UnknownBug {
 }
 
 impl KnownBug {
-    /// Whether the bug's declaration lists this property.
-    pub fn has(&self, property: BugProperty) -> bool {
-        self.properties.contains(&property)
-    }
-
     /// Whether the bug is a minor defect that loses no data. Only a scenario that declares `pedantic` reports it.
     pub fn is_pedantic(&self) -> bool {
-        self.has(BugProperty::Pedantic)
+        self.properties.contains(&BugProperty::Pedantic)
     }
 
     /// Whether the bug needs faults that random runs do not inject. A search for the cause of a failure skips such a bug,
     /// because disabling it changes the timing and could hide the failure by chance.
     pub fn is_outside_fault_model(&self) -> bool {
-        self.has(BugProperty::OutsideFaultModel)
+        self.properties.contains(&BugProperty::OutsideFaultModel)
     }
 
     /// Whether the bug only causes a delay. Disabling it shifts all later events, so a changed outcome does not implicate the bug.
     pub fn only_delays(&self) -> bool {
-        self.has(BugProperty::OnlyDelays)
+        self.properties.contains(&BugProperty::OnlyDelays)
     }
 
     /// Whether the fix changes the schedule of most runs, so that a failure can disappear with it by coincidence. The other fixes
@@ -113,10 +108,10 @@ impl KnownBug {
         self.only_delays()
             || self.is_outside_fault_model()
             || self.affects.is_empty()
-            || self.has(BugProperty::ChangesMostRuns)
+            || self.properties.contains(&BugProperty::ChangesMostRuns)
     }
 
-    /// Finds a known bug by its name. `kafka-20839` and `20839` are also accepted.
+    /// Finds a known bug by its name, in any letter case. The number of a ticket, such as `20839`, is also accepted.
     pub fn named(name: &str) -> Result<&'static KnownBug, UnknownBug> {
         let id = name.to_ascii_uppercase();
         let bug = KNOWN_BUGS
@@ -129,7 +124,7 @@ impl KnownBug {
     }
 
     /// Whether the bug is built into `release`: it affects the base release, and no rule override replaces the buggy behaviour. An
-    /// override can also add a [former rule](BugProperty::FormerRule).
+    /// override can also add some bugs, by selecting their behaviour.
     pub fn is_in(&self, release: Release) -> bool {
         let overrides_bug = |change: &RuleChange| {
             change.targets(self.field) && !change.is_active_in(&release.base().rules())
@@ -141,14 +136,9 @@ impl KnownBug {
                 .any(|change| self.is_added_by(*change, release))
     }
 
-    /// Whether kraftsim 0.1.3 passed runs that show this bug.
-    pub fn was_overlooked(&self) -> bool {
-        self.has(BugProperty::FormerRule) || self.has(BugProperty::SymptomOverlooked)
-    }
-
-    /// Whether `change` selects the behaviour that this [former rule](BugProperty::FormerRule) has in `release`.
+    /// Whether `change` adds this bug to `release`, by selecting the behaviour that the bug has there.
     fn is_added_by(&self, change: RuleChange, release: Release) -> bool {
-        self.has(BugProperty::FormerRule) && change.targets(self.field) && {
+        change.targets(self.field) && self.comes_with_its_behaviour() && {
             let mut rules = Rules::without_bugs(release);
             (self.apply)(&mut rules);
             change.is_active_in(&rules)

@@ -8,7 +8,8 @@
 //!
 //! Start with [`release`] (the simulated releases), [`rule`] (how a rule is declared) and [`rules`] (all rules of one release).
 //! Modules such as [`raft`] and [`controller`] declare the rules of one component. [`known_bugs`], [`mod@mutant`] (artificial bugs)
-//! and [`RuleChange`] (user overrides) modify the rules. [`history`] has the commit behind each difference.
+//! and [`RuleChange`] (user overrides) modify the rules. [`history`] has the commit behind each difference, and [`harm()`] the
+//! severity of each known bug.
 //! [`definitions`], [`keys`] and [`topic_configs`] describe Kafka's configs.
 //!
 //! ```
@@ -35,7 +36,9 @@ pub mod controller;
 mod controller_bugs;
 pub mod definitions;
 mod early_bugs;
+mod finding_harms;
 mod found_bugs;
+mod harm;
 pub mod history;
 mod interner;
 pub mod keys;
@@ -70,6 +73,8 @@ pub use compat::{ClientForms, RuleInForce, may_name, of_listener};
 pub use config::ConfigRules;
 pub use controller::ControllerRules;
 pub use definitions::Definitions;
+pub use finding_harms::harm;
+pub use harm::{Harm, Severity};
 pub use keys::{is_known_key, known_keys, may_be_secret, may_print_key, split_listener_prefix};
 pub use known_bugs::{KNOWN_BUGS, KnownBug, UnknownBug};
 pub use listener::ListenerRules;

@@ -7,8 +7,8 @@ use records::feature::FeatureTable;
 #[doc(hidden)]
 pub use crate::compat::quirk::Quirk;
 use crate::{
-    BootstrapRules, BugProperty, ConfigRules, ControllerRules, ListenerRules, LoaderRules, Mutant,
-    Mutants, RaftRules, Release, ReplicationRules, RuleChange, RuleRow, SafeguardRules,
+    BootstrapRules, BugProperty, ConfigRules, ControllerRules, Harm, ListenerRules, LoaderRules,
+    Mutant, Mutants, RaftRules, Release, ReplicationRules, RuleChange, RuleRow, SafeguardRules,
     StorageRules,
 };
 
@@ -125,15 +125,6 @@ impl Rules {
         self.active_bugs.values().copied()
     }
 
-    /// The active [overlooked bugs](KnownBug::was_overlooked) that were not injected. None count if a mutant could imitate them.
-    pub fn former_rules(&self) -> impl Iterator<Item = &'static KnownBug> + '_ {
-        self.active_bugs().filter(|bug| {
-            bug.was_overlooked()
-                && !self.injected_bugs.contains(bug)
-                && self.mutants == Mutants::default()
-        })
-    }
-
     /// All rules with the behaviour that applies, grouped by component.
     pub fn rows(&self) -> Vec<RuleRow> {
         [
@@ -162,6 +153,8 @@ pub struct KnownBug {
     pub field: &'static str,
     /// What goes wrong, and the events that lead to it.
     pub summary: &'static str,
+    /// What the bug costs an operator at worst.
+    pub harm: Harm,
     /// The location in Kafka's source.
     pub source: &'static str,
     /// A scenario in the repository that shows the bug, if there is one.

@@ -70,6 +70,16 @@ pub(super) fn error_codes() -> impl Iterator<Item = &'static str> {
     all.map(|code| code.name())
 }
 
+/// Corrects the letter case of the name of a known bug, a mutant or an invariant, so that output and written files agree.
+pub(super) fn canonical_case(mut name: Spanned<String>) -> Spanned<String> {
+    let bug = releases::Rules::known_bug(&name.value).ok();
+    let mut known = INVARIANTS.iter().chain(BUGS).copied().chain(bug);
+    if let Some(id) = known.find(|id| id.eq_ignore_ascii_case(&name.value)) {
+        id.clone_into(&mut name.value);
+    }
+    name
+}
+
 /// Checks the id of an invariant, or of a bug that violates an invariant.
 pub(super) fn check_violation(id: &Spanned<String>) -> Result<(), Problem> {
     let ids = INVARIANTS.iter().chain(BUGS).copied();

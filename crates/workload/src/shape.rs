@@ -360,10 +360,11 @@ impl ClusterShape {
             .iter()
             .flat_map(Rules::active_bugs)
             .any(is_transaction_bug);
-        let is_bug_injected =
-            self.bugs.with.iter().any(|id| {
-                KnownBug::named(id).is_ok_and(|bug| bug.id == id && is_transaction_bug(bug))
-            });
+        let is_bug_injected = self
+            .bugs
+            .with
+            .iter()
+            .any(|id| KnownBug::named(id).is_ok_and(is_transaction_bug));
         let is_modelled = rules.iter().all(|rules| !rules.release.runs_on_jars());
         if small_appends && is_modelled && (are_bugs_fixed || is_bug_injected) {
             self.bootstrap_batch_size = Some(batch_size);

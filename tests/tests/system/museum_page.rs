@@ -96,8 +96,7 @@ fn the_recorded_seeds_still_find_their_bugs() {
             .get(bug.id)
             .and_then(|search| search.median.as_ref())
         else {
-            let is_searched =
-                !bug.is_outside_fault_model() && !bug.has(releases::BugProperty::FormerRule);
+            let is_searched = !bug.is_outside_fault_model() && !bug.stays_in_searches();
             bugs_without_seed.extend(is_searched.then_some(bug.id));
             continue;
         };

@@ -1,4 +1,4 @@
-use releases::{BugProperty, KNOWN_BUGS, KnownBug, Release, Rules, UnknownBug};
+use releases::{KNOWN_BUGS, KnownBug, Release, Rules, UnknownBug};
 use scenario::Spanned;
 use scenario::action::Declaration;
 
@@ -18,7 +18,7 @@ impl BugOverrides {
 
     /// Also removes every known bug of these releases that was not added, so that only new failures remain. Two kinds stay: those that
     /// need a fault that random runs never inject, and those that only a [`pedantic`](KnownBug::is_pedantic) scenario reports. So do
-    /// the [former rules](BugProperty::FormerRule), which a search accepts instead.
+    /// some that a search accepts instead, so that its seeds keep their events.
     #[must_use]
     pub fn without_known_bugs(self, releases: &[Release]) -> Self {
         self.without_matching(releases, |bug| {
@@ -35,7 +35,7 @@ impl BugOverrides {
     fn without_matching(mut self, releases: &[Release], is_removed: fn(&KnownBug) -> bool) -> Self {
         for bug in KNOWN_BUGS
             .iter()
-            .filter(|bug| is_removed(bug) && !bug.has(BugProperty::FormerRule))
+            .filter(|bug| is_removed(bug) && !bug.stays_in_searches())
         {
             let is_overridden = self
                 .with
@@ -61,9 +61,8 @@ impl BugOverrides {
     /// Whether a node of one of these releases may have the bug after these changes.
     pub fn has_bug(&self, bug: &KnownBug, releases: impl IntoIterator<Item = Release>) -> bool {
         let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
-        // A rule change can add a former rule.
         let is_added = |release| {
-            bug.has(BugProperty::FormerRule)
+            bug.comes_with_its_behaviour()
                 && !self.with.is_empty()
                 && self
                     .rules(release)

@@ -7,6 +7,7 @@ use winnow::prelude::*;
 
 use crate::condition_syntax::condition;
 use crate::grammar::{Input, ParseResult, after, keyword, text};
+use crate::names::canonical_case;
 use crate::token::{optional, word_or_quoted};
 use crate::{Condition, Spanned};
 
@@ -32,7 +33,7 @@ pub(crate) fn assertion(input: &mut Input<'_>) -> ParseResult<Assertion> {
         after(
             "expect",
             alt((
-                violation.map(Assertion::Violation),
+                violation.map(canonical_case).map(Assertion::Violation),
                 (condition, else_clause)
                     .map(|(condition, invariant)| Assertion::Expect(condition, invariant)),
             )),

@@ -13,6 +13,7 @@ use crate::grammar::{
     word_of_kind,
 };
 use crate::metadata_syntax::word;
+use crate::names::canonical_case;
 use crate::nodes::node_numbers;
 use crate::token::{quoted, word_or_quoted};
 use crate::{Spanned, moment};
@@ -66,8 +67,8 @@ fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
             .map(|(node, key, value)| Declaration::Set { node, key, value }),
         after("unset", (opt(node_number), text("a property name")))
             .map(|(node, key)| Declaration::Unset { node, key }),
-        after("with", text("a known bug")).map(Declaration::With),
-        after("without", text("a known bug")).map(Declaration::Without),
+        after("with", text("a known bug").map(canonical_case)).map(Declaration::With),
+        after("without", text("a known bug").map(canonical_case)).map(Declaration::Without),
     ))
     .parse_next(input)
 }
