@@ -8,6 +8,7 @@
     reason = "rates and progress are printed, and are not part of a run"
 )]
 
+mod accept;
 mod builds;
 pub mod cli;
 pub mod command;

@@ -2,6 +2,7 @@
 //! Each alias reads `old name => current name`.
 
 pub(crate) mod rolling_restart;
+pub(crate) mod verdicts;
 
 use crate::observer::{ActivationDecision, BootstrapOutcome, Importance, Observer};
 use crate::playback::{ExternalRun, Session};

@@ -11,7 +11,7 @@ use raft_log::SourceKind;
 use records::NodeId;
 use releases::Release;
 
-use super::compat::standard_wording;
+use super::compat::wording::standard_wording;
 use super::exit_justification::ExitJustification;
 use super::observation::AdminChange;
 use super::one_line::joined;
@@ -269,7 +269,7 @@ breaches! {
     ReplicationFactorMismatch "other-replication-factor" { topic: String, found: usize, expected: usize } => (
         "a new partition of {topic} has the replication factor {found}, and partition 0 has {expected}");
 
-    // Run hashes do not cover the variants from here on: see `Breach::is_hashed`.
+    // `compat` relies on the order of the variants above, so add new ones below.
     DynamicFormatRefused "dynamic-format-refused" { error: String } => ("the storage tool refuses kraft.version 1 for a dynamic quorum: {error}");
     AddressNotReported "address-not-reported" { seconds: u64 } => (
         "the voter set has another address for it, and it has sent no UPDATE_RAFT_VOTER for {seconds} s");
@@ -336,21 +336,7 @@ breaches! {
     PartitionLimitBypassed "partition-limit-bypassed" "they have more than 10,000 partitions in total, and the request is not refused as a whole";
 }
 
-impl Symptom {
-    /// See [`Breach::is_hashed`].
-    #[doc(hidden)]
-    pub fn is_hashed(self) -> bool {
-        self <= Symptom::ReplicationFactorMismatch
-    }
-}
-
 impl Breach {
-    /// Whether run hashes cover this kind of violation. They omit those that kraftsim 0.1.3 could not find, so that seeds keep their hashes.
-    #[doc(hidden)]
-    pub fn is_hashed(&self) -> bool {
-        self.symptom().is_hashed()
-    }
-
     pub(crate) fn with_difference(self, difference: String) -> Self {
         Breach::Detailed {
             breach: Box::new(self),

@@ -1,20 +1,23 @@
-//! [`CheckSummary`]: the supplementary results of a run's checks, such as process exits and skipped checks.
+//! [`CheckSummary`]: the results of a run's checks: violations, process exits and skipped checks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use node::ExitReason;
 
+use crate::compat::frozen_view::FrozenView;
 use crate::known_failures::Precondition;
 use crate::process_exit::ProcessExit;
 use crate::skip::{Period, Skip, Subject};
 use crate::violation::Violation;
 
-/// The check results that are excluded from the run hash, the digest that identifies a deterministic run.
+/// The results of the checks of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CheckSummary {
-    /// The violations, mostly process exits, that run hashes and version 1 scenarios ignore for backward compatibility.
+    pub(crate) violations: Vec<Violation>,
+    pub(crate) frozen: FrozenView,
+    /// The violations, mostly process exits, that run hashes and version 1 scenarios ignore. Use [`Self::violations`], which has all.
     pub exits: Vec<Violation>,
     /// The preconditions of known Kafka bugs that held at any time. See also [`Self::preconditions_at`].
     pub circumstances: BTreeSet<Precondition>,
@@ -33,13 +36,16 @@ pub struct CheckSummary {
     pub logged_faults: Vec<crate::LoggedFault>,
     /// The error of the JVM driver of a real Kafka node, if it failed. All other results of the run are then invalid.
     pub driver_failure: Option<String>,
-    /// The ids of the [former rules](releases::Rules::former_rules) of all processes.
-    pub(crate) former_rules: BTreeSet<&'static str>,
     /// The periods in which each cluster-wide precondition of a known failure held. An open period ends at `Time::MAX`.
     periods: BTreeMap<Precondition, Vec<(Time, Time)>>,
 }
 
 impl CheckSummary {
+    /// Every violation, in order, once for each invariant and symptom.
+    pub fn violations(&self) -> &[Violation] {
+        &self.violations
+    }
+
     pub fn preconditions(&self) -> &BTreeSet<Precondition> {
         &self.circumstances
     }

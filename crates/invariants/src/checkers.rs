@@ -24,6 +24,7 @@ use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
 use super::metadata_checks::MetadataChecks;
 use super::observation::{Observation, Observed};
+use super::occasion::Occasion;
 use super::process_exit::ProcessExit;
 use super::promise::pedantic::PedanticChecks;
 use super::reports::Reports;
@@ -123,7 +124,7 @@ impl Invariants {
         breach: Breach,
     ) -> bool {
         self.reports
-            .add(now, Some(node), property.definition(), breach)
+            .add(now, Some(node), property.definition(), breach, None)
     }
 
     /// Like [`Self::observe`], for an inspection, which only the built-in invariants receive.
@@ -137,7 +138,7 @@ impl Invariants {
         let initial_count = self.violations().len();
         let mut report = |invariant, breach| {
             self.reports
-                .add_compared(now, node, invariant, breach, &self.logs);
+                .add(now, Some(node), invariant, breach, Some(&self.logs));
         };
         if let Some(strict) = &mut self.strict {
             strict.inspect(&self.logs, node, event, &mut report);
@@ -155,7 +156,7 @@ impl Invariants {
             if let Some(fact) = Fact::from_inspection(event) {
                 pedantic.check(node, &fact, |invariant, result| match result {
                     Ok(()) => _ = self.reports.summary.checked.insert(invariant.0),
-                    Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach),
+                    Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach, None),
                 });
             }
         } else if matches!(event, Inspection::Event { node, .. } if node.is_spinning() && node.role() != raft::Role::Leader)
@@ -179,10 +180,16 @@ impl Invariants {
         &self.reports.summary.process_exits
     }
 
-    /// The nodes whose exit, disk and snapshot violations are excluded from the run hash and recorded in [`CheckSummary::exits`].
+    /// The nodes whose disk was changed from outside, and the brokers that have exited.
     #[doc(hidden)]
-    pub fn unhashed_nodes_mut(&mut self) -> &mut BTreeSet<NodeId> {
-        &mut self.reports.unhashed_nodes
+    pub fn disk_changed_nodes_mut(&mut self) -> &mut BTreeSet<NodeId> {
+        &mut self.reports.context.disk_changed_nodes
+    }
+
+    /// Says why the following comparisons are made.
+    #[doc(hidden)]
+    pub fn set_occasion(&mut self, occasion: Occasion) {
+        self.reports.context.occasion = occasion;
     }
 
     /// Records that a cluster-wide precondition of a known failure holds from `now` on.
@@ -211,15 +218,22 @@ impl Invariants {
         }
     }
 
-    /// The check results besides [`Self::violations`]: which checks ran or were skipped, and which processes exited.
+    /// The results so far: the violations, which checks ran or were skipped, and which processes exited.
     pub fn check_summary(&self) -> CheckSummary {
         let mut summary = self.reports.summary.clone();
+        summary.fill_released_fields();
         summary.checked = self.checked_ids();
         summary.is_strict = self.strict.is_some();
         summary
             .skipped
             .extend(self.history.iter().flat_map(|history| history.skips()));
         summary
+    }
+
+    /// The violations and exits so far. Unlike [`Self::check_summary`], this is cheap, and does not say what was checked.
+    #[doc(hidden)]
+    pub fn results(&self) -> &CheckSummary {
+        &self.reports.summary
     }
 
     fn checked_ids(&self) -> BTreeSet<&'static str> {
@@ -266,11 +280,6 @@ impl Invariants {
         self.reports.summary.checked.extend(known_id);
     }
 
-    /// Returns [`Self::violations`], followed by the [violations that the run hash excludes](CheckSummary::exits).
-    pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
-        self.violations().iter().chain(&self.reports.summary.exits)
-    }
-
     /// Records a fault that a real node has logged, unless an earlier one has its signature.
     #[doc(hidden)]
     pub fn record_logged_fault(&mut self, now: Time, node: NodeId, fault: &node::external::Fault) {
@@ -309,13 +318,14 @@ impl Invariants {
     pub fn observe(&mut self, now: Time, observation: &Observation<'_>) -> usize {
         let initial_count = self.violations().len();
         self.track_disk_replacement(now, observation);
-        self.reports.has_brokers |= matches!(observation.what, Observed::BrokerStarted { .. });
+        self.reports.context.has_brokers |=
+            matches!(observation.what, Observed::BrokerStarted { .. });
         let first_new_batch = self.logs.observe(observation);
         let (old_batches, new_batches) = self.logs.committed().split_at(first_new_batch);
         let node = observation.node;
         let mut report = |invariant, breach| {
             self.reports
-                .add_compared(now, node, invariant, breach, &self.logs);
+                .add(now, Some(node), invariant, breach, Some(&self.logs));
         };
         let mut notify = |observation: &Observation<'_>| {
             self.checkers.observe(&self.logs, observation, &mut report);
@@ -360,7 +370,7 @@ impl Invariants {
             self.begin_precondition(now, precondition);
         }
         self.record_skips(now, observation, first_new_batch);
-        self.reports.violations.len() - initial_count
+        self.violations().len() - initial_count
     }
 
     /// Equivalent to one [`Observed::Appended`] per batch. Returns the number of new violations.
@@ -373,7 +383,7 @@ impl Invariants {
             };
             return batches.scan().map(observe).sum();
         }
-        let initial_count = self.reports.violations.len();
+        let initial_count = self.violations().len();
         self.logs.append_shared(node, batches);
         // No other built-in invariant looks at appended batches.
         let Checkers {
@@ -381,7 +391,8 @@ impl Invariants {
             one_voter_change,
             ..
         } = &mut self.checkers;
-        let mut report = |invariant, breach| self.reports.add(now, Some(node), invariant, breach);
+        let mut report =
+            |invariant, breach| self.reports.add(now, Some(node), invariant, breach, None);
         let TrackedChecker { checker, coverage } = log_matching;
         if let Err(breach) = checker.observe_shared(&self.logs, node, coverage) {
             report(definition(checker), breach);
@@ -396,7 +407,7 @@ impl Invariants {
                 report(definition(&one_voter_change.checker), breach);
             }
         }
-        self.reports.violations.len() - initial_count
+        self.violations().len() - initial_count
     }
 
     /// Passes the snapshot of a node that is ahead of all commits of the run. It stands for the beginning of the log, if that is unknown.
@@ -476,12 +487,8 @@ impl Invariants {
             .iter()
             .find(|property| property.id == id);
         let property = property.expect("the id is that of a liveness property");
-        self.reports.add(now, None, property.definition(), breach)
-    }
-
-    /// The violations so far, in order, with at most one for each invariant.
-    pub fn violations(&self) -> &[Violation] {
-        &self.reports.violations
+        self.reports
+            .add(now, None, property.definition(), breach, None)
     }
 
     /// The replica logs, as reconstructed from the observations.

@@ -9,7 +9,6 @@ mod row;
 
 use std::collections::BTreeSet;
 
-use node::ExitReason;
 use protocol::controller::ControllerRequest;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -19,10 +18,10 @@ use releases::admin::TWO_PHASE_COMMIT;
 use self::bugs::BUG_ROWS;
 use self::findings::FINDING_ROWS;
 pub use self::findings::{FORGOTTEN_OLD_EPOCHS, FORMATTED_IN_OUTAGE};
+#[doc(hidden)]
+pub use self::row::Precondition as Circumstance;
 pub(crate) use self::row::SignaturePattern;
 pub use self::row::{KnownFailure, Precondition};
-#[doc(hidden)]
-pub use crate::compat::Circumstance;
 use crate::content::{CommittedBatch, sets_metadata_version};
 
 /// All known failures: the findings, and then the known bugs.
@@ -52,24 +51,19 @@ impl KnownFailure {
         };
         KNOWN_FAILURES.iter().find(is_named)
     }
+
+    /// Whether the known bug or finding of this name makes Kafka exit within the fault model, so that a restart is all that it needs.
+    pub fn is_documented_exit(name: &str) -> bool {
+        let mut rows = KNOWN_FAILURES.iter().filter(|row| row.is_documented_exit);
+        rows.any(|row| {
+            Self::named(name) == Some(row) || row.case_of.is_some_and(|bug| bug.id == name)
+        })
+    }
 }
 
 /// The names and descriptions of the findings.
 pub fn findings() -> impl Iterator<Item = (&'static str, &'static str)> {
     KNOWN_FAILURES.iter().filter_map(|row| row.finding)
-}
-
-/// Whether run hashes and the verdicts of version 1 scenarios omit an exit for this reason under these preconditions.
-pub(crate) fn is_unhashed_exit(reason: ExitReason, preconditions: &BTreeSet<Precondition>) -> bool {
-    let rows = KNOWN_FAILURES
-        .iter()
-        .filter(|row| row.exits.contains(&reason));
-    let mut groups = rows.flat_map(|row| row.unhashed_if);
-    groups.any(|group| {
-        group
-            .iter()
-            .all(|precondition| preconditions.contains(precondition))
-    })
 }
 
 /// Whether a batch other than the bootstrap records sets kraft.version with a metadata record, which raft ignores.

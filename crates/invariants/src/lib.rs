@@ -55,10 +55,10 @@ mod metadata_checks;
 mod metadata_facts;
 mod metadata_history;
 pub mod observation;
+mod occasion;
 mod offset_map;
 #[doc(hidden)]
 pub mod one_line;
-mod overlooked;
 mod plain_entries;
 mod plain_state;
 mod process_exit;
@@ -86,9 +86,10 @@ pub use checkers::Invariants;
 pub use compat::checkpoints;
 #[doc(hidden)]
 pub use compat::{
-    OwnInvariant, Remarks, answers_are_true, formatted_as_asked, leader_is_heard, standard_wording,
-    told_features,
+    OwnInvariant, Remarks, answers_are_true, formatted_as_asked, leader_is_heard, told_features,
 };
+#[doc(hidden)]
+pub use compat::{frozen_view::Age, wording::standard_wording};
 pub use conformance::{
     bootstrap_as_formatted, formatted_as_requested, image_ladder, versions_allowed,
 };
@@ -103,6 +104,8 @@ pub use likely_causes::{bugs_of_real_nodes, is_known_consequence, likely_causes}
 pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use logged_fault::LoggedFault;
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
+#[doc(hidden)]
+pub use occasion::Occasion;
 pub use process_exit::ProcessExit;
 pub use promise::{
     acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, committed_is_kept,

@@ -9,7 +9,6 @@ use std::ops::Range;
 use raft_log::batch::{Batch, partition_point_near_end};
 use records::NodeId;
 
-use super::breach::Symptom;
 pub use super::content::batch_hash;
 use super::content::{CommittedBatch, batches_from, is_no_op};
 use super::image_replays::{ImageReplays, InitialSnapshot, ReplayInput};
@@ -19,7 +18,7 @@ pub use super::replica_log::{ReplicaLog, StoredBatch};
 use super::shared_batches::SharedBatches;
 
 #[doc(hidden)]
-pub use crate::compat::{Held, identity};
+pub use self::{StoredBatch as Held, batch_hash as identity};
 
 /// At least this many records before the end of every node's latest snapshot are not pruned.
 const KEPT_RECORDS: i64 = 1_000;
@@ -75,26 +74,6 @@ impl Logs {
             .entry(node)
             .or_default()
             .append_shared(batches);
-    }
-
-    /// Whether a violation of the invariant `id` belongs in the run hash now. Stored hashes come from releases of kraftsim that compared
-    /// metadata only while the log determined all of it.
-    pub(super) fn is_hashed(&self, id: &str, symptom: Symptom) -> bool {
-        match symptom {
-            Symptom::FeaturesDiffer | Symptom::FeaturesGuessed => {
-                self.begins_at_zero() && !self.replays.has_local_records
-            }
-            Symptom::ImageDiffers
-            | Symptom::ReplayDiffers
-            | Symptom::SnapshotDiffers
-            | Symptom::BrokerImageDiffers
-            | Symptom::TransactionVisible => {
-                self.begins_at_zero()
-                    && !self.replays.is_inexact
-                    && !(id == "BOOT-2" && self.replays.has_tokens_on_real_nodes())
-            }
-            _ => true,
-        }
     }
 
     /// Whether `committed` has every committed batch that changes metadata, which is not so for a long imported log.

@@ -1,38 +1,30 @@
-//! [`Reports`] collects and deduplicates the violations of a run. The run hash identifies a deterministic run. To keep stored hashes
-//! valid, it omits some violations: these are called unhashed, and go to `summary.exits` with the other supplementary results.
+//! [`Reports`] collects the violations of a run in one list.
 
 use std::collections::BTreeSet;
 use std::fmt;
 
 use determinism::Time;
-use node::ExitReason;
 use records::NodeId;
 
 use crate::breach::{Breach, Symptom};
 use crate::check_summary::CheckSummary;
-use crate::inspection::{Damage, Exit};
-use crate::known_failures::{Precondition, is_unhashed_exit};
+use crate::compat::frozen_view::{Age, Candidate};
+use crate::exit_justification::ExitJustification;
+use crate::inspection::Exit;
+use crate::known_failures::Precondition;
 use crate::logs::Logs;
+use crate::occasion::{Occasion, ReportContext};
+use crate::process_exit::ProcessExit;
 use crate::promise::exits::justification;
 use crate::signature::signature;
 use crate::skip::{Skip, Subject};
+use crate::strict_property::StrictProperty;
 use crate::violation::{Definition, Violation};
-use crate::{ExitJustification, ProcessExit, StrictProperty};
-
-/// The invariants whose violations are unhashed on the [`Reports::unhashed_nodes`].
-pub(crate) const DISK_INVARIANTS: [&str; 4] = ["EXIT-1", "DUR-3", "EXIT-2", "SNAP-6"];
 
 #[derive(Clone, Default)]
 pub(crate) struct Reports {
-    /// The first violation of each invariant. Run hashes cover these.
-    pub(crate) violations: Vec<Violation>,
     pub(crate) summary: CheckSummary,
-    symptoms: BTreeSet<(&'static str, Symptom, Option<ExitReason>)>,
-    /// The nodes whose violations are unhashed if a disk fault can cause them.
-    pub(crate) unhashed_nodes: BTreeSet<NodeId>,
-    /// Whether the current comparison is one that earlier releases of kraftsim left out, so that its violations are unhashed.
-    pub(crate) is_unhashed: bool,
-    pub(crate) has_brokers: bool,
+    pub(crate) context: ReportContext,
     /// The nodes whose current process has been reported for metadata that do not match the committed log.
     pub(crate) diverged_nodes: BTreeSet<NodeId>,
 }
@@ -41,98 +33,81 @@ pub(crate) struct Reports {
 impl fmt::Debug for Reports {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Reports")
-            .field("violations", &self.violations)
-            .field("exits", &self.summary.exits)
+            .field("violations", &self.summary.violations)
             .field("skipped", &self.summary.skipped)
             .finish_non_exhaustive()
     }
 }
 
 impl Reports {
-    /// Records a violation. Returns whether it was added to [`Self::violations`].
+    /// Records a violation, once for each symptom, so that an accepted one cannot hide another. With real nodes, whose symptoms are
+    /// less specific, that is once for each signature. Returns whether the run's journal has it.
     pub(crate) fn add(
         &mut self,
         at: Time,
         node: Option<NodeId>,
         definition: Definition,
         breach: Breach,
+        logs: Option<&Logs>,
     ) -> bool {
-        let id = definition.0;
+        let (id, symptom) = (definition.0, breach.symptom());
         self.summary.checked.insert(id);
-        // kraftsim 0.1.3 checked BRK-3 only in runs with brokers.
-        let is_hashed = breach.is_hashed()
-            && !self.is_unhashed
-            && (self.has_brokers || breach.symptom() != Symptom::PartitionState);
-        let has_diverged = match breach.symptom() {
+        let has_diverged = match symptom {
             Symptom::ImageDiffers | Symptom::ReplayDiffers => true,
-            // The unhashed case is a resigned leader, which can write nothing.
-            Symptom::Contract => is_hashed,
+            Symptom::Contract => self.context.occasion != Occasion::ResignedLeader,
             _ => false,
         };
-        if has_diverged {
-            self.diverged_nodes.extend(node);
-        } else if !is_hashed
+        self.diverged_nodes.extend(node.filter(|_| has_diverged));
+        let is_consequence = !has_diverged
             && !self.diverged_nodes.is_empty()
-            && Skip::DivergedNode.invariants().contains(&id)
-        {
-            for node in &self.diverged_nodes {
-                self.summary
-                    .skip_once(at, Skip::DivergedNode, Subject::Node(*node));
-            }
-            return false;
+            && Skip::DivergedNode.invariants().contains(&id);
+        let summary = &mut self.summary;
+        let real = summary
+            .skipped
+            .contains(&Skip::RealNode)
+            .then(|| signature(&Violation::new(at, node, definition, breach.clone())));
+        let is_same = |other: &Violation| match &real {
+            Some(own) => other.id == id && signature(other) == *own,
+            None => other.id == id && other.breach.symptom() == symptom,
+        };
+        let is_new = !summary.violations.iter().any(is_same);
+        let has_new_signature = is_new && real.is_some();
+        let new = Candidate {
+            id,
+            symptom,
+            node,
+            exit: None,
+            logs,
+            is_consequence,
+            has_new_signature,
+            is_repeated_exit: false,
+        };
+        let age = summary.frozen.mark(new, &self.context, &summary.violations);
+        if age.was_reported() || is_new && !is_consequence {
+            let index = summary.frozen.superseded(&summary.violations, is_same);
+            return self.insert(index, Violation::new(at, node, definition, breach), age);
         }
-        let is_new_symptom = self
-            .symptoms
-            .insert((id, breach.symptom(), breach.exit_reason()));
-        if is_new_symptom {
-            self.summary.last_symptom.insert(id, at);
+        for node in self.diverged_nodes.iter().filter(|_| is_consequence) {
+            summary.skip_once(at, Skip::DivergedNode, Subject::Node(*node));
         }
-        if !is_hashed {
-            // Each symptom is reported once, so that an accepted one cannot hide another.
-            self.summary
-                .exits
-                .extend(is_new_symptom.then(|| Violation::new(at, node, definition, breach)));
-            return false;
-        }
-        let has_id = |list: &[Violation]| list.iter().any(|other| other.id == id);
-        if has_id(&self.violations) {
-            // With real Kafka nodes, keep one violation per signature, so that an accepted failure cannot hide a different one.
-            if self.summary.skipped.contains(&Skip::RealNode) {
-                let new_violation = Violation::new(at, node, definition, breach);
-                let mut reported = self.violations.iter().chain(&self.summary.exits);
-                if reported
-                    .all(|other| other.id != id || signature(other) != signature(&new_violation))
-                {
-                    self.summary.exits.push(new_violation);
-                }
-            }
-            return false;
-        }
-        let is_unhashed = node.is_some_and(|node| self.unhashed_nodes.contains(&node))
-            && DISK_INVARIANTS.contains(&id);
-        if !is_unhashed {
-            self.violations
-                .push(Violation::new(at, node, definition, breach));
-        } else if !has_id(&self.summary.exits) {
-            let violation = Violation::new(at, node, definition, breach);
-            self.summary.exits.push(violation);
-        }
-        !is_unhashed
+        false
     }
 
-    /// Like [`Self::add`], for a violation that is unhashed unless `logs` says otherwise.
-    pub(crate) fn add_compared(
-        &mut self,
-        at: Time,
-        node: NodeId,
-        definition: Definition,
-        breach: Breach,
-        logs: &Logs,
-    ) {
-        let was_unhashed = self.is_unhashed;
-        self.is_unhashed |= !logs.is_hashed(definition.0, breach.symptom());
-        self.add(at, Some(node), definition, breach);
-        self.is_unhashed = was_unhashed;
+    /// Appends a violation, or puts it at `index`. Returns whether the run's journal has it.
+    fn insert(&mut self, index: Option<usize>, violation: Violation, age: Age) -> bool {
+        let CheckSummary {
+            violations,
+            frozen,
+            last_symptom,
+            ..
+        } = &mut self.summary;
+        last_symptom.insert(violation.id, violation.at);
+        let is_journaled = frozen.insert(index.unwrap_or(violations.len()), &violation, age);
+        match index {
+            Some(index) => violations[index] = violation,
+            None => violations.push(violation),
+        }
+        is_journaled
     }
 
     /// Adds an exit to `summary.process_exits`. Only [`Self::report_exit`] turns it into a reported violation.
@@ -151,10 +126,11 @@ impl Reports {
         });
     }
 
-    /// Reports the last recorded exit, and returns it if it belongs in the journal, the run's event log. To keep stored outputs valid,
-    /// the journal has only the exit that the run hash covers, and the first unhashed exit for each reason.
+    /// Reports the last recorded exit, once for each crash loop. Returns it if the run's journal has it.
     pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) -> Option<Violation> {
-        let (last, earlier) = self.summary.process_exits.split_last()?;
+        let summary = &mut self.summary;
+        let (last, earlier) = summary.process_exits.split_last()?;
+        let violation = last.violation.clone();
         if let Some(cause) = last.justification {
             let skip = match cause {
                 ExitJustification::DiskFault => Skip::DiskFault,
@@ -162,42 +138,36 @@ impl Reports {
                 ExitJustification::Outage => Skip::Outage,
                 ExitJustification::UnsupportedLevel => return None,
             };
-            self.summary
-                .skip_once(last.violation.at, skip, Subject::Node(node));
+            summary.skip_once(violation.at, skip, Subject::Node(node));
             return None;
         }
-        let violation = &last.violation;
-        let has_reason = |other: &Violation| other.breach.exit_reason() == Some(exit.reason);
-        let is_repeated = earlier.iter().any(|other| {
+        let is_repeated_exit = earlier.iter().any(|other| {
             other.justification.is_none()
                 && other.violation.node == violation.node
-                && has_reason(&other.violation)
+                && other.violation.breach.exit_reason() == Some(exit.reason)
                 && without_restart(&other.preconditions).eq(without_restart(&last.preconditions))
         });
-        let can_be_hashed = !self.unhashed_nodes.contains(&node) && !is_unhashed(exit);
-        let is_journaled =
-            if can_be_hashed && self.violations.iter().all(|other| other.id != violation.id) {
-                self.violations.push(violation.clone());
-                true
-            } else if is_repeated {
-                return None;
-            } else {
-                let is_first = !self.summary.exits.iter().any(has_reason);
-                self.summary.exits.push(violation.clone());
-                is_first && !can_be_hashed
-            };
-        self.summary.last_symptom.insert(violation.id, violation.at);
-        is_journaled.then(|| violation.clone())
+        let new = Candidate {
+            id: violation.id,
+            symptom: violation.breach.symptom(),
+            node: Some(node),
+            exit: Some(exit),
+            logs: None,
+            is_consequence: false,
+            has_new_signature: false,
+            is_repeated_exit,
+        };
+        let age = summary.frozen.mark(new, &self.context, &summary.violations);
+        if is_repeated_exit && !age.was_reported() {
+            return None;
+        }
+        self.insert(None, violation.clone(), age);
+        let summary = &self.summary;
+        summary
+            .frozen
+            .is_journaled(&summary.violations, exit, &self.context)
+            .then_some(violation)
     }
-}
-
-fn is_unhashed(exit: &Exit) -> bool {
-    is_unhashed_exit(exit.reason, &exit.preconditions)
-        // An exit after disk damage is left out of the run hash, unless an ignored fsync caused the damage. `Election` and `Content`
-        // imply that cause here, because nodes whose files were altered in another way are already in `unhashed_nodes`.
-        || exit.damage.iter().any(|damage| !matches!(damage, Damage::Election | Damage::Content))
-        || exit.reason == ExitReason::BrokerRegistration
-        || (exit.reason == ExitReason::LevelTooOld && exit.has_too_new_level)
 }
 
 /// Drops the restart from the preconditions, so that all exits of a crash loop count as one failure.
@@ -223,11 +193,41 @@ mod tests {
         ] {
             let request = request.to_owned();
             let breach = Breach::WrongResult { request };
-            reports.add(Time::ZERO, None, ("LIN-2", "", ""), breach);
+            reports.add(Time::ZERO, None, ("LIN-2", "", ""), breach, None);
         }
-        assert_eq!(
-            (reports.violations.len(), reports.summary.exits.len()),
-            (1, 1)
+        assert_eq!(reports.summary.violations().len(), 2);
+    }
+
+    #[test]
+    fn a_second_symptom_is_reported_and_a_recheck_changes_no_released_list() {
+        let mut run = crate::Invariants::new();
+        let mut add = |seconds, occasion, breach| {
+            run.set_occasion(occasion);
+            run.reports.add(
+                Time::from_secs(seconds),
+                None,
+                ("LOG-2", "", ""),
+                breach,
+                None,
+            );
+        };
+        let missing = Breach::CommittedMissing { offset: 2, end: 1 };
+        add(1, Occasion::Recheck, missing.clone());
+        add(2, Occasion::Event, missing.clone());
+        add(
+            3,
+            Occasion::Event,
+            Breach::HighWatermarkDecreased { from: 2, to: 1 },
         );
+        add(4, Occasion::Recheck, missing);
+        let times = |list: &[Violation]| {
+            list.iter()
+                .map(|violation| violation.at)
+                .collect::<Vec<_>>()
+        };
+        let summary = run.check_summary();
+        assert_eq!(times(summary.violations()), [2, 3].map(Time::from_secs));
+        assert_eq!(times(run.violations()), [Time::from_secs(2)]);
+        assert_eq!(run.released_violations().count(), 1);
     }
 }

@@ -80,7 +80,7 @@ impl Violation {
 impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let (Breach::PermittedExit { description, .. }, Some(node)) = (&self.breach, self.node) {
-            let description = crate::standard_wording(description);
+            let description = crate::compat::wording::standard_wording(description);
             return write!(f, "unexpected exit of node {node}: {description}");
         }
         write!(f, "{} violated", self.id)?;

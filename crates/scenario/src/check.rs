@@ -212,6 +212,7 @@ impl Checker {
                 Rules::known_bug(&bug.value)
                     .map_err(|error| Problem::new(bug.span.clone(), error.to_string()))?;
             }
+            Declaration::Accept(bugs) => names::check_accepted(bugs, span)?,
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
                 if let Some(node) = node {
                     self.check_node_id(node)?;
@@ -222,7 +223,11 @@ impl Checker {
         }
         let is_header_only = declaration.is_header_only();
         let kind = std::mem::discriminant(declaration);
-        let must_be_unique = is_header_only && !matches!(declaration, Declaration::Observers(_));
+        let must_be_unique = is_header_only
+            && !matches!(
+                declaration,
+                Declaration::Observers(_) | Declaration::Accept(_)
+            );
         if (must_be_unique || matches!(declaration, Declaration::Title(_)))
             && self.seen_declarations.contains(&kind)
         {

@@ -86,13 +86,46 @@ pub(super) fn check_violation(id: &Spanned<String>) -> Result<(), Problem> {
     if ids.clone().any(|known| known == id.value) {
         return Ok(());
     }
-    if releases::KnownBug::named(&id.value).is_ok_and(|bug| bug.id == id.value) {
+    if releases::harm(&id.value).is_some() {
         let message = format!("`expect violation` does not take the bug `{id}`");
-        let advice = "name the invariant that the run reports without this line".to_owned();
+        let advice = format!(
+            "name the invariant that the run reports without this line, or declare `accept {id}`"
+        );
         return Err(Problem::new(id.span.clone(), message).with_suggestion(advice));
     }
     let message = format!("`{id}` is neither an invariant nor a bug that an invariant finds");
     Err(Problem::new(id.span.clone(), message).suggest_nearest(&id.value, ids))
+}
+
+/// Checks the names of an `accept` line at `span`.
+pub(super) fn check_accepted(names: &[Spanned<String>], span: &Span) -> Result<(), Problem> {
+    if names.is_empty() {
+        let problem = Problem::new(span.clone(), "`accept` names no known bug");
+        return Err(problem.with_suggestion("write the name that a run has printed"));
+    }
+    for name in names {
+        let problem = |message: String| Problem::new(name.span.clone(), message);
+        if ["all", "none"].contains(&name.value.to_ascii_lowercase().as_str()) {
+            if names.len() > 1 {
+                return Err(problem(format!("`{name}` stands beside another name"))
+                    .with_suggestion("write only that word, or only the known bugs"));
+            }
+        } else if INVARIANTS.contains(&name.value.to_ascii_uppercase().as_str()) {
+            let advice = format!(
+                "name the known bug that the run prints, or write `expect violation {name}` at the end"
+            );
+            return Err(
+                problem(format!("`{name}` is an invariant, not a known bug"))
+                    .with_suggestion(advice),
+            );
+        } else if releases::harm(&name.value).is_none() {
+            let known = releases::KNOWN_BUGS.iter().map(|bug| bug.id);
+            return Err(
+                problem(format!("`{name}` is not a known bug")).suggest_nearest(&name.value, known)
+            );
+        }
+    }
+    Ok(())
 }
 
 /// The names of the files that a controller writes, in which 0 stands for any digit.

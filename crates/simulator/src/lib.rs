@@ -44,8 +44,8 @@ pub mod judge {
         ExitJustification, LoggedFault, Period, ProcessExit, Skip, SkipKind, Subject,
     };
     pub use engine::judge::{
-        AcceptedBugs, AddedFaults, CheckResult, Checks, Exits, JudgedViolation, Judgement,
-        NotChecked, Policy, Status, Transcript,
+        Acceptance, AcceptedBugs, AddedFaults, CheckResult, Checks, Exits, JudgedViolation,
+        Judgement, KnownBugsHit, NotChecked, Policy, RunResult, Status, Transcript,
     };
 }
 

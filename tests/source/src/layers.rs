@@ -61,7 +61,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ),
     (
         "invariants",
-        "config determinism image listener node protocol raft raft-log records releases",
+        "config determinism image listener node protocol raft raft-log records releases scenario",
     ),
     (
         "scenario",

@@ -36,6 +36,7 @@ use world::{TraceOptions, Wire};
 
 use self::report::{RunReport, RunStatus};
 use super::outcomes;
+use crate::accept::AcceptArgs;
 use crate::jars_args::{self, JarsArgs, JvmGuard};
 use crate::log_args::LogArgs;
 use crate::output::overwrite;
@@ -46,8 +47,8 @@ use crate::trace_args::TraceArgs;
 /// Arguments of `kraftsim run`.
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "Exit status: 0 all scenarios passed; 1 a failed expectation, different output, a violated invariant, \
-                  an unexpected exit, or a command without effect; 2 a scenario cannot be read."
+    after_help = "Exit status: 0 every scenario passed, is as expected, or hit only accepted known bugs; 1 a known bug that is not accepted, \
+                  another violation, a failed expectation, different output, an unexpected exit, or a command without effect; 2 a scenario cannot be read."
 )]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub struct RunArgs {
@@ -63,6 +64,9 @@ pub struct RunArgs {
     /// Let a scenario fail if it has a warning
     #[arg(long)]
     pub deny_warnings: bool,
+    /// The known bugs that give exit status 0.
+    #[command(flatten)]
+    pub accept: AcceptArgs,
     /// Also check the expectations with other seeds, each with random delays, and print how long the waits take: 1 to N, A..B without B, or A..=B
     #[arg(long, value_name = "N|A..B", value_parser = seeds::parse_seeds)]
     pub seeds: Option<Seeds>,
@@ -223,6 +227,7 @@ fn run_each(
     console: &mut Console,
 ) -> Result<(Vec<RunReport>, usize), CommandError> {
     let secrets = Secrets::shown_if(args.show_secrets);
+    let accepted = args.accept.resolve()?;
     let (mut reports, mut unreadable_count) = (Vec::new(), 0);
     for mut source in sources {
         args.insert
@@ -239,8 +244,11 @@ fn run_each(
         jars_args::check_drivers(args.jar_releases())?;
         match report {
             Ok(mut report) => {
+                let policy = &mut report.outcome.judgement.policy;
+                *policy = policy.clone().accepting(accepted.clone());
+                policy.denies_warnings = args.deny_warnings;
                 find_causes(&mut report, loader);
-                report.outcome.judgement.policy.denies_warnings = args.deny_warnings;
+                report.accept_flag = args.accept.flag();
                 report.inserted.clone_from(&args.insert);
                 // Skip the output comparison if commands were inserted, or if a `--baseline` run has no expected output.
                 if args.insert.is_some()
@@ -361,13 +369,13 @@ pub(crate) fn run_scenario_with_secrets(
 
 /// Finds the events that led to the first unexpected violation, and attributes the failures to known bugs.
 pub(crate) fn find_causes(report: &mut RunReport, loader: Loader) {
-    if report.outcome.judgement.first_failure().is_some() {
+    let outcome = &mut report.outcome;
+    ScenarioInputs::new(&report.scenario, &report.options, &loader.loaded)
+        .attribute(&mut outcome.judgement, outcome.events);
+    if outcome.judgement.first_failure().is_some() {
         report.causal_chain = causal_events(&report.scenario, &report.options, &loader);
     }
     report.loaded = loader.loaded;
-    let outcome = &mut report.outcome;
-    ScenarioInputs::new(&report.scenario, &report.options, &report.loaded)
-        .attribute(&mut outcome.judgement, outcome.events);
 }
 
 pub(crate) fn run_scenario_without_causes(
@@ -406,6 +414,7 @@ fn run_once(
         seed_runs: None,
         timing_lines: Vec::new(),
         inserted: None,
+        accept_flag: String::new(),
         change: None,
         jars: jar_releases.to_vec(),
         source,

@@ -3,38 +3,32 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
-use invariants::{ExitJustification, ProcessExit, StrictProperty, Violation};
+use invariants::{Age, CheckSummary, ExitJustification, StrictProperty, Violation};
 use node::ExitReason;
 use records::NodeId;
 use scenario::{Problem, Span};
 
+use crate::compat::verdicts as compat;
+
 /// The source of a violation. The [`Exits`](super::Exits) policy selects the sources that fail a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Origin {
-    /// An invariant reported the violation, and it is part of the run hash, the digest that identifies a run.
-    Invariant,
-    /// EXIT-1 (no process exits) reported an exit that is documented Kafka behaviour. The run hash omits such exits.
-    DocumentedExit,
+pub(crate) enum Origin {
+    /// A check reported the violation. Only `compat` interprets the value.
+    Check(Age),
     /// An exit for which EXIT-1 reported no violation, because the exit is permitted or a duplicate, or EXIT-1 is disabled.
     OtherExit,
 }
 
 /// All violations and exits that can fail a run. An exit that EXIT-1 has reported appears again as [`Origin::OtherExit`].
-pub(super) fn candidates<'a>(
-    violations: &'a [Violation],
-    documented_exits: impl Iterator<Item = &'a Violation>,
-    exits: &'a [ProcessExit],
-) -> impl Iterator<Item = (&'a Violation, Origin)> {
+pub(super) fn candidates(summary: &CheckSummary) -> impl Iterator<Item = (&Violation, Origin)> {
     // Skip exits that an injected disk fault justifies, and justified startup failures, which the `start` command reports.
-    let other_exits = exits.iter().filter(|exit| {
+    let other_exits = summary.process_exits.iter().filter(|exit| {
         exit.justification.is_none_or(|justification| {
             justification != ExitJustification::DiskFault && !exit.is_refused_start
         })
     });
-    violations
-        .iter()
-        .map(|violation| (violation, Origin::Invariant))
-        .chain(documented_exits.map(|violation| (violation, Origin::DocumentedExit)))
+    compat::in_released_order(summary)
+        .map(|(violation, age)| (violation, Origin::Check(age)))
         .chain(other_exits.map(|exit| (&exit.violation, Origin::OtherExit)))
 }
 
@@ -59,12 +53,11 @@ impl ExpectedFailures {
         self.expected_at.insert(id, now);
     }
 
-    /// A line covers only what preceded it, so that it cannot hide another symptom. The symptoms that kraftsim 0.1.3 reported are covered
-    /// at any time, as they were there.
+    /// A line covers only what preceded it, so that it cannot hide another symptom.
     pub(super) fn has_violation(&self, violation: &Violation) -> bool {
         self.expected_at
             .get(violation.id)
-            .is_some_and(|at| violation.at <= *at || violation.breach.is_hashed())
+            .is_some_and(|at| violation.at <= *at || compat::is_expected_at_any_time(violation))
     }
 
     /// Marks one exit as expected. Later exits of the same node are not covered.

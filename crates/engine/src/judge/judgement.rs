@@ -3,15 +3,20 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use invariants::{CheckSummary, ExitJustification, LoggedFault, ProcessExit, Violation};
+use invariants::known_failures::KnownFailure;
+use invariants::{CheckSummary, LoggedFault, ProcessExit, Violation};
+use releases::Rules;
 use scenario::{Problem, Span};
 
+use super::causes::describe_causes_of;
 use super::checks::Checks;
 use super::evidence::{
     ExpectedFailures, FailedLine, Origin, UnacknowledgedRequest, candidates, exit_of,
 };
-use super::policy::{AddedFaults, Novelty, Policy, Status, Transcript};
+use super::policy::{AcceptedBugs, AddedFaults, Policy, Status, Transcript};
+use super::result::{Acceptance, KnownBugsHit, RunResult};
 use super::skip_notes::{omission_notes, stop_warnings};
+use crate::compat::verdicts as compat;
 
 /// A violation, or the exit of a process, with its known causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,22 +25,7 @@ pub struct JudgedViolation {
     pub violation: Violation,
     /// The ids of the known bugs or documented findings behind the violation. Empty for a new failure; `None` before attribution.
     pub causes: Option<Vec<&'static str>>,
-    origin: Origin,
-}
-
-impl JudgedViolation {
-    /// Whether the violation is part of the run hash. Only such violations are reported in every version of the scenario language.
-    pub fn is_hashed(&self) -> bool {
-        self.origin == Origin::Invariant
-    }
-
-    fn novelty(&self) -> Novelty {
-        match self.origin {
-            Origin::Invariant => Novelty::Hashed,
-            _ if self.violation.was_always_reported() => Novelty::Unhashed,
-            _ => Novelty::NewCheck,
-        }
-    }
+    pub(crate) origin: Origin,
 }
 
 /// The verdict on one run, with its reasons. `Display` prints them.
@@ -57,9 +47,9 @@ pub struct Judgement {
 }
 
 impl Judgement {
-    /// Judges a run that has no scenario, from its violations and the summary of its checks and process exits.
-    pub fn of(violations: &[Violation], summary: CheckSummary, policy: Policy) -> Self {
-        Self::with_expected_failures(violations, summary, policy, ExpectedFailures::default())
+    /// Judges a run that has no scenario.
+    pub fn new(summary: CheckSummary, policy: Policy) -> Self {
+        Self::with_expected_failures(summary, policy, ExpectedFailures::default())
     }
 
     /// The known bugs and findings that match a violation on these releases. Use it for real Kafka, where no rerun can confirm a cause.
@@ -72,14 +62,13 @@ impl Judgement {
     }
 
     pub(crate) fn with_expected_failures(
-        violations: &[Violation],
         summary: CheckSummary,
         policy: Policy,
         expected: ExpectedFailures,
     ) -> Self {
         // Drop an `OtherExit` that repeats an earlier exit: a process that a supervisor restarts can exit many times for the same reason.
         let mut seen_exits = BTreeSet::new();
-        let violations = candidates(violations, summary.exits.iter(), &summary.process_exits)
+        let violations = candidates(&summary)
             .filter(|(violation, origin)| {
                 seen_exits.insert((exit_of(violation), expected.has_exit(violation)))
                     || *origin != Origin::OtherExit
@@ -104,7 +93,55 @@ impl Judgement {
         }
     }
 
-    /// Whether the run passed. [`Self::checks`] lists the invariants that were evaluated.
+    /// What the run has shown, whatever the policy accepts. A violation that has not been [attributed](Self::attribute) is no known bug.
+    pub fn result(&self) -> RunResult {
+        if self.driver_failure().is_some()
+            || self
+                .failed_lines()
+                .chain(self.output_mismatches())
+                .next()
+                .is_some()
+            || self.has_denied_warnings()
+        {
+            return RunResult::Failed;
+        }
+        let results = self.violations.iter().map(|entry| self.result_of(entry));
+        results.max().unwrap_or_default()
+    }
+
+    /// The result that a run would have with only this violation or exit.
+    pub fn result_of(&self, entry: &JudgedViolation) -> RunResult {
+        let causes = self.causes_of(entry);
+        match self.status(entry) {
+            Status::Expected | Status::Warning if entry.origin == Origin::OtherExit => {
+                RunResult::Passed
+            }
+            Status::Expected => RunResult::AsExpected,
+            _ if causes.is_empty() || causes.iter().any(|cause| self.is_injected(cause)) => {
+                RunResult::Failed
+            }
+            _ => RunResult::KnownBug,
+        }
+    }
+
+    /// The known bugs behind the violations that the scenario does not expect, each with whether it is accepted.
+    pub fn known_bugs(&self) -> KnownBugsHit {
+        let entries = self
+            .violations
+            .iter()
+            .filter(|entry| self.result_of(entry) > RunResult::AsExpected);
+        let bugs = entries.flat_map(|entry| {
+            self.causes_of(entry)
+                .into_iter()
+                .map(move |cause| match self.status(entry) {
+                    Status::Warning if !self.is_injected(cause) => (cause, Acceptance::ByDefault),
+                    _ => (cause, self.acceptance(entry, cause)),
+                })
+        });
+        bugs.collect()
+    }
+
+    /// Whether nothing fails the run, which gives exit status 0. It may have accepted or expected violations: see [`Self::result`].
     pub fn passed(&self) -> bool {
         self.assertions_hold()
             && self.output_mismatches().next().is_none()
@@ -132,27 +169,54 @@ impl Judgement {
 
     /// The status of a violation under the current policy.
     pub fn status(&self, entry: &JudgedViolation) -> Status {
-        let causes = entry.causes.as_deref().unwrap_or_default();
+        let is_accepted = || {
+            let causes = self.causes_of(entry);
+            !causes.is_empty()
+                && causes
+                    .iter()
+                    .all(|cause| self.acceptance(entry, cause).is_accepted())
+        };
         match self
             .policy
             .status(&entry.violation, entry.origin, &self.expected)
         {
-            Status::Failed
-                if self.policy.accepts(causes, &self.injected, entry.novelty())
-                    || self.searches_past(entry).is_some() =>
-            {
-                Status::Accepted
-            }
+            Status::Failed if is_accepted() => Status::Accepted,
             status => status,
         }
     }
 
-    /// The overlooked cause of a violation, if a search has added faults to the scenario. Such a search accepts it without a rerun.
-    fn searches_past(&self, entry: &JudgedViolation) -> Option<&'static str> {
-        if self.policy.added_faults == AddedFaults::None {
-            return None;
+    fn causes_of(&self, entry: &JudgedViolation) -> Vec<&'static str> {
+        let by_default = || {
+            Some(vec![compat::searched_past(
+                &self.policy,
+                &self.summary,
+                &entry.violation,
+            )?])
+        };
+        entry.causes.clone().or_else(by_default).unwrap_or_default()
+    }
+
+    fn is_injected(&self, cause: &str) -> bool {
+        self.injected
+            .iter()
+            .any(|id| Rules::known_bug(id) == Ok(cause))
+    }
+
+    fn acceptance(&self, entry: &JudgedViolation, cause: &str) -> Acceptance {
+        let accepted = &self.policy.accepted;
+        if self.is_injected(cause) {
+            Acceptance::Injected
+        } else if accepted.names(cause) {
+            Acceptance::Explicitly
+        } else if *accepted == AcceptedBugs::DocumentedExits
+            && exit_of(&entry.violation).is_some()
+            && KnownFailure::is_documented_exit(cause)
+            || compat::accepts(&self.policy, &self.summary, entry, cause)
+        {
+            Acceptance::ByDefault
+        } else {
+            Acceptance::NotAccepted
         }
-        self.summary.overlooked_cause(&entry.violation)
     }
 
     /// The violations and exits with this status.
@@ -270,16 +334,9 @@ impl Judgement {
             let status = self.status(entry);
             let is_permitted = entry.violation.breach.exit_justification().is_some();
             if entry.origin != Origin::OtherExit || status >= Status::Accepted && !is_permitted {
-                checks.add_violated(
-                    entry.violation.id,
-                    status,
-                    entry
-                        .causes
-                        .clone()
-                        .or_else(|| Some(vec![self.searches_past(entry)?]))
-                        .into_iter()
-                        .collect(),
-                );
+                let causes = Some(self.causes_of(entry))
+                    .filter(|causes| entry.causes.is_some() || !causes.is_empty());
+                checks.add_violated(entry.violation.id, status, causes.into_iter().collect());
             }
         }
         checks
@@ -336,12 +393,21 @@ impl fmt::Display for Judgement {
         if let Some(why) = self.driver_failure() {
             return write!(f, "no verdict, because the jars cannot be driven: {why}");
         }
-        f.write_str(if self.passed() { "passed" } else { "failed" })?;
+        write!(f, "{}", self.result())?;
         for entry in &self.violations {
             let (status, violation) = (self.status(entry).name(), &entry.violation);
             write!(f, "\n{status}: {violation} (after {})", violation.at)?;
             if let Some(causes) = &entry.causes {
                 write!(f, "; {}", describe_causes_of(violation, causes))?;
+            }
+        }
+        for (name, _) in self.known_bugs().iter() {
+            if let Some(harm) = releases::harm(name) {
+                write!(
+                    f,
+                    "\n{name} (severity {}): {}",
+                    harm.severity, harm.sentence
+                )?;
             }
         }
         for problem in self.failed_lines().chain(self.output_mismatches()) {
@@ -364,37 +430,4 @@ impl fmt::Display for Judgement {
             .iter()
             .try_for_each(|note| write!(f, "\n{note}"))
     }
-}
-
-/// Describes the known bugs or the finding to which a violation is attributed.
-pub fn describe_causes<S: std::borrow::Borrow<str>>(causes: &[S]) -> String {
-    match causes {
-        [] => "no known bug".to_owned(),
-        causes => format!("this is {}", causes.join(", ")),
-    }
-}
-
-/// Like [`describe_causes`], but an exit that Kafka makes by design gets its reason, because it cannot be a new bug.
-pub fn describe_causes_of(violation: &Violation, causes: &[&str]) -> String {
-    match explain_exit(violation) {
-        Some(explanation) if causes.is_empty() => explanation.to_owned(),
-        _ => describe_causes(causes),
-    }
-}
-
-/// Like [`describe_causes_of`], for a stored violation with the [stored name](node::ExitReason::stored_name) of its exit reason.
-pub fn describe_stored_causes(exit: Option<&str>, causes: &[String]) -> String {
-    match exit.and_then(invariants::documented_exit_named) {
-        Some(explanation) if causes.is_empty() => explanation.to_owned(),
-        _ => describe_causes(causes),
-    }
-}
-
-/// Why Kafka exits here by design; `None` if the violation is no such exit.
-pub fn explain_exit(violation: &Violation) -> Option<&'static str> {
-    let justified = violation
-        .breach
-        .exit_justification()
-        .map(ExitJustification::explanation);
-    justified.or_else(|| invariants::documented_exit(violation.breach.exit_reason()?))
 }

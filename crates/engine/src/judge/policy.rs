@@ -2,14 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use invariants::known_failures::KnownFailure;
+use invariants::known_failures::{KnownFailure, findings};
 use invariants::{Invariants, Violation};
 use node::ExitReason;
 use records::NodeId;
-use releases::{BugProperty, KnownBug, Rules};
-use scenario::{Scenario, VersionDefault};
+use releases::KnownBug;
+use scenario::action::Declaration;
+use scenario::{Command, Scenario, VersionDefault};
 
 use super::evidence::{ExpectedFailures, FailedLine, Origin, candidates, exit_of};
+use crate::compat::verdicts as compat;
 
 /// Decides which results fail a run. The default is the policy of `kraftsim run` for a version 3 scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,29 +40,65 @@ pub enum Exits {
     Unexpected,
 }
 
-/// The known bugs that are tolerated. New failures, and failures from injected bugs, always fail the run.
+/// The known bugs that do not fail a run. New failures, and failures from injected bugs, always do.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum AcceptedBugs {
-    /// Tolerates known bugs only in upgrade rehearsals, and in the violations that run hashes omit.
+    /// The default of `explore` for the frozen profiles: see `docs/compatibility.md`.
     #[default]
     Standard,
     All,
-    /// Only these known bugs (by id) and documented findings (by name). Unless the set is empty, also the known causes of the violations
-    /// that kraftsim 0.1.3 could not find.
+    /// Like [`Self::Exactly`], and what earlier releases accepted besides such a list: see `docs/compatibility.md`.
     Only(BTreeSet<String>),
-    /// Like [`Self::Only`], but without any cause that the set does not name.
+    /// These known bugs, by name, and no others.
     Exactly(BTreeSet<String>),
+    /// The known bugs that make a process exit which only needs to start again.
+    DocumentedExits,
 }
 
-/// How long a kind of violation has been reported, which decides whether it is accepted by default.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Novelty {
-    Hashed,
-    /// An exit, or another violation that the run's hash omits.
-    Unhashed,
-    /// A violation that kraftsim 0.1.3 could not find.
-    NewCheck,
+impl AcceptedBugs {
+    /// Accepts no known bug.
+    pub const NONE: AcceptedBugs = AcceptedBugs::Exactly(BTreeSet::new());
+
+    /// Accepts the known bugs with these names, in any letter case, and no others. `all` and `none` are names too.
+    pub fn named<S: AsRef<str>>(names: impl IntoIterator<Item = S>) -> Self {
+        let mut set = BTreeSet::new();
+        for name in names {
+            match name.as_ref() {
+                all if all.eq_ignore_ascii_case("all") => return AcceptedBugs::All,
+                none if none.eq_ignore_ascii_case("none") => {}
+                name => _ = set.insert(canonical_name(name).unwrap_or(name).to_owned()),
+            }
+        }
+        AcceptedBugs::Exactly(set)
+    }
+
+    /// Whether the user has asked for `cause`, by its name or with all others.
+    pub fn names(&self, cause: &str) -> bool {
+        match self {
+            AcceptedBugs::All => true,
+            AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names) => {
+                let general_bug = KnownFailure::named(cause).and_then(|row| row.case_of);
+                names.contains(cause) || general_bug.is_some_and(|bug| names.contains(bug.id))
+            }
+            AcceptedBugs::Standard | AcceptedBugs::DocumentedExits => false,
+        }
+    }
+}
+
+/// The spelling in results of a known bug's name, which may have any letter case.
+pub fn canonical_name(name: &str) -> Option<&'static str> {
+    let findings = findings()
+        .map(|(name, _)| name)
+        .chain(invariants::bugs_of_real_nodes());
+    let bug = KnownBug::named(name).ok().map(|bug| bug.id);
+    // A bug can have a finding whose name differs only in letter case, and results name the bug.
+    let is_of_no_bug =
+        |other: &&str| KnownFailure::named(other).is_none_or(|row| row.bug.is_none());
+    let finding = findings
+        .into_iter()
+        .find(|other| other.eq_ignore_ascii_case(name));
+    finding.filter(is_of_no_bug).or(bug).or(finding)
 }
 
 /// Which commands must still take effect when a search adds faults to a scenario.
@@ -126,7 +164,7 @@ impl Default for Policy {
 }
 
 impl Policy {
-    /// The policy of the scenario's version.
+    /// The policy of the scenario's version and of its `accept` lines.
     pub fn of(scenario: &Scenario) -> Self {
         let exits = if scenario.has_default(VersionDefault::ExitsFail) {
             Exits::Unexpected
@@ -135,11 +173,37 @@ impl Policy {
         } else {
             Exits::Undocumented
         };
-        Policy {
+        let declared =
+            scenario
+                .statements()
+                .filter_map(|statement| match &statement.command.value {
+                    Command::Declaration(Declaration::Accept(names)) => Some(names),
+                    _ => None,
+                });
+        let names: Vec<&str> = declared.flatten().map(|name| &*name.value).collect();
+        let policy = Policy {
             exits,
             requires_effects: scenario.is_version_2_or_later(),
             ..Policy::default()
+        };
+        policy.accepting((!names.is_empty()).then(|| AcceptedBugs::named(names)))
+    }
+
+    /// Applies `--accept`, if it is given. Names add to those that the scenario accepts, while `all` and `none` replace them.
+    #[must_use]
+    pub fn accepting(mut self, option: Option<AcceptedBugs>) -> Self {
+        use AcceptedBugs::{All, Exactly};
+        let Some(option) = option else { return self };
+        // Whoever says what is accepted gets no violation excused by the file's version.
+        if self.exits == Exits::Undocumented {
+            self.exits = Exits::Violations;
         }
+        self.accepted = match (self.accepted, option) {
+            (All, Exactly(added)) if !added.is_empty() => All,
+            (Exactly(names), Exactly(added)) if !added.is_empty() => Exactly(&names | &added),
+            (_, option) => option,
+        };
+        self
     }
 
     /// The policy of `explore`. Generated commands may have no effect, and only exits that violate EXIT-1 fail the run.
@@ -153,36 +217,10 @@ impl Policy {
         }
     }
 
-    /// Whether a failure has known causes that are all accepted and not injected.
-    pub(super) fn accepts(&self, causes: &[&str], injected: &[String], novelty: Novelty) -> bool {
-        let is_injected = |cause| injected.iter().any(|id| Rules::known_bug(id) == Ok(cause));
-        let is_accepted = |cause: &str| match &self.accepted {
-            AcceptedBugs::Standard => novelty != Novelty::Hashed,
-            AcceptedBugs::All => true,
-            AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names) => {
-                let general_bug = KnownFailure::named(cause).and_then(|row| row.case_of);
-                let is_former_rule =
-                    KnownBug::named(cause).is_ok_and(|bug| bug.has(BugProperty::FormerRule));
-                // A list that was written for kraftsim 0.1.3 could not name what that release overlooked.
-                let was_overlooked =
-                    novelty == Novelty::NewCheck || novelty == Novelty::Unhashed && is_former_rule;
-                names.contains(cause)
-                    || general_bug.is_some_and(|bug| names.contains(bug.id))
-                    || was_overlooked
-                        && matches!(&self.accepted, AcceptedBugs::Only(names) if !names.is_empty())
-            }
-        };
-        !causes.is_empty()
-            && causes
-                .iter()
-                .all(|cause| is_accepted(cause) && !is_injected(*cause))
-    }
-
     /// Whether an unexpected violation or exit of this origin is a failure rather than a warning.
     pub(super) fn reports(&self, origin: Origin) -> bool {
         match origin {
-            Origin::Invariant => true,
-            Origin::DocumentedExit => self.exits != Exits::Undocumented,
+            Origin::Check(age) => self.exits != Exits::Undocumented || compat::fails_version_1(age),
             Origin::OtherExit => self.exits == Exits::Unexpected,
         }
     }
@@ -214,9 +252,7 @@ impl Policy {
         invariants: &'a Invariants,
         expected: &'a ExpectedFailures,
     ) -> impl Iterator<Item = (&'a Violation, bool)> {
-        let hashed = invariants.violations();
-        let documented = invariants.all_violations().skip(hashed.len());
-        candidates(hashed, documented, invariants.process_exits())
+        candidates(invariants.results())
             .filter(|(_, origin)| self.reports(*origin))
             .map(|(violation, origin)| {
                 (
@@ -238,41 +274,5 @@ impl Policy {
                     }
                 }
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Novelty::{Hashed, NewCheck, Unhashed};
-    use super::*;
-
-    #[test]
-    fn every_cause_must_be_accepted_and_none_injected() {
-        let (a, b) = ("MISSING-EPOCHS", "KAFKA-20839");
-        let [only, all, standard] = [
-            AcceptedBugs::Only([a.to_owned()].into()),
-            AcceptedBugs::All,
-            AcceptedBugs::Standard,
-        ]
-        .map(Policy::for_random_runs);
-        assert!(only.accepts(&[a], &[], Hashed) && all.accepts(&[a, b], &[], Hashed));
-        assert!(!only.accepts(&[a, b], &[], Unhashed) && !all.accepts(&[], &[], Unhashed));
-        assert!(!all.accepts(&[a, b], &["20839".to_owned()], Unhashed));
-        assert!(standard.accepts(&[a], &[], Unhashed) && !standard.accepts(&[a], &[], Hashed));
-    }
-
-    #[test]
-    fn a_list_accepts_what_was_overlooked_unless_it_is_empty_or_the_bug_is_injected() {
-        let only = |names: &[&str]| {
-            Policy::for_random_runs(AcceptedBugs::Only(
-                names.iter().map(|name| (*name).to_owned()).collect(),
-            ))
-        };
-        let (list, bug) = (only(&["MISSING-EPOCHS"]), "KAFKA-18106");
-        assert!(list.accepts(&[bug], &[], NewCheck) && !list.accepts(&[bug], &[], Hashed));
-        assert!(
-            !list.accepts(&[bug], &[bug.to_owned()], NewCheck) && !list.accepts(&[], &[], NewCheck)
-        );
-        assert!(!only(&[]).accepts(&[bug], &[], NewCheck));
     }
 }

@@ -9,6 +9,7 @@ use super::activation::ActivationRow;
 use super::callback_orders::CallbackOrders;
 use super::event_data::EventData;
 use super::journal::{JournalEntry, JournalEvent};
+use crate::compat::verdicts::{journal_mark, journaled_beside_hash};
 
 /// The journal contains only this many batches from the end of a long segment that a scenario loads.
 const MAX_JOURNALED_BATCHES: usize = 50;
@@ -92,18 +93,14 @@ impl Results {
 
     #[inline]
     pub(super) fn inspect(&mut self, now: Time, node: NodeId, inspection: &Inspection<'_>) {
-        let previous_count = self.invariants.all_violations().count();
+        let mark = journal_mark(&self.invariants);
         let new_count = self.invariants.inspect(now, node, inspection);
         self.record_last_violations(now, new_count);
-        // `new_count` omits the violations that are excluded from the run hash. Stored transcripts have those of the older kinds.
-        if self.reports_all_exits && new_count == 0 {
-            let unhashed = self
-                .invariants
-                .all_violations()
-                .nth(previous_count)
-                .filter(|violation| violation.breach.is_hashed())
-                .cloned();
-            unhashed.inspect(|violation| self.record_violation(now, violation));
+        if self.reports_all_exits
+            && new_count == 0
+            && let Some(violation) = journaled_beside_hash(&self.invariants, mark)
+        {
+            self.record_violation(now, &violation);
         }
     }
 

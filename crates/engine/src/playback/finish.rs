@@ -57,9 +57,7 @@ impl ScenarioAgent {
 
     /// Judges the run so far. `ineffective` lists the commands that were refused or had no effect.
     pub(super) fn judge(&self, run: &Run, ineffective: &[IneffectiveCommand]) -> Judgement {
-        let violations = run.observer().invariants().violations();
         let mut judgement = Judgement::with_expected_failures(
-            violations,
             run.check_summary(),
             self.policy.clone(),
             self.expected.clone(),

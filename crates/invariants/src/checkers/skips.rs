@@ -35,12 +35,6 @@ impl Invariants {
         self.reports.summary.skipped.contains(&skip)
     }
 
-    /// While this is set, violations stay out of the run hash. It is for comparisons that earlier releases of kraftsim left out.
-    #[doc(hidden)]
-    pub fn set_unhashed(&mut self, is_unhashed: bool) {
-        self.reports.is_unhashed = is_unhashed;
-    }
-
     /// Like [`Self::inspect`], for a process whose disk fault can explain a violation. Returns whether there is none. If there is one, it
     /// is recorded as [`Skip::DamagedDisk`].
     #[doc(hidden)]

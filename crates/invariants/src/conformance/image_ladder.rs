@@ -5,7 +5,7 @@ use crate::inspection::Inspection;
 use crate::{Breach, Checker, Context, Observed};
 
 #[doc(hidden)]
-pub use crate::compat::ImageLadder;
+pub use ImageChecker as ImageLadder;
 
 // The values of the const parameter of `ImageChecker`. They are part of the public API.
 const TXN_1: u8 = 1;

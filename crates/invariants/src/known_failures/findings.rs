@@ -28,27 +28,27 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .workaround("Between the downgrade and the rollback, let every node write a snapshot."),
     finding("new-controller-killed-early", "A new controller that is killed after it learns of the leader, and before it has \
                    the voter set, exits at its next start if it contacts the leader first.")
-        .exits(&[Exit::Assertion(Assertion::IsFollower)]).fixed_by(Bug::LEADER_WITHOUT_ADDRESS).unhashed_if(&[&[Restart]]).with_page(),
+        .exits(&[Exit::Assertion(Assertion::IsFollower)]).fixed_by(Bug::LEADER_WITHOUT_ADDRESS).documented_exit().with_page(),
     finding("sole-voter-killed-while-voting", "On 3.9, the next start of the only voter fails if it was killed between voting \
                    for itself and becoming leader.")
-        .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote]).unhashed_if(&[&[Restart, NoPreVote]]).with_page()
+        .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote]).documented_exit().with_page()
         .case_of(Bug::SOLE_CANDIDATE_RESTART)
         .workaround(RESTART),
     finding("removed-voter-voted-for-itself", "A removed voter whose quorum-state holds a vote for itself does not start again.")
         .exits(&[Exit::Assertion(Assertion::IsVoter)]).fixed_by(Bug::OWN_VOTE_OF_NO_VOTER).with_page(),
     finding("leader-with-an-empty-disk", "A leader that restarts immediately with an empty disk exits when the other nodes \
                    report it as the leader.")
-        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]).needs(&[Reformat]).unhashed_if(&[&[Restart]]).with_page()
+        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]).needs(&[Reformat]).documented_exit().with_page()
         .workaround("Start the process again after the others have elected a leader."),
     finding("voter-of-a-lost-directory", "If a node was reformatted, an upgrade to kraft.version 1 can record it under its old \
                    directory id. The quorum then has one voter fewer than its voter set lists.")
         .symptoms(&[&[NoActiveController, VoterChangePending]]).needs(&[KRaftVersionUpgrade]).with_page()
         .workaround("Wait a minute between the start of a reformatted controller and the upgrade of kraft.version."),
     finding("removed-voter-answers", "A leader exits when a voter that was just removed responds to its BeginQuorumEpoch request.")
-        .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).unhashed_if(&[&[VoterSetInLog]]).with_page()
+        .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).documented_exit().with_page()
         .workaround(RESTART),
     finding("vote-left-by-4.x", "After a rollback from 4.x to 3.9, a controller that voted for itself in the epoch of the last leader exits.")
-        .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).unhashed_if(&[&[OldVote], &[Restart, NoPreVote]])
+        .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).documented_exit()
         .with_page()
         .workaround("Start the process again after the others have elected a leader."),
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.4 never writes the bootstrap records of the zero checkpoint to the log. Up to 4.2, it \
@@ -65,10 +65,10 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .workaround("Until every controller runs 4.1 or later, upgrade features one by one, and leave out kraft.version."),
     finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
         .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters])
-        .unhashed_if(&[&[DynamicVoters]])
+        .documented_exit()
         .workaround(RESTART),
     finding("batch-larger-than-a-segment", "With the small segments of some random runs, a process exits on a batch that does not fit.")
-        .exits(&[Exit::BatchTooLarge]).needs(&[SmallSegments]).unhashed_if(&[&[SmallSegments]]),
+        .exits(&[Exit::BatchTooLarge]).needs(&[SmallSegments]).documented_exit(),
     finding("retired-controller-blocks-upgrade", "A controller that was retired on an older release stays registered, so every level \
                    that it did not support is refused (KAFKA-20295).")
         .symptoms(&[&[FeatureChangePending]]).needs(&[RetiredController])

@@ -106,8 +106,7 @@ pub struct KnownFailure {
     symptoms: &'static [&'static [Symptom]],
     pub(super) exits: &'static [ExitReason],
     pub(crate) signatures: &'static [SignaturePattern],
-    /// If all preconditions of any set hold, the exit is left out of the run's hash and of a version 1 scenario's verdict.
-    pub(super) unhashed_if: &'static [&'static [Precondition]],
+    pub(super) is_documented_exit: bool,
 }
 
 const EMPTY: KnownFailure = KnownFailure {
@@ -122,7 +121,7 @@ const EMPTY: KnownFailure = KnownFailure {
     symptoms: &[],
     exits: &[],
     signatures: &[],
-    unhashed_if: &[],
+    is_documented_exit: false,
 };
 
 pub(super) const fn bug(bug: &'static KnownBug) -> KnownFailure {
@@ -161,9 +160,9 @@ impl KnownFailure {
         }
     }
 
-    pub(super) const fn unhashed_if(self, unhashed_if: &'static [&'static [Precondition]]) -> Self {
+    pub(super) const fn documented_exit(self) -> Self {
         KnownFailure {
-            unhashed_if,
+            is_documented_exit: true,
             ..self
         }
     }

@@ -58,6 +58,8 @@ pub enum Declaration {
     Pedantic,
     /// `version 1`: the version of the file format.
     Version(u32),
+    /// `accept KAFKA-17333`: the known bugs that do not fail the run, or `all` or `none`.
+    Accept(Vec<Spanned<String>>),
 }
 
 impl Declaration {
@@ -80,6 +82,7 @@ impl Declaration {
                 | Declaration::Strict
                 | Declaration::Pedantic
                 | Declaration::Version(_)
+                | Declaration::Accept(_)
         )
     }
 }

@@ -60,8 +60,10 @@ fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
     alt((
         after("connection", keyword("errors")).map(|_| Declaration::ConnectionErrors),
         after("format-seed", number("a whole number")).map(Declaration::FormatSeed),
-        keyword("strict").value(Declaration::Strict),
-        keyword("pedantic").value(Declaration::Pedantic),
+        alt((
+            keyword("strict").value(Declaration::Strict),
+            keyword("pedantic").value(Declaration::Pedantic),
+        )),
         after("release", release).map(Declaration::Release),
         after("set", (opt(node_number), property_name, word("a value")))
             .map(|(node, key, value)| Declaration::Set { node, key, value }),
@@ -69,8 +71,28 @@ fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
             .map(|(node, key)| Declaration::Unset { node, key }),
         after("with", text("a known bug").map(canonical_case)).map(Declaration::With),
         after("without", text("a known bug").map(canonical_case)).map(Declaration::Without),
+        after("accept", repeat(1.., text("a known bug")))
+            .map(split_at_commas)
+            .map(Declaration::Accept),
     ))
     .parse_next(input)
+}
+
+/// The names of `accept` may be separated by commas, as those of `--accept` are.
+fn split_at_commas(words: Vec<Spanned<String>>) -> Vec<Spanned<String>> {
+    let names = words.into_iter().flat_map(|word| {
+        let names = word
+            .value
+            .split(',')
+            .filter(|name| !name.is_empty() || word.value.is_empty());
+        names
+            .map(|name| Spanned {
+                value: name.to_owned(),
+                ..word.clone()
+            })
+            .collect::<Vec<_>>()
+    });
+    names.collect()
 }
 
 /// Parses the key of `set`. Other commands take `all` as their nodes, so `set all KEY VALUE` is a likely mistake.
@@ -121,6 +143,12 @@ impl fmt::Display for Declaration {
             Declaration::Clock(ms) => write!(f, "clock {}", moment::format(*ms)),
             Declaration::With(bug) => write!(f, "with {}", word_or_quoted(&bug.value)),
             Declaration::Without(bug) => write!(f, "without {}", word_or_quoted(&bug.value)),
+            Declaration::Accept(names) => {
+                f.write_str("accept")?;
+                names
+                    .iter()
+                    .try_for_each(|name| write!(f, " {}", word_or_quoted(&name.value)))
+            }
             Declaration::Version(version) => write!(f, "version {version}"),
             Declaration::ConnectionErrors => f.write_str("connection errors"),
             Declaration::Strict => f.write_str("strict"),

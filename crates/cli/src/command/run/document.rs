@@ -1,6 +1,8 @@
 //! Serializes the results of `kraftsim run` as JSON. `held` and `schedules` duplicate `passed_count` and `seeds`, for compatibility.
 
-use engine::judge::{JudgedViolation, Status};
+use std::collections::BTreeMap;
+
+use engine::judge::{JudgedViolation, RunResult, Status};
 use engine::observer::{BootstrapOutcome, EventData, JournalEntry};
 use files::json;
 use scenario::{LineColumn, Problem};
@@ -8,6 +10,7 @@ use serde::{Serialize, Serializer};
 use serde_json::Value;
 
 use super::report::{RunReport, RunStatus};
+use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::builds::JarsCaveats;
 use crate::command::{checks, outcomes};
 
@@ -21,6 +24,7 @@ pub(crate) struct Include {
 #[derive(Serialize)]
 struct Document<'a> {
     version: u64,
+    result: &'static str,
     scenarios: Vec<ScenarioResult<'a>>,
     held: usize,
     passed_count: usize,
@@ -40,10 +44,16 @@ pub(crate) fn document(
     include: Include,
 ) -> impl Serialize {
     let passed = RunStatus::Passed.count(reports);
+    let results = reports.iter().map(RunReport::result);
     let has_real_node = reports.iter().any(RunReport::has_real_node);
     let scenarios = reports.iter().map(|report| scenario(report, include));
     Document {
         version: files::format_version::CURRENT,
+        result: results
+            .chain((unreadable > 0).then_some(RunResult::Failed))
+            .max()
+            .unwrap_or_default()
+            .name(),
         scenarios: scenarios.collect(),
         held: passed,
         passed_count: passed,
@@ -87,6 +97,8 @@ struct ScenarioResult<'a> {
     file: &'a str,
     scenario: String,
     title: Option<&'a str>,
+    result: &'static str,
+    known_bugs_hit: Vec<KnownBugDocument>,
     verdict: &'static str,
     passed: bool,
     only_output_differs: bool,
@@ -190,6 +202,8 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         file: &report.source.name,
         scenario: format!("{:016x}", report.scenario.full_digest()),
         title: outcome.title.as_deref(),
+        result: report.result().name(),
+        known_bugs_hit: known_bugs_document(&report.known_bugs()),
         verdict: match report.status() {
             RunStatus::Passed => "held",
             RunStatus::Failed => "failed",
@@ -283,6 +297,7 @@ struct FailedSeed<'a> {
 struct SeedRunsDocument<'a> {
     #[serde(rename = "ran")]
     run_count: u64,
+    results: BTreeMap<&'static str, u64>,
     checks: checks::Document,
     outcomes: Vec<outcomes::Row>,
     warnings: usize,
@@ -299,6 +314,11 @@ fn seed_runs(report: &RunReport) -> Option<SeedRunsDocument<'_>> {
     });
     Some(SeedRunsDocument {
         run_count: runs.run_count,
+        results: runs
+            .results
+            .iter()
+            .map(|(result, count)| (result.name(), *count))
+            .collect(),
         checks: checks::document(&runs.outcomes.checks),
         outcomes: report.outcomes(),
         warnings: runs.warning_count,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use engine::describe::{counted, escape_unprintable, shell};
-use engine::judge::{Checks, Status, describe_causes, describe_causes_of};
+use engine::judge::{Checks, KnownBugsHit, RunResult, Status, describe_causes, describe_causes_of};
 use engine::observer::ActivationRow;
 use files::scenarios::ScenarioText;
 use invariants::SourceKind;
@@ -14,6 +14,7 @@ use terminal::{CommandError, Console};
 use super::failed_lines::{print_diff, print_failed_lines};
 use super::kafka_logs::stack_traces_of;
 use super::report::{RunReport, RunStatus};
+use crate::accept::{describe_results, known_bug_lines};
 use crate::output::print_line;
 
 const MAX_CAUSAL_EVENTS: usize = 20;
@@ -46,7 +47,7 @@ fn print_table(console: &mut Console, reports: &[RunReport]) -> Result<(), Comma
     let label = folder.map_or("scenario".to_owned(), |folder| {
         format!("scenario in {}", escape_unprintable(folder))
     });
-    let headings = [&label, "verdict", "bootstrap records from", "what it shows"];
+    let headings = [&label, "result", "bootstrap records from", "what it shows"];
     let mut rows = vec![(Tone::Strong, headings.map(str::to_owned))];
     for report in reports {
         let name = &report.source.name[folder.map_or(0, |folder| folder.len() + 1)..];
@@ -86,20 +87,28 @@ fn common_folder(reports: &[RunReport]) -> Option<&str> {
 }
 
 fn verdict(report: &RunReport) -> (Tone, &'static str) {
-    match (report.status(), report.change) {
-        (RunStatus::Passed, Some(change)) => (Tone::Good, change.name()),
-        (RunStatus::Passed, _) if !report.jar_releases().is_empty() && !report.has_real_node() => {
+    match (report.status(), report.result(), report.change) {
+        (RunStatus::Interrupted, ..) => (Tone::Warning, "interrupted"),
+        (RunStatus::Shared, ..) => (Tone::Warning, "shared"),
+        (RunStatus::Passed, RunResult::Failed, _) => {
+            (Tone::Warning, "failed (a warning in version 1)")
+        }
+        (RunStatus::Passed, RunResult::KnownBug, _) => (Tone::Warning, "known bug (accepted)"),
+        (RunStatus::Passed, RunResult::AsExpected, _) => (Tone::Good, "as expected"),
+        (RunStatus::Passed, _, Some(change)) => (Tone::Good, change.name()),
+        (RunStatus::Passed, ..) if !report.jar_releases().is_empty() && !report.has_real_node() => {
             (Tone::Faint, "passed (model)")
         }
-        (RunStatus::Passed, _) if !report.timing_lines.is_empty() => {
+        (RunStatus::Passed, ..) if !report.timing_lines.is_empty() => {
             (Tone::Good, "passed (timing)")
         }
-        (RunStatus::Passed, _) => (Tone::Good, "passed"),
-        (RunStatus::Interrupted, _) => (Tone::Warning, "interrupted"),
-        (RunStatus::Shared, _) => (Tone::Warning, "shared"),
-        (RunStatus::Failed, Some(super::report::Change::Introduced)) => (Tone::Bad, "INTRODUCED"),
-        (RunStatus::Failed, _) if report.only_output_differs() => (Tone::Bad, "OUTPUT"),
-        (RunStatus::Failed, _) => (Tone::Bad, "FAILED"),
+        (RunStatus::Passed, ..) => (Tone::Good, "passed"),
+        (RunStatus::Failed, _, Some(super::report::Change::Introduced)) => {
+            (Tone::Bad, "INTRODUCED")
+        }
+        (RunStatus::Failed, RunResult::KnownBug, _) => (Tone::Bad, "KNOWN BUG"),
+        (RunStatus::Failed, ..) if report.only_output_differs() => (Tone::Bad, "OUTPUT"),
+        (RunStatus::Failed, ..) => (Tone::Bad, "FAILED"),
     }
 }
 
@@ -129,8 +138,15 @@ fn print_summary(
     reports: &[RunReport],
     unreadable_count: usize,
 ) -> Result<(), CommandError> {
-    let passed = RunStatus::Passed.count(reports);
-    let failed = RunStatus::Failed.count(reports);
+    let finished = reports
+        .iter()
+        .filter(|report| matches!(report.status(), RunStatus::Passed | RunStatus::Failed));
+    let results = describe_results(|result| {
+        finished
+            .clone()
+            .filter(|report| report.result() == result)
+            .count() as u64
+    });
     let labels = [
         (RunStatus::Shared, "shared with the baseline"),
         (RunStatus::Interrupted, "interrupted"),
@@ -169,15 +185,23 @@ fn print_summary(
     };
     let hash = super::report::hash(reports);
     let line = format!(
-        "{passed} passed, {failed} failed{only_output}{others}{seed_runs}{unreadable_note}{warnings}, {events} events, hash {hash:016x}"
+        "{results}{only_output}{others}{seed_runs}{unreadable_note}{warnings}, {events} events, hash {hash:016x}"
     );
-    let is_success = passed == reports.len() && unreadable_count == 0;
-    let tone = if is_success { Tone::Good } else { Tone::Bad };
-    let mut checks = Checks::default();
+    let is_success = RunStatus::Passed.count(reports) == reports.len() && unreadable_count == 0;
+    let (mut checks, mut bugs) = (Checks::default(), KnownBugsHit::default());
     for report in reports {
         checks.merge(report.checks());
+        bugs.merge(&report.known_bugs());
     }
+    let tone = match (is_success, bugs.is_empty()) {
+        (true, true) => Tone::Good,
+        (true, false) => Tone::Warning,
+        (false, _) => Tone::Bad,
+    };
     writeln!(console.out)?;
+    for line in known_bug_lines(&bugs) {
+        writeln!(console.out, "{line}")?;
+    }
     if reports.len() > 1 {
         print_line(console, Tone::Faint, LEGEND)?;
     }
@@ -307,19 +331,30 @@ pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result
     Ok(())
 }
 
-/// Prints the violations that fail the run, and the known bugs behind process exits that only cause a warning.
+/// Prints the violations that the scenario does not expect, and the known bugs behind process exits that only cause a warning.
 fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
     let (name, judgement) = (
         escape_unprintable(&report.source.name),
         &report.outcome.judgement,
     );
-    let mut failures: Vec<_> = judgement.failures().collect();
+    let mut failures: Vec<_> = judgement
+        .failures()
+        .chain(judgement.with_status(Status::Accepted))
+        .collect();
     while !failures.is_empty() {
         let failure = failures.remove(0);
         let violation = &failure.violation;
-        let message = scenario::modernize_message(violation);
-        let line = format!("{name}: {message} (after {})", violation.at);
-        print_line(console, Tone::Bad, &escape_unprintable(&line))?;
+        let line = format!("{name}: {violation} (after {})", violation.at);
+        let is_accepted = judgement.status(failure) == Status::Accepted;
+        print_line(
+            console,
+            if is_accepted {
+                Tone::Warning
+            } else {
+                Tone::Bad
+            },
+            &escape_unprintable(&line),
+        )?;
         match violation.breach.exit_justification().and(violation.node) {
             Some(node) => writeln!(console.out, "  to allow it, add `expect exited {node}`")?,
             None => writeln!(console.out, "  {}: {}", violation.id, violation.statement())?,
@@ -355,27 +390,43 @@ fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Resul
     Ok(())
 }
 
-/// Prints the first failing seed for each set of known causes.
+/// Prints how many seeds have each result, and the first failing seed for each set of known causes.
 fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
-    let Some(seeds) = report
-        .seed_runs
-        .as_ref()
-        .filter(|seeds| !seeds.failed.is_empty())
-    else {
+    let Some(seeds) = &report.seed_runs else {
         return Ok(());
     };
+    if seeds
+        .results
+        .keys()
+        .any(|result| *result > RunResult::AsExpected)
+    {
+        let results = describe_results(|result| seeds.results.get(&result).copied().unwrap_or(0));
+        writeln!(
+            console.out,
+            "{}: of its seeds, {results}",
+            escape_unprintable(&report.source.name)
+        )?;
+    }
+    if seeds.failed.is_empty() {
+        return Ok(());
+    }
     let mut by_causes = BTreeMap::new();
     for (seed, failure) in &seeds.failed {
         by_causes
-            .entry(&failure.causes)
+            .entry((&failure.causes, failure.result))
             .or_insert((0, *seed, &failure.message))
             .0 += 1;
     }
     let (name, total) = (&report.source.name, seeds.run_count);
-    for (causes, (count, seed, message)) in by_causes {
-        let message = scenario::modernize_message(message);
-        let line =
-            format!("{name}: fails in {count} of {total} seeds, first with seed {seed}: {message}");
+    for ((causes, result), (count, seed, message)) in by_causes {
+        let verb = if result == RunResult::KnownBug {
+            "hits a known bug"
+        } else {
+            "fails"
+        };
+        let line = format!(
+            "{name}: {verb} in {count} of {total} seeds, first with seed {seed}: {message}"
+        );
         print_line(console, Tone::Bad, &escape_unprintable(&line))?;
         if !causes.is_empty() {
             writeln!(console.out, "  {}", describe_causes(causes))?;

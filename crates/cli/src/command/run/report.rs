@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use campaign::runs_hash::RunsHash;
 use engine::describe::{escape_unprintable, shell};
-use engine::judge::Checks;
+use engine::judge::{Checks, KnownBugsHit, RunResult};
 use engine::observer::JournalEntry;
 use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, convert_scenario};
 use files::json::Secrets;
@@ -33,6 +33,8 @@ pub(crate) struct RunReport {
     pub(crate) timing_lines: Vec<usize>,
     /// The commands that `--insert` added to the scenario, separated by semicolons.
     pub(crate) inserted: Option<String>,
+    /// `--accept` as printed commands repeat it.
+    pub(crate) accept_flag: String,
     /// The comparison with the `--baseline` build; `None` without that option, or if the scenario passes on both builds.
     pub(crate) change: Option<Change>,
 }
@@ -46,7 +48,10 @@ pub(crate) struct SeedRuns {
     pub(super) measurements: SeedMeasurements,
     /// Whether Ctrl-C skipped some seeds.
     pub(crate) is_interrupted: bool,
-    /// The seeds that failed, each with its first failure and its known causes.
+    /// The number of seeds with each result.
+    pub(crate) results: BTreeMap<RunResult, u64>,
+    pub(crate) known_bugs: KnownBugsHit,
+    /// The seeds that give exit status 1, each with its first failure and its known causes.
     pub(crate) failed: Vec<(u64, SeedFailure)>,
     pub(crate) warning_count: usize,
     /// Maps the byte offset of a command to the first seed with a warning, that warning, and the number of occurrences.
@@ -55,10 +60,12 @@ pub(crate) struct SeedRuns {
 
 #[derive(Debug)]
 pub(crate) struct SeedFailure {
+    pub(crate) result: RunResult,
     pub(crate) message: String,
     pub(crate) causes: Vec<&'static str>,
 }
 
+/// What a scenario means for the exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RunStatus {
     Passed,
@@ -145,8 +152,9 @@ impl RunReport {
             format!(" --insert {}", shell::path(redacted.join(";")))
         });
         format!(
-            "kraftsim run --seed {seed}{}{}{} {file}",
+            "kraftsim run --seed {seed}{}{}{}{} {file}",
             inserted.unwrap_or_default(),
+            self.accept_flag,
             outcomes::flags(&self.options),
             crate::jars_args::binding_flags(&self.jars)
         )
@@ -231,6 +239,26 @@ impl RunReport {
             .checks()
             .skipped()
             .any(|skip| skip == invariants::Skip::RealNode)
+    }
+
+    /// The worst result of this run and of those of `--seeds`.
+    pub(crate) fn result(&self) -> RunResult {
+        if self.has_denied_warnings() || self.change == Some(Change::Introduced) {
+            return RunResult::Failed;
+        }
+        let of_seeds = self.seed_runs.iter().flat_map(|seeds| seeds.results.keys());
+        of_seeds
+            .copied()
+            .fold(self.outcome.judgement.result(), Ord::max)
+    }
+
+    /// The known bugs of this run and of those of `--seeds`.
+    pub(crate) fn known_bugs(&self) -> KnownBugsHit {
+        let mut bugs = self.outcome.judgement.known_bugs();
+        self.seed_runs
+            .iter()
+            .for_each(|seeds| bugs.merge(&seeds.known_bugs));
+        bugs
     }
 
     pub(crate) fn status(&self) -> RunStatus {

@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 
 use campaign::Seeds;
 use campaign::jobs::Jobs;
+use engine::judge::{RunResult, Transcript};
 use engine::playback::{Files, Options, ScenarioOutcome, run};
 use engine::{Measurements, run_timed};
 use scenario::{Problem, Scenario};
@@ -48,9 +49,17 @@ pub(super) fn run_all(
                 seed_runs
                     .failed
                     .extend(failure.map(|failure| (seed, failure)));
+                let result = outcome
+                    .as_ref()
+                    .map(|(outcome, _)| outcome.judgement.result());
+                *seed_runs
+                    .results
+                    .entry(result.unwrap_or(RunResult::Failed))
+                    .or_default() += 1;
                 let Some((outcome, measurements)) = outcome else {
                     return ControlFlow::Continue(());
                 };
+                seed_runs.known_bugs.merge(&outcome.judgement.known_bugs());
                 seed_runs.outcomes.add(&outcome, seed);
                 seed_runs.measurements.add(&measurements);
                 seed_runs.warning_count += outcome.warnings.len();
@@ -133,21 +142,38 @@ fn run_seed(
         Ok(results) => results,
         Err(problem) => {
             let (message, causes) = (describe(&problem), Vec::new());
-            return (Some(SeedFailure { message, causes }), None);
+            let result = RunResult::Failed;
+            return (
+                Some(SeedFailure {
+                    result,
+                    message,
+                    causes,
+                }),
+                None,
+            );
         }
     };
     // Drop the journal and the final node states (`left`), because results are buffered until earlier seeds finish.
     (outcome.journal, outcome.left) = Default::default();
     let judgement = &mut outcome.judgement;
+    judgement.policy = report.outcome.judgement.policy.clone();
+    (
+        judgement.policy.transcript,
+        judgement.policy.denies_warnings,
+    ) = (Transcript::Ignored, false);
     ScenarioInputs::new(&scenario, &report.options, &report.loaded)
         .attribute(judgement, outcome.events);
     let violation = judgement
         .first_failure()
         .map(|failure| failure.violation.to_string());
     let message = violation.or_else(|| judgement.failed_lines().next().map(describe));
-    let causes = Vec::from_iter(judgement.causes());
+    let (result, causes) = (judgement.result(), Vec::from_iter(judgement.causes()));
     (
-        message.map(|message| SeedFailure { message, causes }),
+        message.map(|message| SeedFailure {
+            result,
+            message,
+            causes,
+        }),
         Some((outcome, measurements)),
     )
 }

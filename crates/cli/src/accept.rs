@@ -1,0 +1,145 @@
+//! `--accept`, and what every command says about the known bugs that it has hit.
+
+use std::cmp::Reverse;
+
+use clap::Args;
+use engine::judge::{Acceptance, AcceptedBugs, KnownBugsHit, RunResult, canonical_name};
+use invariants::known_failures::findings;
+use releases::{KNOWN_BUGS, harm};
+use serde::Serialize;
+use terminal::Diagnosis;
+
+const ALL: &str = "all";
+const NONE: &str = "none";
+
+/// The option that decides whether a known bug gives exit status 1.
+#[derive(Clone, Debug, Default, Args)]
+#[non_exhaustive]
+pub struct AcceptArgs {
+    /// Exit with 0 although these known bugs occur; or `all`, or `none`. Names add to the `accept` lines of a scenario. A bug that
+    /// --with injects is never accepted
+    #[arg(long, value_name = "NAME,…|all|none", value_delimiter = ',', value_parser = parse_name)]
+    accept: Vec<&'static str>,
+}
+
+impl AcceptArgs {
+    /// The accepted bugs; `None` if the option is not given.
+    pub(crate) fn resolve(&self) -> Result<Option<AcceptedBugs>, Diagnosis> {
+        resolve(&self.accept)
+    }
+
+    /// The option for a printed command, after a space; empty if it is not given.
+    pub(crate) fn flag(&self) -> String {
+        match self.accept.join(",") {
+            names if names.is_empty() => names,
+            names => format!(" --accept {names}"),
+        }
+    }
+}
+
+/// Parses one value of `--accept` to its spelling in results.
+pub(crate) fn parse_name(text: &str) -> Result<&'static str, String> {
+    let text = text.trim();
+    let other = [ALL, NONE, upgrade::Hazard::MIN_ISR_OVERRIDDEN.name]
+        .into_iter()
+        .find(|name| name.eq_ignore_ascii_case(text));
+    other.or_else(|| canonical_name(text)).ok_or_else(|| {
+        let catalogue = invariants::Invariants::catalogue();
+        if catalogue
+            .iter()
+            .any(|(id, ..)| id.eq_ignore_ascii_case(text))
+        {
+            return "this is an invariant; name the known bug that the run prints as its cause"
+                .to_owned();
+        }
+        let names = findings()
+            .map(|(name, _)| name)
+            .chain(KNOWN_BUGS.iter().map(|bug| bug.id));
+        format!(
+            "expected `all`, `none`, or a known bug that a run has printed, such as {}",
+            releases::nearest(text, names)
+        )
+    })
+}
+
+/// The bugs that the parsed values of `--accept` select; `None` if there is no value.
+pub(crate) fn resolve(names: &[&str]) -> Result<Option<AcceptedBugs>, Diagnosis> {
+    if names.iter().any(|name| [ALL, NONE].contains(name))
+        && names.iter().any(|name| *name != names[0])
+    {
+        let error = Diagnosis::new("--accept has `all` or `none` beside another value");
+        return Err(error.advice("give only that word, or only the known bugs"));
+    }
+    Ok((!names.is_empty()).then(|| AcceptedBugs::named(names)))
+}
+
+/// Counts runs by result: `3 passed, 1 hit a known bug, 0 failed`. Passed and failed runs are mentioned even if there is none.
+pub(crate) fn describe_results(count: impl Fn(RunResult) -> u64) -> String {
+    use RunResult::{AsExpected, Failed, KnownBug, Passed};
+    let parts = [Passed, AsExpected, KnownBug, Failed]
+        .into_iter()
+        .filter_map(|result| match (result, count(result)) {
+            (AsExpected | KnownBug, 0) => None,
+            (KnownBug, count) => Some(format!("{count} hit a {result}")),
+            (_, count) => Some(format!("{count} {result}")),
+        });
+    parts.collect::<Vec<_>>().join(", ")
+}
+
+/// One line for each bug, the most severe first, and then how to accept those that fail and to fail those that a default accepts.
+pub(crate) fn known_bug_lines(bugs: &KnownBugsHit) -> Vec<String> {
+    let mut bugs: Vec<_> = bugs.iter().collect();
+    bugs.sort_by_key(|(name, _)| Reverse(harm(name).map(|harm| harm.severity)));
+    let line = |(name, acceptance): &(&str, Acceptance)| {
+        let state = match acceptance {
+            Acceptance::Injected => "injected, so never accepted",
+            Acceptance::ByDefault => "accepted by default",
+            Acceptance::Explicitly => "accepted",
+            _ => "not accepted",
+        };
+        let harm = harm(name).map(|harm| format!(", {harm}"));
+        format!("known bug {name} ({state}){}", harm.unwrap_or_default())
+    };
+    let names = |is_selected: fn(Acceptance) -> bool| {
+        let selected = bugs
+            .iter()
+            .filter(|(_, acceptance)| is_selected(*acceptance));
+        selected
+            .map(|(name, _)| *name)
+            .collect::<Vec<_>>()
+            .join(",")
+    };
+    let mut lines: Vec<String> = bugs.iter().map(line).collect();
+    if !names(|acceptance| acceptance == Acceptance::NotAccepted).is_empty() {
+        // The option replaces the default, so it must repeat what is accepted already.
+        let all = names(|acceptance| acceptance != Acceptance::Injected);
+        lines.push(format!("  to accept: --accept {all}"));
+    }
+    if !names(|acceptance| acceptance == Acceptance::ByDefault).is_empty() {
+        lines.push(
+            "  --accept decides what is accepted: with --accept none, every known bug fails"
+                .to_owned(),
+        );
+    }
+    lines
+}
+
+/// An entry of the JSON key `known_bugs_hit`.
+#[derive(Serialize)]
+pub(crate) struct KnownBugDocument {
+    name: String,
+    severity: Option<&'static str>,
+    harm: Option<&'static str>,
+    acceptance: &'static str,
+}
+
+/// The value of the JSON key `known_bugs_hit`.
+pub(crate) fn known_bugs_document(bugs: &KnownBugsHit) -> Vec<KnownBugDocument> {
+    let entry = |(name, acceptance): (&str, Acceptance)| KnownBugDocument {
+        name: name.to_owned(),
+        severity: harm(name).map(|harm| harm.severity.name()),
+        harm: harm(name).map(|harm| harm.sentence),
+        acceptance: acceptance.name(),
+    };
+    bugs.iter().map(entry).collect()
+}

@@ -1,0 +1,98 @@
+use invariants::{Breach, Invariants, Occasion, StrictProperty};
+use records::NodeId;
+
+use super::*;
+
+const BUG: &str = "MISSING-EPOCHS";
+const OTHER_BUG: &str = "KAFKA-20839";
+
+/// A run with one violation that has these causes.
+fn judged(
+    occasion: Occasion,
+    accepted: AcceptedBugs,
+    causes: &[&'static str],
+    injected: &[String],
+) -> Judgement {
+    let mut run = Invariants::strict();
+    run.set_occasion(occasion);
+    let breach = Breach::HighWatermarkDecreased { from: 2, to: 1 };
+    run.report(
+        determinism::Time::ZERO,
+        NodeId(1),
+        StrictProperty::EffectsMatch,
+        breach,
+    );
+    let mut judgement = Judgement::new(run.check_summary(), Policy::for_random_runs(accepted));
+    judgement.attribute(Status::Failed, injected, |_| vec![causes.to_vec()]);
+    judgement
+}
+
+#[test]
+fn acceptance_decides_the_status_and_never_the_result() {
+    for occasion in [Occasion::Event, Occasion::ChangedDisk, Occasion::Recheck] {
+        for (accepted, is_accepted) in [
+            (AcceptedBugs::All, true),
+            (AcceptedBugs::named(["missing-epochs", "20839"]), true),
+            (AcceptedBugs::named([BUG]), false),
+            (AcceptedBugs::DocumentedExits, false),
+            (AcceptedBugs::NONE, false),
+        ] {
+            let judgement = judged(occasion, accepted, &[BUG, OTHER_BUG], &[]);
+            assert_eq!(
+                (judgement.result(), judgement.passed()),
+                (RunResult::KnownBug, is_accepted)
+            );
+        }
+    }
+}
+
+#[test]
+fn an_unknown_or_injected_cause_fails_whatever_is_accepted() {
+    for (causes, injected) in [
+        (&[][..], vec![]),
+        (&[BUG, OTHER_BUG], vec!["20839".to_owned()]),
+    ] {
+        let judgement = judged(Occasion::Event, AcceptedBugs::All, causes, &injected);
+        assert_eq!(
+            (judgement.result(), judgement.passed()),
+            (RunResult::Failed, false)
+        );
+    }
+}
+
+#[test]
+fn released_policies_accept_what_their_release_did_not_report() {
+    let only =
+        |names: &[&str]| AcceptedBugs::Only(names.iter().map(|name| (*name).to_owned()).collect());
+    for (accepted, occasion, expected) in [
+        (
+            AcceptedBugs::Standard,
+            Occasion::Event,
+            Acceptance::NotAccepted,
+        ),
+        (
+            AcceptedBugs::Standard,
+            Occasion::ChangedDisk,
+            Acceptance::ByDefault,
+        ),
+        (only(&[OTHER_BUG]), Occasion::Event, Acceptance::NotAccepted),
+        (only(&[OTHER_BUG]), Occasion::Recheck, Acceptance::ByDefault),
+        (only(&[]), Occasion::Recheck, Acceptance::NotAccepted),
+    ] {
+        let bugs = judged(occasion, accepted, &[BUG], &[]).known_bugs();
+        assert_eq!(bugs.iter().collect::<Vec<_>>(), [(BUG, expected)]);
+    }
+}
+
+#[test]
+fn names_add_to_the_lines_of_a_scenario_and_none_replaces_them() {
+    let policy = Policy::of(&scenario::parse("accept missing-epochs\ncontrollers 1\n").unwrap());
+    let with = |name| {
+        policy
+            .clone()
+            .accepting(Some(AcceptedBugs::named([name])))
+            .accepted
+    };
+    assert_eq!(with(OTHER_BUG), AcceptedBugs::named([BUG, OTHER_BUG]));
+    assert_eq!(with("none"), AcceptedBugs::NONE);
+}
