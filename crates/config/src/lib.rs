@@ -35,8 +35,9 @@ mod server;
 pub use java_date::java_date;
 pub use java_number::parse_java_integer;
 pub use server::{
-    AutoJoin, ConfigError, HostAndPort, LeaderRebalance, Listener, MAX_ITEMS, MetadataLogSettings,
-    ProcessRole, QuorumSettings, ServerConfig, TopicSettings, ZookeeperMigration,
+    AutoJoin, ConfigError, HostAndPort, LeaderRebalance, Listener, MAX_ITEMS, MIN_ISR,
+    MetadataLogSettings, ProcessRole, QuorumSettings, ServerConfig, TopicSettings,
+    ZookeeperMigration,
 };
 
 #[allow(deprecated, reason = "a released path")]

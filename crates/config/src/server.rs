@@ -24,6 +24,9 @@ pub use settings::{AutoJoin, LeaderRebalance, MetadataLogSettings, QuorumSetting
 pub use values::MAX_ITEMS;
 use values::{Entries, Values};
 
+/// The key of [`ServerConfig::min_insync_replicas`]. The dynamic configs of brokers and topics have the same key.
+pub const MIN_ISR: &str = "min.insync.replicas";
+
 impl ServerConfig {
     /// Parses and validates key-value `entries`, in file order, as the Kafka release does at startup or in `kafka-storage format`.
     pub fn parse<K: Into<String>, V: Into<String>>(
@@ -95,7 +98,7 @@ impl ServerConfig {
             quorum: QuorumSettings::read(values),
             metadata_log: MetadataLogSettings::read(values),
             topics: TopicSettings::read(values),
-            min_insync_replicas: values.int("min.insync.replicas", 1),
+            min_insync_replicas: values.int(MIN_ISR, 1),
             unstable_feature_versions: unstable_versions(values),
             inter_broker_protocol_version: values
                 .entries

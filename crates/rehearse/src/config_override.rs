@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use config::{ProcessRole, ServerConfig};
+use config::{MIN_ISR, ProcessRole, ServerConfig};
 use engine::describe::nodes;
 use engine::run::Run;
 use node::NodeView;
@@ -20,7 +20,6 @@ use world::Machine;
 use crate::plan::Plan;
 use crate::serial;
 
-pub(crate) const MIN_ISR: &str = "min.insync.replicas";
 /// The kind of the problem, and of the unchecked part, in JSON.
 pub(crate) const KIND: &str = "min-isr-overridden";
 

@@ -1,5 +1,6 @@
 //! Classifies partitions as offline, under min ISR or under-replicated.
 
+use config::MIN_ISR;
 use image::MetadataImage;
 use image::parts::configs::{BROKER, TOPIC};
 use node::NodeView;
@@ -7,8 +8,6 @@ use records::NodeId;
 use scenario::condition::PartitionState;
 
 use super::run::Run;
-
-const MIN_ISR: &str = "min.insync.replicas";
 
 /// The partitions in one node's metadata image.
 #[derive(Clone, Copy, Debug)]

@@ -1,5 +1,6 @@
 //! Finds out who wrote the cluster-wide `min.insync.replicas` of the given metadata.
 
+use config::MIN_ISR;
 use invariants::records;
 use quorum_controller::request::ResourceKind;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
@@ -7,7 +8,7 @@ use records::metadata::MetadataRecord;
 
 use super::contents::Expectation;
 use super::{Entity, Inventory};
-use crate::config_override::{Author, MIN_ISR};
+use crate::config_override::Author;
 
 /// The broker name of a `min.insync.replicas` config, empty for the cluster default. `None` for any other entity.
 pub(super) fn min_isr_broker(entity: &Entity) -> Option<&str> {
