@@ -24,6 +24,8 @@ pub struct CheckSummary {
     pub skipped: BTreeSet<Skip>,
     /// What each of the `skipped` checks left out, and when. One that concerns the whole run has no entry.
     pub skipped_parts: BTreeMap<(Skip, Subject), Period>,
+    /// How often each of the `skipped` checks left out each subject, or something that has no subject.
+    pub skip_counts: BTreeMap<(Skip, Option<Subject>), u64>,
     /// For each violated invariant, the last time at which it was violated in a new way.
     pub last_symptom: BTreeMap<&'static str, Time>,
     /// The ids of the invariants that made at least one comparison. A custom invariant is included after its first observation.
@@ -83,12 +85,22 @@ impl CheckSummary {
         skip: Skip,
         subject: Subject,
     ) {
-        self.skipped.insert(skip);
+        let key = (skip, subject);
+        // The end of a period is no new skip.
+        if self
+            .skipped_parts
+            .get(&key)
+            .is_none_or(|period| period.until.is_some())
+        {
+            self.count_skip(skip, Some(key.1.clone()), 1);
+        }
         let period = Period { from: now, until };
-        self.skipped_parts
-            .entry((skip, subject))
-            .or_insert(period)
-            .until = until;
+        self.skipped_parts.entry(key).or_insert(period).until = until;
+    }
+
+    pub(crate) fn count_skip(&mut self, skip: Skip, subject: Option<Subject>, count: u64) {
+        self.skipped.insert(skip);
+        *self.skip_counts.entry((skip, subject)).or_default() += count;
     }
 
     pub(crate) fn skip_once(&mut self, now: Time, skip: Skip, subject: Subject) {

@@ -72,8 +72,8 @@ macro_rules! group {
             pub(crate) const KINDS: &[(&str, CheckKind)] = &[$((<$kind>::ID, <$kind>::KIND),)*];
 
             /// Returns each checker with its [`Checker::EXERCISED_BY`] and its coverage.
-            pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, Coverage)> {
-                vec![$((&self.$name.checker, <$kind>::EXERCISED_BY, self.$name.coverage),)*]
+            pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, &Coverage)> {
+                vec![$((&self.$name.checker, <$kind>::EXERCISED_BY, &self.$name.coverage),)*]
             }
         }
     };

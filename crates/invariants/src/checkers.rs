@@ -224,9 +224,7 @@ impl Invariants {
         summary.fill_released_fields();
         summary.checked = self.checked_ids();
         summary.is_strict = self.strict.is_some();
-        summary
-            .skipped
-            .extend(self.history.iter().flat_map(|history| history.skips()));
+        self.add_exemptions(&mut summary);
         summary
     }
 
@@ -245,7 +243,7 @@ impl Invariants {
         let custom = self
             .custom
             .iter()
-            .map(|custom| (custom.current.id(), custom.coverage));
+            .map(|custom| (custom.current.id(), &custom.coverage));
         let history_properties = self
             .history
             .iter()

@@ -1,28 +1,52 @@
-//! Tracks which checks a run has exercised, so that a check that compared nothing is not reported as passed.
+//! Tracks which checks a run has exercised, so that a check that compared nothing is not reported as passed, and what they let pass.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
-/// Whether a checker has made at least one comparison.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Coverage(bool);
+use crate::skip::Skip;
+
+/// Whether a checker has made at least one comparison, and how often each of its exemptions has applied.
+#[derive(Clone, Default)]
+pub(crate) struct Coverage {
+    is_marked: bool,
+    excused: BTreeMap<Skip, u64>,
+}
 
 impl Coverage {
     #[inline]
     pub(crate) fn mark(&mut self) {
-        self.0 = true;
+        self.is_marked = true;
     }
 
     #[inline]
     pub(crate) fn mark_if(&mut self, has_compared: bool) {
-        self.0 |= has_compared;
+        self.is_marked |= has_compared;
     }
 
-    pub(crate) fn is_marked(self) -> bool {
-        self.0
+    pub(crate) fn is_marked(&self) -> bool {
+        self.is_marked
+    }
+
+    /// Records that the checker lets something pass that violates its statement, or that it cannot judge.
+    pub(crate) fn excuse(&mut self, skip: Skip) {
+        *self.excused.entry(skip).or_default() += 1;
+    }
+
+    /// Calls [`Self::excuse`] if the exemption `applies`, and returns that.
+    #[inline]
+    pub(crate) fn excuse_if(&mut self, applies: bool, skip: Skip) -> bool {
+        if applies {
+            self.excuse(skip);
+        }
+        applies
+    }
+
+    pub(crate) fn excused(&self) -> impl Iterator<Item = (Skip, u64)> {
+        self.excused.iter().map(|(skip, count)| (*skip, *count))
     }
 }
 
-/// Omits the flag, because `Debug` output is hashed to compare simulation states, and coverage does not affect a run.
+/// Omits the fields, because `Debug` output is hashed to compare simulation states, and coverage does not affect a run.
 impl fmt::Debug for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("_")

@@ -10,6 +10,7 @@ use super::fact::Fact;
 use super::inspection::Inspection;
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
+use super::skip::Skip;
 
 /// A rule that must hold in every run. It receives the observations in order.
 pub trait Invariant {
@@ -39,6 +40,17 @@ impl<'a> Context<'a> {
             node,
             coverage,
         }
+    }
+
+    /// Records that the check lets something pass that violates its statement, or that it cannot judge.
+    pub(crate) fn excuse(&mut self, skip: Skip) {
+        self.coverage.excuse(skip);
+    }
+
+    /// Calls [`Self::excuse`] if the exemption `applies`, and returns that.
+    #[inline]
+    pub(crate) fn excuse_if(&mut self, applies: bool, skip: Skip) -> bool {
+        self.coverage.excuse_if(applies, skip)
     }
 }
 

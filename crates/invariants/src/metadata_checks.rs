@@ -36,7 +36,7 @@ impl MetadataChecks {
     }
 
     /// Returns each promise with its required input and its coverage.
-    pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, Coverage)> {
+    pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, &Coverage)> {
         let pedantic = self.pedantic.iter().flat_map(PedanticPromises::all);
         self.promises.all().into_iter().chain(pedantic).collect()
     }

@@ -250,6 +250,15 @@ impl<'a> Change<'a> {
         self.may_be_split || self.batch.iter().any(|other| is_match(&other.record))
     }
 
+    /// Whether the batch has changed the record's partition before, or the first partition of its topic.
+    pub(crate) fn has_earlier_state(&self) -> bool {
+        let MetadataRecord::PartitionChange(change) = self.record else {
+            return false;
+        };
+        let has_changed = |index| self.earlier.0.contains_key(&(change.topic_id, index));
+        has_changed(change.partition_id) || has_changed(0)
+    }
+
     /// The states of the partition before the earlier records of this batch. Kafka computes all records of a request from the state
     /// before it, so any of these may be the basis of this record.
     pub(crate) fn earlier_states(
@@ -305,24 +314,18 @@ pub struct Exchange<'a> {
     pub(crate) now: Time,
     /// The offset of the last committed record.
     pub(crate) offset: i64,
-    /// `None` unless the controller had written the newest committed batch, both at the arrival and now.
-    pub(crate) state: Option<ExchangeState<'a>>,
-}
-
-impl<'a> Exchange<'a> {
-    /// The metadata around a request that nothing else has interfered with, and its response, unless it failed as a whole.
-    pub(crate) fn in_isolation(&self) -> Option<(ExchangeState<'a>, &'a ControllerResponse)> {
-        let state = self.state.filter(|state| state.is_alone);
-        state.zip(self.outcome.as_ref().ok())
-    }
-}
-
-/// The committed metadata around a request to the current leader.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct ExchangeState<'a> {
-    pub(crate) leader: &'a Leader,
+    /// The committed metadata at the arrival, and now. They are up to date only if there is a `leader`.
     pub(crate) before: &'a Metadata,
     pub(crate) after: &'a Metadata,
+    /// The controller, if it had written the newest committed batch, both at the arrival and now.
+    pub(crate) leader: Option<&'a Leader>,
     /// Whether the controller had no other request about the same kind of metadata in the meantime, and no bootstrap records to commit.
     pub(crate) is_alone: bool,
+}
+
+impl Exchange<'_> {
+    /// Whether nothing but the request can have changed the metadata that it is about.
+    pub(crate) fn is_isolated(&self) -> bool {
+        self.leader.is_some() && self.is_alone
+    }
 }

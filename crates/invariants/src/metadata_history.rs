@@ -11,12 +11,12 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Release;
 
 use crate::content::CommittedBatch;
+use crate::coverage::Coverage;
 use crate::fact::Fact;
 use crate::inspection::{Inspection, RequestKey};
-use crate::metadata_facts::{
-    Change, Course, EarlierPartitions, Exchange, ExchangeState, Leader, Metadata,
-};
+use crate::metadata_facts::{Change, Course, EarlierPartitions, Exchange, Leader, Metadata};
 use crate::observation::{Observed, ObservedImage};
+use crate::skip::Skip;
 
 /// One way to apply records for every run, whatever its releases are. This release rejects the fewest records, and keeps every config.
 static DIALECT: LazyLock<Dialect> = LazyLock::new(|| Dialect::from_rules(&Release::V3_9_2.rules()));
@@ -44,14 +44,18 @@ pub(crate) struct MetadataHistory {
     pending: BTreeMap<(NodeId, RequestKey), Pending>,
     /// Whether the records that were written before the run are passed on too.
     pub(crate) includes_recorded_log: bool,
+    /// Counts what is not passed on.
+    coverage: Coverage,
 }
 
 #[derive(Clone)]
 struct Pending {
     request: Arc<ControllerRequest>,
     arrived: Time,
-    /// The epoch and the committed metadata at the arrival, if the receiver had written the newest committed batch.
-    state: Option<(i32, Metadata)>,
+    /// The committed metadata at the arrival.
+    before: Metadata,
+    /// The epoch at the arrival, if the receiver had written the newest committed batch.
+    epoch: Option<i32>,
     is_alone: bool,
 }
 
@@ -129,29 +133,34 @@ impl MetadataHistory {
                 let Some(pending) = self.pending.remove(&(node, key)) else {
                     return;
                 };
-                let before = pending
-                    .state
-                    .as_ref()
-                    .filter(|(epoch, _)| *epoch == self.end.1);
-                let state = before
-                    .zip(self.current_leader(node))
-                    .map(|((_, before), leader)| ExchangeState {
-                        leader,
-                        before,
-                        after: &self.current,
-                        is_alone: pending.is_alone,
-                    });
+                let leader = self.current_leader(node);
                 emit(&Fact::Exchange(&Exchange {
                     request: &pending.request,
                     outcome,
                     arrived: pending.arrived,
                     now,
                     offset: self.end.0 - 1,
-                    state,
+                    before: &pending.before,
+                    after: &self.current,
+                    leader: leader.filter(|_| pending.epoch == Some(self.end.1)),
+                    is_alone: pending.is_alone,
                 }));
             }
             _ => {}
         }
+    }
+
+    /// How often records or operations were not passed on, for each reason.
+    pub(crate) fn excused(&self) -> impl Iterator<Item = (Skip, u64)> {
+        let unfinished = self
+            .is_operation_open()
+            .then_some((Skip::UnfinishedOperation, 1));
+        self.coverage.excused().chain(unfinished)
+    }
+
+    /// Whether records have taken effect that are not yet passed on as operations.
+    fn is_operation_open(&self) -> bool {
+        self.operations.is_some() && self.before_transaction.is_none()
     }
 
     /// `node`, if it has written the newest committed batch, and the committed metadata are known.
@@ -185,15 +194,14 @@ impl MetadataHistory {
             other.is_alone &= is_independent;
             is_alone &= is_independent;
         }
-        let state = self
-            .current_leader(node)
-            .map(|_| (self.end.1, self.current.clone()));
+        let epoch = self.current_leader(node).map(|_| self.end.1);
         self.pending.insert(
             (node, key),
             Pending {
                 request: request.clone(),
                 arrived: now,
-                state,
+                before: self.current.clone(),
+                epoch,
                 is_alone,
             },
         );
@@ -225,6 +233,8 @@ impl MetadataHistory {
         }
         if previous_epoch != epoch {
             // The new leader does not finish an operation of the old one.
+            self.coverage
+                .excuse_if(self.is_operation_open(), Skip::UnfinishedOperation);
             (self.operations, self.was_last_batch_full) = (None, false);
         }
         let leader = self.leaders.get(&epoch).copied();
@@ -240,6 +250,7 @@ impl MetadataHistory {
         for (offset, record) in batch.with_offsets().filter(|(_, record)| !is_no_op(record)) {
             // A record of an unknown type may change anything.
             if self.unknown_until.is_some() || record.as_opaque().is_some() {
+                self.coverage.excuse(Skip::UnknownMetadata);
                 self.forget_until(offset);
                 continue;
             }
@@ -248,7 +259,12 @@ impl MetadataHistory {
             }
             let before = self.current.clone();
             let is_applied = self.apply(record);
-            if self.injected.contains(record) || leader.is_none() && !self.includes_recorded_log {
+            let is_recorded = leader.is_none() && !self.includes_recorded_log;
+            if self
+                .coverage
+                .excuse_if(self.injected.contains(record), Skip::InjectedRecord)
+                || self.coverage.excuse_if(is_recorded, Skip::RecordedLog)
+            {
                 self.operations = None;
                 continue;
             }

@@ -132,6 +132,18 @@ impl Skip {
     }
 }
 
+const METADATA_PROMISES: [&str; 21] = [
+    "META-1", "BOOT-4", "BRK-3", "BRK-4", "BRK-5", "BRK-6", "BRK-7", "DIR-1", "DIR-2", "ELR-1",
+    "ELR-2", "FEAT-3", "FEAT-4", "LIN-4", "LIN-5", "META-2", "META-3", "PART-1", "PART-2",
+    "PART-3", "PART-4",
+];
+
+/// The promises that judge committed records.
+const RECORD_PROMISES: [&str; 16] = [
+    "META-1", "BRK-4", "BRK-5", "BRK-6", "DIR-1", "DIR-2", "ELR-1", "ELR-2", "FEAT-3", "FEAT-4",
+    "META-2", "META-3", "PART-1", "PART-2", "PART-3", "PART-4",
+];
+
 skips! {
     Replay, "SNAP-3/incomplete-log", NotApplicable, ["SNAP-3", "BOOT-2", "BRK-1", "FEAT-1", "TXN-1"],
         "The log's beginning is unknown, so a node is compared only once it has reached the snapshot at which the replay starts.";
@@ -213,9 +225,99 @@ skips! {
         "The response of a real controller to a simulated broker is not observed.";
     ChangedFiles, "LOG-1/changed-files", Stopped, ["LOG-1"],
         "Every node's files were changed, and not by formatting. Whether the earlier commits survive is not checked; use a condition.";
-    DivergedNode, "META-1/diverged-node", Omitted, ["META-1", "BOOT-4", "BRK-3", "BRK-4", "BRK-5", "BRK-6", "BRK-7", "DIR-1", "DIR-2",
-        "ELR-1", "ELR-2", "FEAT-3", "FEAT-4", "LIN-4", "LIN-5", "META-2", "META-3", "PART-1", "PART-2", "PART-3", "PART-4"],
+    DivergedNode, "META-1/diverged-node", Omitted, METADATA_PROMISES,
         "A node's metadata differ from the committed log, which is reported. Until it restarts, the wrong decisions that follow are not.";
     Handover, "LIVE-4/no-successor", NotApplicable, ["LIVE-4"],
         "LIVE-4 checks a handover only if the leader is one of at least three voters.";
+    UnknownMetadata, "META-1/unknown-metadata", NotApplicable, RECORD_PROMISES,
+        "A record is not judged while the metadata before it are unknown, as after a gap in the log or a record of an unknown type.";
+    InjectedRecord, "META-1/injected-record", NotApplicable, RECORD_PROMISES,
+        "A record that a scenario has injected is not the controller's decision.";
+    RecordedLog, "META-1/recorded-log", NotApplicable, RECORD_PROMISES,
+        "A record that was written before the run is not judged.";
+    UnknownRequest, "PART-1/unknown-request", NotApplicable, ["PART-1", "BOOT-3", "BRK-5", "DIR-1", "ELR-1", "FEAT-3", "LIN-2"],
+        "A record was written before the run, so the request for it and the settings of its writer are unknown.";
+    UnknownBeginning, "BOOT-1/unknown-beginning", NotApplicable, ["BOOT-1", "BRK-3", "FEAT-2", "LOG-1", "SNAP-1"],
+        "The check needs records from before the first one that the run has seen.";
+    UnknownVoters, "Q-1/unknown-voters", NotApplicable, ["Q-1", "LIN-1", "SNAP-4"],
+        "The voter set to compare with is in a snapshot or in the configuration, and not in the log.";
+    SplitOperation, "PART-1/split-operation", NotApplicable, ["PART-1", "BRK-6", "ELR-1", "ELR-2", "META-2", "META-3"],
+        "A record is in or after a full batch, so the record that justifies it may be in another batch.";
+    UnfinishedOperation, "PART-2/unfinished-operation", NotApplicable, ["PART-2", "BRK-6", "DIR-1", "ELR-2", "FEAT-4"],
+        "The epoch or the run has ended after a full batch, so the controller may not have written all records of its operation.";
+    EarlierState, "ELR-1/earlier-state", NotApplicable, ["ELR-1", "DIR-1", "META-3", "PART-1"],
+        "Kafka computes all records of a request from the state before it, so a record may ignore an earlier one of its batch.";
+    AmbiguousMinimum, "ELR-1/ambiguous-minimum", NotApplicable, ["ELR-1"],
+        "The minimum of the ISR is capped by the replication factor, which is ambiguous during a reassignment.";
+    LeaderHandover, "PART-1/handover", NotApplicable, ["PART-1", "BRK-3"],
+        "A leader may add its successor to the ISR and hand over in the same record.";
+    FailedLeader, "PART-1/failed-leader", NotApplicable, ["PART-1", "PART-2"],
+        "A partition's old leader seems able to lead, but the metadata cannot say that its last directory has failed.";
+    ReplicaCameOnline, "PART-2/came-online", NotApplicable, ["PART-2"],
+        "The assignment of an offline replica to a working directory starts no election.";
+    EligibleAfterCancellation, "PART-3/eligible-replica", NotApplicable, ["PART-3"],
+        "A cancellation leaves only a member of the ELR, which has all committed records.";
+    OverwrittenIsr, "PART-3/unclean-election", NotApplicable, ["PART-3"],
+        "An unclean election has overwritten the ISR with which a reassignment ended.";
+    ElectionInReassignment, "PART-4/election", NotApplicable, ["PART-4"],
+        "An election changes the ISR only after the controller has tested whether the reassignment is complete.";
+    Cancellation, "BRK-3/cancellation", NotApplicable, ["BRK-3", "BRK-6"],
+        "A cancelled reassignment can put any original replica into the ISR. Only PART-3 judges that.";
+    SeveralChanges, "BRK-3/several-changes", NotApplicable, ["BRK-3"],
+        "A partition has changed several times between two images, so only PART-1 judges the election.";
+    UnknownRelease, "BRK-2/unknown-release", NotApplicable, ["BRK-2"],
+        "An unfenced broker is not a process of this run, so its release is unknown.";
+    ServesAgain, "BRK-6/serves-again", NotApplicable, ["BRK-6"],
+        "The mark of a controlled shutdown stays until the next registration, also on a broker that asks to serve again.";
+    ReplacedDirectories, "DIR-1/registration", NotApplicable, ["DIR-1"],
+        "A registration replaces the directories of a leader's broker without a report that any has failed.";
+    OwnRegistration, "FEAT-3/active-controller", NotApplicable, ["FEAT-3"],
+        "The active controller knows its own levels, and its registration may be that of an earlier process.";
+    KRaftVersion, "FEAT-3/kraft-version", NotApplicable, ["FEAT-3", "BRK-2", "FEAT-4"],
+        "Raft keeps kraft.version, so a level of it in a metadata record has no effect.";
+    RetiredRecord, "FEAT-2/retired-record", NotApplicable, ["FEAT-2"],
+        "Only the first levels of metadata.version define a version of this record.";
+    NotANumber, "META-2/not-a-number", NotApplicable, ["META-2"],
+        "Kafka accepts NaN as the value of a quota.";
+    ConcurrentRequest, "LIN-4/overlap", NotApplicable, ["LIN-4", "LIN-5"],
+        "Another request, the bootstrap or a change of the leader may explain why the committed metadata do not match a response.";
+    ConfigNotDeleted, "LIN-4/dropped-config", NotApplicable, ["LIN-4"],
+        "A controller that has dropped a config writes no record to delete it.";
+    RepeatedItem, "LIN-4/subtraction", NotApplicable, ["LIN-4"],
+        "A subtraction from a list removes only one of several equal items.";
+    DeposedController, "LIN-2/deposed-controller", NotApplicable, ["LIN-2", "BRK-4", "BRK-7", "LIN-1"],
+        "A deposed controller responds from its own metadata, which may be old, or have records that were truncated.";
+    UncommittedState, "LIN-2/uncommitted-state", NotApplicable, ["LIN-2"],
+        "Kafka refuses a registration, a heartbeat or the unregistration of a controller at once, even because of an uncommitted \
+         record.";
+    Inconclusive, "LIN-2/inconclusive", NotApplicable, ["LIN-2"],
+        "A timeout, an unexpected error or the response of a node that does not lead says nothing about the metadata.";
+    Undetermined, "LIN-2/undetermined", NotApplicable, ["LIN-2"],
+        "The log does not determine whether a request is refused, as when that depends on a broker's session.";
+    UnmodelledResponse, "LIN-2/form-not-modelled", NotApplicable, ["LIN-2"],
+        "LIN-2 does not predict the response to this form of a request. Only LIN-3 judges it.";
+    ConcurrentConfig, "LIN-2/concurrent-config", NotApplicable, ["LIN-2"],
+        "Another request may have changed a broker's config in the batch that enables eligible leader replicas.";
+    RepeatedChange, "LIN-1/repeated-change", NotApplicable, ["LIN-1"],
+        "A refused change was committed, but another request has asked for it too.";
+    VersionUpdate, "LIN-1/version-update", NotApplicable, ["LIN-1"],
+        "A refused update of metadata.version or kraft.version has taken effect, perhaps by the bootstrap or by another request.";
+    AdoptedDecision, "LIN-3/adopted-decision", NotApplicable, ["LIN-3"],
+        "The model knows a time or an offset only as a range, or Kafka chooses at random, so it adopts the controller's decision.";
+    LateLeader, "LOG-1/late-leader", NotApplicable, ["LOG-1"],
+        "A late vote has made a node the leader of an epoch that has ended. It lacks committed records, and can commit nothing.";
+    DeletedRecords, "LOG-2/deleted-records", NotApplicable, ["LOG-2"],
+        "A log does not begin at offset 0, so its batches are compared without the earlier ones, and old no-op records not at all.";
+    DroppedVote, "LDR-1/dropped-vote", NotApplicable, ["LDR-1"],
+        "A replica may drop its vote once it knows the leader, and then restarts without it.";
+    ReplacedDisk, "LDR-2/replaced-disk", NotApplicable, ["LDR-2", "LDR-1"],
+        "A node whose files were changed from outside may have lost its epoch and its vote.";
+    UnconfirmedRemoval, "LDR-4/unconfirmed-removal", NotApplicable, ["LDR-4"],
+        "A leader that is no longer a voter must resign only once it has confirmed its removal.";
+    EarlierError, "RPC-1/earlier-error", NotApplicable, ["RPC-1"],
+        "Kafka refuses a malformed request before it checks the epoch and the receiver.";
+    RepeatedVote, "RPC-1/repeated-vote", NotApplicable, ["RPC-1"],
+        "A voter repeats its vote without comparing the logs again, although its own has grown.";
+    EmptyLog, "RPC-1/empty-log", NotApplicable, ["RPC-1"],
+        "The voter has only a snapshot, so its log is not compared with the candidate's.";
 }

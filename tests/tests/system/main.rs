@@ -23,6 +23,7 @@ mod crash_points;
 mod debugging;
 mod drive_oracle;
 mod edges;
+mod exemptions;
 mod exhaust;
 mod explore;
 mod explore_verdict;

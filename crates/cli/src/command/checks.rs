@@ -32,6 +32,7 @@ struct SkippedPart {
     subject: Option<String>,
     from_us: Option<u64>,
     until_us: Option<u64>,
+    count: Option<u64>,
 }
 
 fn skipped_parts(checks: &Checks, id: &str) -> Vec<SkippedPart> {
@@ -46,6 +47,7 @@ fn skipped_parts(checks: &Checks, id: &str) -> Vec<SkippedPart> {
             subject: found.map(|(subject, _)| subject.to_string()),
             from_us: found.map(|(_, period)| period.from.as_micros()),
             until_us: found.and_then(|(_, period)| Some(period.until?.as_micros())),
+            count: checks.skip_count(skip, found.map(|(subject, _)| subject)),
         };
         let mut parts = checks.skipped_parts(skip);
         all.push(part(parts.next()));

@@ -14,6 +14,7 @@ pub struct Checks {
     checked: BTreeSet<&'static str>,
     skipped: BTreeSet<Skip>,
     skipped_parts: BTreeMap<(Skip, Subject), Period>,
+    skip_counts: BTreeMap<(Skip, Option<Subject>), u64>,
     is_strict: bool,
     /// For each violated invariant: the worst status, and the known causes (bug ids) of each violation with that status.
     violated: BTreeMap<&'static str, (Status, BTreeSet<Vec<&'static str>>)>,
@@ -66,6 +67,7 @@ impl Checks {
             checked: summary.checked.clone(),
             skipped: summary.skipped.clone(),
             skipped_parts: summary.skipped_parts.clone(),
+            skip_counts: summary.skip_counts.clone(),
             is_strict: summary.is_strict,
             violated: BTreeMap::new(),
         }
@@ -94,6 +96,11 @@ impl Checks {
         parts.map(|((_, subject), period)| (subject, *period))
     }
 
+    /// How often `skip` has left out `subject`, or something that has no subject. `None` for the stored results of `explore`.
+    pub fn skip_count(&self, skip: Skip, subject: Option<&Subject>) -> Option<u64> {
+        self.skip_counts.get(&(skip, subject.cloned())).copied()
+    }
+
     /// Records violations of an invariant, with the known causes of each.
     pub fn add_violated(
         &mut self,
@@ -118,6 +125,9 @@ impl Checks {
         for (key, period) in other.skipped_parts {
             let own = self.skipped_parts.entry(key).or_insert(period);
             *own = own.union(period);
+        }
+        for (key, count) in other.skip_counts {
+            *self.skip_counts.entry(key).or_default() += count;
         }
         self.is_strict |= other.is_strict;
         for (id, (status, causes)) in other.violated {

@@ -5,9 +5,11 @@ use records::NodeId;
 use records::build::Build;
 
 use super::Invariants;
+use crate::check_summary::CheckSummary;
 use crate::conformance::audit;
 use crate::content::batch_hash;
 use crate::inspection::Inspection;
+use crate::metadata_checks::MetadataChecks;
 use crate::observation::{Observation, Observed};
 use crate::skip::{Skip, Subject};
 use crate::unknown_keys::checks_to_skip;
@@ -15,7 +17,36 @@ use crate::unknown_keys::checks_to_skip;
 impl Invariants {
     /// Records that a check does not apply to part of the run.
     pub fn skip(&mut self, skip: Skip) {
-        self.reports.summary.skipped.insert(skip);
+        self.reports.summary.count_skip(skip, None, 1);
+    }
+
+    /// Adds the exemptions that the checkers have counted. They are kept apart until now, so that they distinguish no states of a search.
+    pub(super) fn add_exemptions(&self, summary: &mut CheckSummary) {
+        let strict = self.strict.iter().flat_map(|strict| strict.all());
+        let counts = strict
+            .flat_map(|(_, _, coverage)| coverage.excused())
+            .chain(self.history.iter().flat_map(|history| history.excused()))
+            .chain(self.exemptions_of_cluster());
+        for (skip, count) in counts {
+            summary.count_skip(skip, None, count);
+        }
+        let counted = summary.skip_counts.keys().map(|(skip, _)| *skip);
+        summary.skipped.extend(counted);
+    }
+
+    /// The exemptions of the checkers that begin anew with each cluster.
+    fn exemptions_of_cluster(&self) -> Vec<(Skip, u64)> {
+        let metadata = self.metadata.as_deref();
+        let checkers = self.checkers.all().into_iter();
+        checkers
+            .chain(metadata.into_iter().flat_map(MetadataChecks::all))
+            .flat_map(|(_, _, coverage)| coverage.excused())
+            .chain(
+                metadata
+                    .into_iter()
+                    .flat_map(|metadata| metadata.history.excused()),
+            )
+            .collect()
     }
 
     /// Records that a check leaves out `subject` at this moment.
@@ -30,7 +61,7 @@ impl Invariants {
         self.reports.summary.skip_until(now, None, skip, subject);
     }
 
-    /// Whether `skip` has been recorded.
+    /// Whether `skip` has been recorded. Only [`Self::check_summary`] has the exemptions of the built-in checkers.
     pub fn has_skipped(&self, skip: Skip) -> bool {
         self.reports.summary.skipped.contains(&skip)
     }
@@ -79,6 +110,7 @@ impl Invariants {
             let subject = Subject::RecordsBefore(end);
             for skip in [Skip::NewCluster, Skip::ChangedFiles] {
                 summary.skipped_parts.remove(&(skip, subject.clone()));
+                summary.skip_counts.remove(&(skip, Some(subject.clone())));
                 if summary
                     .skipped_parts
                     .keys()
@@ -120,6 +152,10 @@ impl Invariants {
 
     /// Records that the commits so far are about to be forgotten, because a new cluster begins.
     pub(super) fn skip_previous_cluster(&mut self, now: Time) {
+        for (skip, count) in self.exemptions_of_cluster() {
+            let counts = &mut self.reports.summary.skip_counts;
+            *counts.entry((skip, None)).or_default() += count;
+        }
         if let Some(last) = self.logs.committed().last() {
             let (end, hash) = (last.next_offset(), batch_hash(last));
             let key = (Skip::NewCluster, Subject::RecordsBefore(end));

@@ -6,7 +6,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions,
 use records::{NodeId, Uuid};
 use releases::Release;
 
-use crate::{Breach, Checker, Context, Observed};
+use crate::{Breach, Checker, Context, Observed, Skip};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BrokerImage {
@@ -80,14 +80,15 @@ impl Checker for BrokerFeatures {
                     let Some((release, supported)) =
                         self.support_by_incarnation.get(&broker.incarnation_id)
                     else {
+                        cx.excuse(Skip::UnknownRelease);
                         continue;
                     };
                     cx.coverage.mark();
                     let is_unsupported = |(name, level): &(&str, i16)| {
-                        *name != KRAFT_VERSION
-                            && !supported
-                                .iter()
-                                .any(|(feature, range)| feature == name && range.contains(*level))
+                        !supported
+                            .iter()
+                            .any(|(feature, range)| feature == name && range.contains(*level))
+                            && !cx.excuse_if(*name == KRAFT_VERSION, Skip::KRaftVersion)
                     };
                     if let Some((name, level)) =
                         features.levels().chain(version).find(is_unsupported)

@@ -11,7 +11,7 @@ use releases::Rules;
 
 use crate::content::custom_builds_for_version;
 use crate::logs::Logs;
-use crate::{Breach, Checker, Context, Coverage, Observed};
+use crate::{Breach, Checker, Context, Coverage, Observed, Skip};
 
 /// Checks record versions against metadata.version, voter sets against kraft.version, and request versions against the receiver.
 #[derive(Clone, Debug, Default)]
@@ -38,9 +38,13 @@ impl Checker for VersionsAllowed {
             Observed::Committed(batch) if batch.is_control() => {
                 self.check_control_batch(cx.logs, batch, cx.coverage)
             }
-            Observed::Committed(batch) => batch
-                .with_offsets()
-                .try_for_each(|(offset, record)| self.check_record(offset, record, cx.coverage)),
+            Observed::Committed(batch) => {
+                let is_level_unknown = self.metadata_version == 0 && !cx.logs.begins_at_zero();
+                cx.excuse_if(is_level_unknown, Skip::UnknownBeginning);
+                batch
+                    .with_offsets()
+                    .try_for_each(|(offset, record)| self.check_record(offset, record, cx.coverage))
+            }
             Observed::Request {
                 api,
                 version,
@@ -79,7 +83,8 @@ impl VersionsAllowed {
                 ControlRecord::KRaftVersion(version) => self.kraft_version = version.kraft_version,
                 // If the log begins at a later offset, the level may have been set before.
                 ControlRecord::KRaftVoters(_)
-                    if self.kraft_version == 0 && logs.begins_at_zero() =>
+                    if self.kraft_version == 0
+                        && !coverage.excuse_if(!logs.begins_at_zero(), Skip::UnknownBeginning) =>
                 {
                     coverage.mark();
                     return Err(Breach::VotersAtLevelZero {
@@ -135,9 +140,9 @@ impl VersionsAllowed {
             let is_ever_written = max_record_version(MetadataVersion(i16::MAX)).is_some();
             let max = max_record_version(version);
             coverage.mark_if(is_ever_written);
-            if is_ever_written
-                && max.is_none_or(|max| record.version > max)
+            if max.is_none_or(|max| record.version > max)
                 && !self.allows_build_version(record)
+                && !coverage.excuse_if(!is_ever_written, Skip::RetiredRecord)
             {
                 return Err(Breach::RecordVersion {
                     record: kind.name(),

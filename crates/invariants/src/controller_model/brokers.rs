@@ -131,7 +131,7 @@ impl<'a> RequestHandler<'a> {
         let is_refused = *self.actual_response == Err(duplicate.into());
         let is_valid = session.last_contact.as_ref().is_some_and(|last_contact| {
             now.end <= last_contact.start + timeout
-                || (now.start <= last_contact.end + timeout && is_refused)
+                || self.adopt(now.start <= last_contact.end + timeout && is_refused)
         });
         if !is_valid && is_refused && renews_on_arrival && self.circumstances.has_backlog {
             // A heartbeat that waits behind this request has already renewed the session.
@@ -330,7 +330,7 @@ impl<'a> RequestHandler<'a> {
         }
         let controller_allows_stop = matches!(self.actual_response, Ok(Response::Heartbeat(heartbeat)) if heartbeat.should_shut_down);
         Ok(min_offset >= shutdown_offsets.end - 1
-            || (min_offset >= shutdown_offsets.start && controller_allows_stop))
+            || self.adopt(min_offset >= shutdown_offsets.start && controller_allows_stop))
     }
 
     /// Whether the broker has read the record of its registration. The model knows the offset only as a range that begins with the broker
@@ -340,7 +340,7 @@ impl<'a> RequestHandler<'a> {
         let end = session.and_then(|session| session.registered_before);
         request.metadata_offset >= request.broker_epoch
             && (end.is_some_and(|end| request.metadata_offset >= end - 1)
-                || matches!(self.actual_response, Ok(Response::Heartbeat(heartbeat)) if heartbeat.is_caught_up))
+                || self.adopt(matches!(self.actual_response, Ok(Response::Heartbeat(heartbeat)) if heartbeat.is_caught_up)))
     }
 
     fn current_and_next_state(

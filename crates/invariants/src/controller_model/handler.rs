@@ -1,5 +1,6 @@
 //! Dispatches one request to the part of the reference model that handles it.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -42,6 +43,8 @@ pub(super) struct RequestHandler<'a> {
     pub(super) actual_response: &'a Outcome,
     /// Why the model has adopted a decision of the controller that it should have predicted.
     pub(super) assumption: Option<Skip>,
+    /// Whether it has adopted one that it cannot predict.
+    pub(super) has_adopted: Cell<bool>,
 }
 
 /// The items with each key, in their order.
@@ -160,6 +163,12 @@ impl<'a> RequestHandler<'a> {
         } else {
             Ok(())
         }
+    }
+
+    /// Returns `is_chosen`, which says that the controller has made a choice that the model can neither demand nor rule out.
+    pub(super) fn adopt(&self, is_chosen: bool) -> bool {
+        self.has_adopted.set(self.has_adopted.get() || is_chosen);
+        is_chosen
     }
 
     pub(super) fn supports(&self, capability: Capability) -> bool {

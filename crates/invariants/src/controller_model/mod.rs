@@ -23,6 +23,7 @@ mod tests;
 mod topic_configs;
 mod topics;
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 
 pub(crate) use self::allowed::supports;
@@ -34,7 +35,7 @@ use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use response::Response;
 pub(crate) use state::{Difference, Replay, State};
 
-use super::Breach;
+use super::{Breach, Coverage, Skip};
 
 /// The broker state that a controller keeps only in memory. Each activation resets it.
 #[derive(Clone, Debug, Default)]
@@ -81,7 +82,11 @@ impl Sessions {
     /// Compares an exchange with the model. `command` identifies the request in the text of a violation.
     pub fn check(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict {
         let rules = exchange.config.release.rules();
-        match self.compare(exchange, Circumstances::of_idle(&rules)) {
+        match self.compare(
+            exchange,
+            Circumstances::of_idle(&rules),
+            &mut Coverage::default(),
+        ) {
             Ok(()) => Verdict::Right,
             Err(objection) => objection
                 .into_breach(command)
@@ -115,6 +120,7 @@ impl Sessions {
         &mut self,
         exchange: Exchange<'_>,
         circumstances: Circumstances<'_>,
+        coverage: &mut Coverage,
     ) -> Result<(), Objection> {
         let normalized_request = exchange.request.to_general_variant();
         let exchange = Exchange {
@@ -138,6 +144,7 @@ impl Sessions {
             after: before.clone(),
             sessions,
             assumption: None,
+            has_adopted: Cell::new(false),
         };
         let mut expected = handler.run();
         if let (Ok(Response::Heartbeat(heartbeat)), Ok(Response::Heartbeat(actual))) =
@@ -152,6 +159,10 @@ impl Sessions {
             difference.map_or(Ok(()), |difference| Err(Objection::OtherEffect(difference)))
         });
         let assumption = handler.assumption;
+        coverage.excuse_if(
+            handler.has_adopted.get() && result.is_ok(),
+            Skip::AdoptedDecision,
+        );
         if result.is_err() {
             self.forget(exchange.request);
         }

@@ -91,7 +91,7 @@ impl RequestHandler<'_> {
             unfenced.iter().partition(|id| self.before.is_active(**id));
         let may_refuse = inactive.len() >= factor.min(unfenced.len());
         let is_refused = *self.actual_response == Err(ErrorCode::InvalidReplicationFactor.into());
-        if active.is_empty() || (may_refuse && is_refused) {
+        if active.is_empty() || self.adopt(may_refuse && is_refused) {
             // For an existing topic, Kafka still writes the partitions before the refused one.
             require(
                 active.is_empty() || indexes.start == 0 || indexes.len() == 1,

@@ -52,6 +52,19 @@ struct Controller {
     last_token: Option<u64>,
 }
 
+/// The sessions of the controller on `node` in `epoch`.
+fn sessions(
+    controllers: &mut BTreeMap<NodeId, Controller>,
+    node: NodeId,
+    epoch: i32,
+) -> &mut Sessions {
+    let controller = controllers.entry(node).or_default();
+    if std::mem::replace(&mut controller.epoch, epoch) != epoch {
+        controller.sessions = Sessions::default();
+    }
+    &mut controller.sessions
+}
+
 #[derive(Clone, Debug)]
 enum Progress {
     /// No active controller has the request. If that stays so, there is nothing to compare.
@@ -109,10 +122,13 @@ impl Effects {
         unchecked
     }
 
-    pub(super) fn skips(&self) -> impl Iterator<Item = Skip> {
+    pub(super) fn excused(&self) -> impl Iterator<Item = (Skip, u64)> {
         let unchecked = self.unchecked();
-        let any = (!unchecked.is_empty()).then_some(Skip::ExactEffect);
-        unchecked.into_keys().chain(any)
+        let all = (!unchecked.is_empty()).then(|| (Skip::ExactEffect, unchecked.values().sum()));
+        unchecked
+            .into_iter()
+            .chain(all)
+            .chain(self.coverage.excused())
     }
 
     pub(super) fn on_start(&mut self, node: NodeId) {
@@ -165,14 +181,6 @@ impl Effects {
         Ok(())
     }
 
-    fn sessions(&mut self, node: NodeId, epoch: i32) -> &mut Sessions {
-        let controller = self.controllers.entry(node).or_default();
-        if std::mem::replace(&mut controller.epoch, epoch) != epoch {
-            controller.sessions = Sessions::default();
-        }
-        &mut controller.sessions
-    }
-
     /// Counts a result, and returns its violation.
     fn record(
         &mut self,
@@ -215,7 +223,7 @@ impl Effects {
         {
             return Ok(());
         }
-        let sessions = self.sessions(node.id(), processed.epoch);
+        let sessions = sessions(&mut self.controllers, node.id(), processed.epoch);
         let before = ControllerState::new(
             processed.queued_at,
             processed.image_before.clone(),
@@ -241,7 +249,7 @@ impl Effects {
                 };
                 let exchange =
                     Exchange::new(node.config().server(), request, outcome, [&before, &after]);
-                sessions.compare(exchange, circumstances)
+                sessions.compare(exchange, circumstances, &mut self.coverage)
             }
         };
         let name = request.name();
@@ -288,7 +296,7 @@ impl Effects {
         // Without the image, an epoch begins with no known session.
         let known_image = image.cloned().unwrap_or_else(MetadataImage::empty);
         let before = ControllerState::new(now, known_image, next_offset);
-        let sessions = self.sessions(id, epoch);
+        let sessions = sessions(&mut self.controllers, id, epoch);
         sessions.begin(&before, node.rules());
         let arrival = Arrival {
             node: id,
@@ -364,8 +372,12 @@ impl Effects {
                         outcome,
                         [&arrival.before, &after.state],
                     );
-                    let sessions = self.sessions(arrival.node, arrival.epoch);
-                    let result = sessions.compare(exchange, Circumstances::of_idle(&rules));
+                    let sessions = sessions(&mut self.controllers, arrival.node, arrival.epoch);
+                    let result = sessions.compare(
+                        exchange,
+                        Circumstances::of_idle(&rules),
+                        &mut self.coverage,
+                    );
                     return self.record(result, response.command, true);
                 }
             },

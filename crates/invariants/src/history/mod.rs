@@ -36,23 +36,24 @@ impl History {
     /// Yields LIN-2 and LIN-3, each only if it has compared a response with the model.
     pub(crate) fn checked_properties(&self) -> impl Iterator<Item = StrictProperty> {
         [
-            (self.responses.coverage, StrictProperty::ResponsesMatch),
-            (self.effects.coverage, StrictProperty::EffectsMatch),
+            (&self.responses.coverage, StrictProperty::ResponsesMatch),
+            (&self.effects.coverage, StrictProperty::EffectsMatch),
         ]
         .into_iter()
         .filter_map(|(coverage, property)| coverage.is_marked().then_some(property))
     }
 
-    /// The reasons for which requests were not checked.
-    pub(crate) fn skips(&self) -> impl Iterator<Item = Skip> {
-        let effects = self.effects.skips();
-        effects.chain(self.responses.has_skipped.then_some(Skip::UnknownState))
+    /// How often a request was not checked, or was let pass, for each reason.
+    pub(crate) fn excused(&self) -> impl Iterator<Item = (Skip, u64)> {
+        self.effects
+            .excused()
+            .chain(self.responses.coverage.excused())
     }
 
     /// Forgets the metadata of the old cluster, but not what was checked or skipped in it.
     pub(crate) fn begin_new_cluster(&mut self) {
         let old = std::mem::take(self);
-        self.responses.has_skipped = old.responses.has_skipped;
+        self.responses.coverage = old.responses.coverage;
         self.effects = old.effects;
     }
 

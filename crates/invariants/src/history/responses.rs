@@ -2,6 +2,7 @@
 
 mod elr_configs;
 mod pending;
+mod uncommitted;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,11 +19,11 @@ use self::pending::PendingRequest;
 use crate::admin_model::{Request, Response, Server};
 use crate::checkpoint_voters::voter_sets;
 use crate::content::CommittedBatch;
-use crate::controller_model::{Replay, State, supports};
+use crate::controller_model::{Replay, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::{AdminChange, AdminOutcome};
-use crate::{Breach, Coverage, Observation, Observed};
+use crate::{Breach, Coverage, Observation, Observed, Skip};
 
 /// Where the metadata in the model come from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -45,8 +46,6 @@ pub(super) struct Responses {
     pub(super) origin: Origin,
     /// Whether the committed voter set is in a part of the log that was not observed. An image does not contain it.
     pub(super) are_voters_unknown: bool,
-    /// Whether a response was not checked, because it depended on an unknown state.
-    pub(super) has_skipped: bool,
     pending: BTreeMap<u32, PendingRequest>,
     requested_changes: BTreeSet<AdminChange>,
     /// For each node, the number of `RegisterBroker` and `UnregisterController` requests.
@@ -175,6 +174,16 @@ impl Responses {
                 }
                 _ => {}
             },
+            Inspection::Processed {
+                number: Some(number),
+                node,
+                processed,
+                ..
+            } => {
+                if let Some(pending) = self.pending.get_mut(&number) {
+                    pending.on_processed(node, processed);
+                }
+            }
             Inspection::Received {
                 number, response, ..
             } => {
@@ -235,7 +244,10 @@ impl Responses {
             request,
             server,
             allowed_codes: Some(Vec::new()),
+            uncommitted_codes: None,
             was_fulfilled: false,
+            had_to_fail: false,
+            needs_old_state: false,
             depends_on_unknown_state: false,
             precedes_bootstrap: model.stable().level(METADATA_VERSION) == 0,
             offsets_at_request,
@@ -251,7 +263,10 @@ impl Responses {
             .leader_epoch
             .and_then(|epoch| self.final_states.get(&epoch))
         {
+            let may_succeed = |pending: &PendingRequest| pending.check_code(Errors::NONE).is_ok();
+            let could_succeed = may_succeed(&pending);
             pending.add_candidate_state(deposed_state);
+            pending.needs_old_state = !could_succeed && may_succeed(&pending);
         }
         self.pending.insert(number, pending);
     }
@@ -267,80 +282,83 @@ impl Responses {
         let Some(pending) = self.pending.remove(&number) else {
             return Ok(());
         };
-        let mut difference = None;
-        let is_consistent = match response {
+        let (result, refusal) = match *response {
             Response::Missing => return Ok(()),
-            Response::Code(code)
-                if AdminOutcome::from_code(*code) == AdminOutcome::INCONCLUSIVE
-                    || self.may_reflect_uncommitted_state(&pending, *code) =>
-            {
+            Response::Code(code) if AdminOutcome::from_code(code) == AdminOutcome::INCONCLUSIVE => {
+                self.coverage.excuse(Skip::Inconclusive);
                 return Ok(());
             }
-            // A refusal can be based on records that the next leader has truncated.
-            Response::Code(code) if *code != Errors::NONE && self.is_deposed(&pending) => {
-                return Ok(());
-            }
-            _ if pending.depends_on_unknown_state => {
-                self.has_skipped = true;
-                return Ok(());
-            }
-            Response::Code(code)
-                if pending
-                    .allowed_codes
-                    .iter()
-                    .any(|codes| !codes.contains(code)) =>
-            {
-                return Err(Breach::WrongResponse {
-                    request: pending.request.to_string(),
-                    found: *code,
-                    expected: pending.allowed_codes.unwrap_or_default(),
-                });
-            }
-            Response::Code(code) => *code != Errors::NONE || pending.was_fulfilled,
+            Response::Code(code) => (
+                pending.check_code(code),
+                (code != Errors::NONE).then_some(code),
+            ),
             Response::Quorum {
                 leader,
                 high_watermark,
-                voters,
-            } => {
-                let (committed, voters_offset) = pending.offsets_at_request;
-                let is_in_log = |(offset, set): &(i64, BTreeSet<NodeId>)| {
-                    Some(*offset) >= voters_offset && set == voters
-                };
-                let is_configured = voters_offset.is_none()
-                    && (pending.server.static_voters.is_empty()
-                        || voters.iter().eq(&pending.server.static_voters));
-                let server = pending.server.id;
-                difference = if *leader != server {
-                    Some(format!("the leader is {leader}, and not {server}"))
-                } else if *high_watermark != -1
-                    && !(committed..=logs.committed_end()).contains(high_watermark)
-                {
-                    Some(format!(
-                        "the high watermark {high_watermark} is not between {committed} and {}",
-                        logs.committed_end()
-                    ))
-                } else if !is_configured && !self.voter_sets.iter().any(is_in_log) {
-                    Some(format!(
-                        "the voters {{{}}} are not those of the log",
-                        crate::one_line::joined(voters)
-                    ))
-                } else {
-                    None
-                };
-                difference.is_none()
-            }
+                ref voters,
+            } => (
+                self.check_quorum(logs, &pending, leader, high_watermark, voters),
+                None,
+            ),
         };
-        self.coverage.mark_if(pending.allowed_codes.is_some());
-        if is_consistent {
+        let needs_excuse = result.is_err() || pending.depends_on_unknown_state;
+        let exemption = match refusal.filter(|_| needs_excuse) {
+            Some(code) if self.reflects_uncommitted_state(&pending, code) => {
+                Some(Skip::UncommittedState)
+            }
+            // A refusal can be based on records that the next leader has truncated.
+            Some(_) if self.is_deposed(&pending) => Some(Skip::DeposedController),
+            _ => pending
+                .depends_on_unknown_state
+                .then_some(Skip::UnknownState),
+        };
+        if let Some(skip) = exemption {
+            self.coverage.excuse(skip);
             return Ok(());
         }
-        // A request that changes something names its topic, key or feature itself.
+        self.coverage.mark_if(pending.allowed_codes.is_some());
+        result?;
+        if pending.allowed_codes.is_none() {
+            self.coverage.excuse(Skip::UnmodelledResponse);
+        } else if refusal.is_some() {
+            self.coverage
+                .excuse_if(!pending.had_to_fail, Skip::Undetermined);
+        } else {
+            self.coverage
+                .excuse_if(pending.needs_old_state, Skip::DeposedController);
+        }
+        Ok(())
+    }
+
+    /// Checks the response to `DescribeQuorum`.
+    fn check_quorum(
+        &self,
+        logs: &Logs,
+        pending: &PendingRequest,
+        leader: NodeId,
+        high_watermark: i64,
+        voters: &BTreeSet<NodeId>,
+    ) -> Result<(), Breach> {
+        let (committed, voters_offset) = pending.offsets_at_request;
+        let is_in_log = |(offset, set): &(i64, BTreeSet<NodeId>)| {
+            Some(*offset) >= voters_offset && set == voters
+        };
+        let is_configured = voters_offset.is_none()
+            && (pending.server.static_voters.is_empty()
+                || voters.iter().eq(&pending.server.static_voters));
+        let (server, end) = (pending.server.id, logs.committed_end());
+        let difference = if leader != server {
+            format!("the leader is {leader}, and not {server}")
+        } else if high_watermark != -1 && !(committed..=end).contains(&high_watermark) {
+            format!("the high watermark {high_watermark} is not between {committed} and {end}")
+        } else if !is_configured && !self.voter_sets.iter().any(is_in_log) {
+            let voters = crate::one_line::joined(voters);
+            format!("the voters {{{voters}}} are not those of the log")
+        } else {
+            return Ok(());
+        };
         let request = pending.request.to_string();
-        let breach = Breach::WrongResult { request };
-        Err(match difference {
-            Some(difference) => breach.with_difference(difference),
-            None => breach,
-        })
+        Err(Breach::WrongResult { request }.with_difference(difference))
     }
 
     fn is_deposed(&self, pending: &PendingRequest) -> bool {
@@ -349,40 +367,9 @@ impl Responses {
             .is_some_and(|epoch| self.last_led_epochs.values().any(|other| *other > epoch))
     }
 
-    /// Whether Kafka can return `code` based on an uncommitted record of the bootstrap, or of another request.
-    fn may_reflect_uncommitted_state(&self, pending: &PendingRequest, code: Errors) -> bool {
-        let is_repeated = |id| {
-            self.registration_counts
-                .get(id)
-                .is_some_and(|count| *count > 1)
-        };
-        match (&pending.request, code) {
-            (Request::RegisterBroker { features, .. }, Errors::UNSUPPORTED_VERSION) => {
-                let sets_unsupported_level = |other: &PendingRequest| {
-                    matches!(&other.request, Request::UpdateFeatures { levels, is_dry_run: false, .. }
-                        if levels.iter().any(|(name, level)| !supports(features, name, *level)))
-                };
-                pending.precedes_bootstrap || self.pending.values().any(sets_unsupported_level)
-            }
-            (Request::RegisterBroker { id, .. }, Errors::DUPLICATE_BROKER_REGISTRATION) => {
-                let mut others = self.pending.values().map(|other| &other.request);
-                others.any(|other| matches!(other, Request::RegisterBroker { id: other, .. } if other == id))
-            }
-            (Request::UnregisterController(id), Errors::CONTROLLER_ID_NOT_REGISTERED) => {
-                let is_update = |pending: &PendingRequest| {
-                    matches!(pending.request, Request::UpdateFeatures { .. })
-                };
-                is_repeated(id) || self.pending.values().any(is_update)
-            }
-            (Request::Heartbeat { id, .. }, Errors::STALE_BROKER_EPOCH) => {
-                is_repeated(id)
-                    || self
-                        .pending_registrations
-                        .values()
-                        .any(|broker| broker == id)
-            }
-            _ => false,
-        }
+    /// Whether the current batch was written before the run.
+    fn is_before_run(&self) -> bool {
+        Some(self.last_committed_epoch) < self.first_epoch
     }
 
     fn begin_batch(&mut self, model: &Replay, batch: &CommittedBatch) {
@@ -395,8 +382,7 @@ impl Responses {
         if batch.is_control() && voter_set(batch).is_some() {
             self.voters_offset = Some(batch.last_offset());
         }
-        self.needs_no_request = model.state.level(METADATA_VERSION) == 0
-            || Some(self.last_committed_epoch) < self.first_epoch;
+        self.needs_no_request = model.state.level(METADATA_VERSION) == 0 || self.is_before_run();
         let enables_elr = batch.metadata().iter().any(|entry| {
             matches!(&entry.record, MetadataRecord::FeatureLevel(feature)
                 if feature.name == ELR && feature.feature_level > 0)
@@ -430,7 +416,7 @@ impl Responses {
         }
         // These texts are frozen, because run hashes cover them.
         let change = match (record, change.filter(|change| !self.was_requested(change))) {
-            _ if self.needs_no_request || model.is_in_transaction() => return Ok(()),
+            _ if model.is_in_transaction() => return Ok(()),
             (MetadataRecord::UnregisterController(change), _)
                 if !self
                     .registration_counts
@@ -451,6 +437,11 @@ impl Responses {
             }
             _ => return Ok(()),
         };
+        if self.needs_no_request {
+            self.coverage
+                .excuse_if(self.is_before_run(), Skip::UnknownRequest);
+            return Ok(());
+        }
         Err(Breach::UnrequestedChange { change })
     }
 
@@ -460,6 +451,7 @@ impl Responses {
             return Ok(());
         };
         elr_configs::check(
+            &mut self.coverage,
             before,
             &state.configs_of(BROKER),
             &self.static_min_isr,

@@ -6,7 +6,7 @@ use records::NodeId;
 
 use super::{Fact, Promise};
 use crate::observation::{AdminChange, AdminOutcome, Leadership};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 /// Checks LDR-4. The leader resets its check-quorum timer (1.5 fetch timeouts) once a majority has fetched, so up to two timer periods
 /// can pass before it resigns. A paused process also needs time to notice that the timer has expired.
@@ -65,6 +65,7 @@ impl Promise for CheckQuorum {
         }
         let is_removed = self.removed_voters.contains(&cx.node);
         if since_majority_fetch <= limit && !is_removed {
+            cx.excuse_if(!is_voter, Skip::UnconfirmedRemoval);
             self.overdue.remove(&cx.node);
             return Ok(());
         }

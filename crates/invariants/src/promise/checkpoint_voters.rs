@@ -5,7 +5,7 @@ use records::Uuid;
 use records::control::{ControlRecord, VotersRecord};
 
 use super::{Fact, Promise};
-use crate::{Breach, Context, Coverage};
+use crate::{Breach, Context, Coverage, Skip};
 
 /// Compares the voter set in each new snapshot with the last voter set committed before its end offset.
 #[derive(Clone, Debug, Default)]
@@ -49,6 +49,7 @@ impl CheckpointVoters {
             .iter()
             .rfind(|(voters_offset, _)| *voters_offset < end_offset)
         else {
+            coverage.excuse_if(voters.is_some(), Skip::UnknownVoters);
             return Ok(());
         };
         coverage.mark();

@@ -3,7 +3,7 @@
 use raft_log::batch::Batch;
 
 use super::{Fact, Promise};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 /// A snapshot must cover only committed records, and must end at a batch boundary.
 #[derive(Clone, Debug, Default)]
@@ -31,6 +31,7 @@ impl Promise for CheckpointOfCommitted {
         let epoch = last_batch
             .map(Batch::leader_epoch)
             .or_else(|| cx.logs.pruned_epoch_at(id.offset - 1));
+        cx.excuse_if(epoch.is_none() && id.offset > 0, Skip::UnknownBeginning);
         if let Some(epoch) = epoch.filter(|epoch| *epoch != id.epoch) {
             return Err(Breach::SnapshotEpoch {
                 end: id.offset,

@@ -7,9 +7,9 @@ use records::NodeId;
 
 use super::{Fact, Promise};
 use crate::content::is_no_op;
-use crate::logs::{Logs, batch_hash};
+use crate::logs::batch_hash;
 use crate::record_difference::batch_difference;
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 /// Records below a high watermark must never be lost or changed.
 ///
@@ -60,15 +60,16 @@ impl Promise for CommittedIsKept {
                 }
                 let from = process.checked_end;
                 process.checked_end = offset;
-                check_committed_range(cx.logs, cx.node, from, offset)
+                check_committed_range(cx, from, offset)
             }
-            Fact::Leads(epoch) => check_leader_completeness(cx.logs, cx.node, epoch),
+            Fact::Leads(epoch) => check_leader_completeness(cx, epoch),
             _ => Ok(()),
         }
     }
 }
 
-fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), Breach> {
+fn check_committed_range(cx: &mut Context<'_>, from: i64, end: i64) -> Result<(), Breach> {
+    let (logs, node) = (cx.logs, cx.node);
     let Some(log) = logs.replica(node) else {
         return Ok(());
     };
@@ -96,14 +97,14 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
             continue;
         }
         let Some(committed) = logs.committed_at(offset) else {
-            return match log.batch_at(offset) {
-                Some(_) => Ok(()),
-                None if offset < log.end_offset() => Ok(()),
-                None => Err(Breach::HighWatermarkBeyondLog {
+            if offset >= log.end_offset() {
+                return Err(Breach::HighWatermarkBeyondLog {
                     high_watermark: end,
                     end: log.end_offset(),
-                }),
-            };
+                });
+            }
+            cx.excuse(Skip::UnknownBeginning);
+            return Ok(());
         };
         offset = committed.next_offset();
         match log.batch_at(committed.base_offset()) {
@@ -137,19 +138,18 @@ fn replacement_breach(offset: i64, epoch: i32, actual: &Batch) -> Breach {
 }
 
 /// Checks that a new leader has the last committed batch. Log matching then implies all earlier batches.
-fn check_leader_completeness(logs: &Logs, node: NodeId, epoch: i32) -> Result<(), Breach> {
+fn check_leader_completeness(cx: &mut Context<'_>, epoch: i32) -> Result<(), Breach> {
+    let (logs, node) = (cx.logs, cx.node);
     let (Some(log), Some(last)) = (logs.replica(node), logs.committed().last()) else {
         return Ok(());
     };
-    if last.leader_epoch() > epoch {
-        // A late vote made the node leader of an epoch that has already ended, so it cannot commit anything.
-        return Ok(());
-    }
     if last.last_offset() < log.start_offset() {
         return Ok(());
     }
     let entry = log.batch_at(last.last_offset());
-    if entry.is_some_and(|entry| batch_hash(&entry.batch) == batch_hash(last)) {
+    if entry.is_some_and(|entry| batch_hash(&entry.batch) == batch_hash(last))
+        || cx.excuse_if(last.leader_epoch() > epoch, Skip::LateLeader)
+    {
         return Ok(());
     }
     Err(Breach::LeaderIncomplete {

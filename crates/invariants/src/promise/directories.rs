@@ -8,9 +8,9 @@ use records::feature::{Capability, MetadataVersion};
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
 use super::feature_levels::newest_table;
-use super::{Fact, Promise};
+use super::{Fact, Promise, judge_change};
 use crate::metadata_facts::{Change, Exchange, Metadata, Operations, directory_of};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Coverage, Skip};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DirectoriesAreTracked {
@@ -54,8 +54,12 @@ impl Promise for DirectoriesAreTracked {
                     cx.coverage.mark_if(!broker.log_dirs.is_empty());
                     check_owner(change, broker)
                 }
-                (MetadataRecord::Partition(new), _) => self.check_replicas(change, None, new),
-                (_, Some((old, new))) => self.check_replicas(change, Some(old), new),
+                (MetadataRecord::Partition(new), _) => {
+                    self.check_replicas(cx.coverage, change, None, new)
+                }
+                (_, Some((old, new))) => judge_change(cx.coverage, change, |coverage, change| {
+                    self.check_replicas(coverage, change, Some(old), new)
+                }),
                 _ => Ok(()),
             },
             Fact::BrokerStarted(incarnation) => {
@@ -69,7 +73,7 @@ impl Promise for DirectoriesAreTracked {
                 {
                     self.supported_from = Some(operations.offset);
                 }
-                check_leaders(operations)
+                check_leaders(cx, operations)
             }
             _ => Ok(()),
         }
@@ -80,9 +84,8 @@ impl DirectoriesAreTracked {
     fn check_heartbeat(&mut self, exchange: &Exchange<'_>) -> Result<(), Breach> {
         // The level may be older than the part of the log that was observed.
         if self.supported_from.is_none()
-            && exchange
-                .state
-                .is_some_and(|state| supports_directories(state.after))
+            && exchange.leader.is_some()
+            && supports_directories(exchange.after)
         {
             self.supported_from = Some(exchange.offset);
         }
@@ -91,9 +94,8 @@ impl DirectoriesAreTracked {
             && self
                 .supported_from
                 .is_some_and(|offset| offset <= heartbeat.metadata_offset)
-            && let Some(broker) = exchange
-                .state
-                .and_then(|state| state.after.broker(heartbeat.broker_id.0))
+            && exchange.leader.is_some()
+            && let Some(broker) = exchange.after.broker(heartbeat.broker_id.0)
             && broker.log_dirs.is_empty()
             && let Some(count) = self
                 .heartbeats_without_directories
@@ -112,6 +114,7 @@ impl DirectoriesAreTracked {
 
     fn check_replicas(
         &self,
+        coverage: &mut Coverage,
         change: &Change<'_>,
         old: Option<&PartitionRecord>,
         new: &PartitionRecord,
@@ -125,13 +128,13 @@ impl DirectoriesAreTracked {
             let is_valid = match old.and_then(|old| directory_of(old, id)) {
                 Some(previous) => {
                     previous == directory
-                        || change.leader.is_none()
                         || change
                             .before_assignment(new)
                             .any(|old| directory_of(old, id) == Some(directory))
                         || self
                             .requested
                             .contains(&(new.topic_id, new.partition_id, id, directory))
+                        || coverage.excuse_if(change.leader.is_none(), Skip::UnknownRequest)
                 }
                 None => {
                     directory.is_reserved()
@@ -180,7 +183,7 @@ fn check_owner(change: &Change<'_>, broker: &RegisterBrokerRecord) -> Result<(),
     }
 }
 
-fn check_leaders(operations: &Operations<'_>) -> Result<(), Breach> {
+fn check_leaders(cx: &mut Context<'_>, operations: &Operations<'_>) -> Result<(), Breach> {
     let after = operations.after;
     for (before, old, new) in operations.partitions() {
         let leader = new.leader;
@@ -197,6 +200,7 @@ fn check_leaders(operations: &Operations<'_>) -> Result<(), Breach> {
         let (before, old) = registered.unwrap_or((before, old));
         let was_online = before.is_online(old, leader);
         if old.leader == leader && !was_online {
+            cx.excuse_if(registered.is_some(), Skip::ReplacedDirectories);
             continue;
         }
         let (subject, offset) = (after.describe_replica(new, leader), operations.offset);

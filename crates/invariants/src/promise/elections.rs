@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use protocol::controller::{ControllerRequest, ElectionKind};
 use records::metadata::PartitionRecord;
 
-use super::{Fact, Promise};
+use super::{Fact, Promise, judge_change};
 use crate::metadata_facts::{Change, Metadata, NO_LEADER, elr, has_unclean_election, is_handover};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Coverage, Skip};
 
 const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
 
@@ -58,7 +58,9 @@ impl Promise for ElectionsAreSafe {
             Fact::Change(change) => match change.partition() {
                 Some((old, new)) if new.leader != old.leader && new.leader != NO_LEADER => {
                     cx.coverage.mark();
-                    self.check_election(change, old, new)
+                    judge_change(cx.coverage, change, |coverage, change| {
+                        self.check_election(coverage, change, old, new)
+                    })
                 }
                 _ => Ok(()),
             },
@@ -70,6 +72,28 @@ impl Promise for ElectionsAreSafe {
 impl ElectionsAreSafe {
     fn check_election(
         &self,
+        coverage: &mut Coverage,
+        change: &Change<'_>,
+        old: &PartitionRecord,
+        new: &PartitionRecord,
+    ) -> Result<(), Breach> {
+        if old.isr.contains(&new.leader) {
+            return Ok(());
+        }
+        let result = self.check_election_outside_isr(change, old, new);
+        let is_unclean = has_unclean_election(old, new);
+        if is_handover(old, new) && !is_unclean {
+            coverage.excuse_if(result.is_err(), Skip::LeaderHandover);
+        } else {
+            result?;
+            coverage.excuse_if(can_lead(change, old, new, old.leader), Skip::FailedLeader);
+            coverage.excuse_if(is_unclean && change.leader.is_none(), Skip::UnknownRequest);
+        }
+        Ok(())
+    }
+
+    fn check_election_outside_isr(
+        &self,
         change: &Change<'_>,
         old: &PartitionRecord,
         new: &PartitionRecord,
@@ -78,17 +102,8 @@ impl ElectionsAreSafe {
             change.after.describe_replica(new, new.leader),
             change.offset,
         );
-        if old.isr.contains(&new.leader) || is_handover(old, new) && !has_unclean_election(old, new)
-        {
-            return Ok(());
-        }
         // The old leader may be unable to lead although the metadata do not say so.
-        let can_lead = |id: &i32| {
-            *id != old.leader
-                && new.replicas.contains(id)
-                && change.before.can_lead(old, *id)
-                && !change.may_deactivate(*id)
-        };
+        let can_lead = |id: &i32| *id != old.leader && can_lead(change, old, new, *id);
         if old.isr.iter().any(can_lead) {
             return Err(Breach::InSyncReplicaPassedOver { subject, offset });
         }
@@ -131,6 +146,10 @@ impl ElectionsAreSafe {
     }
 }
 
+fn can_lead(change: &Change<'_>, old: &PartitionRecord, new: &PartitionRecord, id: i32) -> bool {
+    new.replicas.contains(&id) && change.before.can_lead(old, id) && !change.may_deactivate(id)
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PartitionsHaveLeaders;
 
@@ -148,21 +167,24 @@ impl Promise for PartitionsHaveLeaders {
         let after = operations.after;
         for (_, old, new) in operations.partitions() {
             cx.coverage.mark_if(old.leader != new.leader);
-            // The metadata cannot say that a broker's last directory has failed, so the old leader may only seem able to lead.
-            let is_occasion = |id: &i32| {
-                old.leader != NO_LEADER && !operations.has_deposed(new, *id)
-                    || operations.has_unfenced(new, *id)
-            };
-            // The assignment of an offline replica to a working directory starts no election, even if it shares a batch with one.
-            let has_come_online = |id: &i32| operations.has_moved_while_offline(new, *id);
-            if new.leader == NO_LEADER
-                && let Some(id) =
-                    candidates(after, new).find(|id| is_occasion(id) && !has_come_online(id))
-            {
-                return Err(Breach::CandidateNotElected {
-                    subject: after.describe_replica(new, id),
-                    offset: operations.offset,
-                });
+            if new.leader != NO_LEADER {
+                continue;
+            }
+            for id in candidates(after, new) {
+                let has_unfenced = operations.has_unfenced(new, id);
+                if old.leader == NO_LEADER && !has_unfenced {
+                    continue;
+                }
+                if !has_unfenced && operations.has_deposed(new, id) {
+                    cx.excuse(Skip::FailedLeader);
+                } else if operations.has_moved_while_offline(new, id) {
+                    cx.excuse(Skip::ReplicaCameOnline);
+                } else {
+                    return Err(Breach::CandidateNotElected {
+                        subject: after.describe_replica(new, id),
+                        offset: operations.offset,
+                    });
+                }
             }
         }
         Ok(())

@@ -1,7 +1,6 @@
 //! ELR-1 and ELR-2: the eligible leader replicas (ELR) of a partition are those that have all its committed records.
 
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
 
 use image::parts::configs::{BROKER, TOPIC};
 use image::parts::topics::TopicImage;
@@ -9,9 +8,9 @@ use protocol::controller::ControllerRequest;
 use records::Uuid;
 use records::metadata::{MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
-use super::{Fact, Promise};
+use super::{Fact, Promise, judge_change};
 use crate::metadata_facts::{Change, MIN_ISR, Metadata, NO_LEADER, elr, has_unclean_election};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Coverage, Skip};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ElrIsKept {
@@ -37,25 +36,40 @@ impl Promise for ElrIsKept {
                     .insert(registration.incarnation_id, registration.previous_epoch);
                 Ok(())
             }
-            Fact::Change(change) if change.before.is_elr_enabled() => {
-                match (change.record, change.partition()) {
-                    (MetadataRecord::RegisterBroker(broker), _) => {
-                        self.check_restart(change, broker)
-                    }
-                    (_, Some((old, new))) => {
-                        cx.coverage.mark();
-                        self.check_partition(change, old, new)
-                    }
-                    _ => Ok(()),
-                }
-            }
-            Fact::Change(change) => self.check_disabled(change),
+            Fact::Change(change) => judge_change(cx.coverage, change, |coverage, change| {
+                self.check_change(coverage, change)
+            }),
             _ => Ok(()),
         }
     }
 }
 
 impl ElrIsKept {
+    fn check_change(&self, coverage: &mut Coverage, change: &Change<'_>) -> Result<(), Breach> {
+        if !change.before.is_elr_enabled() {
+            return self.check_disabled(change);
+        }
+        if let MetadataRecord::RegisterBroker(broker) = change.record {
+            return self.check_restart(coverage, change, broker);
+        }
+        let Some((old, new)) = change.partition() else {
+            return Ok(());
+        };
+        coverage.mark();
+        // ELR-2 reports a missing minimum.
+        let Some((least, greatest)) = min_isr(change, old, new) else {
+            return Ok(());
+        };
+        let check =
+            |may_grow, may_clear| self.check_partition(change, old, new, may_grow, may_clear);
+        let size = new.isr.len();
+        check(size < greatest, size >= least)?;
+        if (least..greatest).contains(&size) {
+            coverage.excuse_if(check(false, false).is_err(), Skip::AmbiguousMinimum);
+        }
+        Ok(())
+    }
+
     /// Disabling the feature leaves the ELRs and the empty ISRs as they are, and elections still read them.
     fn check_disabled(&self, change: &Change<'_>) -> Result<(), Breach> {
         let offset = change.offset;
@@ -95,10 +109,12 @@ impl ElrIsKept {
 
     fn check_restart(
         &self,
+        coverage: &mut Coverage,
         change: &Change<'_>,
         broker: &RegisterBrokerRecord,
     ) -> Result<(), Breach> {
-        if self.is_unclean(change.before, broker) != Some(true) {
+        let is_unclean = self.is_unclean(change.before, broker);
+        if is_unclean == Some(false) {
             return Ok(());
         }
         let (id, topics) = (broker.broker_id, change.after.image.topics());
@@ -106,6 +122,10 @@ impl ElrIsKept {
         match partitions.find(|partition| {
             elr(partition).contains(&id) || partition.isr.contains(&id) && partition.leader != id
         }) {
+            Some(_) if is_unclean.is_none() => {
+                coverage.excuse(Skip::UnknownRequest);
+                Ok(())
+            }
             Some(partition) => Err(Breach::UncleanReplicaStays {
                 subject: change.after.describe_replica(partition, id),
                 offset: change.offset,
@@ -114,15 +134,15 @@ impl ElrIsKept {
         }
     }
 
+    /// The ELR `may_grow` if the new ISR is below its minimum, and the change `may_clear` it otherwise.
     fn check_partition(
         &self,
         change: &Change<'_>,
         old: &PartitionRecord,
         new: &PartitionRecord,
+        may_grow: bool,
+        may_clear: bool,
     ) -> Result<(), Breach> {
-        let Some(min_isr) = min_isr(change, old, new) else {
-            return Ok(());
-        };
         let (offset, describe) = (change.offset, |id| change.after.describe_replica(new, id));
         let is_added_as_eligible = |id: &&i32| {
             new.replicas.contains(id)
@@ -141,7 +161,7 @@ impl ElrIsKept {
         if let Some(id) = elr(new)
             .iter()
             .filter(is_joining)
-            .find(|id| !old.isr.contains(id) || new.isr.len() >= *min_isr.end())
+            .find(|id| !old.isr.contains(id) || !may_grow)
         {
             return Err(Breach::IneligibleReplicaInElr {
                 subject: describe(*id),
@@ -154,7 +174,7 @@ impl ElrIsKept {
             && (has_unclean_election(old, new)
                 || !is_candidate(&new.leader)
                 || self.may_lose_data(change, new.leader));
-        if new.isr.len() >= *min_isr.start() || is_unclean_election {
+        if may_clear || is_unclean_election {
             return Ok(());
         }
         let is_lost = |id: &i32| {
@@ -189,12 +209,12 @@ impl ElrIsKept {
     }
 }
 
-/// The effective minimum of the ISR. It is capped by the replication factor, which is ambiguous while replicas are reassigned.
+/// The bounds of the ISR's effective minimum. It is capped by the replication factor, which is ambiguous while replicas are reassigned.
 fn min_isr(
     change: &Change<'_>,
     old: &PartitionRecord,
     new: &PartitionRecord,
-) -> Option<RangeInclusive<usize>> {
+) -> Option<(usize, usize)> {
     let metadata = change.before;
     let configured: usize = metadata
         .topic_config(metadata.topic_name(old.topic_id), None, MIN_ISR)?
@@ -206,10 +226,9 @@ fn min_isr(
         .into_iter()
         .chain(change.earlier_states(first));
     let factors = states.map(|partition| partition.replicas.len().min(configured));
-    let (least, greatest) = factors.fold((usize::MAX, 0), |(least, greatest), factor| {
+    Some(factors.fold((usize::MAX, 0), |(least, greatest), factor| {
         (least.min(factor), greatest.max(factor))
-    });
-    Some(least..=greatest)
+    }))
 }
 
 #[derive(Clone, Debug, Default)]
@@ -225,7 +244,7 @@ impl Promise for MinIsrIsFixed {
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
             Fact::Change(change) if change.before.is_elr_enabled() && change.before.version > 0 => {
-                check_clearing(change)
+                judge_change(cx.coverage, change, |_, change| check_clearing(change))
             }
             Fact::Operations(operations) if operations.after.is_elr_enabled() => {
                 cx.coverage.mark();

@@ -7,7 +7,7 @@ use records::metadata::{FeatureLevelRecord, MetadataRecord, RegisterBrokerRecord
 
 use super::{Fact, Promise};
 use crate::metadata_facts::{Change, Metadata};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LevelsAreSupported;
@@ -26,30 +26,31 @@ impl Promise for LevelsAreSupported {
         };
         let offset = change.offset;
         match change.record {
-            // Raft keeps kraft.version, and checks it itself.
             MetadataRecord::FeatureLevel(feature)
-                if feature.name != KRAFT_VERSION
-                    && change.before.level(&feature.name) != feature.feature_level =>
+                if change.before.level(&feature.name) != feature.feature_level =>
             {
+                let is_kraft_version = feature.name == KRAFT_VERSION;
                 cx.coverage
-                    .mark_if(!change.before.image.cluster().is_empty());
-                node_without(change, feature).map_or(Ok(()), |node| {
-                    let subject = format!("{} {} and {node}", feature.name, feature.feature_level);
-                    Err(Breach::LevelNotSupported { subject, offset })
-                })
+                    .mark_if(!is_kraft_version && !change.before.image.cluster().is_empty());
+                match node_without(cx, change, feature) {
+                    Some(node) if !cx.excuse_if(is_kraft_version, Skip::KRaftVersion) => {
+                        let subject =
+                            format!("{} {} and {node}", feature.name, feature.feature_level);
+                        Err(Breach::LevelNotSupported { subject, offset })
+                    }
+                    _ => Ok(()),
+                }
             }
             MetadataRecord::RegisterBroker(broker) => {
                 cx.coverage.mark();
-                let mut levels = change
-                    .before
-                    .levels()
-                    .filter(|(name, _)| *name != KRAFT_VERSION);
-                levels
-                    .find(|(name, level)| !broker_supports(broker, name, *level))
-                    .map_or(Ok(()), |(name, level)| {
-                        let subject = format!("{name} {level} and broker {}", broker.broker_id);
-                        Err(Breach::LevelNotSupported { subject, offset })
-                    })
+                let unsupported = change.before.levels().find(|(name, level)| {
+                    !broker_supports(broker, name, *level)
+                        && !cx.excuse_if(*name == KRAFT_VERSION, Skip::KRaftVersion)
+                });
+                unsupported.map_or(Ok(()), |(name, level)| {
+                    let subject = format!("{name} {level} and broker {}", broker.broker_id);
+                    Err(Breach::LevelNotSupported { subject, offset })
+                })
             }
             _ => Ok(()),
         }
@@ -67,7 +68,11 @@ fn broker_supports(broker: &RegisterBrokerRecord, name: &str, level: i16) -> boo
 }
 
 /// Names a registered node that does not support the level.
-fn node_without(change: &Change<'_>, feature: &FeatureLevelRecord) -> Option<String> {
+fn node_without(
+    cx: &mut Context<'_>,
+    change: &Change<'_>,
+    feature: &FeatureLevelRecord,
+) -> Option<String> {
     let (cluster, level) = (change.before.image.cluster(), feature.feature_level);
     if let Some(broker) = cluster
         .brokers()
@@ -75,21 +80,21 @@ fn node_without(change: &Change<'_>, feature: &FeatureLevelRecord) -> Option<Str
     {
         return Some(format!("broker {}", broker.broker_id));
     }
-    // The active controller knows its own levels, and its registration may be that of an earlier process.
-    let active = change.leader?.node.0;
-    let mut others = cluster
-        .controllers()
-        .filter(|controller| controller.controller_id != active);
-    let controller = others.find(|controller| {
+    let active = change.leader.map(|leader| leader.node.0);
+    let controller = cluster.controllers().find(|controller| {
         let range = controller
             .features
             .iter()
             .find(|other| other.name == feature.name);
-        !range
-            .map_or(0..=0, |range| {
-                range.min_supported_version..=range.max_supported_version
-            })
-            .contains(&level)
+        let supported = range.map_or(0..=0, |range| {
+            range.min_supported_version..=range.max_supported_version
+        });
+        !supported.contains(&level)
+            && !cx.excuse_if(active.is_none(), Skip::UnknownRequest)
+            && !cx.excuse_if(
+                active == Some(controller.controller_id),
+                Skip::OwnRegistration,
+            )
     })?;
     Some(format!("controller {}", controller.controller_id))
 }
@@ -116,12 +121,14 @@ impl Promise for LevelsFitTogether {
             return Ok(());
         }
         cx.coverage.mark();
-        let is_reported =
-            || unmet_dependency(before).is_some() || lost_format(before, after).is_some();
-        match unmet_dependency(after).filter(|_| !is_reported()) {
-            Some(subject) => Err(Breach::DependencyUnmet { subject, offset }),
-            None => Ok(()),
-        }
+        let is_reported = unmet_dependencies(before).any(|(name, _)| name != KRAFT_VERSION)
+            || lost_format(before, after).is_some();
+        let unmet = unmet_dependencies(after).find(|(name, _)| {
+            !is_reported && !cx.excuse_if(*name == KRAFT_VERSION, Skip::KRaftVersion)
+        });
+        unmet.map_or(Ok(()), |(_, subject)| {
+            Err(Breach::DependencyUnmet { subject, offset })
+        })
     }
 }
 
@@ -155,15 +162,13 @@ pub(super) fn newest_table() -> &'static FeatureTable {
     FeatureTable::for_line(ReleaseLine::ALL[ReleaseLine::ALL.len() - 1])
 }
 
-fn unmet_dependency(metadata: &Metadata) -> Option<String> {
-    metadata
-        .levels()
-        .filter(|(name, _)| *name != KRAFT_VERSION)
-        .find_map(|(name, level)| {
-            let dependencies = newest_table().feature(name)?.level(level)?.dependencies;
-            let (other, minimum) = dependencies
-                .iter()
-                .find(|(other, minimum)| metadata.level(other) < *minimum)?;
-            Some(format!("{name} {level} and {other} {minimum}"))
-        })
+/// Each feature whose level lacks a level that it depends on, with a description of both.
+fn unmet_dependencies(metadata: &Metadata) -> impl Iterator<Item = (&str, String)> {
+    metadata.levels().filter_map(|(name, level)| {
+        let dependencies = newest_table().feature(name)?.level(level)?.dependencies;
+        let (other, minimum) = dependencies
+            .iter()
+            .find(|(other, minimum)| metadata.level(other) < *minimum)?;
+        Some((name, format!("{name} {level} and {other} {minimum}")))
+    })
 }

@@ -2,9 +2,9 @@
 
 use records::metadata::{MetadataRecord, PartitionRecord};
 
-use super::{Fact, Promise};
+use super::{Fact, Promise, judge_change};
 use crate::metadata_facts::{Change, Operations, is_unmarked_cancellation};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Coverage, Skip};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct InactiveBrokersStayOut;
@@ -21,13 +21,17 @@ impl Promise for InactiveBrokersStayOut {
             Fact::Change(change) => {
                 let (old, new) = match (change.record, change.partition()) {
                     (MetadataRecord::Partition(new), _) => (None, new),
-                    (_, Some((old, new))) if !is_unmarked_cancellation(old, new) => {
-                        (Some(old), new)
+                    (_, Some((old, new))) if is_unmarked_cancellation(old, new) => {
+                        cx.excuse_if(!change.before.is_active(new.isr[0]), Skip::Cancellation);
+                        return Ok(());
                     }
+                    (_, Some((old, new))) => (Some(old), new),
                     _ => return Ok(()),
                 };
                 cx.coverage.mark();
-                check_partition(change, old, new)
+                judge_change(cx.coverage, change, |coverage, change| {
+                    check_partition(coverage, change, old, new)
+                })
             }
             Fact::Operations(operations) => check_shutdowns(operations),
             _ => Ok(()),
@@ -36,6 +40,7 @@ impl Promise for InactiveBrokersStayOut {
 }
 
 fn check_partition(
+    coverage: &mut Coverage,
     change: &Change<'_>,
     old: Option<&PartitionRecord>,
     new: &PartitionRecord,
@@ -52,17 +57,18 @@ fn check_partition(
     }
     // The mark of a shutdown stays until the next registration, so it says nothing about a process that asks to serve again.
     let is_unfencing = |record: &MetadataRecord| matches!(record, MetadataRecord::BrokerRegistrationChange(record) if record.broker_id == new.leader && record.fenced < 0);
-    if old.is_none_or(|old| old.leader != new.leader)
-        && before
-            .broker(new.leader)
-            .is_some_and(|broker| broker.in_controlled_shutdown && !broker.fenced)
-        && !change.may_come_with(is_unfencing)
-        && !change.may_replace(new.leader)
-    {
-        return Err(Breach::LeadsInShutdown {
-            subject: change.after.describe_replica(new, new.leader),
-            offset,
-        });
+    let elected = before
+        .broker(new.leader)
+        .filter(|_| old.is_none_or(|old| old.leader != new.leader));
+    if let Some(broker) = elected.filter(|broker| broker.in_controlled_shutdown) {
+        if !(broker.fenced || change.may_come_with(is_unfencing) || change.may_replace(new.leader))
+        {
+            return Err(Breach::LeadsInShutdown {
+                subject: change.after.describe_replica(new, new.leader),
+                offset,
+            });
+        }
+        coverage.excuse(Skip::ServesAgain);
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ use crate::logs::{Logs, StoredBatch, batch_hash};
 use crate::record_difference::batch_difference;
 use crate::replica_log::StoredRange;
 use crate::shared_batches::SharedBatches;
-use crate::{Breach, Context, Coverage};
+use crate::{Breach, Context, Coverage, Skip};
 
 /// If two logs have a batch at the same offset with the same epoch, all earlier batches must be equal too.
 ///
@@ -100,14 +100,16 @@ impl LogMatching {
         if self.batches.first().is_some_and(is_pruned) {
             self.batches.retain(|batch| !is_pruned(batch));
         }
-        if is_pruned(&new) {
+        if coverage.excuse_if(is_pruned(&new), Skip::DeletedRecords) {
             return Ok(());
         }
         let Some(first) = self.find_or_insert(new) else {
             return Ok(());
         };
         coverage.mark();
-        let prefixes_differ = new.prefix != 0 && first.prefix != 0 && new.prefix != first.prefix;
+        let prefixes_differ = !coverage
+            .excuse_if(new.prefix == 0 || first.prefix == 0, Skip::DeletedRecords)
+            && new.prefix != first.prefix;
         if first.hash == new.hash && !prefixes_differ {
             return Ok(());
         }

@@ -9,7 +9,7 @@ use super::{Fact, Promise};
 use crate::content::{CommittedBatch, batches_from, sets_metadata_version};
 use crate::logs::Logs;
 use crate::observation::SnapshotContent;
-use crate::{Breach, Context, Coverage};
+use crate::{Breach, Context, Coverage, Skip};
 
 /// Checks every committed record, and checks each controller activation once the records that it wrote are committed.
 #[derive(Clone, Debug, Default)]
@@ -125,6 +125,9 @@ impl MetadataVersionFirst {
         self.pending_activations.remove(&node);
         coverage.mark();
         if has_unobserved_version || self.has_version_on(node) {
+            let is_known =
+                has_unobserved_version || self.has_version || self.snapshots.contains_key(&node);
+            coverage.excuse_if(!is_known, Skip::UnknownBeginning);
             return Ok(());
         }
         Err(Breach::ActiveWithoutVersion { epoch, end_offset })

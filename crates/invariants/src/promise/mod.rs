@@ -42,6 +42,31 @@ use records::metadata::MetadataRecord;
 
 use crate::fact::{Fact, Process};
 use crate::invariant::Promise;
+use crate::metadata_facts::{Change, EarlierPartitions};
+use crate::{Breach, Coverage, Skip};
+
+/// Runs `check` on a record. A [`Change`] gives the benefit of two doubts: about other batches of its operation, and about the state from
+/// which it was computed. If the record passes only because of one of them, that is counted.
+fn judge_change(
+    coverage: &mut Coverage,
+    change: &Change<'_>,
+    check: impl Fn(&mut Coverage, &Change<'_>) -> Result<(), Breach>,
+) -> Result<(), Breach> {
+    check(coverage, change)?;
+    let fails = |change: Change<'_>| check(&mut Coverage::default(), &change).is_err();
+    if change.may_be_split {
+        let whole = Change {
+            may_be_split: false,
+            ..*change
+        };
+        coverage.excuse_if(fails(whole), Skip::SplitOperation);
+    }
+    if change.has_earlier_state() {
+        let earlier = &EarlierPartitions::default();
+        coverage.excuse_if(fails(Change { earlier, ..*change }), Skip::EarlierState);
+    }
+    Ok(())
+}
 
 /// Names a record by its type and its subject. It leaves out all values, because they can be secrets.
 fn describe(record: &MetadataRecord) -> String {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use records::NodeId;
 
 use super::{Fact, Promise};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 /// The epoch of a replica must never decrease, in memory or on disk.
 #[derive(Clone, Debug, Default)]
@@ -26,7 +26,7 @@ impl Promise for MonotonicEpoch {
         let (location, epochs, epoch) = match *fact {
             Fact::DiskReplaced => {
                 self.in_memory.remove(&node);
-                self.on_disk.remove(&node);
+                cx.excuse_if(self.on_disk.remove(&node).is_some(), Skip::ReplacedDisk);
                 return Ok(());
             }
             Fact::Epoch(epoch) => ("memory", &mut self.in_memory, epoch),

@@ -10,7 +10,7 @@ use records::feature::KRAFT_VERSION;
 use super::checkpoint_voters::{Members, voter_sets};
 use super::{Fact, Promise};
 use crate::logs::Logs;
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 /// Checks that each change adds or removes one voter, and starts only after the previous voter set is committed, so that the majorities
 /// of the old and the new set overlap. Rewriting the same members with new endpoints is always allowed.
@@ -55,7 +55,12 @@ impl Promise for OneVoterChange {
                                 (batch.last_offset(), &members),
                             )
                         }
-                        None => Ok(()),
+                        None => {
+                            // The batch that sets kraft.version has the first voter set.
+                            let is_change = is_leader_append && kraft_version(batch).is_none();
+                            cx.excuse_if(is_change, Skip::UnknownVoters);
+                            Ok(())
+                        }
                     };
                     voter_history.push((batch.last_offset(), members));
                     return result;
@@ -68,14 +73,17 @@ impl Promise for OneVoterChange {
     }
 }
 
-/// From kraft.version 1 on, replicas no longer take the voters from their configuration.
-fn check_first_voters(batch: &Batch) -> Result<(), Breach> {
+fn kraft_version(batch: &Batch) -> Option<i16> {
     let records = batch.shared_control_records().unwrap_or_default();
-    let version = records.iter().find_map(|record| match record {
+    records.iter().find_map(|record| match record {
         ControlRecord::KRaftVersion(record) => Some(record.kraft_version),
         _ => None,
-    });
-    match version {
+    })
+}
+
+/// From kraft.version 1 on, replicas no longer take the voters from their configuration.
+fn check_first_voters(batch: &Batch) -> Result<(), Breach> {
+    match kraft_version(batch) {
         Some(version @ 1..) if voter_sets(batch).is_empty() => Err(Breach::VersionWithoutVoters {
             subject: format!("{KRAFT_VERSION} {version}"),
             offset: batch.last_offset(),

@@ -8,7 +8,7 @@ use records::metadata::{MetadataRecord, PartitionRecord};
 
 use super::{Fact, Promise};
 use crate::metadata_facts::{NO_LEADER, RECOVERING, is_handover, is_unmarked_cancellation};
-use crate::{Breach, Context, Coverage};
+use crate::{Breach, Context, Coverage, Skip};
 
 /// Compares each metadata image with the previous one. A partition is checked only if it changed, or an ISR member was fenced.
 #[derive(Clone, Debug, Default)]
@@ -106,7 +106,13 @@ impl Promise for Partitions {
             }
             last_image => match last_image.replace((offset, image.clone())) {
                 Some((_, before)) => self.compare(&before, image, offset, cx.coverage),
-                None => Ok(()),
+                None => {
+                    cx.excuse_if(
+                        image.topics().iter().next().is_some(),
+                        Skip::UnknownBeginning,
+                    );
+                    Ok(())
+                }
             },
         }
     }
@@ -178,7 +184,7 @@ impl Partitions {
                         offset,
                     });
                 }
-                if let Some(what) = reason.or_else(|| change_violation(old?, new)) {
+                if let Some(what) = reason.or_else(|| change_violation(coverage, old?, new)) {
                     return Err(Breach::PartitionState {
                         partition: partition(),
                         offset,
@@ -215,7 +221,11 @@ fn state_violation(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Opt
     })
 }
 
-fn change_violation(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'static str> {
+fn change_violation(
+    coverage: &mut Coverage,
+    old: &PartitionRecord,
+    new: &PartitionRecord,
+) -> Option<&'static str> {
     let is_elected = new.leader != old.leader && new.leader != NO_LEADER;
     // The end of a reassignment changes the ISR and the leader in one record.
     let mut candidates = old
@@ -232,11 +242,11 @@ fn change_violation(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'st
         } else if new.leader != old.leader && new.leader_epoch == old.leader_epoch {
             "its leader has changed within a leader epoch"
         } else if is_elected
-            && is_single_update
-            && !is_handover(old, new)
-            && !is_unmarked_cancellation(old, new)
             && new.leader_recovery_state != RECOVERING
             && !candidates.any(|id| *id == new.leader)
+            && !coverage.excuse_if(!is_single_update, Skip::SeveralChanges)
+            && !coverage.excuse_if(is_handover(old, new), Skip::LeaderHandover)
+            && !coverage.excuse_if(is_unmarked_cancellation(old, new), Skip::Cancellation)
         {
             "its new leader was not in sync, and the election is not marked as unclean"
         } else {
@@ -247,7 +257,7 @@ fn change_violation(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'st
 
 #[cfg(test)]
 mod tests {
-    use super::{PartitionRecord, change_violation, state_violation};
+    use super::{Coverage, PartitionRecord, change_violation, state_violation};
 
     fn partition(
         leader: i32,
@@ -293,6 +303,7 @@ mod tests {
     fn each_invalid_partition_change_is_reported() {
         let error = |leader, isr: &[i32], epochs| {
             change_violation(
+                &mut Coverage::default(),
                 &partition(1, &[1, 2], (5, 7)),
                 &partition(leader, isr, epochs),
             )

@@ -7,7 +7,7 @@ use raft::message::{ApiKey, Errors};
 use records::{OffsetAndEpoch, ReplicaKey};
 
 use super::{Fact, Promise};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Coverage, Skip};
 
 /// The errors that are allowed only when [`expected_error`] predicts them.
 const VALIDATION_ERRORS: [Errors; 5] = [
@@ -48,17 +48,22 @@ impl Promise for RequestsAreValidated {
         else {
             return Ok(());
         };
-        // A voter repeats a stored vote without comparing the logs again, and its own log may have grown since.
         let is_repeated =
             voted.is_some() && voted == request.candidate && request.epoch == Some(epoch);
         let log_end = cx
             .logs
             .replica(cx.node)
-            .filter(|_| request.is_granted && !is_repeated)
+            .filter(|log| request.is_granted && log.end_offset() > 0)
             .and_then(|log| {
-                let epoch = log.batch_at(log.end_offset() - 1)?.batch.leader_epoch();
-                Some(OffsetAndEpoch::new(log.end_offset(), epoch))
+                let last = log.batch_at(log.end_offset() - 1);
+                cx.excuse_if(last.is_none(), Skip::EmptyLog);
+                Some(OffsetAndEpoch::new(
+                    log.end_offset(),
+                    last?.batch.leader_epoch(),
+                ))
             });
+        let is_excused = is_repeated && is_behind(request, log_end);
+        let log_end = log_end.filter(|_| !cx.excuse_if(is_excused, Skip::RepeatedVote));
         let receiver = Receiver {
             key: ReplicaKey::new(cx.node, process.directory_id()),
             epoch,
@@ -66,18 +71,31 @@ impl Promise for RequestsAreValidated {
             log_end,
         };
         cx.coverage.mark();
-        check(request, receiver)
+        check(cx.coverage, request, receiver)
     }
 }
 
-fn check(request: &HandledRequest, receiver: Receiver) -> Result<(), Breach> {
+/// Whether the candidate's log ends before `log_end`.
+fn is_behind(request: &HandledRequest, log_end: Option<OffsetAndEpoch>) -> bool {
+    let ends = request.candidate_log.zip(log_end);
+    ends.is_some_and(|(candidate, own)| {
+        (candidate.epoch, candidate.offset) < (own.epoch, own.offset)
+    })
+}
+
+fn check(
+    coverage: &mut Coverage,
+    request: &HandledRequest,
+    receiver: Receiver,
+) -> Result<(), Breach> {
     // A request without an immediate response was accepted.
     let (api, found) = (request.api, request.error.unwrap_or(Errors::NONE));
     match expected_error(request, receiver) {
         Some((expected, reason))
             if found != expected
                 && (expected == Errors::INCONSISTENT_CLUSTER_ID
-                    || !PRECHECK_ERRORS.contains(&found)) =>
+                    || !coverage
+                        .excuse_if(PRECHECK_ERRORS.contains(&found), Skip::EarlierError)) =>
         {
             return Err(Breach::RequestNotRefused { api, found, reason });
         }
@@ -86,13 +104,8 @@ fn check(request: &HandledRequest, receiver: Receiver) -> Result<(), Breach> {
         }
         _ => {}
     }
-    let position = |end: OffsetAndEpoch| (end.epoch, end.offset);
     let reason = match request.candidate_log.filter(|_| request.is_granted) {
-        Some(log)
-            if receiver
-                .log_end
-                .is_some_and(|voter_log| position(log) < position(voter_log)) =>
-        {
+        Some(_) if is_behind(request, receiver.log_end) => {
             "the candidate's log is behind the voter's"
         }
         Some(_) if receiver.is_leader && request.epoch == Some(receiver.epoch) => {
@@ -170,7 +183,7 @@ mod tests {
         };
         let symptom = |mut request: HandledRequest, error| {
             request.error = Some(error);
-            check(&request, follower())
+            check(&mut Coverage::default(), &request, follower())
                 .err()
                 .map(|breach| breach.symptom())
         };
@@ -209,7 +222,7 @@ mod tests {
             vote.candidate_log = Some(OffsetAndEpoch::new(offset, epoch));
             let mut receiver = follower();
             receiver.is_leader = is_leader;
-            check(&vote, receiver).is_ok()
+            check(&mut Coverage::default(), &vote, receiver).is_ok()
         };
         assert!(is_allowed((10, 4), false) && is_allowed((2, 5), false));
         assert!(

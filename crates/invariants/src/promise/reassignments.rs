@@ -6,7 +6,7 @@ use super::{Fact, Promise};
 use crate::metadata_facts::{
     Change, elr, first_missing, has_unclean_election, is_unmarked_cancellation,
 };
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ReassignmentsAreSafe;
@@ -39,11 +39,12 @@ impl Promise for ReassignmentsAreSafe {
                 offset: change.offset,
             });
         }
-        old.map_or(Ok(()), |old| check_removal(change, old, new))
+        old.map_or(Ok(()), |old| check_removal(cx, change, old, new))
     }
 }
 
 fn check_removal(
+    cx: &mut Context<'_>,
     change: &Change<'_>,
     old: &PartitionRecord,
     new: &PartitionRecord,
@@ -58,8 +59,12 @@ fn check_removal(
             offset,
         });
     }
-    // A member of the ELR has all committed records.
-    if is_unmarked_cancellation(old, new) && !elr(old).contains(&new.isr[0]) {
+    if is_unmarked_cancellation(old, new)
+        && !cx.excuse_if(
+            elr(old).contains(&new.isr[0]),
+            Skip::EligibleAfterCancellation,
+        )
+    {
         return Err(Breach::CancelledOutOfSync {
             subject: describe(new.isr[0]),
             offset,
@@ -75,10 +80,6 @@ fn check_removal(
     if first_missing(&original, &new.replicas).is_none() {
         return Ok(());
     }
-    // An unclean election overwrites the ISR with which the reassignment ended. PART-1 judges that election.
-    if has_unclean_election(old, new) {
-        return Ok(());
-    }
     let is_required = |id: &&i32| !original.contains(id) || new.replicas.len() < original.len();
     match new
         .replicas
@@ -86,11 +87,13 @@ fn check_removal(
         .filter(is_required)
         .find(|id| !new.isr.contains(id))
     {
-        Some(id) => Err(Breach::ReassignmentEndsEarly {
-            subject: describe(*id),
-            offset,
-        }),
-        None => Ok(()),
+        Some(id) if !cx.excuse_if(has_unclean_election(old, new), Skip::OverwrittenIsr) => {
+            Err(Breach::ReassignmentEndsEarly {
+                subject: describe(*id),
+                offset,
+            })
+        }
+        _ => Ok(()),
     }
 }
 
@@ -117,8 +120,7 @@ impl Promise for ReassignmentsEnd {
             && adding
                 .iter()
                 .all(|id| new.isr.contains(id) && !removing.contains(id));
-        // An election that changes the ISR comes after the controller's test for completion.
-        if is_ready && new.leader == old.leader {
+        if is_ready && !cx.excuse_if(new.leader != old.leader, Skip::ElectionInReassignment) {
             return Err(Breach::ReassignmentWaits {
                 subject: change.after.describe(new),
                 offset: change.offset,

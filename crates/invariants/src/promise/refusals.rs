@@ -10,7 +10,7 @@ use records::NodeId;
 use super::{Fact, Promise};
 use crate::documented_configs::{is_always_valid, was_removed};
 use crate::metadata_facts::Metadata;
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 const MAX_NEW_PARTITIONS: i64 = 10_000;
 
@@ -41,7 +41,7 @@ impl Promise for RefusalsAreTrue {
                 Err(_) => Ok(()),
             };
         }
-        let Some((state, response)) = exchange.in_isolation() else {
+        let Ok(response) = exchange.outcome else {
             return Ok(());
         };
         let general = exchange.request.to_general_variant();
@@ -49,7 +49,7 @@ impl Promise for RefusalsAreTrue {
         else {
             return Ok(());
         };
-        cx.coverage.mark();
+        cx.coverage.mark_if(exchange.is_isolated());
         for (resource, changes) in &request.resources {
             let outcome = match response {
                 ControllerResponse::Configs { outcome, .. } => Some(outcome),
@@ -60,21 +60,24 @@ impl Promise for RefusalsAreTrue {
                 _ => None,
             };
             let (subject, offset) = (resource.to_string(), exchange.offset);
-            match outcome
+            let breach = match outcome
                 .and_then(|outcome| outcome.as_ref().err())
                 .map(|refusal| refusal.error)
             {
                 Some(ErrorCode::BrokerIdNotRegistered | ErrorCode::UnknownTopicOrPartition)
-                    if exists(state.before, resource) =>
+                    if exists(exchange.before, resource) =>
                 {
-                    return Err(Breach::KnownResourceRefused { subject, offset });
+                    Breach::KnownResourceRefused { subject, offset }
                 }
                 Some(ErrorCode::InvalidConfig)
-                    if is_blocked_by_removed_config(state.before, resource, changes) =>
+                    if is_blocked_by_removed_config(exchange.before, resource, changes) =>
                 {
-                    return Err(Breach::RemovedConfigBlocks { subject, offset });
+                    Breach::RemovedConfigBlocks { subject, offset }
                 }
-                _ => {}
+                _ => continue,
+            };
+            if !cx.excuse_if(!exchange.is_isolated(), Skip::ConcurrentRequest) {
+                return Err(breach);
             }
         }
         Ok(())

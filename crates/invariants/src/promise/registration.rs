@@ -5,7 +5,7 @@ use records::metadata::{MetadataRecord, RegisterBrokerRecord};
 
 use super::{Fact, Promise};
 use crate::metadata_facts::Exchange;
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct EpochsIdentifyProcesses;
@@ -26,7 +26,7 @@ impl Promise for EpochsIdentifyProcesses {
                 cx.coverage.mark();
                 check_registration(change.before.broker(new.broker_id), new, change.offset)
             }
-            Fact::Exchange(exchange) => check_request(exchange),
+            Fact::Exchange(exchange) => check_request(cx, exchange),
             _ => Ok(()),
         }
     }
@@ -63,7 +63,7 @@ fn check_registration(
     }
 }
 
-fn check_request(exchange: &Exchange<'_>) -> Result<(), Breach> {
+fn check_request(cx: &mut Context<'_>, exchange: &Exchange<'_>) -> Result<(), Breach> {
     let (broker, epoch) = match exchange.request {
         ControllerRequest::BrokerHeartbeat(request) => (request.broker_id.0, request.broker_epoch),
         ControllerRequest::AlterPartition(request) => (request.broker, request.broker_epoch),
@@ -74,9 +74,10 @@ fn check_request(exchange: &Exchange<'_>) -> Result<(), Breach> {
         } => (broker.0, *broker_epoch),
         _ => return Ok(()),
     };
-    let registered = exchange.state.and_then(|state| state.before.broker(broker));
+    let registered = exchange.before.broker(broker);
     if exchange.outcome.is_ok()
         && registered.is_some_and(|registered| epoch < registered.broker_epoch)
+        && !cx.excuse_if(exchange.leader.is_none(), Skip::DeposedController)
     {
         return Err(Breach::StaleEpochAccepted {
             subject: format!("broker {broker}"),

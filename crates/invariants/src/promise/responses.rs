@@ -1,21 +1,22 @@
 //! LIN-4: the response to a request says what the request has changed.
 
+mod security;
+
 use std::collections::BTreeMap;
 
 use image::MetadataImage;
 use image::parts::configs::BROKER;
-use protocol::api_error::{ApiError, ErrorCode};
+use protocol::api_error::ErrorCode;
 use protocol::controller::{
-    AclBinding, AlterClientQuotas, AlterConfigs, AlterScramCredentials, ConfigForm,
-    ConfigOperation, ConfigResource, ControllerRequest, ControllerResponse, CreatePartitions,
-    Execution, Outcomes, QuotaEntity, RequestError,
+    AlterConfigs, ConfigForm, ConfigOperation, ConfigResource, ControllerRequest,
+    ControllerResponse, CreatePartitions, Execution, Outcomes, RequestError,
 };
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 
 use super::kraft_upgrade::KRaftUpgrade;
 use super::{Fact, Promise};
-use crate::metadata_facts::ExchangeState;
-use crate::{Breach, Context};
+use crate::metadata_facts::Exchange;
+use crate::{Breach, Context, Coverage, Skip};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ResponsesAreTrue {
@@ -38,25 +39,30 @@ impl Promise for ResponsesAreTrue {
         let Fact::Exchange(exchange) = *fact else {
             return Ok(());
         };
-        if let Err(RequestError::Unknown(_)) = exchange.outcome
-            && let Some(state) = exchange.state.filter(|state| state.is_alone)
-        {
-            return check_unexpected_error(exchange.request, state, exchange.offset)
-                .inspect_err(|_| cx.coverage.mark());
+        let result = match exchange.outcome {
+            Err(RequestError::Unknown(_)) => check_unexpected_error(exchange).err().map(Err),
+            Err(_) => None,
+            Ok(response) => {
+                let general = exchange.request.to_general_variant();
+                let images = Images {
+                    before: &exchange.before.image,
+                    after: &exchange.after.image,
+                    offset: exchange.offset,
+                };
+                images.check(
+                    cx.coverage,
+                    general.as_ref().unwrap_or(exchange.request),
+                    response,
+                )
+            }
+        };
+        let Some(result) = result else {
+            return Ok(());
+        };
+        if !exchange.is_isolated() {
+            cx.excuse_if(result.is_err(), Skip::ConcurrentRequest);
+            return Ok(());
         }
-        let Some((state, response)) = exchange.in_isolation() else {
-            return Ok(());
-        };
-        let general = exchange.request.to_general_variant();
-        let images = Images {
-            before: &state.before.image,
-            after: &state.after.image,
-            offset: exchange.offset,
-        };
-        let Some(result) = images.check(general.as_ref().unwrap_or(exchange.request), response)
-        else {
-            return Ok(());
-        };
         cx.coverage.mark();
         result
     }
@@ -64,15 +70,15 @@ impl Promise for ResponsesAreTrue {
 
 /// An unexpected error does not say whether the change was made. It excuses neither half of a change, nor a committed feature update,
 /// after which a controller has no reason to report one.
-fn check_unexpected_error(
-    request: &ControllerRequest,
-    state: ExchangeState<'_>,
-    offset: i64,
-) -> Result<(), Breach> {
-    let (before, after) = (&state.before.image, &state.after.image);
-    match request {
+fn check_unexpected_error(exchange: &Exchange<'_>) -> Result<(), Breach> {
+    let (before, after, offset) = (
+        &exchange.before.image,
+        &exchange.after.image,
+        exchange.offset,
+    );
+    match exchange.request {
         ControllerRequest::UpdateFeatures(_)
-            if state.before.version != state.after.version
+            if exchange.before.version != exchange.after.version
                 || before.features() != after.features() =>
         {
             let subject = "a feature level".to_owned();
@@ -105,9 +111,13 @@ fn is_confirmed<K: PartialEq>(outcomes: &Outcomes<K>, key: &K, execution: Execut
             .any(|(other, outcome)| other == key && outcome.is_ok())
 }
 
-/// A controller that has dropped a config writes no record to delete it. LIN-3 knows which releases do.
-fn is_deleted(key: &str, value: Option<&str>) -> bool {
-    value.is_none() || crate::documented_configs::is_in_some_releases(key)
+/// Whether the key has no `value`. LIN-3 knows which releases drop a config instead of deleting it.
+fn is_deleted(coverage: &mut Coverage, key: &str, value: Option<&str>) -> bool {
+    value.is_none()
+        || coverage.excuse_if(
+            crate::documented_configs::is_in_some_releases(key),
+            Skip::ConfigNotDeleted,
+        )
 }
 
 /// The committed metadata at the arrival of the request, and at its response.
@@ -144,6 +154,7 @@ impl Images<'_> {
     /// `None` for a request that this promise does not cover.
     fn check(
         &self,
+        coverage: &mut Coverage,
         request: &ControllerRequest,
         response: &ControllerResponse,
     ) -> Option<Result<(), Breach>> {
@@ -153,11 +164,14 @@ impl Images<'_> {
                 self.partitions(request, outcomes)
             }
             (Request::AlterConfigs(request), Response::ConfigsAltered(outcomes)) => {
-                self.configs(request, outcomes)
+                self.configs(coverage, request, outcomes)
             }
-            (Request::AlterConfigs(request), Response::Configs { resource, outcome }) => {
-                self.configs(request, &vec![(resource.clone(), outcome.clone())])
-            }
+            (Request::AlterConfigs(request), Response::Configs { resource, outcome }) => self
+                .configs(
+                    coverage,
+                    request,
+                    &vec![(resource.clone(), outcome.clone())],
+                ),
             (Request::DeleteTopicsById(_), Response::TopicsDeletedById(outcomes)) => {
                 outcomes.iter().try_for_each(|(id, outcome)| {
                     let [existed, exists] =
@@ -304,6 +318,7 @@ impl Images<'_> {
 
     fn configs(
         &self,
+        coverage: &mut Coverage,
         request: &AlterConfigs,
         outcomes: &Outcomes<ConfigResource>,
     ) -> Result<(), Breach> {
@@ -321,7 +336,8 @@ impl Images<'_> {
                     stored.filter(|(key, _)| changes.iter().all(|change| change.name != *key))
                 {
                     let new = self.after.configs().get(kind, &resource.name, key);
-                    self.judge(is_confirmed, is_deleted(key, new), new == Some(old), || {
+                    let is_as_requested = is_confirmed && is_deleted(coverage, key, new);
+                    self.judge(is_confirmed, is_as_requested, new == Some(old), || {
                         format!("{key} of {resource}")
                     })?;
                 }
@@ -339,13 +355,16 @@ impl Images<'_> {
                     .iter()
                     .flat_map(|list| list.split(','))
                     .filter(|item| !item.is_empty());
-                let is_as_requested = match change.operation {
-                    ConfigOperation::Set => new == change.value.as_deref(),
-                    ConfigOperation::Delete => is_deleted(&change.name, new),
-                    ConfigOperation::Append => operands.all(has_item),
-                    // A subtraction removes only one of several equal items.
-                    _ => true,
-                };
+                let is_as_requested = is_confirmed
+                    && match change.operation {
+                        ConfigOperation::Set => new == change.value.as_deref(),
+                        ConfigOperation::Delete => is_deleted(coverage, &change.name, new),
+                        ConfigOperation::Append => operands.all(has_item),
+                        _ => {
+                            coverage.excuse_if(operands.any(has_item), Skip::RepeatedItem);
+                            true
+                        }
+                    };
                 self.judge(is_confirmed, is_as_requested, old == new, || {
                     format!("{} of {resource}", change.name)
                 })?;
@@ -353,144 +372,4 @@ impl Images<'_> {
         }
         Ok(())
     }
-
-    fn created_acls(
-        &self,
-        bindings: &[AclBinding],
-        outcomes: &[Result<(), ApiError>],
-    ) -> Result<(), Breach> {
-        let [old, new] = [self.before, self.after].map(acls);
-        bindings
-            .iter()
-            .zip(outcomes)
-            .try_for_each(|(binding, outcome)| {
-                let count = |acls: &[AclKey<'_>]| {
-                    acls.partition_point(|acl| *acl <= key(binding))
-                        - acls.partition_point(|acl| *acl < key(binding))
-                };
-                self.judge(
-                    outcome.is_ok(),
-                    count(&new) > 0,
-                    count(&old) == count(&new),
-                    || describe_acl(key(binding)),
-                )
-            })
-    }
-
-    fn deleted_acls(&self, outcomes: &[Result<Vec<AclBinding>, ApiError>]) -> Result<(), Breach> {
-        let mut reported: Vec<AclKey<'_>> = outcomes.iter().flatten().flatten().map(key).collect();
-        reported.sort_unstable();
-        let [old, new] = [self.before, self.after].map(acls);
-        old.iter().chain(&reported).try_for_each(|acl| {
-            let [is_reported, existed, exists] =
-                [&reported, &old, &new].map(|acls| acls.binary_search(acl).is_ok());
-            self.judge(is_reported, existed && !exists, exists, || {
-                describe_acl(*acl)
-            })
-        })
-    }
-
-    fn credentials(
-        &self,
-        request: &AlterScramCredentials,
-        outcomes: &Outcomes<String>,
-    ) -> Result<(), Breach> {
-        let deletions = request
-            .deletions
-            .iter()
-            .map(|(user, mechanism)| (user, *mechanism, None));
-        let upsertions = request.upsertions.iter().map(|new| {
-            (
-                &new.user,
-                new.mechanism,
-                Some((new.iterations, &new.salt[..])),
-            )
-        });
-        deletions
-            .chain(upsertions)
-            .try_for_each(|(user, mechanism, requested)| {
-                let [old, new] = [self.before, self.after].map(|image| {
-                    let stored = image
-                        .scram()
-                        .iter()
-                        .find(|stored| stored.name == *user && stored.mechanism == mechanism);
-                    stored.map(|stored| (stored.iterations, &stored.salt[..]))
-                });
-                self.judge(
-                    is_confirmed(outcomes, user, Execution::Apply),
-                    new == requested,
-                    old == new,
-                    || format!("the credential of {user}"),
-                )
-            })
-    }
-
-    fn quotas(
-        &self,
-        request: &AlterClientQuotas,
-        outcomes: &Outcomes<QuotaEntity>,
-    ) -> Result<(), Breach> {
-        for (entity, changes) in &request.entries {
-            let entries = request.entries.iter();
-            let is_repeated = entries.filter(|(other, _)| other == entity).count() > 1;
-            for (key, requested) in changes {
-                let [old, new] = [self.before, self.after].map(|image| {
-                    let mut quotas = image.client_quotas().iter();
-                    let quota = quotas.find(|(other, name, _)| {
-                        name == key && (*other).clone().into_iter().eq(entity.clone())
-                    });
-                    quota.map(|(.., value)| value)
-                });
-                let is_confirmed = is_confirmed(outcomes, entity, request.execution);
-                let subject = || format!("the quota {key}");
-                if is_repeated
-                    && !is_confirmed
-                    && request.execution == Execution::Apply
-                    && old != new
-                {
-                    let (subject, offset) = (subject(), self.offset);
-                    return Err(Breach::RepeatedEntityWritten { subject, offset });
-                }
-                self.judge(is_confirmed, new == *requested, old == new, subject)?;
-            }
-        }
-        Ok(())
-    }
-}
-
-/// An ACL's principal, resource name and host, and its four codes.
-type AclKey<'a> = ([&'a str; 3], [i8; 4]);
-
-fn key(acl: &AclBinding) -> AclKey<'_> {
-    (
-        [&acl.principal, &acl.resource_name, &acl.host],
-        [
-            acl.resource_type,
-            acl.pattern_type,
-            acl.operation,
-            acl.permission_type,
-        ],
-    )
-}
-
-/// All ACLs, sorted.
-fn acls(image: &MetadataImage) -> Vec<AclKey<'_>> {
-    let keys = image.acls().iter().map(|acl| {
-        (
-            [&*acl.principal, &acl.resource_name, &acl.host],
-            [
-                acl.resource_type,
-                acl.pattern_type,
-                acl.operation,
-                acl.permission_type,
-            ],
-        )
-    });
-    let mut keys: Vec<AclKey<'_>> = keys.collect();
-    keys.sort_unstable();
-    keys
-}
-
-fn describe_acl(([principal, resource, _], _): AclKey<'_>) -> String {
-    format!("an ACL of {principal} for {resource}")
 }

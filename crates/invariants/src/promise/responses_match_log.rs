@@ -12,7 +12,7 @@ use records::{NodeId, ReplicaKey, Uuid};
 use super::{Fact, Promise};
 use crate::content::CommittedBatch;
 use crate::observation::{AdminChange, AdminOutcome};
-use crate::{Breach, Context, Coverage};
+use crate::{Breach, Context, Skip};
 
 /// A change that was confirmed must be committed, and a change that was refused must never be committed.
 ///
@@ -66,24 +66,22 @@ impl Promise for ResponsesMatchLog {
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
             Fact::ChangeRequested { number, change } => {
-                let deposed = self
-                    .leaders
-                    .get(&cx.node)
-                    .and_then(|(_, last)| last.as_ref());
-                let mut states = deposed.into_iter().chain([&self.metadata]);
+                let deposed = self.deposed_state(cx.node);
+                let is_in_effect = |metadata| self.is_in_effect(change, metadata);
                 let pending = PendingRequest {
                     change: change.clone(),
                     commits_at_request: self.committed.len(),
-                    was_in_effect: states.any(|metadata| self.is_in_effect(change, metadata)),
+                    was_in_effect: is_in_effect(&self.metadata)
+                        || deposed.is_some_and(is_in_effect),
                 };
                 self.pending.insert(number, pending);
             }
             Fact::ChangeAnswered { number, outcome } => {
-                return self.on_response(number, outcome, cx.coverage);
+                return self.on_response(cx, number, outcome);
             }
             Fact::Started => _ = self.leaders.remove(&cx.node),
             Fact::Leads(epoch) => _ = self.leaders.insert(cx.node, (epoch, None)),
-            Fact::Committed(batch) => return self.on_commit(batch),
+            Fact::Committed(batch) => return self.on_commit(cx, batch),
             Fact::Image { offset, image, .. }
                 if !cx.logs.begins_at_zero()
                     && self
@@ -99,7 +97,17 @@ impl Promise for ResponsesMatchLog {
     }
 }
 
+/// Whether a feature is one whose committed levels are not matched with requests, because a bootstrap can set it outside a transaction.
+fn is_version(feature: &str) -> bool {
+    [KRAFT_VERSION, METADATA_VERSION].contains(&feature)
+}
+
 impl ResponsesMatchLog {
+    /// The metadata at the end of the last epoch that `node` has led, if a later epoch has committed a batch.
+    fn deposed_state(&self, node: NodeId) -> Option<&CommittedMetadata> {
+        self.leaders.get(&node)?.1.as_ref()
+    }
+
     /// Whether the committed state already reflects the change. Without a committed voter set, this is true for every voter change.
     fn is_in_effect(&self, change: &AdminChange, metadata: &CommittedMetadata) -> bool {
         let voters = self.voters.as_ref();
@@ -137,7 +145,7 @@ impl ResponsesMatchLog {
         }
     }
 
-    fn on_commit(&mut self, batch: &CommittedBatch) -> Result<(), Breach> {
+    fn on_commit(&mut self, cx: &mut Context<'_>, batch: &CommittedBatch) -> Result<(), Breach> {
         if std::mem::replace(&mut self.epoch, batch.leader_epoch()) != self.epoch {
             for (_, last) in self
                 .leaders
@@ -156,7 +164,7 @@ impl ResponsesMatchLog {
         for entry in batch.metadata() {
             changes.extend(self.apply(&entry.record));
         }
-        let results = changes.into_iter().map(|change| self.on_change(change));
+        let results = changes.into_iter().map(|change| self.on_change(cx, change));
         results.fold(Ok(()), Result::and)
     }
 
@@ -196,8 +204,7 @@ impl ResponsesMatchLog {
                 let (name, level) = (record.name.clone(), record.feature_level);
                 metadata.levels.insert(name.clone(), level);
                 // No client requested the levels in the bootstrap transaction.
-                let is_exempt = self.pre_transaction.is_some()
-                    || [KRAFT_VERSION, METADATA_VERSION].contains(&&*name);
+                let is_exempt = self.pre_transaction.is_some() || is_version(&name);
                 return (!is_exempt).then_some(AdminChange::SetFeature(name, level));
             }
             MetadataRecord::Topic(record) => {
@@ -233,30 +240,46 @@ impl ResponsesMatchLog {
 
     fn on_response(
         &mut self,
+        cx: &mut Context<'_>,
         number: u32,
         outcome: AdminOutcome,
-        coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         let Some(pending) = self.pending.remove(&number) else {
             return Ok(());
         };
         let is_inconclusive = outcome == AdminOutcome::INCONCLUSIVE;
-        coverage.mark_if(!is_inconclusive);
+        cx.coverage.mark_if(!is_inconclusive);
         let change = pending.change;
         let was_committed = self.committed[pending.commits_at_request..].contains(&change);
+        let is_in_effect = self.is_in_effect(&change, &self.metadata);
         if outcome == AdminOutcome::Refused {
+            let is_version =
+                matches!(&change, AdminChange::SetFeature(name, _) if is_version(name));
+            cx.excuse_if(
+                is_version && is_in_effect && !pending.was_in_effect,
+                Skip::VersionUpdate,
+            );
             self.refused
                 .push((change.clone(), pending.commits_at_request));
             return if was_committed {
-                self.check_not_refused(&change)
+                self.check_not_refused(cx, &change)
             } else {
                 Ok(())
             };
         }
-        let is_valid = is_inconclusive
-            || pending.was_in_effect
-            || was_committed
-            || self.is_in_effect(&change, &self.metadata);
+        if !is_inconclusive && !was_committed {
+            let is_of_voters = matches!(
+                change,
+                AdminChange::AddVoter(_) | AdminChange::RemoveVoter(_)
+            );
+            cx.excuse_if(is_of_voters && self.voters.is_none(), Skip::UnknownVoters);
+            let deposed = self.deposed_state(cx.node).filter(|_| !is_in_effect);
+            cx.excuse_if(
+                deposed.is_some_and(|old| self.is_in_effect(&change, old)),
+                Skip::DeposedController,
+            );
+        }
+        let is_valid = is_inconclusive || pending.was_in_effect || was_committed || is_in_effect;
         self.permitted.insert(change.clone());
         if is_valid {
             Ok(())
@@ -265,13 +288,13 @@ impl ResponsesMatchLog {
         }
     }
 
-    fn on_change(&mut self, change: AdminChange) -> Result<(), Breach> {
+    fn on_change(&mut self, cx: &mut Context<'_>, change: AdminChange) -> Result<(), Breach> {
         self.committed.push(change);
-        self.check_not_refused(&self.committed[self.committed.len() - 1])
+        self.check_not_refused(cx, &self.committed[self.committed.len() - 1])
     }
 
     /// Fails if only a refused request can have caused the last commit of this change.
-    fn check_not_refused(&self, change: &AdminChange) -> Result<(), Breach> {
+    fn check_not_refused(&self, cx: &mut Context<'_>, change: &AdminChange) -> Result<(), Breach> {
         let last_index = self
             .committed
             .iter()
@@ -280,18 +303,16 @@ impl ResponsesMatchLog {
         let was_refused = refused.any(|(refused, commits_at_request)| {
             refused == change && Some(*commits_at_request) <= last_index
         });
-        let mut pending = self.pending.values();
-        if !was_refused
-            || self.permitted.contains(change)
-            || pending.any(|request| request.change == *change)
-        {
-            return Ok(());
-        }
-        if let AdminChange::SetTopicConfig(topic, key, _) = change
-            && self
-                .permitted
-                .contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone()))
-        {
+        let is_repeated = || {
+            self.permitted.contains(change)
+                || self
+                    .pending
+                    .values()
+                    .any(|request| request.change == *change)
+                || matches!(change, AdminChange::SetTopicConfig(topic, key, _)
+                    if self.permitted.contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone())))
+        };
+        if !was_refused || cx.excuse_if(is_repeated(), Skip::RepeatedChange) {
             return Ok(());
         }
         Err(Breach::RefusedButCommitted {

@@ -12,7 +12,7 @@ use records::metadata::MetadataRecord;
 use super::{Fact, Promise};
 use crate::inspection::PERIOD;
 use crate::metadata_facts::{Change, Exchange};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 /// A broker's id and epoch.
 type Session = (i32, i64);
@@ -76,11 +76,11 @@ impl SessionsAreKept {
             MetadataRecord::UnfenceBroker(record) => record.id,
             _ => return Ok(()),
         };
-        let (Some(old), Some(new), Some(leader)) = (
-            change.before.broker(id),
-            change.after.broker(id),
-            change.leader,
-        ) else {
+        let Some((old, new)) = change.before.broker(id).zip(change.after.broker(id)) else {
+            return Ok(());
+        };
+        let Some(leader) = change.leader else {
+            cx.excuse_if(old.fenced != new.fenced, Skip::UnknownRequest);
             return Ok(());
         };
         cx.coverage.mark();
@@ -160,19 +160,25 @@ impl SessionsEnd {
     }
 
     fn check_refusal(&self, cx: &mut Context<'_>, exchange: &Exchange<'_>) -> Result<(), Breach> {
-        let (ControllerRequest::RegisterBroker(registration), Some(state)) =
-            (exchange.request, exchange.state)
-        else {
+        let ControllerRequest::RegisterBroker(registration) = exchange.request else {
+            return Ok(());
+        };
+        let id = registration.broker_id.0;
+        let is_duplicate = matches!(exchange.outcome, Err(RequestError::Refused(refusal)) if refusal.error == ErrorCode::DuplicateBrokerRegistration);
+        let is_blocked = is_duplicate
+            && exchange
+                .before
+                .broker(id)
+                .is_some_and(|broker| broker.fenced);
+        let Some(leader) = exchange.leader else {
+            cx.excuse_if(is_blocked, Skip::DeposedController);
             return Ok(());
         };
         cx.coverage.mark();
-        let id = registration.broker_id.0;
-        let is_duplicate = matches!(exchange.outcome, Err(RequestError::Refused(refusal)) if refusal.error == ErrorCode::DuplicateBrokerRegistration);
         let last_heartbeat = self.heartbeats.get(&(cx.node, id));
         let is_silent = last_heartbeat
-            .is_none_or(|at| *at + state.leader.settings.session_timeout < exchange.arrived);
-        if is_duplicate && is_silent && state.before.broker(id).is_some_and(|broker| broker.fenced)
-        {
+            .is_none_or(|at| *at + leader.settings.session_timeout < exchange.arrived);
+        if is_blocked && is_silent {
             return Err(Breach::DeadSessionBlocks {
                 subject: format!("broker {id}"),
                 offset: exchange.offset,

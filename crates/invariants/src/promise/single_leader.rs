@@ -7,7 +7,7 @@ use records::NodeId;
 
 use super::{Fact, Promise};
 use crate::replica_log::ReplicaLog;
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 /// There must be at most one leader in each epoch, and each node must have at most one durable vote in each epoch.
 #[derive(Clone, Debug, Default)]
@@ -17,6 +17,8 @@ pub struct SingleLeader {
     votes: BTreeMap<NodeId, (i32, NodeId)>,
     /// The nodes whose file still has that vote, and whether each has just started. A running node may drop it once it knows the leader.
     stored: BTreeMap<NodeId, bool>,
+    /// A node that has started after it had dropped a vote, until it has read its file.
+    starting: Option<NodeId>,
 }
 
 impl Promise for SingleLeader {
@@ -35,10 +37,20 @@ impl Promise for SingleLeader {
                 self.votes.remove(&node);
                 self.stored.remove(&node);
             }
-            Fact::Started => _ = self.stored.entry(node).and_modify(|is_new| *is_new = true),
+            Fact::Started => {
+                self.stored.entry(node).and_modify(|is_new| *is_new = true);
+                let has_dropped =
+                    self.votes.contains_key(&node) && !self.stored.contains_key(&node);
+                self.starting = has_dropped.then_some(node);
+            }
             Fact::Election { epoch, voted: None } => {
                 let is_new = self.stored.remove(&node) == Some(true);
-                if is_new && self.votes.get(&node).is_some_and(|vote| vote.0 == epoch) {
+                let has_voted = self.votes.get(&node).is_some_and(|vote| vote.0 == epoch);
+                cx.excuse_if(
+                    self.starting.take() == Some(node) && has_voted,
+                    Skip::DroppedVote,
+                );
+                if is_new && has_voted {
                     return Err(Breach::VoteForgotten {
                         subject: format!("the vote of epoch {epoch}"),
                         offset: cx.logs.replica(node).map_or(0, ReplicaLog::end_offset),
@@ -62,6 +74,7 @@ impl Promise for SingleLeader {
             } => {
                 cx.coverage.mark();
                 self.stored.insert(node, false);
+                self.starting = None;
                 let previous_vote = self.votes.insert(node, (epoch, voted));
                 if let Some((previous_epoch, previous_candidate)) = previous_vote
                     && previous_epoch == epoch

@@ -3,9 +3,9 @@
 use image::parts::configs::TOPIC;
 use records::metadata::{MetadataRecord, PartitionRecord};
 
-use super::{Fact, Promise, describe};
+use super::{Fact, Promise, describe, judge_change};
 use crate::metadata_facts::{Change, NO_LEADER};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Coverage, Skip};
 
 /// The codes for `UNKNOWN` and `ANY` in the fields of an ACL, which only a filter may use.
 const FILTER_CODES: [i8; 2] = [0, 1];
@@ -106,6 +106,12 @@ impl Promise for RecordsAreValid {
         let Fact::Change(change) = *fact else {
             return Ok(());
         };
+        judge_change(cx.coverage, change, Self::check_record)
+    }
+}
+
+impl RecordsAreValid {
+    fn check_record(coverage: &mut Coverage, change: &Change<'_>) -> Result<(), Breach> {
         let is_valid = match change.record {
             MetadataRecord::Partition(partition) => {
                 partition.leader != NO_LEADER && partition.isr.contains(&partition.leader)
@@ -122,7 +128,9 @@ impl Promise for RecordsAreValid {
                     && !codes.iter().any(|code| FILTER_CODES.contains(code))
             }
             MetadataRecord::ClientQuota(quota) => {
-                quota.remove || quota.value.get() > 0.0 || quota.value.get().is_nan()
+                quota.remove
+                    || quota.value.get() > 0.0
+                    || coverage.excuse_if(quota.value.get().is_nan(), Skip::NotANumber)
             }
             // The storage tool has its own limits for the bootstrap credentials.
             MetadataRecord::UserScramCredential(credential)
@@ -132,7 +140,7 @@ impl Promise for RecordsAreValid {
             }
             _ => return Ok(()),
         };
-        cx.coverage.mark();
+        coverage.mark();
         if is_valid {
             Ok(())
         } else {
@@ -169,13 +177,18 @@ impl Promise for ChangesAreNeeded {
             };
             same_epochs == *old
         };
-        if is_unchanged(old) && change.earlier_states(old).all(is_unchanged) && !change.may_be_split
+        if !is_unchanged(old)
+            || cx.excuse_if(
+                !change.earlier_states(old).all(is_unchanged),
+                Skip::EarlierState,
+            )
+            || cx.excuse_if(change.may_be_split, Skip::SplitOperation)
         {
-            return Err(Breach::NeedlessChange {
-                subject: change.after.describe(new),
-                offset: change.offset,
-            });
+            return Ok(());
         }
-        Ok(())
+        Err(Breach::NeedlessChange {
+            subject: change.after.describe(new),
+            offset: change.offset,
+        })
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::Breach;
+use crate::{Breach, Coverage, Skip};
 
 const MIN_ISR: &str = "min.insync.replicas";
 /// Stands for the keys that a legacy `AlterConfigs` deletes without naming them.
@@ -14,6 +14,7 @@ pub(super) type BrokerConfigs = BTreeMap<(String, String), String>;
 /// The upgrade must set a cluster-wide `min.insync.replicas` if none exists, remove the per-broker values, and change nothing else
 /// (KIP-966). `expected` begins as the configs before it.
 pub(super) fn check(
+    coverage: &mut Coverage,
     mut expected: BrokerConfigs,
     actual: &BrokerConfigs,
     static_min_isr: &BTreeSet<i32>,
@@ -34,7 +35,10 @@ pub(super) fn check(
             .iter()
             .any(|key| concurrent.contains(&(owner.clone(), (*key).to_owned())))
     };
-    keys.find(|key| expected.get(*key) != actual.get(*key) && !is_concurrent(key))
-        .cloned()
-        .map_or(Ok(()), |(owner, key)| Err(Breach::ElrConfig { owner, key }))
+    keys.find(|key| {
+        expected.get(*key) != actual.get(*key)
+            && !coverage.excuse_if(is_concurrent(key), Skip::ConcurrentConfig)
+    })
+    .cloned()
+    .map_or(Ok(()), |(owner, key)| Err(Breach::ElrConfig { owner, key }))
 }
