@@ -3,7 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use releases::{KNOWN_BUGS, KnownBug, Release};
+use invariants::known_failures::findings;
+use releases::{Harm, KNOWN_BUGS, KnownBug, Release};
 use simulator::run::BugOverrides;
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
@@ -16,8 +17,11 @@ pub const RESULTS: &str = "tests/museum-seeds.jsonl";
 
 /// The table is between this heading and the next one.
 const HEADING: &str = "## Injectable bugs\n";
-const TABLE_HEAD: &str = "\n| bug | defect | releases | scenario | seeds until `explore` finds it |\n\
-                          |---|---|---|---|---|\n";
+const TABLE_HEAD: &str = "\n| bug | severity | harm | defect | releases | scenario | seeds until `explore` finds it |\n\
+                          |---|---|---|---|---|---|---|\n";
+const FINDINGS_HEAD: &str = "\n### Bugs without a switch of their own\n\n\
+                             Runs report these by name too. `kraftsim explain NAME` describes each.\n\n\
+                             | bug | severity | harm |\n|---|---|---|\n";
 
 /// Selects the release in which to search for a bug: the newest affected one from 3.9.1 to 4.4.0, or else 4.4.0 with the bug injected.
 /// Releases before 3.9.1 cannot run most fault profiles of `kraftsim explore`.
@@ -80,7 +84,7 @@ pub fn check_reproduction(bug: &KnownBug, root: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Replaces the bug table in `old_page`, the text of `docs/generated/known-bugs.md`. All other sections are unchanged.
+/// Replaces the two generated tables in `old_page`, the text of `docs/generated/known-bugs.md`. All other sections are unchanged.
 pub fn page(old_page: &str, searches: &Searches) -> String {
     let (before, rest) = old_page.split_once(HEADING).unwrap_or((old_page, ""));
     let after = rest.find("\n## ").map_or("", |index| &rest[index..]);
@@ -99,7 +103,17 @@ pub fn page(old_page: &str, searches: &Searches) -> String {
         "\nRandom runs find {found_count} of these {bug_count} bugs. {without_scenario} have no scenario: they need more than a short one can \
          express, or have no visible effect in the model.\n"
     );
-    format!("{before}{HEADING}{summary}{TABLE_HEAD}{rows}{after}")
+    let names = findings().map(|(name, _)| name);
+    let names = names.chain(invariants::bugs_of_real_nodes());
+    let finding_rows: String = names.filter_map(finding_row).collect();
+    format!("{before}{HEADING}{summary}{TABLE_HEAD}{rows}{FINDINGS_HEAD}{finding_rows}{after}")
+}
+
+fn finding_row(name: &str) -> Option<String> {
+    let Harm {
+        severity, sentence, ..
+    } = releases::harm(name)?;
+    Some(format!("| {name} | {severity} | {sentence} |\n"))
 }
 
 fn row(bug: &KnownBug, searches: &Searches) -> String {
@@ -115,7 +129,12 @@ fn row(bug: &KnownBug, searches: &Searches) -> String {
         seeds_until_found(searches.get(bug.id))
     };
     let (id, summary, releases) = (bug.id, bug.summary, releases_of(bug));
-    format!("| {id} | {summary} | {releases} | {scenario} | {search_result} |\n")
+    let Harm {
+        severity, sentence, ..
+    } = bug.harm;
+    format!(
+        "| {id} | {severity} | {sentence} | {summary} | {releases} | {scenario} | {search_result} |\n"
+    )
 }
 
 /// Formats the affected published releases as ranges. If `bug.affects` is empty, returns `bug.source` up to its first colon.

@@ -40,6 +40,7 @@ mod format_sweep;
 mod formats_page;
 mod fuzz_edges;
 mod fuzz_readers;
+mod harms;
 mod histories;
 mod history_directories;
 mod hostile_configurations;

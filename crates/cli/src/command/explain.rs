@@ -4,6 +4,7 @@ mod compare;
 mod conditions;
 mod document;
 mod errors;
+mod harms;
 mod markdown;
 mod terms;
 mod tickets;
@@ -18,6 +19,7 @@ use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use self::document::{Name, Summary, releases_with};
+use self::harms::HarmDocument;
 use self::tickets::Ticket;
 use crate::output::print_line;
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -111,7 +113,7 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
     if let Ok(bug) = KnownBug::named(name) {
         return Ok(Topic::KnownBug(bug));
     }
-    let summary = |name, summary| Ok(Topic::Summary(Summary { name, summary }));
+    let summary = |name, summary| Ok(Topic::Summary(Summary::new(name, summary)));
     if let Some(mutant) = Mutant::named(name) {
         return summary(Name::Mutant(mutant.name()), mutant.summary());
     }
@@ -123,14 +125,14 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
         return summary(Name::Skipped(skip.name()), skip.reason());
     }
     let mut invariants = Invariants::catalogue();
-    if name != "invariants" {
+    if !is_match("invariants") {
         invariants.retain(|(id, ..)| is_match(id));
     }
     if !invariants.is_empty() {
         return Ok(Topic::Invariants(invariants));
     }
     let mut rules = reference_rules().rows();
-    rules.retain(|row| row.name == name || row.full_name() == name);
+    rules.retain(|row| is_match(row.name) || is_match(&row.full_name()));
     if !rules.is_empty() {
         return Ok(Topic::Rule(rules));
     }
@@ -209,14 +211,19 @@ fn print(topic: &Topic, console: &mut Console) -> io::Result<()> {
     }
 }
 
-fn print_summary(Summary { name, summary }: &Summary, console: &mut Console) -> io::Result<()> {
-    let (name, note) = match name {
-        Name::Skipped(name) => return writeln!(console.out, "{name}: a skipped check. {summary}"),
+fn print_summary(summary: &Summary, console: &mut Console) -> io::Result<()> {
+    let text = summary.summary;
+    let (name, note) = match summary.name {
+        Name::Skipped(name) => return writeln!(console.out, "{name}: a skipped check. {text}"),
         Name::Mutant(name) => (name, "no release has it; --with adds it"),
         Name::Finding(name) => (name, "--with and --without do not take this name"),
     };
     print_line(console, Tone::Strong, name)?;
-    writeln!(console.out, "  {summary}\n  {note}")
+    writeln!(console.out, "  {text}")?;
+    if let Some(harm) = summary.harm {
+        writeln!(console.out, "{harm}")?;
+    }
+    writeln!(console.out, "  {note}")
 }
 
 fn print_invariants(invariants: &[InvariantEntry], console: &mut Console) -> io::Result<()> {
@@ -243,6 +250,17 @@ fn print_index(console: &mut Console) -> io::Result<()> {
     for bug in KNOWN_BUGS {
         let releases = affected_releases(bug);
         writeln!(console.out, "  {:<12} {releases}: {}", bug.id, bug.summary)?;
+        writeln!(console.out, "    {}", bug.harm)?;
+    }
+    print_line(
+        console,
+        Tone::Strong,
+        "known bugs that --with and --without do not take",
+    )?;
+    for name in harms::finding_names() {
+        if let Some(harm) = releases::harm(name) {
+            writeln!(console.out, "  {name}, {harm}")?;
+        }
     }
     print_line(console, Tone::Strong, "side effects of upgrades")?;
     writeln!(
@@ -288,7 +306,11 @@ fn print_release(release: Release, console: &mut Console) -> io::Result<()> {
         writeln!(console.out)?;
         print_line(console, Tone::Strong, "known bugs")?;
         for bug in bugs {
-            writeln!(console.out, "  {}: {}", bug.id, bug.summary)?;
+            writeln!(
+                console.out,
+                "  {}: {}\n    {}",
+                bug.id, bug.summary, bug.harm
+            )?;
         }
     }
     Ok(())
@@ -305,6 +327,7 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
     for bug in KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name()) {
         let releases = affected_releases(bug);
         writeln!(console.out, "  {} ({releases}) {}", bug.id, bug.summary)?;
+        writeln!(console.out, "    {}", bug.harm)?;
     }
     for entry in history::of_rule(&row.full_name()) {
         writeln!(console.out, "  {entry}")?;
@@ -315,6 +338,7 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
 fn print_known_bug(bug: &KnownBug, console: &mut Console) -> io::Result<()> {
     print_line(console, Tone::Strong, bug.id)?;
     writeln!(console.out, "  {}", bug.summary)?;
+    writeln!(console.out, "{}", HarmDocument::from(bug.harm))?;
     let releases = affected_releases(bug);
     writeln!(console.out, "  releases that have it: {releases}")?;
     writeln!(console.out, "  it decides {}", bug.field)?;

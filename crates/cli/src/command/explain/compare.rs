@@ -3,12 +3,13 @@
 use std::io;
 use std::iter::zip;
 
-use releases::{KNOWN_BUGS, Release, RuleRow, Rules};
+use releases::{Harm, KNOWN_BUGS, Release, RuleRow, Rules};
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
 use upgrade::Hazard;
 
+use super::harms::HarmDocument;
 use super::terms::{self, Definition};
 use crate::output::join;
 
@@ -39,8 +40,8 @@ pub(super) struct Comparison {
     release_names: Vec<&'static str>,
     /// For each rule that differs, its row in each release.
     rows: Vec<Vec<RuleRow>>,
-    /// The differences in supported versions and known bugs: a label, and the value in each release.
-    other_diffs: Vec<(String, Vec<String>)>,
+    /// The differences in supported versions and known bugs: a label, the value in each release, and the harm of a bug.
+    other_diffs: Vec<(String, Vec<String>, Option<Harm>)>,
     /// The side effects of an upgrade from the first release to the second.
     side_effects: Vec<Definition>,
 }
@@ -57,6 +58,8 @@ struct OtherDifference<'a> {
     #[serde(rename = "what")]
     label: &'a str,
     values: &'a [String],
+    #[serde(flatten)]
+    harm: Option<HarmDocument>,
 }
 
 #[derive(Serialize)]
@@ -91,12 +94,14 @@ impl Comparison {
                 let has_bug = rules.active_bugs().any(|active| active.id == bug.id);
                 String::from(if has_bug { "yes" } else { "no" })
             });
-            (format!("known bug {}", bug.id), values)
+            (format!("known bug {}", bug.id), values, Some(bug.harm))
         });
-        let other_diffs = [("metadata.version".to_owned(), versions)]
+        let other_diffs = [("metadata.version".to_owned(), versions, None)]
             .into_iter()
             .chain(bugs);
-        let other_diffs = other_diffs.filter(|(_, values)| differ(values)).collect();
+        let other_diffs = other_diffs
+            .filter(|(_, values, _)| differ(values))
+            .collect();
         let side_effects = match *releases {
             [from, to] if from != to => Hazard::side_effects(&[(from, to)]),
             _ => Vec::new(),
@@ -150,10 +155,13 @@ impl Comparison {
                 writeln!(console.out, "    {}", behaviour.description())?;
             }
         }
-        for (label, values) in &self.other_diffs {
+        for (label, values, harm) in &self.other_diffs {
             let columns = zip(names, values).map(|(name, value)| format!("{name}: {value}"));
             let heading = console.paint(Tone::Strong, label);
             writeln!(console.out, "{heading}\n  {}", join(columns, "; "))?;
+            if let Some(harm) = harm {
+                writeln!(console.out, "  {harm}")?;
+            }
         }
         let mut side_effects = self.side_effects.iter();
         side_effects.try_for_each(|definition| definition.print(console))
@@ -168,7 +176,11 @@ impl Comparison {
         let other_diffs = self
             .other_diffs
             .iter()
-            .map(|(label, values)| OtherDifference { label, values });
+            .map(|(label, values, harm)| OtherDifference {
+                label,
+                values,
+                harm: harm.map(HarmDocument::from),
+            });
         Document {
             releases: self.release_names.clone(),
             rules: rules.collect(),

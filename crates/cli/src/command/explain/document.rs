@@ -6,6 +6,7 @@ use releases::{Behaviour, KNOWN_BUGS, KnownBug, Release, RuleRow, Rules};
 use serde::Serialize;
 
 use super::errors;
+use super::harms::{self, HarmDocument, HarmsByName};
 
 /// A document that has only a list. The variant determines the JSON key.
 #[derive(Serialize)]
@@ -22,6 +23,7 @@ struct Index {
     rules: Vec<String>,
     quirks: Vec<&'static str>,
     known_bugs: Vec<&'static str>,
+    harms: HarmsByName,
     invariants: Vec<&'static str>,
     errors: Vec<&'static str>,
 }
@@ -32,6 +34,12 @@ pub(super) fn index(rules: &Rules) -> impl Serialize {
         rules: rules.rows().iter().map(RuleRow::full_name).collect(),
         quirks: KNOWN_BUGS.iter().map(|bug| bug.id).collect(),
         known_bugs: KNOWN_BUGS.iter().map(|bug| bug.id).collect(),
+        harms: harms::by_name(
+            KNOWN_BUGS
+                .iter()
+                .map(|bug| bug.id)
+                .chain(harms::finding_names()),
+        ),
         invariants: Invariants::catalogue().iter().map(|(id, ..)| *id).collect(),
         errors: errors::names().collect(),
     }
@@ -52,6 +60,7 @@ struct ReleaseDocument {
     rules: Vec<RuleOfRelease>,
     quirks: Vec<&'static str>,
     known_bugs: Vec<&'static str>,
+    harms: HarmsByName,
 }
 
 pub(super) fn release(release: Release) -> impl Serialize {
@@ -68,6 +77,7 @@ pub(super) fn release(release: Release) -> impl Serialize {
         rules: rows.collect(),
         quirks: rules.active_bugs().map(|bug| bug.id).collect(),
         known_bugs: rules.active_bugs().map(|bug| bug.id).collect(),
+        harms: harms::by_name(rules.active_bugs().map(|bug| bug.id)),
     }
 }
 
@@ -76,6 +86,8 @@ struct BugDocument {
     quirk: &'static str,
     known_bug: &'static str,
     summary: &'static str,
+    #[serde(flatten)]
+    harm: HarmDocument,
     affects: Vec<&'static str>,
     #[serde(rename = "decides")]
     overridden_rule: &'static str,
@@ -93,6 +105,7 @@ pub(super) fn known_bug(bug: &KnownBug) -> impl Serialize {
         quirk: bug.id,
         known_bug: bug.id,
         summary: bug.summary,
+        harm: bug.harm.into(),
         affects: bug.affects.iter().map(|release| release.name()).collect(),
         overridden_rule: bug.field,
         source: bug.source,
@@ -206,4 +219,20 @@ pub(super) struct Summary {
     #[serde(flatten)]
     pub(super) name: Name,
     pub(super) summary: &'static str,
+    #[serde(flatten)]
+    pub(super) harm: Option<HarmDocument>,
+}
+
+impl Summary {
+    pub(super) fn new(name: Name, summary: &'static str) -> Self {
+        let harm = match name {
+            Name::Finding(finding) => HarmDocument::of(finding),
+            Name::Skipped(_) | Name::Mutant(_) => None,
+        };
+        Summary {
+            name,
+            summary,
+            harm,
+        }
+    }
 }

@@ -130,7 +130,11 @@ fn write_rule(page: &mut String, row: &RuleRow, active_behaviours: &[&str]) -> f
         if !bug.affects.is_empty() {
             let releases: Vec<&str> = bug.affects.iter().map(|release| release.name()).collect();
             let (id, releases) = (bug.id, releases.join(", "));
-            writeln!(page, "\nReleases with {id}: {releases}.")?;
+            writeln!(
+                page,
+                "\nReleases with {id}: {releases}. It has {}",
+                bug.harm
+            )?;
         }
     }
     for (index, entry) in history::of_rule(&row.full_name()).iter().enumerate() {

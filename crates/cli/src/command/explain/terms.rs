@@ -9,6 +9,8 @@ use terminal::Console;
 use terminal::console::Tone;
 use upgrade::Hazard;
 
+use super::harms::HarmDocument;
+
 const KNOWN_BUG: &str = "A bug of Kafka that kraftsim recognises as the cause of a failure. Rust and JSON also call it a hazard.";
 
 #[rustfmt::skip]
@@ -42,6 +44,8 @@ pub(super) struct Definition {
     name: String,
     kind: Kind,
     summary: String,
+    #[serde(flatten)]
+    harm: Option<HarmDocument>,
     #[serde(skip_serializing_if = "Option::is_none")]
     workaround: Option<&'static str>,
 }
@@ -71,6 +75,7 @@ pub(super) fn find(query: &str) -> Option<Definition> {
     };
     Some(Definition {
         workaround: Hazard::named(&name).and_then(|hazard| hazard.workaround),
+        harm: HarmDocument::of(&name).filter(|_| matches!(kind, Kind::RealNodeBug)),
         name,
         kind,
         summary,
@@ -89,6 +94,9 @@ impl Definition {
         };
         let name = console.paint(Tone::Strong, &self.name);
         writeln!(console.out, "{name}{kind}\n  {}", self.summary)?;
+        if let Some(harm) = self.harm {
+            writeln!(console.out, "{harm}")?;
+        }
         let mut workaround = self.workaround.iter();
         workaround.try_for_each(|text| writeln!(console.out, "  workaround: {text}"))
     }

@@ -1,0 +1,50 @@
+//! Shows the severity and the harm of known bugs.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use releases::Harm;
+use serde::Serialize;
+
+/// The keys `severity` and `harm` in JSON. As text, it is two indented lines.
+#[derive(Clone, Copy, Serialize)]
+pub(super) struct HarmDocument {
+    severity: &'static str,
+    harm: &'static str,
+}
+
+impl From<Harm> for HarmDocument {
+    fn from(harm: Harm) -> Self {
+        HarmDocument {
+            severity: harm.severity.name(),
+            harm: harm.sentence,
+        }
+    }
+}
+
+impl HarmDocument {
+    /// `None` unless `name` is a known bug or a finding.
+    pub(super) fn of(name: &str) -> Option<Self> {
+        releases::harm(name).map(Self::from)
+    }
+}
+
+impl fmt::Display for HarmDocument {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "  severity: {}\n  harm: {}", self.severity, self.harm)
+    }
+}
+
+/// The value of the key `harms` of a document that lists known bugs.
+pub(super) type HarmsByName = BTreeMap<&'static str, HarmDocument>;
+
+pub(super) fn by_name(names: impl Iterator<Item = &'static str>) -> HarmsByName {
+    let harms = names.filter_map(|name| Some((name, HarmDocument::of(name)?)));
+    harms.collect()
+}
+
+/// The known bugs that `--with` and `--without` do not take.
+pub(super) fn finding_names() -> impl Iterator<Item = &'static str> {
+    let findings = invariants::known_failures::findings().map(|(name, _)| name);
+    findings.chain(invariants::bugs_of_real_nodes())
+}
