@@ -41,25 +41,6 @@ fn known_bugs_are_not_reported_as_new() {
     assert_explore_exit("--profile all --seeds 769 --kafka 3.9.2 --new-only", 0);
 }
 
-/// The hash shows that a seed still has the run that it was chosen for.
-#[test]
-fn rare_states_of_correct_kafka_raise_no_alarm() {
-    for (profile, release, seed, hash) in [
-        ("membership", "4.1.2", 1092, "421ac325fcce6a77"),
-        ("all", "4.4.0", 7_104_335, "051372024eeafabe"),
-        ("all", "4.4.0", 7_106_247, "beb4699db3b0066c"),
-        ("all", "4.4.0", 7_201_812, "d66b9efb5078c5f1"),
-        ("all", "4.4.0", 7_204_898, "0e8175a5a246a306"),
-        ("all", "4.4.0", 7_208_508, "be0d865d6d4a1476"),
-        ("all", "4.4.0", 7_402_022, "ea51b60b9c8a8b34"),
-    ] {
-        let options = format!("--profile {profile} --seeds {seed} --kafka {release} --new-only");
-        let output = explore(&format!("{options} --json"));
-        output.assert_code(0);
-        assert_eq!(output.json()["hash"], hash, "{options}");
-    }
-}
-
 #[test]
 fn topic_creation_may_fail_during_an_unrecorded_controlled_shutdown() {
     assert_explore_exit("--profile upgrade --kafka 3.9.2 --seeds 864", 0);

@@ -116,6 +116,22 @@ fn a_busy_loop_is_paused_and_reported() {
     assert!(matches!(flood[..], [("LIVE-5", _)]), "{flood:?}");
 }
 
+#[test]
+fn rare_states_of_correct_kafka_raise_no_alarm() {
+    for (profile, release, seed, hash) in [
+        ("membership", "4.1.2", 1092, "421ac325fcce6a77"),
+        ("all", "4.4.0", 7_104_335, "051372024eeafabe"),
+        ("all", "4.4.0", 7_106_247, "beb4699db3b0066c"),
+        ("all", "4.4.0", 7_201_812, "d66b9efb5078c5f1"),
+        ("all", "4.4.0", 7_204_898, "0e8175a5a246a306"),
+        ("all", "4.4.0", 7_208_508, "be0d865d6d4a1476"),
+        ("all", "4.4.0", 7_402_022, "ea51b60b9c8a8b34"),
+    ] {
+        let options = format!("--profile {profile} --seeds {seed} --kafka {release}");
+        assert_same_run_passes(&options, hash, "a rare state");
+    }
+}
+
 /// Each seed exercises a difference between its releases, such as a feature level that only some of them support.
 #[test]
 fn mixed_releases_give_no_new_failures() {
