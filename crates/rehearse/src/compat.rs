@@ -1,4 +1,6 @@
-//! Aliases that keep the public names of earlier kraftsim releases compiling. This crate does not use them itself.
+//! Backward compatibility: the public names of earlier kraftsim releases, and what their rehearsals accept.
+
+pub(crate) mod verdicts;
 
 use std::collections::BTreeSet;
 

@@ -13,11 +13,11 @@ use engine::run::Run;
 use node::NodeView;
 use quorum_controller::request::ResourceKind;
 use records::NodeId;
-use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
+use records::feature::Capability;
 use serde::Serialize;
 use world::Machine;
 
-use crate::plan::Plan;
+use crate::plan::{Edit, Plan};
 use crate::serial;
 
 /// The kind of the problem, and of the unchecked part, in JSON.
@@ -41,6 +41,8 @@ enum Cause {
     ElrEnabled,
     /// The given log shows that the controller wrote the value when ELR was enabled.
     WrittenEarlier,
+    /// No given log shows who wrote the value. It is lower than that of a file, and the controller may have written it.
+    UnknownOrigin,
     /// The phase changes a file, which has no effect.
     FileChanged,
 }
@@ -70,7 +72,7 @@ pub struct ConfigOverride {
 
 impl ConfigOverride {
     /// Describes the change, as in `lowers min.insync.replicas from 2 to 1`.
-    pub(crate) fn change(&self, is_certain: bool) -> String {
+    fn change(&self, is_certain: bool) -> String {
         let verb = if self.in_force < self.replaced {
             "lower"
         } else {
@@ -103,6 +105,10 @@ impl fmt::Display for ConfigOverride {
                 f,
                 "{brokers}: the cluster-wide {key}, which the controller wrote for eligible leader replicas, overrides the file"
             ),
+            Cause::UnknownOrigin => write!(
+                f,
+                "{brokers}: a lower cluster-wide {key} overrides the file, and no given log shows who set it"
+            ),
             Cause::FileChanged => write!(
                 f,
                 "{brokers}: the cluster-wide {key} overrides the changed file"
@@ -123,6 +129,13 @@ impl fmt::Display for ConfigOverride {
     }
 }
 
+/// Describes the change to the lowest value, because that endangers messages; `None` if there is no change.
+pub(crate) fn worst_change(overrides: &[ConfigOverride]) -> Option<String> {
+    let all = overrides.iter();
+    let worst = all.min_by_key(|one| (one.in_force, one.in_force - one.replaced))?;
+    Some(worst.change(worst.if_active.is_empty()))
+}
+
 /// How to get one value that lowers that of no given broker. A cluster that `is_new` takes no request before its bootstrap.
 pub(crate) fn remedy(overrides: &[ConfigOverride], is_new: bool) -> Option<String> {
     let kept = overrides.iter().max_by_key(|one| one.advised)?;
@@ -131,6 +144,14 @@ pub(crate) fn remedy(overrides: &[ConfigOverride], is_new: bool) -> Option<Strin
     let is_in_force = overrides.iter().all(|one| one.cause != Cause::ElrEnabled);
     Some(if is_in_force && kept.advised == kept.in_force {
         format!("set {setting}, which is in force, in the files of all brokers")
+    } else if overrides
+        .iter()
+        .all(|one| one.cause == Cause::UnknownOrigin)
+    {
+        let in_force = kept.in_force;
+        format!(
+            "if {in_force} is intended, set it in the files of all brokers; otherwise run {command}"
+        )
     } else if is_in_force {
         format!("run {command}")
     } else if overrides.iter().any(|one| one.is_dynamic) {
@@ -152,21 +173,14 @@ fn set_for_cluster(setting: &str) -> String {
     )
 }
 
-/// Describes what is unknown if the controller writes one of `values` for brokers whose files are not given.
-pub(crate) fn describe_unchecked(values: &BTreeSet<i32>) -> String {
+/// Describes what is unknown if the controller writes one of `values` for brokers whose files are not given; `None` if there is none.
+pub(crate) fn describe_unchecked(values: &BTreeSet<i32>) -> Option<String> {
+    values.first()?;
     let values: Vec<_> = values.iter().map(ToString::to_string).collect();
-    format!(
+    Some(format!(
         "the {MIN_ISR} of brokers that are not given, which becomes {} with eligible leader replicas; to keep another, set it in the controllers' files first",
         values.join(" or ")
-    )
-}
-
-/// Describes a cluster-wide value of unknown origin that is lower than the value in a broker's file.
-pub(crate) fn describe_unexplained(in_force: i32, in_file: i32) -> String {
-    format!(
-        "whether the cluster-wide {MIN_ISR} of {in_force} is intended: it overrides the {in_file} in a broker's file, and no given log shows who set it; to raise it, run {}",
-        set_for_cluster(&format!("{MIN_ISR}={in_file}"))
-    )
+    ))
 }
 
 /// What a cluster-wide value overrides in one phase.
@@ -175,15 +189,18 @@ pub(crate) struct Overrides {
     pub(crate) of_given_brokers: Vec<ConfigOverride>,
     /// The values that brokers without a given file can get.
     pub(crate) of_other_brokers: BTreeSet<i32>,
-    /// A cluster-wide value of unknown origin, and the highest value in a broker's file, if that is higher.
-    pub(crate) unexplained: Option<(i32, i32)>,
 }
+
+/// Dynamic values by broker; the key `None` is the cluster.
+type DynamicValues = BTreeMap<Option<NodeId>, i32>;
 
 /// Compares each phase of a run with the dynamic values of the input, and reports each change once.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OverrideMonitor {
-    /// The dynamic values that users have set, by broker; the key `None` is the cluster. `None` before the first phase with a leader.
-    requested: Option<BTreeMap<Option<NodeId>, i32>>,
+    /// Who wrote the cluster-wide value with which the cluster starts; `None` if it has none.
+    author: Option<Author>,
+    /// `None` before the first phase with a leader.
+    requested: Option<DynamicValues>,
     has_seen_elr: bool,
     /// The value in each broker's file after the previous phase.
     files: BTreeMap<NodeId, Option<i32>>,
@@ -207,10 +224,29 @@ fn value_in_file(server: &ServerConfig) -> Option<i32> {
     is_set.then_some(server.min_insync_replicas)
 }
 
+/// The dynamic values that were set before the run. The cluster's value is not among them if the run's bootstrap has written it.
+fn requested_values(run: &Run, leader: NodeView<'_>, author: Option<Author>) -> DynamicValues {
+    let is_given = author.is_some() || !leader.image().features().is_elr_enabled();
+    let owners = brokers(run).map(|machine| Some(machine.id()));
+    let owners = owners.chain(is_given.then_some(None));
+    owners
+        .filter_map(|owner| Some((owner, dynamic_value(leader, owner)?)))
+        .collect()
+}
+
+/// Whether ELR is enabled, or can have been enabled earlier.
+fn supports_elr(leader: NodeView<'_>) -> bool {
+    let version = leader.image().features().metadata_version();
+    let features = leader.rules().features;
+    version.is_some_and(|version| features.supports(version, Capability::ElrRecords))
+}
+
 impl OverrideMonitor {
-    pub(crate) fn new(plan: &Plan) -> Self {
+    /// `author` tells who wrote the value for the whole cluster in the given metadata; `None` if that has none.
+    pub(crate) fn new(plan: &Plan, author: Option<Author>) -> Self {
         let nodes = plan.nodes.iter();
         OverrideMonitor {
+            author: author.filter(|_| !plan.edits.iter().any(Edit::is_part_of_reformat)),
             files: nodes
                 .map(|node| (node.id(), value_in_file(node.server())))
                 .collect(),
@@ -218,79 +254,51 @@ impl OverrideMonitor {
         }
     }
 
-    /// `author` tells who wrote the value for the whole cluster in the given metadata; `None` if that has none.
-    pub(crate) fn end_phase(
-        &mut self,
-        run: &Run,
-        leader: NodeView<'_>,
-        author: Option<Author>,
-    ) -> Overrides {
-        let has_elr = leader
-            .image()
-            .features()
-            .level(ELIGIBLE_LEADER_REPLICAS_VERSION)
-            > 0;
-        let author_at_start = author.filter(|_| self.requested.is_none());
-        let requested = self.requested.get_or_insert_with(|| {
-            let cluster = (!has_elr || author.is_some()).then_some(None);
-            let owners = brokers(run)
-                .map(|machine| Some(machine.id()))
-                .chain(cluster);
-            owners
-                .filter_map(|owner| Some((owner, dynamic_value(leader, owner)?)))
-                .collect()
-        });
-        let files =
-            brokers(run).map(|machine| (machine.id(), value_in_file(machine.config().server())));
-        let earlier_files = std::mem::replace(&mut self.files, files.collect());
+    /// Whether the cluster's value is the same whichever controller is active when ELR is enabled.
+    pub(crate) fn has_certain_value(&self, run: &Run, leader: NodeView<'_>) -> bool {
+        self.author.is_some() || values_of_voters(run, leader).len() == 1
+    }
+
+    /// What the cluster-wide value overrides, unless an earlier phase has reported that.
+    pub(crate) fn end_phase(&mut self, run: &Run, leader: NodeView<'_>) -> Overrides {
+        let author_at_start = self.author.filter(|_| self.requested.is_none());
+        let changed_files = self.update_files(run);
+        let requested = self
+            .requested
+            .get_or_insert_with(|| requested_values(run, leader, self.author));
         let mut overrides = Overrides::default();
         let Some(in_force) = dynamic_value(leader, None) else {
             return overrides;
         };
-        if has_elr && !std::mem::replace(&mut self.has_seen_elr, true) {
+        let enables_elr = leader.image().features().is_elr_enabled() && !self.has_seen_elr;
+        if enables_elr {
+            self.has_seen_elr = true;
             overrides.add_effects_of_elr(run, leader, requested, in_force);
-            if !requested.contains_key(&None) {
-                return overrides;
-            }
         }
-        let files = self
-            .files
-            .iter()
-            .filter_map(|(id, value)| Some((*id, (*value)?)));
-        let files: Vec<_> = files
-            .filter(|(id, _)| dynamic_value(leader, Some(*id)).is_none())
-            .collect();
-        let highest = files
-            .iter()
-            .map(|(_, value)| *value)
-            .fold(in_force, i32::max);
-        if author_at_start == Some(Author::Unknown) && highest > in_force {
-            overrides.unexplained = Some((in_force, highest));
-        }
-        for (id, in_file) in files.into_iter().filter(|(_, value)| *value != in_force) {
-            let cause = if earlier_files
-                .get(&id)
-                .is_some_and(|earlier| *earlier != Some(in_file))
-            {
-                Cause::FileChanged
-            } else if author_at_start == Some(Author::Controller) {
-                Cause::WrittenEarlier
-            } else {
-                continue;
+        // The effects of ELR already cover the files if the controller has just written the value.
+        if !enables_elr || requested.contains_key(&None) {
+            let cause = |id, in_file| match author_at_start {
+                _ if changed_files.contains(&id) => Some(Cause::FileChanged),
+                Some(Author::Controller) => Some(Cause::WrittenEarlier),
+                Some(Author::Unknown) if in_file > in_force && supports_elr(leader) => {
+                    Some(Cause::UnknownOrigin)
+                }
+                _ => None,
             };
-            overrides.add(ConfigOverride {
-                key: MIN_ISR,
-                in_file: Some(in_file),
-                replaced: in_file,
-                is_dynamic: false,
-                in_force,
-                if_active: Vec::new(),
-                nodes: vec![id],
-                cause,
-                advised: highest,
-            });
+            overrides.add_ignored_files(run, leader, in_force, cause);
         }
+        overrides.of_given_brokers.sort();
         overrides
+    }
+
+    /// Stores the values in the brokers' files, and returns the brokers whose value has changed.
+    fn update_files(&mut self, run: &Run) -> BTreeSet<NodeId> {
+        let changed = brokers(run).filter(|machine| {
+            let value = value_in_file(machine.config().server());
+            let earlier = self.files.insert(machine.id(), value);
+            earlier.is_some_and(|earlier| earlier != value)
+        });
+        changed.map(Machine::id).collect()
     }
 }
 
@@ -299,7 +307,7 @@ impl Overrides {
         &mut self,
         run: &Run,
         leader: NodeView<'_>,
-        requested: &BTreeMap<Option<NodeId>, i32>,
+        requested: &DynamicValues,
         written: i32,
     ) {
         // The values that the cluster can have, each with the controllers that would have written it.
@@ -345,6 +353,53 @@ impl Overrides {
         }
     }
 
+    /// Adds the brokers whose files have another value than `in_force`, if there is a `cause` to report that.
+    fn add_ignored_files(
+        &mut self,
+        run: &Run,
+        leader: NodeView<'_>,
+        in_force: i32,
+        cause: impl Fn(NodeId, i32) -> Option<Cause>,
+    ) {
+        let files: Vec<_> = brokers(run)
+            .filter(|machine| dynamic_value(leader, Some(machine.id())).is_none())
+            .filter_map(|machine| Some((machine.id(), value_in_file(machine.config().server())?)))
+            .collect();
+        let advised = files
+            .iter()
+            .map(|(_, value)| *value)
+            .fold(in_force, i32::max);
+        for (id, in_file) in files {
+            if let Some(cause) = cause(id, in_file).filter(|_| in_file != in_force) {
+                self.add(ConfigOverride {
+                    key: MIN_ISR,
+                    in_file: Some(in_file),
+                    replaced: in_file,
+                    is_dynamic: false,
+                    in_force,
+                    if_active: Vec::new(),
+                    nodes: vec![id],
+                    cause,
+                    advised,
+                });
+            }
+        }
+    }
+
+    /// What enabling ELR changes in any of these phases.
+    pub(crate) fn effects_of_elr<'a>(phases: impl Iterator<Item = &'a Overrides>) -> Self {
+        let (mut changes, mut of_other_brokers) = (BTreeSet::new(), BTreeSet::new());
+        for phase in phases {
+            let all = phase.of_given_brokers.iter();
+            changes.extend(all.filter(|one| one.cause == Cause::ElrEnabled).cloned());
+            of_other_brokers.extend(&phase.of_other_brokers);
+        }
+        Overrides {
+            of_given_brokers: changes.into_iter().collect(),
+            of_other_brokers,
+        }
+    }
+
     /// Adds the change of one broker, merging it with an equal change of others.
     fn add(&mut self, found: ConfigOverride) {
         let values = |one: &ConfigOverride| {
@@ -361,7 +416,6 @@ impl Overrides {
             Some(other) => other.nodes.extend(found.nodes),
             None => self.of_given_brokers.push(found),
         }
-        self.of_given_brokers.sort();
     }
 }
 

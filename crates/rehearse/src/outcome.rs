@@ -28,22 +28,20 @@ pub struct Rehearsal {
     pub phases: Vec<PhaseOutcome>,
     /// The executed actions as scenario commands, preceded by the nodes' configurations and directories.
     pub script: Vec<Command>,
-    /// The violated invariants, in order, each at most once.
+    /// The violations that `hash` covers. [`Self::all_violations`] has the others too.
     pub violations: Vec<Violation>,
     /// The determinism hash of all phases.
     pub hash: u64,
     /// How many records the metadata log has gained. The cost of a run grows with it.
     pub written_records: u64,
-    /// What the invariant checks recorded besides violations, such as process exits and skipped checks.
+    /// What the invariant checks recorded: violations, process exits and skipped checks.
     pub check_summary: invariants::CheckSummary,
 }
 
 impl Rehearsal {
-    /// [`Self::violations`], followed by those that the hash omits.
-    pub(crate) fn all_violations(&self) -> impl Iterator<Item = &Violation> {
-        self.violations
-            .iter()
-            .chain(self.check_summary.unhashed_violations())
+    /// Every violation, in order, once for each invariant and symptom.
+    pub fn all_violations(&self) -> &[Violation] {
+        self.check_summary.violations()
     }
 }
 

@@ -205,6 +205,11 @@ impl Edit {
         let key = key.to_owned();
         Edit::Set { node, key, value }
     }
+
+    /// Whether it removes a `meta.properties`. A procedure does so only to format a new cluster in place of the given one.
+    pub(crate) fn is_part_of_reformat(&self) -> bool {
+        matches!(self, Edit::Remove { file, .. } if disk::path::file_name(file) == config::meta_properties::FILE_NAME)
+    }
 }
 
 impl PlannedNode {

@@ -1,10 +1,12 @@
 //! Groups the runs of one plan with many seeds by their outcome.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use invariants::Symptom;
 use records::NodeId;
 
+use super::config_override::Overrides;
 use super::facts::QuorumFacts;
 use super::inventory::{Audit, RunAudit};
 use super::loss::Loss;
@@ -104,6 +106,12 @@ impl RunResults {
         groups.map(move |group| &group.example.phases[index])
     }
 
+    /// How enabling eligible leader replicas changes the `min.insync.replicas` of brokers in any run.
+    pub(crate) fn effects_of_elr(&self) -> Overrides {
+        let phases = self.groups().iter().flat_map(|group| &group.example.phases);
+        Overrides::effects_of_elr(phases.map(|phase| &phase.audit.overrides))
+    }
+
     pub(crate) fn last_phases(&self) -> impl Iterator<Item = &PhaseOutcome> {
         let groups = self.groups().iter();
         groups.filter_map(|group| group.example.phases.last())
@@ -125,7 +133,7 @@ impl RunResults {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Signature {
     phases: Vec<PhaseSignature>,
-    violations: Vec<&'static str>,
+    violations: BTreeSet<(&'static str, Symptom)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -168,7 +176,8 @@ impl Signature {
             phases: phases.collect(),
             violations: rehearsal
                 .all_violations()
-                .map(|violation| violation.id)
+                .iter()
+                .map(|violation| (violation.id, violation.breach.symptom()))
                 .collect(),
         }
     }

@@ -139,7 +139,7 @@ impl Runs {
             verdict
         });
         let mut verdicts: Vec<Verdict> = verdicts.collect();
-        verdicts.sort_by_key(|verdict| Reverse(verdict.status()));
+        verdicts.sort_by_key(|verdict| Reverse((verdict.status(), verdict.result())));
         verdicts
     }
 

@@ -192,8 +192,8 @@ pub mod rehearse {
     pub mod verdict {
         pub use ::rehearse::verdict::{
             Answer, ConfigOverride, EarlyExit, Inputs, LeftoverRegistration, LostRange,
-            MetadataState, NodeInput, Problem, ProblemKind, Requirement, Status, Unavailable,
-            Unchecked, Verdict, VerdictReport,
+            MetadataState, NodeInput, Problem, ProblemKind, Requirement, ResultReport, Status,
+            Unavailable, Unchecked, Verdict, VerdictReport,
         };
     }
 
@@ -201,7 +201,7 @@ pub mod rehearse {
     pub mod recovery {
         pub use ::rehearse::recovery::{
             Action, BackupScope, Condition, Deployment, Diagnosis, Instruction, Procedure,
-            ProcedureStep, Runner, Sequential, Setting, Syntax,
+            ProcedureStep, Runner, Sequential, Setting, Syntax, Tool,
         };
     }
 

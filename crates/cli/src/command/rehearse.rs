@@ -1,5 +1,6 @@
 //! `kraftsim rehearse`: simulates a start and upgrade steps on copies of real node directories, and reports the result.
 
+mod advice;
 mod args;
 pub(super) mod cluster;
 pub(super) mod descriptions;
@@ -7,6 +8,7 @@ mod document;
 mod export;
 mod jars;
 mod junit;
+mod known_bugs;
 mod logs;
 mod markdown;
 pub(crate) mod path_file;
@@ -83,7 +85,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let write_result = write_outputs(args, console, (&cluster, &builds), &runs, &summaries[0]);
     if args.output.format() == ReportFormat::Json {
         let secrets = Secrets::shown_if(args.show_secrets);
-        let verdict = verdicts[0].report();
+        let verdict = &verdicts[0];
         let document = document::document(&cluster, &runs, verdict, unused_rules, &builds, secrets);
         json::print(console, &document)?;
     } else {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use config::{ProcessRole, meta_properties};
+use config::ProcessRole;
 use disk::path;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
@@ -122,8 +122,8 @@ impl RecoveryProcedure {
             Edit::Move { .. } | Edit::Format(_) => Kind::MoveDirectory,
             Edit::Put { .. } => Kind::RewriteMetaProperties,
             Edit::CopyLog { .. } => Kind::CopyLog,
+            Edit::Remove { .. } if edit.is_part_of_reformat() => Kind::Reformat,
             Edit::Remove { file, .. } => match path::file_name(file) {
-                meta_properties::FILE_NAME => Kind::Reformat,
                 METADATA_LOG_DIR_NAME => Kind::Resync,
                 _ => Kind::MoveAside,
             },

@@ -73,7 +73,7 @@ impl<'a> Auditor<'a> {
             reported_or_changed: BTreeSet::new(),
             has_compared_logs: false,
             requests_elr: false,
-            overrides: OverrideMonitor::new(plan),
+            overrides: OverrideMonitor::new(plan, inventory.min_isr_author),
         }
     }
 
@@ -137,9 +137,14 @@ impl<'a> Auditor<'a> {
         let enables_elr = std::mem::take(&mut self.requests_elr)
             && image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0;
         // With ELR, Kafka sets a cluster-wide `min.insync.replicas` if there is none, and removes those of single brokers.
+        let is_harmless = |entity: &Entity| {
+            let is_certain = self.overrides.has_certain_value(run, leader);
+            self.inventory
+                .is_harmless_with_elr(entity, &lookup, is_certain)
+        };
         let (removed_configs, missing) = missing
             .filter(|entity| self.reported_or_changed.insert(entity.clone()))
-            .filter(|entity| !(enables_elr && self.inventory.is_harmless_with_elr(entity)))
+            .filter(|entity| !(enables_elr && is_harmless(entity)))
             .partition(|entity| {
                 enables_elr && min_isr_broker(entity).is_some_and(|broker| !broker.is_empty())
             });
@@ -149,9 +154,7 @@ impl<'a> Auditor<'a> {
             misplaced: misplaced.map(|folder| folder.entity()).collect(),
             logs,
             removed_configs,
-            overrides: self
-                .overrides
-                .end_phase(run, leader, self.inventory.min_isr_author),
+            overrides: self.overrides.end_phase(run, leader),
             ..Audit::default()
         }
     }

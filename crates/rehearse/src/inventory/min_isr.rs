@@ -6,7 +6,7 @@ use quorum_controller::request::ResourceKind;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use records::metadata::MetadataRecord;
 
-use super::contents::Expectation;
+use super::contents::{Expectation, Lookup};
 use super::{Entity, Inventory};
 use crate::config_override::Author;
 
@@ -40,14 +40,25 @@ impl Inventory {
         (*value != Expectation::Deleted).then_some(value)
     }
 
-    /// Whether a difference after enabling ELR is only a new value for the cluster, or the removal of a broker's value that the cluster had too.
-    pub(super) fn is_harmless_with_elr(&self, missing: &Entity) -> bool {
-        match missing {
-            Entity::Deletion(config) => min_isr_broker(config) == Some(""),
-            _ => min_isr_broker(missing).is_some_and(|broker| {
-                !broker.is_empty() && self.min_isr_of(broker) == self.min_isr_of("")
-            }),
+    /// Whether a difference after enabling ELR is only a new value for the cluster, or the removal of a broker's value that the cluster
+    /// has in `after`. The latter counts only if that value `is_certain`, because another controller could have written another.
+    pub(super) fn is_harmless_with_elr(
+        &self,
+        missing: &Entity,
+        after: &Lookup<'_>,
+        is_certain: bool,
+    ) -> bool {
+        if let Entity::Deletion(config) = missing {
+            return min_isr_broker(config) == Some("");
         }
+        let of_cluster = Entity::Config {
+            resource_type: ResourceKind::Broker as i8,
+            resource: String::new(),
+            key: MIN_ISR.to_owned(),
+        };
+        let broker = min_isr_broker(missing).filter(|broker| !broker.is_empty());
+        let removed = broker.and_then(|broker| self.min_isr_of(broker));
+        is_certain && removed.is_some_and(|value| after.missing(&of_cluster, value).is_none())
     }
 
     /// `None` if the cluster has no value. It reads the whole log.

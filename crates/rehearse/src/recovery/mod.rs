@@ -24,9 +24,10 @@ use records::NodeId;
 use self::known_ids::KnownIds;
 pub use self::replay::replay;
 pub use self::runner::{Runner, Sequential};
-pub use self::script::{Action, Deployment, Instruction, Setting, Syntax};
+pub use self::script::{Action, Deployment, Instruction, Setting, Syntax, Tool};
 use self::search::{Search, VerifiedProcedure, is_healthy};
 pub use self::step::{BackupScope, Condition, ProcedureStep};
+use crate::config_override::{self, Overrides};
 use crate::diagnose::{Cause, Finding, NodeFacts, ProcedureKind, Trial, majority_end};
 use crate::verdict::{
     Answer, Claim, Inputs, LostRange, MetadataState, ProblemKind, Status, Verdict, message_losses,
@@ -71,6 +72,10 @@ pub struct Procedure {
     pub lost_brokers: Vec<NodeId>,
     claim: Claim,
     leaves_offline: bool,
+    /// What the procedure does to `min.insync.replicas`, if it bootstraps a cluster with eligible leader replicas.
+    overrides: Overrides,
+    /// The violations in the runs of the procedure, unless it loses metadata.
+    violations: Vec<ProblemKind>,
 }
 
 impl<'a> Diagnosis<'a> {
@@ -136,6 +141,8 @@ impl<'a> Diagnosis<'a> {
                 leaves_offline: trial.offline > 0 && inputs.has_broker(),
                 claim: Claim::of(metadata_checks, &trial.messages, remaining),
                 trial,
+                overrides: candidate.overrides.clone(),
+                violations: candidate.violations.clone(),
                 lost_brokers: partitions.empty_brokers(&schedule.placement),
             }
         });
@@ -270,7 +277,27 @@ impl Procedure {
                 nodes(&self.lost_brokers)
             ));
         }
+        let change = config_override::worst_change(&self.overrides.of_given_brokers);
+        parts.extend(change.map(|change| format!("the procedure {change}")));
+        parts.extend(self.violations.iter().filter_map(|kind| match kind {
+            ProblemKind::KnownBug(bug, _) => Some(format!("known bug: {bug}")),
+            ProblemKind::Violation(violation) => Some(format!("{} is violated", violation.id)),
+            _ => None,
+        }));
         parts.join("; ")
+    }
+
+    /// The violations in the runs of the procedure, its side effects on the brokers' settings, and how to avoid these.
+    pub fn warnings(&self) -> Vec<String> {
+        let changes = &self.overrides.of_given_brokers;
+        let remedy = config_override::remedy(changes, true);
+        let unchecked = config_override::describe_unchecked(&self.overrides.of_other_brokers);
+        let violations = self.violations.iter().flat_map(ProblemKind::details);
+        violations
+            .chain(changes.iter().map(ToString::to_string))
+            .chain(remedy.map(|remedy| format!("what to do: {remedy}")))
+            .chain(unchecked.map(|part| format!("not checked: {part}")))
+            .collect()
     }
 }
 

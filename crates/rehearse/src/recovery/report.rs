@@ -6,10 +6,14 @@ use serde::{Serialize, Serializer};
 
 use super::{Diagnosis, Instruction, Procedure};
 use crate::diagnose::{NodeFacts, Trial};
-use crate::verdict::{EntityReport, MessagesReport, MetadataReport, VerdictReport};
+use crate::verdict::{
+    ConfigOverride, EntityReport, MessagesReport, MetadataReport, ResultReport, VerdictReport,
+};
 
 #[derive(Serialize)]
 struct Report<'a> {
+    #[serde(flatten)]
+    result: ResultReport,
     verdict: VerdictReport,
     /// The runs without any repair.
     now: TrialReport,
@@ -46,6 +50,10 @@ struct ProcedureReport<'a> {
     metadata: MetadataReport,
     lost_brokers: Vec<i32>,
     commands: &'a [Instruction],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    overrides: &'a [ConfigOverride],
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -105,6 +113,7 @@ impl Diagnosis<'_> {
             evidence: finding.evidence.as_ref().map(ToString::to_string),
         });
         Report {
+            result: self.verdict.result_report(),
             verdict: self.verdict.report_with(self.headline(), self.first_line()),
             now: trial_report(&self.now),
             findings: findings.collect(),
@@ -146,6 +155,8 @@ fn procedure_report(procedure: &Procedure) -> ProcedureReport<'_> {
         metadata: MetadataReport::of(&procedure.claim),
         lost_brokers: raw_ids(&procedure.lost_brokers),
         commands: &procedure.commands,
+        overrides: &procedure.overrides.of_given_brokers,
+        warnings: procedure.warnings(),
     }
 }
 
@@ -222,6 +233,7 @@ mod tests {
                 recorded: <_>::default(),
                 compared: <_>::default(),
                 after_start: <_>::default(),
+                attribution: <_>::default(),
             },
             facts: Vec::new(),
             now: Trial::of(&results),
@@ -236,6 +248,8 @@ mod tests {
                 trial: Trial::of(&results),
                 lost_brokers: Vec::new(),
                 leaves_offline: false,
+                overrides: <_>::default(),
+                violations: Vec::new(),
             }],
             unread_replicas: [].into(),
             damaged_replicas: [].into(),

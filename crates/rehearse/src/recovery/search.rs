@@ -9,9 +9,11 @@ use super::known_ids::KnownIds;
 use super::runner::Runner;
 use super::schedule::{BrokerDelay, Schedule};
 use super::step::{BackupScope, ProcedureStep};
+use crate::compat::verdicts::rules_out_procedure;
+use crate::config_override::Overrides;
 use crate::diagnose::{Finding, ProcedureKind, RecoveryProcedure, Trial};
 use crate::run::rehearse_with_operator;
-use crate::verdict::Inputs;
+use crate::verdict::{Inputs, ProblemKind, violation_problems};
 use crate::{Edit, MessageState, Plan, RunResults};
 
 /// The maximum number of single-fault procedures (parts) that are combined into one procedure.
@@ -26,6 +28,9 @@ pub(super) struct VerifiedProcedure {
     pub(super) trial: Trial,
     /// The parts of the metadata that must survive, each with its worst status in the runs of this procedure.
     pub(super) obligations: Vec<crate::inventory::Obligation>,
+    pub(super) overrides: Overrides,
+    /// The violations that neither rule out the procedure, nor follow from a loss that it reports.
+    pub(super) violations: Vec<ProblemKind>,
 }
 
 impl VerifiedProcedure {
@@ -64,10 +69,6 @@ pub(super) fn is_healthy(results: &RunResults) -> bool {
             && phase.findings.is_empty()
             && phase.audit.instability.is_none()
     })
-}
-
-fn has_violations(results: &RunResults) -> bool {
-    results.count_where(|run| !run.violations.is_empty()) > 0
 }
 
 pub(super) struct Search<'a> {
@@ -258,7 +259,8 @@ impl Search<'_> {
         }
         let mut trial = Trial::of(&results);
         // Reject a procedure that violates an invariant, unless lost metadata explains the violation: that is reported as a loss.
-        if has_violations(&results) && !trial.loses_metadata() {
+        let rejected_runs = results.count_where(|run| rules_out_procedure(&run.check_summary));
+        if rejected_runs > 0 && !trial.loses_metadata() {
             return None;
         }
         if !self.logs_agree && !trial.loses_metadata() {
@@ -279,11 +281,16 @@ impl Search<'_> {
                 return None;
             }
         }
+        let violations = violation_problems(&results)
+            .into_iter()
+            .filter(|_| !trial.loses_metadata());
         Some(VerifiedProcedure {
+            violations: violations.map(|problem| problem.kind).collect(),
             procedure: procedure.clone(),
             schedule: schedule.clone(),
             trial,
             obligations: self.inputs.inventory.obligations_after(&results.audits()),
+            overrides: results.effects_of_elr(),
         })
     }
 

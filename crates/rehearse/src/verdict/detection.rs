@@ -1,9 +1,8 @@
 //! Finds the problems of an input and of its runs.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use config::preflight::{RemovedProperty, removed_properties};
-use invariants::Violation;
 use node::NodeConfig;
 use records::NodeId;
 use records::feature::KRAFT_VERSION;
@@ -164,38 +163,7 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults, messages: &Message
         let finding = Finding::new(Cause::ReplicaBehind, description);
         problems.push(ProblemKind::Irregularity(finding).into());
     }
-    problems.extend(violation_problems(results));
     problems
-}
-
-/// One problem for each violated invariant. A bug of the release that earlier rehearsals overlooked is only named.
-fn violation_problems(results: &RunResults) -> Vec<Problem> {
-    let key = |run: &crate::Rehearsal, violation: &Violation| {
-        (
-            violation.id,
-            run.check_summary
-                .overlooked_bug(violation)
-                .map(|bug| bug.id),
-        )
-    };
-    let mut kinds = BTreeMap::new();
-    for run in results.groups().iter().rev().map(|group| &group.example) {
-        for violation in run.all_violations() {
-            let kind = match run.check_summary.overlooked_bug(violation) {
-                Some(bug) => ProblemKind::KnownBug(bug, violation.clone()),
-                None => ProblemKind::Violation(violation.clone()),
-            };
-            kinds.insert(key(run, violation), kind);
-        }
-    }
-    let problems = kinds.into_iter().map(|(wanted, kind)| Problem {
-        runs: Some(results.count_where(|run| {
-            run.all_violations()
-                .any(|violation| key(run, violation) == wanted)
-        })),
-        ..kind.into()
-    });
-    problems.collect()
 }
 
 fn metadata_loss(results: &RunResults, index: usize) -> Option<Problem> {

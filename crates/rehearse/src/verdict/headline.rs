@@ -9,6 +9,7 @@ use super::inputs::EarlyExit;
 use super::problem::{Problem, ProblemKind};
 use super::status::unmet_headline;
 use super::{brokers, text};
+use crate::config_override::{self, ConfigOverride};
 use crate::{DamageKind, FileDamage, MessageLoss, PhaseOutcome, RunResults};
 
 fn loss_headline(results: &RunResults) -> String {
@@ -63,12 +64,8 @@ fn missing_log_end_headline(node: NodeId, folder: &str) -> String {
     )
 }
 
-/// Names the lowest new value, because it endangers messages.
-fn override_headline(overrides: &[super::ConfigOverride], step: usize) -> String {
-    let worst = overrides
-        .iter()
-        .min_by_key(|one| (one.in_force, one.in_force - one.replaced));
-    let change = worst.map(|one| one.change(one.if_active.is_empty()));
+fn override_headline(overrides: &[ConfigOverride], step: usize) -> String {
+    let change = config_override::worst_change(overrides);
     format!("step {step} {}", change.unwrap_or_default())
 }
 
@@ -115,7 +112,7 @@ impl Problem {
             Kind::IgnoredProperty(property) => {
                 format!("Kafka ignores {} since {}", property.key, property.since)
             }
-            Kind::KnownBug(bug, _) => format!("{bug} occurs{in_runs}"),
+            Kind::KnownBug(bug, _) => format!("the known bug {bug} occurs{in_runs}"),
             Kind::Violation(_) => format!("an invariant does not hold{in_runs}"),
             Kind::Unmet(requirement, _) => unmet_headline(*requirement),
             Kind::NoController => format!("no controller is active {when}{in_runs}"),

@@ -18,11 +18,13 @@ mod report;
 mod status;
 mod text;
 mod unchecked;
+mod violations;
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use engine::describe::nodes;
+use engine::judge::{Acceptance, KnownBugsHit, RunResult};
 
 use self::after_start::AfterStart;
 pub use self::answers::Answer;
@@ -32,12 +34,14 @@ pub use self::claim::MetadataState;
 pub use self::inputs::{EarlyExit, Inputs, NodeInput};
 use self::observations::{Compared, Now};
 pub use self::problem::{Problem, ProblemKind};
-pub use self::report::VerdictReport;
 pub(crate) use self::report::{EntityReport, MessagesReport, MetadataReport};
+pub use self::report::{ResultReport, VerdictReport};
 pub use self::status::{Requirement, Status};
 pub(crate) use self::text::message_losses;
 pub use self::text::{LostRange, run_noun};
 pub use self::unchecked::Unchecked;
+use self::violations::Attribution;
+pub(crate) use self::violations::problems as violation_problems;
 pub use crate::config_override::ConfigOverride;
 use crate::diagnose::{Assumption, Cause, Trial};
 pub use crate::effect::MissingEffect;
@@ -69,6 +73,7 @@ pub struct Verdict<'a> {
     pub(crate) recorded: Now,
     pub(crate) compared: Compared,
     pub(crate) after_start: AfterStart,
+    pub(crate) attribution: Attribution,
 }
 
 impl<'a> Verdict<'a> {
@@ -98,11 +103,13 @@ impl<'a> Verdict<'a> {
             recorded: Now::of(inputs),
             compared: Compared::of(inputs),
             after_start: AfterStart::default(),
+            attribution: Attribution::of(&inputs.inventory, plan, results),
             obligations,
             fails_from: Status::Failed,
         };
         verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
         verdict.add(detection::run_problems(plan, results, &verdict.messages));
+        verdict.add(violations::problems(results));
         verdict.add(detection::recorded_outage(inputs, results).map(Problem::from));
         verdict.add(detection::input_problems(inputs, plan));
         let observers = inputs.observers_finding(plan, results);
@@ -149,7 +156,7 @@ impl<'a> Verdict<'a> {
             .filter(|_| self.results().count() > 0 || requirement != Requirement::NoLoss);
         let violates = |problem: &&Problem| match (requirement, &problem.kind) {
             (_, Kind::Unmet(..) | Kind::Interrupted) => false,
-            (Requirement::Passed, kind) => kind.status() > Status::Passed,
+            (Requirement::Passed, kind) => kind.status() > Status::Passed || kind.is_violation(),
             (_, Kind::Assumption(assumption)) => assumption.is_needed_for_quorum(),
             // The runs may not show the effect of a wrong address or a damaged file.
             (_, Kind::Fault(finding))
@@ -225,6 +232,35 @@ impl<'a> Verdict<'a> {
         }
     }
 
+    /// What the runs have shown, in the words of every command. A cluster that does not work as requested has failed, whatever the exit
+    /// status is. `None` if the runs were interrupted before they had shown a failure.
+    pub fn result(&self) -> Option<RunResult> {
+        let has_warning = self.has(|kind| kind.status() == Status::Warning);
+        let has_failed = self.has(|kind| match kind {
+            // A known bug alone fails these two, and the problems that cause this have their own result.
+            ProblemKind::Unmet(Requirement::Healthy, _) => false,
+            ProblemKind::Unmet(Requirement::Passed, _) => has_warning,
+            kind => kind.status() >= Status::Unhealthy && !kind.is_violation(),
+        });
+        if has_failed || self.attribution.result == RunResult::Failed {
+            return Some(RunResult::Failed);
+        }
+        (!self.has(|kind| *kind == ProblemKind::Interrupted)).then_some(self.attribution.result)
+    }
+
+    /// The known bugs that cause violations, each with whether it fails the command. [`Requirement::Passed`] accepts none.
+    pub fn known_bugs(&self) -> KnownBugsHit {
+        let bugs = &self.attribution.known_bugs;
+        if !self.has(|kind| matches!(kind, ProblemKind::Unmet(Requirement::Passed, _))) {
+            return bugs.clone();
+        }
+        let rejected = bugs
+            .iter()
+            .map(|(name, acceptance)| (name, acceptance.min(Acceptance::NotAccepted)));
+        rejected.collect()
+    }
+
+    /// The status of the worst problem. An accepted known bug leaves it at [`Status::Passed`]: see [`Self::result`].
     pub fn status(&self) -> Status {
         self.problems
             .first()
@@ -333,17 +369,23 @@ impl<'a> Verdict<'a> {
         remedies
     }
 
-    /// Builds a headline from the first candidate that fits, followed by the kinds of unconfirmed assumptions.
+    /// Builds a headline from the first candidate that fits, followed by the known bugs and the kinds of unconfirmed assumptions.
     pub(crate) fn headline_with_assumptions(&self, candidates: &[String]) -> String {
         let mut kinds: Vec<&str> = self.assumptions().map(Assumption::name).collect();
         kinds.sort_unstable();
         kinds.dedup();
-        let suffix = match kinds.len() {
+        let assumed = match kinds.len() {
             0 => String::new(),
             1 | 2 => format!("; assumed: {}", kinds.join(", ")),
             count => format!("; {count} kinds of assumptions"),
         };
-        text::fit_headline(candidates, &suffix)
+        let bugs: Vec<_> = self.attribution.known_bugs.iter().collect();
+        let hit = match bugs.as_slice() {
+            _ if self.result() != Some(RunResult::KnownBug) => String::new(),
+            [(name, _)] => format!("; known bug: {name}"),
+            all => format!("; {} known bugs", all.len()),
+        };
+        text::fit_headline(candidates, &(hit + &assumed))
     }
 }
 

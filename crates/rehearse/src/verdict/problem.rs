@@ -109,7 +109,7 @@ pub enum ProblemKind {
     UnknownLogs(Vec<NodeId>),
     /// Every node runs and knows a leader, but the cluster does not settle.
     Unstable(Instability),
-    /// A known bug of the release breaks a promise. If that loses data or availability, another problem says so.
+    /// A known bug that is accepted by default violates an invariant. If that loses data or availability, another problem says so.
     KnownBug(&'static KnownBug, Violation),
     /// These brokers are fenced and not given, so they stay down.
     FencedBrokers {
@@ -237,6 +237,11 @@ impl ProblemKind {
 
     pub(super) fn rank(&self) -> u8 {
         self.attributes().2
+    }
+
+    /// Whether an invariant is violated, accepted or not.
+    pub fn is_violation(&self) -> bool {
+        matches!(self, Self::Violation(_) | Self::KnownBug(..))
     }
 
     /// Whether data is lost, or may be.

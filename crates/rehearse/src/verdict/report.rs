@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use engine::judge::RunResult;
 use serde::Serialize;
 
 use super::answers::AnswersReport;
@@ -13,6 +14,7 @@ use crate::{Entity, MessageLoss, MessageState, Messages};
 /// The serializable form of a [`Verdict`].
 #[derive(Clone, Debug, Serialize)]
 pub struct VerdictReport {
+    result: Option<&'static str>,
     status: Status,
     exit_status: u8,
     headline: String,
@@ -26,6 +28,22 @@ pub struct VerdictReport {
     problems: Vec<ProblemReport>,
     not_checked: Vec<UncheckedReport>,
     notes: Vec<String>,
+}
+
+/// The keys `result` and `known_bugs_hit`, which the JSON of every command has.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct ResultReport {
+    result: Option<&'static str>,
+    known_bugs_hit: Vec<KnownBugReport>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct KnownBugReport {
+    name: String,
+    severity: Option<&'static str>,
+    harm: Option<&'static str>,
+    acceptance: &'static str,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -146,6 +164,21 @@ impl Verdict<'_> {
         self.report_with(self.headline(), self.headline())
     }
 
+    /// [`Self::result`] and [`Self::known_bugs`] as `--json` prints them.
+    pub fn result_report(&self) -> ResultReport {
+        let bugs = self.known_bugs();
+        let bugs = bugs.iter().map(|(name, acceptance)| KnownBugReport {
+            name: name.to_owned(),
+            severity: releases::harm(name).map(|harm| harm.severity.name()),
+            harm: releases::harm(name).map(|harm| harm.sentence),
+            acceptance: acceptance.name(),
+        });
+        ResultReport {
+            result: self.result().map(RunResult::name),
+            known_bugs_hit: bugs.collect(),
+        }
+    }
+
     /// `prediction` is the text of the answer about a start.
     pub(crate) fn report_with(&self, headline: String, prediction: String) -> VerdictReport {
         let run_results = self.results();
@@ -183,6 +216,7 @@ impl Verdict<'_> {
             text: part.to_string(),
         });
         VerdictReport {
+            result: self.result().map(RunResult::name),
             status: self.status(),
             exit_status: self.exit_status(),
             headline,

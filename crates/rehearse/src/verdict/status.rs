@@ -45,7 +45,7 @@ pub enum Requirement {
     Metadata,
     /// Like `Active`, and a majority of the voters stays up after the first start.
     Quorum,
-    /// The status is [`Status::Passed`], so there is no warning.
+    /// The status is [`Status::Passed`], so there is no warning, and no run hits a known bug.
     Passed,
 }
 

@@ -124,27 +124,14 @@ pub(super) fn collect(
     all
 }
 
-/// The value that the controller writes unasked for brokers whose files are not given, and a low value that it may have written earlier.
-pub(super) fn overridden_configs(results: &RunResults) -> impl Iterator<Item = Unchecked> {
-    let phases = results
-        .groups()
-        .iter()
-        .flat_map(|group| &group.example.phases);
-    let mut overrides = phases.map(|phase| &phase.audit.overrides);
-    let values = overrides.clone().flat_map(|one| &one.of_other_brokers);
-    let values: BTreeSet<i32> = values.copied().collect();
-    let of_others = (!values.is_empty()).then(|| config_override::describe_unchecked(&values));
-    let unexplained = overrides.find_map(|one| one.unexplained);
-    let unexplained = unexplained
-        .map(|(in_force, in_file)| config_override::describe_unexplained(in_force, in_file));
-    of_others
-        .into_iter()
-        .chain(unexplained)
-        .map(|description| Unchecked {
-            name: config_override::KIND,
-            description,
-            nodes: BTreeSet::new(),
-        })
+/// The value that the controller writes unasked for brokers whose files are not given.
+pub(super) fn overridden_configs(results: &RunResults) -> Option<Unchecked> {
+    let values = results.effects_of_elr().of_other_brokers;
+    Some(Unchecked {
+        name: config_override::KIND,
+        description: config_override::describe_unchecked(&values)?,
+        nodes: BTreeSet::new(),
+    })
 }
 
 /// The checks that are skipped on nodes that run real Kafka jars; `None` without such a node.

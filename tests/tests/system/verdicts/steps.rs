@@ -147,8 +147,18 @@ fn requested_changes_are_not_reported_as_loss() {
         "on 4.4.0; downgrade-feature release-version 3.9",
         &["refused"],
     );
-    let env = with_brokers("alter-config broker 11 set min.insync.replicas 1");
-    assert_problems(&env, PATH_4_4, &["old-brokers", "removed-configs", DYNAMIC]);
+}
+
+#[test]
+fn a_removed_value_of_a_broker_is_a_warning_unless_every_controller_writes_the_same() {
+    const REMOVED: &[&str] = &["old-brokers", "removed-configs", DYNAMIC];
+    let env = with_brokers("alter-config broker 11 set min.insync.replicas 2");
+    assert_problems(&env, PATH_4_4, REMOVED);
+    set_property(&env.configs[0], "min.insync.replicas", "2");
+    set_property(&env.configs[1], "min.insync.replicas", "2");
+    assert_problems(&env, PATH_4_4, REMOVED);
+    set_property(&env.configs[2], "min.insync.replicas", "2");
+    assert_problems(&env, PATH_4_4, &["old-brokers", DYNAMIC]);
 }
 
 /// Kafka 4.1.2 wrote the input directory. Real Kafka 4.4.0 rejected the upgrade until the proposed remedy was applied.

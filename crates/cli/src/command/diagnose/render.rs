@@ -36,15 +36,16 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
             .into_iter()
             .map(|entry| line(entry.tone, format!("  {}", entry.text)))
     };
-    let mut lines = Vec::from(
-        diagnosis
-            .answers()
-            .map(|answer| summary::answer_line(&answer)),
-    );
+    let mut lines = Vec::from(diagnosis.answers().map(|mut answer| {
+        answer.status = summary::shown_status(answer.status, verdict.result());
+        summary::answer_line(&answer)
+    }));
     lines.extend(truncate(causes(diagnosis, verbose), MAX_CAUSES, "causes"));
     let mut risks = risks(diagnosis);
     summary::drop_repeated(&mut risks, &[]);
     lines.extend(truncate(risks, MAX_RISKS, "problems"));
+    let known_bugs = summary::known_bug_lines(verdict);
+    lines.extend(known_bugs.map(|entry| line(entry.tone, format!("  {}", entry.text))));
     let remedies = verdict
         .remedies()
         .into_iter()
@@ -116,10 +117,7 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
             kind if kind.is_start_script_exit() => Vec::new(),
             ProblemKind::Violation(_) | ProblemKind::BrokersDown(_) if has_findings => Vec::new(),
             ProblemKind::Violation(violation) => {
-                vec![line(
-                    Tone::Bad,
-                    escape_unprintable(&scenario::modernize_message(violation.message())),
-                )]
+                vec![line(Tone::Bad, escape_unprintable(&violation.message()))]
             }
             ProblemKind::Damage(_) if has_damage && problem.kind.status() == Status::Failed => {
                 Vec::new()
@@ -170,7 +168,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, line_budget: usize) -> Vec<Summa
         let outcome = format!("     {}", escape_unprintable(&procedure.outcome()));
         lines.extend([line(Tone::Strong, heading), line(tone(procedure), outcome)]);
         if verbose {
-            lines.extend(script_lines(&procedure.commands));
+            lines.extend(commands(procedure));
         }
     }
     if let Some(instruction) = withholding_reason(diagnosis) {
@@ -267,11 +265,20 @@ fn title(procedure: &Procedure) -> String {
     escape_unprintable(&(condition.unwrap_or_default() + &procedure.title)).into_owned()
 }
 
+/// The commands of a procedure, after its warnings as comments.
+fn commands(procedure: &Procedure) -> impl Iterator<Item = SummaryLine> {
+    let warnings = procedure.warnings().into_iter();
+    warnings
+        .map(|warning| line(Tone::Warning, format!("# {}", escape_unprintable(&warning))))
+        .chain(script_lines(&procedure.commands))
+}
+
 fn tone(procedure: &Procedure) -> Tone {
     if procedure.trial.has_losses() {
         Tone::Bad
     } else if procedure.only_if.is_some()
         || !procedure.is_lossless()
+        || !procedure.warnings().is_empty()
         || procedure.trial.messages.state() != MessageState::Kept
     {
         Tone::Warning
@@ -303,7 +310,7 @@ pub(super) fn print_procedure(
                 );
                 lines.push(line(Tone::Warning, comment));
             }
-            lines.extend(script_lines(&procedure.commands));
+            lines.extend(commands(procedure));
             lines
         }
         Some(None) => {

@@ -4,8 +4,10 @@
 //! so no edit can follow a failed backup. The blocks of the next stage run only after the operator has set `DONE` to its number, so pasting
 //! everything at once cannot skip a wait.
 
+use std::collections::BTreeSet;
+
 use engine::describe::{self, escape_unprintable};
-use rehearse::recovery::{Action, Instruction};
+use rehearse::recovery::{Action, Instruction, Tool};
 use terminal::console::Tone;
 
 use crate::command::rehearse::summary::{SummaryLine, line};
@@ -15,19 +17,11 @@ const IN_ANY_FOLDER: &str = "in a folder on persistent storage outside the log d
 const IN_WORKING_DIRECTORY: &str = "in the folder from which its relative paths start: Kafka's working directory, or that of a container's mounts.";
 const TOOLS_ON_PATH: &str = "# Kafka's bin folder must be on the PATH.";
 const AFTER_A_FAILURE: &str = "# If a block fails after its backup, keep the backup folder: it can hold the only copy of a file. Fix the cause, then paste \"(set -e\" and the rest of the block from the failed command on.";
-const TOOLS: [&str; 4] = [
-    "kafka-storage.sh",
-    "kafka-features.sh",
-    "kafka-metadata-quorum.sh",
-    "kafka-leader-election.sh",
-];
+const UNKNOWN_CLUSTER: &str = "# The cluster id is unknown, so this block would also run on a node with the same id in another cluster. Check the host yourself.";
 
 /// Kafka's tools that the instructions call.
-fn tools(steps: &[Instruction]) -> impl Iterator<Item = &'static str> {
-    TOOLS.into_iter().filter(|tool| {
-        let mut commands = steps.iter().filter_map(|step| step.shell.as_ref());
-        commands.any(|shell| shell.split(' ').any(|word| word == *tool))
-    })
+fn tools(steps: &[Instruction]) -> BTreeSet<Tool> {
+    steps.iter().filter_map(|step| step.tool).collect()
 }
 
 fn header(steps: &[Instruction]) -> Vec<SummaryLine> {
@@ -38,7 +32,7 @@ fn header(steps: &[Instruction]) -> Vec<SummaryLine> {
         IN_ANY_FOLDER
     };
     let mut lines = vec![line(Tone::Faint, format!("{WHERE_TO_RUN} {folder}"))];
-    if tools(steps).next().is_some() {
+    if !tools(steps).is_empty() {
         lines.push(line(Tone::Faint, TOOLS_ON_PATH));
     }
     if steps
@@ -102,6 +96,9 @@ fn block(steps: &[Instruction], done: usize) -> Vec<SummaryLine> {
         return commented(steps);
     };
     let mut lines = commented(&steps[..first]);
+    if steps[first].host_check_omits_cluster_id {
+        lines.push(line(Tone::Warning, UNKNOWN_CLUSTER));
+    }
     if done > 0 {
         let hint = format!("# only then type DONE={done}, and paste the next block");
         lines.push(line(Tone::Warning, hint));

@@ -189,7 +189,7 @@ pub enum Requirement {
     Available,
     /// The same as active, a majority of the voters stays up after the first start, and no configuration prevents a connection
     Quorum,
-    /// The verdict is passed, without any of the warnings that healthy accepts. It accepts the downtime of --then
+    /// The verdict is passed, without a known bug or any of the warnings that healthy accepts. It accepts the downtime of --then
     Passed,
     /// The same as no-loss, and the messages of every partition were checked
     Messages,

@@ -10,10 +10,10 @@ use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::Runs;
 use rehearse::diagnose::deduplicate;
-use rehearse::verdict::VerdictReport;
+use rehearse::verdict::{ResultReport, Verdict, VerdictReport};
 use rehearse::{
     Audit, Availability, Loss, NodeOutcome, PartitionList, PhaseEnd, PhaseOutcome, Plan,
-    QuorumFacts, Rollback, RunGroup,
+    QuorumFacts, Rehearsal, Rollback, RunGroup,
 };
 use serde::{Serialize, Serializer};
 use serde_json::Value;
@@ -33,10 +33,14 @@ impl<T: Serialize> Serialize for ByNode<T> {
 
 #[derive(Serialize)]
 struct Document {
+    #[serde(flatten)]
+    result: ResultReport,
     #[serde(rename = "found")]
     inputs: ByNode<InputFiles>,
     phases: Vec<Phase>,
+    /// The violations that `hash` covers.
     violations: Vec<Value>,
+    all_violations: Vec<Value>,
     hash: String,
     outcomes: Vec<Outcome>,
     rules_not_consulted: Vec<String>,
@@ -49,7 +53,7 @@ struct Document {
 pub(super) fn document(
     cluster: &LoadedCluster,
     runs: &Runs,
-    verdict: VerdictReport,
+    verdict: &Verdict,
     rules_not_consulted: Vec<String>,
     builds: &Builds,
     secrets: Secrets,
@@ -63,6 +67,7 @@ pub(super) fn document(
             groups.map(|group| outcome(plan, group))
         });
     Document {
+        result: verdict.result_report(),
         inputs: ByNode(sources.iter().map(input_files).collect()),
         phases: rehearsal
             .phases
@@ -70,12 +75,17 @@ pub(super) fn document(
             .map(|outcome| phase(sources, outcome, secrets))
             .collect(),
         violations: rehearsal.violations.iter().map(json::violation).collect(),
+        all_violations: all_violations(rehearsal),
         hash: format!("{:016x}", rehearsal.hash),
         outcomes: outcomes.collect(),
         rules_not_consulted,
-        verdict,
+        verdict: verdict.report(),
         jars: builds.caveats(),
     }
+}
+
+fn all_violations(run: &Rehearsal) -> Vec<Value> {
+    run.all_violations().iter().map(json::violation).collect()
 }
 
 #[derive(Serialize)]
@@ -107,7 +117,9 @@ struct StepResult {
 struct Outcome {
     seeds: Vec<u64>,
     phases: Vec<StepResult>,
+    /// The violations that `hash` covers.
     violations: Vec<Value>,
+    all_violations: Vec<Value>,
     hash: String,
 }
 
@@ -143,6 +155,7 @@ fn outcome(plan: &Plan, group: &RunGroup) -> Outcome {
         seeds: group.runs.iter().map(|run| run.seed).collect(),
         phases: phases.collect(),
         violations: violations.iter().map(json::violation).collect(),
+        all_violations: all_violations(&group.example),
         hash: format!("{:016x}", group.example.hash),
     }
 }

@@ -18,6 +18,9 @@ pub(super) fn print(console: &mut Console, summaries: &[Summary]) -> io::Result<
 fn suite(summary: &Summary) -> TestSuite {
     let mut suite = TestSuite::new("kraftsim rehearse");
     suite.add_property(("status", summary.status.name()));
+    if let Some(result) = summary.result {
+        suite.add_property(("result", result.name()));
+    }
     suite.add_property(("verdict", summary.headline.text.as_str()));
     for unchecked in &summary.not_checked {
         suite.add_property(("not checked", unchecked.as_str()));

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::{self, escape_unprintable};
+use engine::judge::RunResult;
 use node_input::given::node_files::NodeFile;
 use node_input::given::subject::InputNode;
 use node_input::rehearsal::LoadedCluster;
@@ -13,7 +14,8 @@ use rehearse::verdict::{Answer, Problem, ProblemKind, Status, Verdict, named_bro
 use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, RunGroup, RunResults};
 use terminal::console::Tone;
 
-use super::descriptions;
+use super::advice::advice;
+use super::{descriptions, known_bugs};
 
 pub(in crate::command) const COUNTS_NOTE: &str =
     "counts are possibilities, not probabilities: real timing differs";
@@ -27,6 +29,7 @@ pub(in crate::command) struct SummaryLine {
 
 /// The result of one plan, ready to be rendered.
 pub(super) struct Summary {
+    pub(super) result: Option<RunResult>,
     pub(super) status: Status,
     pub(super) headline: SummaryLine,
     /// The details of the headline, and the problems found in the input files before any node starts.
@@ -58,6 +61,19 @@ pub(in crate::command) fn tone(status: Status) -> Tone {
     }
 }
 
+/// A run with an accepted known bug has not passed, although its status says so.
+pub(in crate::command) fn shown_status(status: Status, result: Option<RunResult>) -> Status {
+    match result {
+        Some(RunResult::KnownBug) => status.max(Status::Warning),
+        _ => status,
+    }
+}
+
+pub(in crate::command) fn known_bug_lines(verdict: &Verdict) -> impl Iterator<Item = SummaryLine> {
+    let lines = known_bugs::lines(verdict).into_iter();
+    lines.map(|text| line(Tone::Warning, text))
+}
+
 pub(in crate::command) fn line(tone: Tone, text: impl Into<String>) -> SummaryLine {
     SummaryLine {
         tone,
@@ -80,6 +96,7 @@ impl Summary {
         let results = verdict.results();
         let phases = (0..results.active.len()).map(|index| PhaseSummary::new(verdict, runs, index));
         let mut details = details(verdict);
+        details.extend(known_bug_lines(verdict));
         let differences = cluster.inputs.inventory().differences().into_iter();
         let differences =
             differences.filter(|_| !cluster.copied_while_running || !verdict.is_lossless());
@@ -99,9 +116,10 @@ impl Summary {
             drop_repeated(&mut phase.lines, &details);
         }
         Summary {
+            result: verdict.result(),
             status: verdict.status(),
             headline: line(
-                tone(verdict.status()),
+                tone(shown_status(verdict.status(), verdict.result())),
                 escape_unprintable(&verdict.headline()),
             ),
             details,
@@ -113,7 +131,7 @@ impl Summary {
     }
 
     pub(super) fn for_html(&self) -> viewer::Verdict {
-        let status = match self.status {
+        let status = match shown_status(self.status, self.result) {
             Status::Passed => viewer::Status::Passed,
             Status::Warning | Status::Incomplete => viewer::Status::Warning,
             _ => viewer::Status::Failed,
@@ -172,10 +190,7 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
         match &problem.kind {
             ProblemKind::Violation(_) if is_explained => {}
             ProblemKind::Violation(violation) => {
-                lines.push(line(
-                    Tone::Bad,
-                    escape_unprintable(&scenario::modernize_message(violation.message())),
-                ));
+                lines.push(line(Tone::Bad, escape_unprintable(&violation.message())));
             }
             // The headline already states the requirement.
             ProblemKind::Unmet(_, reason)
@@ -449,39 +464,4 @@ fn describe_outcome(run: &Rehearsal) -> &'static str {
         Some(PhaseVerdict::Exited) => "every process exits",
         _ => "no controller is active at the end",
     }
-}
-
-fn advice(verdict: &Verdict) -> Vec<String> {
-    let mut advice = Vec::new();
-    let is_data_loss = |problem: &&Problem| {
-        problem.kind.is_loss()
-            || matches!(problem.kind, ProblemKind::Damage(_))
-                && problem.kind.status() == Status::Failed
-    };
-    let is_unhealthy_start = |problem: &Problem| {
-        problem.step.unwrap_or(0) == 0 && problem.kind.status() == Status::Unhealthy
-    };
-    let diagnose = "`kraftsim diagnose` looks for a recovery procedure";
-    let backup = "copy every node's directories";
-    let losses = verdict.problems.iter().filter(is_data_loss);
-    match losses.map(|problem| problem.step.unwrap_or(0) + 1).min() {
-        Some(1) => advice.push(format!("{backup} before any start; {diagnose}")),
-        Some(step) => advice.push(format!(
-            "do not take step {step} unless you can do without what it loses; {backup} before it"
-        )),
-        None if verdict.problems.iter().any(is_unhealthy_start) => advice.push(diagnose.to_owned()),
-        None => {}
-    }
-    advice.extend(verdict.remedies());
-    let blocked = verdict
-        .problems
-        .iter()
-        .find(|problem| matches!(problem.kind, ProblemKind::NoRollback(_)));
-    if let Some(index) = blocked.and_then(|problem| problem.step) {
-        advice.push(format!(
-            "copy every node's directories before step {}: there is no other rollback from it",
-            index + 1
-        ));
-    }
-    advice
 }

@@ -28,11 +28,8 @@ pub(super) fn print(
         let before = at.checked_sub(1).map(|before| &phases[before]);
         print_phase(console, sources, before, outcome)?;
     }
-    for violation in &rehearsal.violations {
-        let violation = console.paint(
-            Tone::Bad,
-            &escape_unprintable(&scenario::modernize_message(violation)),
-        );
+    for violation in rehearsal.all_violations() {
+        let violation = console.paint(Tone::Bad, &escape_unprintable(&violation.to_string()));
         writeln!(console.out, "  {violation}")?;
     }
     for source in sources {

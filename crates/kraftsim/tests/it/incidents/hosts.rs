@@ -248,6 +248,58 @@ fn a_block_accepts_the_cluster_id_that_an_earlier_command_wrote() {
 }
 
 #[test]
+fn a_block_for_a_relative_directory_stops_in_another_folder() {
+    let hosts = Hosts::new("lost-disk-static", "3.9.2");
+    let config = hosts.dir.arg("host-3/server.properties");
+    let others = "-c host-1/server.properties --data 1=host-1/data -c host-2/server.properties --data 2=host-2/data";
+    let document = hosts.dir.json(&format!(
+        "diagnose {} {others} -c {config} --unformatted 3",
+        hosts.options
+    ));
+    let mut commands = list(&document["procedures"][0]["commands"]).iter();
+    let command = commands.find(|command| command["node"] == 3 && command["shell"].is_string());
+    let check = command.unwrap()["host_check"].as_str().unwrap();
+    assert_eq!(hosts.paste(3, check), Ok(()));
+    assert_contains(
+        &hosts.paste(3, &format!("cd ..\n{check}")).unwrap_err(),
+        "THIS_FOLDER",
+    );
+    hosts.dir.shell("rmdir host-3/data");
+    assert!(hosts.paste(3, check).is_err());
+    assert_eq!(
+        hosts.paste(3, &format!("THIS_FOLDER=$PWD\n{check}")),
+        Ok(())
+    );
+    assert!(
+        hosts
+            .paste(3, &format!("THIS_FOLDER=$PWD; cd ..\n{check}"))
+            .is_err()
+    );
+}
+
+#[test]
+fn a_block_says_if_it_cannot_check_the_cluster_id() {
+    for (mistake, is_omitted) in [
+        ("true", false),
+        ("sed -i /^cluster.id/d host-*/data/meta.properties", true),
+    ] {
+        let hosts = Hosts::new("corrupt-segment", "3.9.2");
+        hosts.dir.shell(mistake);
+        let script = hosts.diagnose(PROPERTIES, "--procedure 0");
+        assert_eq!(
+            script.matches("# The cluster id is unknown").count(),
+            3 * usize::from(is_omitted)
+        );
+        let document: serde_json::Value =
+            serde_json::from_str(&hosts.diagnose(PROPERTIES, "--json")).unwrap();
+        assert_eq!(
+            document["backup"][1]["host_check_omits_cluster_id"] == true,
+            is_omitted
+        );
+    }
+}
+
+#[test]
 fn a_block_changes_nothing_if_a_tool_is_missing() {
     let hosts = Hosts::new("lost-disk-static", "3.9.2");
     let blocks = hosts.blocks(PROPERTIES, "format-missing");

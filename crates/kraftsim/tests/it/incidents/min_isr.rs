@@ -10,6 +10,7 @@ use crate::workdir::{Workdir, assert_contains, list};
 const KIND: &str = "min-isr-overridden";
 const NEW: &str = "--new-cluster --on 4.4.0";
 const FINALIZE: &str = "--release-version 4.4";
+const KEPT_NODES: &str = "-c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
 const ROLL: &str = "--on 3.9.2 --roll 4.4.0 --roll-brokers 4.4.0";
 
 /// A node's id, roles, and `min.insync.replicas` in its file.
@@ -284,18 +285,56 @@ fn a_value_in_force_is_a_warning_only_if_the_controller_wrote_it() {
 }
 
 #[test]
-fn a_lower_value_that_only_a_snapshot_has_is_listed_as_not_checked() {
+fn a_lower_value_that_only_a_snapshot_has_is_a_warning_if_the_controller_can_have_written_it() {
     let settings = "set metadata.log.max.record.bytes.between.snapshots 1024\n";
-    let mut cluster = Cluster::collected_with(settings, "4.4.0", "run 30s");
-    // Retention has removed the log below each snapshot.
-    cluster
-        .dir
-        .shell("rm kept/a/node-*/data/__cluster_metadata-0/*.log");
-    "-c kept/a/node-1/server.properties -c kept/a/node-11/server.properties"
-        .clone_into(&mut cluster.inputs);
-    let verdict = cluster.verdict("--on 4.4.0");
-    let counts = ["problems", "not_checked"].map(|key| of_kind(&verdict[key]).len());
-    assert_eq!(counts, [0, 1], "{verdict}");
+    let set = |value| format!("alter-config cluster set min.insync.replicas {value}\n");
+    for (release, command, expected) in [
+        ("4.4.0", String::new(), json!([[1, [11], 2, 2, 1, []]])),
+        ("4.4.0", set(3), json!([])),
+        ("3.9.2", set(1), json!([])),
+    ] {
+        let mut cluster = Cluster::collected_with(settings, release, &format!("{command}run 30s"));
+        // Retention has removed the log below each snapshot.
+        cluster
+            .dir
+            .shell("rm kept/a/node-*/data/__cluster_metadata-0/*.log");
+        KEPT_NODES.clone_into(&mut cluster.inputs);
+        assert_eq!(
+            cluster.changes("--on 4.4.0"),
+            expected,
+            "{release} {command}"
+        );
+    }
+}
+
+#[test]
+fn a_procedure_that_formats_a_new_cluster_warns() {
+    let mut cluster = Cluster::new(&ONLY_BROKERS_HAVE_2);
+    cluster.dir.shell("sed -i 's/^controller.quorum.voters=1@/controller.quorum.bootstrap.servers=/' *.properties");
+    for (id, flag) in [(1, " --standalone"), (11, ""), (12, "")] {
+        let format = "format --kafka 4.4.0 -t a3JhZnRzaW0tb3JhY2xlMQ";
+        cluster
+            .dir
+            .run_ok(&format!("{format} -c {id}.properties{flag}"));
+    }
+    cluster.dir.shell("rm -rf data-*/__cluster_metadata-0");
+    cluster.inputs += " --on 4.4.0 --seeds 1";
+    let document = cluster.dir.json(&format!("diagnose {}", cluster.inputs));
+    let procedure = &document["procedures"][0];
+    let values = ["nodes", "replaced", "in_force"].map(|key| &procedure["overrides"][0][key]);
+    assert_eq!(
+        json!([procedure["kind"], values]),
+        json!(["reformat", [[11, 12], 2, 1]])
+    );
+    for (option, expected) in [
+        ("", "lowers min.insync.replicas from 2 to 1"),
+        (" --procedure 1", "# what to do: "),
+    ] {
+        let output = cluster
+            .dir
+            .run(&format!("diagnose {}{option}", cluster.inputs));
+        assert_contains(&String::from_utf8_lossy(&output.stdout), expected);
+    }
 }
 
 #[test]
@@ -308,10 +347,15 @@ fn a_file_that_is_changed_under_a_dynamic_value_is_a_warning() {
 
 #[test]
 fn removing_the_value_of_a_broker_is_harmless_if_the_cluster_has_the_same() {
-    for (value, is_warning) in [(2, false), (3, true)] {
-        let commands = format!(
-            "admin alter-config broker 11 set min.insync.replicas {value}\nadmin alter-config cluster set min.insync.replicas 2"
-        );
+    let for_cluster = "admin alter-config cluster set min.insync.replicas 2";
+    // Without a value for the cluster, the controller writes 1.
+    for (value, other, is_warning) in [
+        (2, for_cluster, false),
+        (3, for_cluster, true),
+        (1, "", false),
+    ] {
+        let commands =
+            format!("admin alter-config broker 11 set min.insync.replicas {value}\n{other}");
         let verdict = Cluster::collected("3.9.2", &commands).verdict(&format!("{ROLL} {FINALIZE}"));
         for kind in [KIND, "removed-configs"] {
             let mut problems = list(&verdict["problems"]).iter();

@@ -12,6 +12,7 @@ mod hosts;
 mod identical_damage;
 mod incomplete_input;
 mod kept;
+mod known_bugs;
 mod library;
 mod min_isr;
 mod offline_partitions;

@@ -1,12 +1,12 @@
 //! The commands that copy, move and write files.
 
+use bytes::Bytes;
 use config::meta_properties::{FILE_NAME as META_FILE, MetaProperties};
 use disk::{Disk, path};
 use raft_log::log::METADATA_LOG_DIR_NAME as LOG_FOLDER;
 use raft_log::{legacy, quorum_state};
 use records::NodeId;
 
-use super::host_check::CLUSTER_ID;
 use super::tools::CLUSTER_ID_VARIABLE;
 use super::{Action, Script, Setting, Syntax, operand, quoted};
 use crate::diagnose::{CreatedNode, UNKNOWN_CLUSTER_ID};
@@ -14,7 +14,7 @@ use crate::recovery::step::BackupScope;
 
 impl Script<'_> {
     /// The name of the backup folder. It must be outside the log directories: a broker does not start if one has an unknown folder.
-    fn backup_dir(&self, id: NodeId) -> String {
+    pub(super) fn backup_dir(&self, id: NodeId) -> String {
         format!("backup-{:08x}-node-{id}", self.tag)
     }
 
@@ -141,11 +141,11 @@ impl Script<'_> {
         }
     }
 
-    pub(super) fn put(&mut self, id: NodeId, file: &str, content: &[u8]) {
+    pub(super) fn put(&mut self, id: NodeId, file: &str, content: &Bytes) {
         self.move_aside(id, file);
         self.create_dir(id, path::parent(file));
-        let content = String::from_utf8_lossy(content);
-        let lines = content.lines().filter(|line| !line.starts_with('#'));
+        let text = String::from_utf8_lossy(content);
+        let lines = text.lines().filter(|line| !line.starts_with('#'));
         let lines = lines.map(|line| match line.split_once('=') {
             Some((key, UNKNOWN_CLUSTER_ID)) => format!("{key}={CLUSTER_ID_VARIABLE}"),
             _ => quoted(line),
@@ -156,11 +156,12 @@ impl Script<'_> {
             "(set -C; printf '%s\\n' {lines} > {})",
             self.host_path(id, file)
         );
-        self.add_edit(id, format!("write {}", path::file_name(file)), shell);
-        let properties = content.lines().filter_map(|line| line.split_once('='));
-        let cluster_ids = properties.filter(|(key, _)| *key == CLUSTER_ID);
-        self.written_cluster_ids
-            .extend(cluster_ids.map(|(_, value)| value.to_owned()));
+        let name = path::file_name(file);
+        let meta = MetaProperties::parse(file, content)
+            .ok()
+            .filter(|_| name == META_FILE);
+        let instruction = self.add(Some(id), Action::Edit, format!("write {name}"), Some(shell));
+        instruction.written_cluster_id = meta.and_then(|meta| meta.cluster_id);
         self.changed.insert((id, file.to_owned()), true);
     }
 

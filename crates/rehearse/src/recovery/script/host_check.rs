@@ -2,7 +2,8 @@
 //!
 //! Hosts often have the same paths, so it compares the node ids in two files. The configuration identifies a node whose disk is empty, and
 //! `meta.properties` one whose configuration is on every host. If neither has an id, the operator names the node in `THIS_NODE`.
-//! The cluster id in `meta.properties` tells the node from the one with its id in another cluster.
+//! The cluster id in `meta.properties` tells the node from the one with its id in another cluster. Relative log directories also need
+//! the right working directory.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +17,7 @@ use crate::edits::NODE_ID;
 use crate::inventory::meta_property_in;
 use crate::plan::PlannedNode;
 
-pub(super) const CLUSTER_ID: &str = "cluster.id";
+const CLUSTER_ID: &str = "cluster.id";
 
 /// An awk program that prints the `node.id` of a Java properties file, or else its `broker.id`. It prints nothing unless that is a number.
 /// If the variable `key` is set, it prints that property instead.
@@ -47,9 +48,49 @@ fn reader(name: &str, options: &str, program: &str) -> String {
     format!(r#"{name}() {{ [ ! -e "$1" ] || LC_ALL=C awk {options}'{program}' <"$1"; }}; "#)
 }
 
+/// The command that must pass before a command for one node runs.
+#[derive(Clone)]
+pub(super) struct HostCheck {
+    /// It is a subshell, so that it cannot close the operator's shell.
+    pub(super) command: String,
+    pub(super) omits_cluster_id: bool,
+    /// A log directory of the node whose path on the host is relative, if there is one.
+    pub(super) relative_directory: Option<String>,
+}
+
+/// Everything that a check depends on, and that the instructions before it can change.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct HostState {
+    node: NodeId,
+    is_meta_file_changed: bool,
+    written_cluster_ids: BTreeSet<String>,
+}
+
 impl Script<'_> {
-    /// The check for the next instruction. It is a subshell, so that it cannot close the operator's shell.
-    pub(super) fn host_check(&self, id: NodeId) -> String {
+    /// The check for the next instruction.
+    pub(super) fn host_check(&mut self, id: NodeId) -> HostCheck {
+        let stored = self.stored_id(id);
+        let state = HostState {
+            node: id,
+            is_meta_file_changed: stored
+                .is_some_and(|(dir, _)| self.is_meta_file_changed(id, &dir)),
+            written_cluster_ids: self.written_cluster_ids(),
+        };
+        if let Some(check) = self.host_checks.get(&state) {
+            return check.clone();
+        }
+        let check = self.new_host_check(id);
+        self.host_checks.insert(state, check.clone());
+        check
+    }
+
+    fn written_cluster_ids(&self) -> BTreeSet<String> {
+        let instructions = self.instructions.iter();
+        let ids = instructions.filter_map(|instruction| instruction.written_cluster_id.clone());
+        ids.collect()
+    }
+
+    fn new_host_check(&self, id: NodeId) -> HostCheck {
         let mut functions = reader("id_in", r#"-v key="${2-}" "#, ID_IN_PROPERTIES);
         let template = self.templates.get(&id).copied();
         let setting = |key| self.deployment.setting(template.unwrap_or(id), key);
@@ -78,15 +119,49 @@ impl Script<'_> {
             .deployment
             .host_path(template.unwrap_or(id), &meta_file);
         let read_meta = format!("$(id_in {})", operand(&meta_file));
-        let cluster_check = self.cluster_check(id, &meta_file).unwrap_or_default();
+        let cluster_check = self.cluster_check(id, &meta_file);
+        let relative_directory = self.relative_directory(id);
+        // A `meta.properties` that must exist at a relative path already shows that the folder is right.
+        let is_folder_shown = !meta_file.starts_with('/') && !stored_ids.contains(&None);
+        let unchecked_dir = relative_directory.as_deref().filter(|_| !is_folder_shown);
+        let folder_check = unchecked_dir.map(|dir| self.folder_check(id, dir));
+        let omits_cluster_id = cluster_check.is_none();
+        let other_checks: String = cluster_check.into_iter().chain(folder_check).collect();
         files.push(meta_file);
         let patterns = self.accepted_ids(id, &stored_ids).join("|");
         let message = quoted(&format!(
             "nothing was changed: this block is for the host of node {id}, and these files do not identify it: {}. If they have no node id, and this is that host, type THIS_NODE={id}",
             files.join(", ")
         ));
+        let command = format!(
+            r#"({functions}case "{read_config}/{read_meta}/${{THIS_NODE-}}" in {patterns}) ;; *) printf '%s\n' {message} >&2; exit 1;; esac{other_checks})"#
+        );
+        HostCheck {
+            command,
+            omits_cluster_id,
+            relative_directory,
+        }
+    }
+
+    /// The command that fails unless the relative log directory `dir` starts from the current folder. If the directory is missing, a
+    /// relative configuration file, the backup of an earlier block, or the operator can show that.
+    fn folder_check(&self, id: NodeId, dir: &str) -> String {
+        let template = self.templates.get(&id).copied().unwrap_or(id);
+        let config = self
+            .deployment
+            .setting(template, NODE_ID)
+            .map(|setting| setting.file);
+        let paths = [dir.to_owned(), self.backup_dir(id)].into_iter();
+        let paths = paths.chain(config.filter(|file| !file.starts_with('/')));
+        let tests: Vec<_> = paths
+            .map(|path| format!("[ -e {} ]", operand(path)))
+            .collect();
+        let message = quoted(&format!(
+            "nothing was changed: this block is for the folder from which {dir} is the log directory of node {id}. If this is that folder, and the directory is missing, type THIS_FOLDER=$PWD"
+        ));
         format!(
-            r#"({functions}case "{read_config}/{read_meta}/${{THIS_NODE-}}" in {patterns}) ;; *) printf '%s\n' {message} >&2; exit 1;; esac{cluster_check})"#
+            r#"; {} || [ "${{THIS_FOLDER-}}" = "$PWD" ] || {{ printf '%s\n' {message} >&2; exit 1; }}"#,
+            tests.join(" || ")
         )
     }
 
@@ -135,7 +210,7 @@ impl Script<'_> {
         {
             return stored(node, &dir).into_iter().collect();
         }
-        let mut accepted = self.written_cluster_ids.clone();
+        let mut accepted = self.written_cluster_ids();
         accepted.insert(String::new());
         let nodes = self.inputs.plans[0].nodes.iter();
         for node in nodes.filter(|node| self.stored_id(node.id()).is_some()) {
@@ -155,8 +230,7 @@ impl Script<'_> {
             .any(|path| self.changed.contains_key(&(id, path)))
     }
 
-    /// A log directory of the node whose path on the host is relative, if there is one.
-    pub(super) fn relative_directory(&self, id: NodeId) -> Option<String> {
+    fn relative_directory(&self, id: NodeId) -> Option<String> {
         let template = self.templates.get(&id).copied().unwrap_or(id);
         let dirs = self.server(id).all_directories().into_iter();
         dirs.map(|dir| self.deployment.host_path(template, &dir))

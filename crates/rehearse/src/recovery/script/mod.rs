@@ -18,6 +18,8 @@ use releases::Release;
 use serde::Serialize;
 
 pub use self::deployment::{Deployment, Setting, Syntax};
+use self::host_check::{HostCheck, HostState};
+pub use self::tools::Tool;
 use super::step::{Condition, ProcedureStep};
 use crate::diagnose::NodeFacts;
 use crate::plan::{Edit, Plan, PlannedNode};
@@ -52,9 +54,18 @@ pub struct Instruction {
     pub text: String,
     /// The shell command, or `None` if it depends on how Kafka is deployed.
     pub shell: Option<String>,
-    /// A shell command that changes nothing, and fails unless it runs on the host of `node`. Run it before `shell`.
+    /// A shell command that changes nothing, and fails unless it runs on the host of `node`, in the right folder. Run it before `shell`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub host_check: Option<String>,
+    /// Whether `host_check` would also pass for the same node id in another cluster, because the cluster id is unknown.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub host_check_omits_cluster_id: bool,
+    /// The tool of Kafka that `shell` calls.
+    #[serde(skip)]
+    pub tool: Option<Tool>,
+    /// The cluster id that `shell` writes into a `meta.properties`.
+    #[serde(skip)]
+    written_cluster_id: Option<String>,
     /// A log directory of `node` with a relative path. The commands must then run in the folder from which that path starts.
     #[serde(skip)]
     pub relative_directory: Option<String>,
@@ -87,8 +98,8 @@ struct Script<'a> {
     archived_nodes: BTreeSet<NodeId>,
     /// For each node that an instruction has created, the node whose configuration it copies.
     templates: BTreeMap<NodeId, NodeId>,
-    /// The cluster ids that earlier instructions have written into a `meta.properties`.
-    written_cluster_ids: BTreeSet<String>,
+    /// The checks that were built so far. Most commands of a node share one.
+    host_checks: BTreeMap<HostState, HostCheck>,
     instructions: Vec<Instruction>,
 }
 
@@ -129,7 +140,7 @@ pub(super) fn instructions(
         changed: BTreeMap::new(),
         archived_nodes: BTreeSet::new(),
         templates: BTreeMap::new(),
-        written_cluster_ids: BTreeSet::new(),
+        host_checks: BTreeMap::new(),
         instructions: Vec::new(),
     };
     for step in steps {
@@ -145,13 +156,20 @@ impl<'a> Script<'a> {
         action: Action,
         text: impl Into<String>,
         shell: Option<String>,
-    ) {
+    ) -> &mut Instruction {
         let release = node.and_then(|id| self.releases.get(&id).copied());
         let is_running = node.map_or(self.inputs.is_live, |id| self.inputs.is_live_copy(id));
         let host = node.filter(|_| shell.is_some());
+        let check = host.map(|id| self.host_check(id));
+        let index = self.instructions.len();
         self.instructions.push(Instruction {
-            host_check: host.map(|id| self.host_check(id)),
-            relative_directory: host.and_then(|id| self.relative_directory(id)),
+            host_check_omits_cluster_id: check.as_ref().is_some_and(|check| check.omits_cluster_id),
+            relative_directory: check
+                .as_ref()
+                .and_then(|check| check.relative_directory.clone()),
+            host_check: check.map(|check| check.command),
+            tool: None,
+            written_cluster_id: None,
             stops_running_node: action == Action::Stop && is_running,
             node,
             action,
@@ -161,6 +179,7 @@ impl<'a> Script<'a> {
             until: None,
             nodes: Vec::new(),
         });
+        &mut self.instructions[index]
     }
 
     /// The node before any edit; `None` if the procedure creates it.
@@ -213,7 +232,8 @@ impl<'a> Script<'a> {
         if all.iter().all(|node| ids.contains(&node.id())) {
             let text =
                 "stop all given nodes cleanly, brokers first, and disable automatic restarts";
-            return self.add(None, Action::Stop, text, None);
+            self.add(None, Action::Stop, text, None);
+            return;
         }
         for id in ids {
             let text = "stop Kafka cleanly, and disable automatic restarts";
@@ -262,9 +282,7 @@ impl<'a> Script<'a> {
             Condition::PartitionLeaders => "these partitions have leaders".to_owned(),
             Condition::Checkpoint => "each node has a new snapshot".to_owned(),
         };
-        self.add(None, Action::Wait, format!("wait until {text}"), None);
-        if let Some(last) = self.instructions.last_mut() {
-            (last.until, last.nodes) = (Some(condition), ids.to_vec());
-        }
+        let wait = self.add(None, Action::Wait, format!("wait until {text}"), None);
+        (wait.until, wait.nodes) = (Some(condition), ids.to_vec());
     }
 }

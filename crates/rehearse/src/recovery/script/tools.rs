@@ -1,5 +1,7 @@
 //! The commands that call Kafka's own tools.
 
+use std::fmt;
+
 use records::NodeId;
 use records::feature::METADATA_VERSION;
 use scenario::action::{Format, FormatVoters};
@@ -15,6 +17,27 @@ const NEW_CLUSTER_ID_VARIABLE: &str = "\"${CLUSTER_ID:?for a new cluster, run ka
 const BROKER_VARIABLE: &str = "\"${BOOTSTRAP_SERVER:?set it to a running broker}\"";
 const PROPERTIES_VARIABLE: &str =
     "\"${SERVER_PROPERTIES:?set it to the file that Kafka starts with}\"";
+
+/// A command-line tool of Kafka. It is displayed as the name of its script.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Tool {
+    Storage,
+    Features,
+    MetadataQuorum,
+    LeaderElection,
+}
+
+impl fmt::Display for Tool {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Tool::Storage => "kafka-storage.sh",
+            Tool::Features => "kafka-features.sh",
+            Tool::MetadataQuorum => "kafka-metadata-quorum.sh",
+            Tool::LeaderElection => "kafka-leader-election.sh",
+        })
+    }
+}
 
 impl Script<'_> {
     fn properties_path(&self, id: NodeId) -> String {
@@ -47,9 +70,10 @@ impl Script<'_> {
             .cluster_id
             .as_deref()
             .map_or_else(|| variable.to_owned(), quoted);
+        let tool = Tool::Storage;
         // The `=` is needed because an id may begin with a dash.
         let mut arguments = vec![format!(
-            "kafka-storage.sh format --ignore-formatted -c {} --cluster-id={cluster}",
+            "{tool} format --ignore-formatted -c {} --cluster-id={cluster}",
             self.properties_path(id)
         )];
         if let Some(version) = &format.metadata_version {
@@ -60,9 +84,10 @@ impl Script<'_> {
             _ => "--no-initial-controllers".to_owned(),
         }));
         let text = "format the directories that have no meta.properties";
-        self.add(Some(id), Action::Edit, text, Some(arguments.join(" ")));
         let written = format.cluster_id.as_deref().unwrap_or(UNKNOWN_CLUSTER_ID);
-        self.written_cluster_ids.insert(written.to_owned());
+        let instruction = self.add(Some(id), Action::Edit, text, Some(arguments.join(" ")));
+        instruction.tool = Some(tool);
+        instruction.written_cluster_id = Some(written.to_owned());
     }
 
     pub(super) fn request(&mut self, step: &Step) {
@@ -74,27 +99,33 @@ impl Script<'_> {
             Step::AddVoter(id) | Step::RemoveVoter(id) => *id,
             _ => controllers[0],
         };
-        let upgrade = format!("kafka-features.sh {bootstrap} upgrade");
-        let quorum = format!("kafka-metadata-quorum.sh {bootstrap}");
-        let shell = match step {
+        let call = match step {
             Step::UpdateFeature { feature, level, .. } if feature == METADATA_VERSION => {
                 let version = level_name(feature, *level);
-                Some(format!("{upgrade} --metadata {version}"))
+                Some((Tool::Features, format!("upgrade --metadata {version}")))
             }
-            Step::UpdateFeature { feature, level, .. } => {
-                Some(format!("{upgrade} --feature {feature}={level}"))
-            }
+            Step::UpdateFeature { feature, level, .. } => Some((
+                Tool::Features,
+                format!("upgrade --feature {feature}={level}"),
+            )),
             Step::AddVoter(id) => {
                 let file = self.properties_path(*id);
-                Some(format!("{quorum} --command-config {file} add-controller"))
+                Some((
+                    Tool::MetadataQuorum,
+                    format!("--command-config {file} add-controller"),
+                ))
             }
             Step::RemoveVoter(id) => voter_directory(self.facts, *id).map(|directory| {
                 let voter = format!("--controller-id {id} --controller-directory-id={directory}");
-                format!("{quorum} remove-controller {voter}")
+                (Tool::MetadataQuorum, format!("remove-controller {voter}"))
             }),
             _ => None,
         };
-        self.add(Some(node), Action::Admin, step.to_string(), shell);
+        let (tool, shell) = call
+            .map(|(tool, arguments)| (tool, format!("{tool} {bootstrap} {arguments}")))
+            .unzip();
+        self.add(Some(node), Action::Admin, step.to_string(), shell)
+            .tool = tool;
     }
 
     /// Adds an unclean election. The tool connects through a broker, so it runs on the host of a serving broker.
@@ -115,12 +146,13 @@ impl Script<'_> {
             entries.collect::<Vec<_>>().join(",")
         ));
         let file = format!("elect-{:08x}-{}.json", self.tag, self.instructions.len());
+        let tool = Tool::LeaderElection;
         let shell = format!(
-            "printf '%s\\n' {list} > {file} && kafka-leader-election.sh --bootstrap-server {address} --election-type unclean --path-to-json-file {file}"
+            "printf '%s\\n' {list} > {file} && {tool} --bootstrap-server {address} --election-type unclean --path-to-json-file {file}"
         );
         let node = broker.or(self.releases.keys().next().copied());
         let text = "elect a running replica where a partition has no leader";
-        self.add(node, Action::Admin, text, Some(shell));
+        self.add(node, Action::Admin, text, Some(shell)).tool = Some(tool);
     }
 }
 

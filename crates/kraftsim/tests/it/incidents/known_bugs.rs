@@ -1,0 +1,91 @@
+//! Tests what `rehearse` and `diagnose` say about runs that hit a known bug.
+
+use serde_json::{Value, json};
+
+use crate::workdir::{Workdir, assert_contains, list};
+
+const BUG: &str = "KAFKA-19522";
+/// The only replica is killed. When it registers again, 4.0.2 elects it while it is fenced.
+const KILLED_REPLICA: &str = "\
+release 4.0.2
+controllers 1
+brokers 11
+format all feature eligible.leader.replicas.version=1
+start all
+run until stable
+admin create-topic t partitions 1
+crash 11
+run until partition t 0 leader none within 20s
+stop 1
+run 2s
+";
+const BOTH_NODES: &str = "-c kept/a/node-1/server.properties -c kept/a/node-11/server.properties";
+
+fn cluster_after(commands: &str) -> Workdir {
+    let dir = Workdir::new();
+    dir.write("a.scenario", format!("version 3\nseed 1000\n{commands}"));
+    dir.run_ok("run a.scenario --bless --keep kept");
+    dir
+}
+
+/// The result, the exit status, and each known bug with its acceptance.
+fn answer(document: &Value) -> Value {
+    let bugs = list(&document["known_bugs_hit"]).iter();
+    let bugs: Vec<_> = bugs.map(|bug| [&bug["name"], &bug["acceptance"]]).collect();
+    assert_eq!(document["result"], document["verdict"]["result"]);
+    json!([document["result"], document["verdict"]["exit_status"], bugs])
+}
+
+#[test]
+fn a_run_with_an_accepted_bug_has_not_passed() {
+    let dir = cluster_after(KILLED_REPLICA);
+    let line = |command| format!("{command} {BOTH_NODES} --seeds 1 --jobs 1");
+    for (command, expected) in [
+        (
+            "rehearse --on 4.0.2",
+            json!(["known-bug", 0, [[BUG, "by-default"]]]),
+        ),
+        (
+            "diagnose --on 4.0.2",
+            json!(["known-bug", 0, [[BUG, "by-default"]]]),
+        ),
+        (
+            "rehearse --on 4.0.2 --require healthy",
+            json!(["known-bug", 0, [[BUG, "by-default"]]]),
+        ),
+        (
+            "rehearse --on 4.0.2 --require passed",
+            json!(["known-bug", 1, [[BUG, "not-accepted"]]]),
+        ),
+        (
+            "rehearse --on 4.1.2 --require passed",
+            json!(["passed", 0, []]),
+        ),
+        (
+            "rehearse --on 4.1.2 --with kafka-19522",
+            json!(["failed", 1, [[BUG, "injected"]]]),
+        ),
+    ] {
+        assert_eq!(answer(&dir.json(&line(command))), expected, "{command}");
+    }
+    for command in ["rehearse --on 4.0.2", "diagnose --on 4.0.2"] {
+        let text = String::from_utf8(dir.run_ok(&line(command)).stdout).unwrap();
+        let harm = kraftsim::releases::harm(BUG).unwrap().sentence;
+        for part in [
+            "; known bug: KAFKA-19522",
+            harm,
+            "accepted by default",
+            "--require passed",
+        ] {
+            assert_contains(&text, part);
+        }
+        assert!(!text.contains("--accept"), "{text}");
+    }
+}
+
+#[test]
+fn a_cluster_that_does_not_start_has_failed_whatever_the_exit_status() {
+    let dir = cluster_after("release 4.4.0\ncontrollers 1\nformat all\nstart all\nrun 2s\n");
+    let document = dir.json("rehearse -c kept/a/node-1/server.properties --on 4.0.2 --seeds 1");
+    assert_eq!(answer(&document), json!(["failed", 0, []]));
+}
