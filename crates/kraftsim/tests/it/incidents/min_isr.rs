@@ -295,9 +295,9 @@ fn a_lower_value_that_only_a_snapshot_has_is_a_warning_if_the_controller_can_hav
     ] {
         let mut cluster = Cluster::collected_with(settings, release, &format!("{command}run 30s"));
         // Retention has removed the log below each snapshot.
-        cluster
-            .dir
-            .shell("rm kept/a/node-*/data/__cluster_metadata-0/*.log");
+        cluster.dir.shell(
+            "rm kept/a/node-*/data/__cluster_metadata-0/*.log kept/a/node-*/data/*/*.snapshot",
+        );
         KEPT_NODES.clone_into(&mut cluster.inputs);
         assert_eq!(
             cluster.changes("--on 4.4.0"),
