@@ -3,66 +3,52 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::judge::{AcceptedBugs, Judgement};
+use engine::judge::{AcceptedBugs, JudgedViolation, Judgement, Status};
 use invariants::inspection::PERIOD;
 use invariants::{
     LoggedFault, Symptom, Violation, is_known_consequence, signature, signature_covers,
 };
 use releases::Release;
 
-use crate::result::{BuildRun, SeedResult, ViolationRecord, to_strings};
+use crate::result::{SeedResult, ViolationRecord, to_strings};
 
 impl SeedResult {
-    /// Records the violations of a run on real Kafka jars. A cause cannot be confirmed there by disabling a known bug, so each
-    /// violation gets a signature and likely causes instead.
+    /// Records the failures of a run on real Kafka jars, each with its signature. `judgement` has decided which known causes are
+    /// accepted, so `accepted` matters only for the signatures in it.
     pub(crate) fn record_jar_violations(
         &mut self,
         judgement: &Judgement,
         releases: &[Release],
         accepted: &AcceptedBugs,
     ) {
-        let mut earlier_causes = BTreeSet::new();
-        // The known causes of what kraftsim 0.1.3 overlooked are accepted, as on the model. They do not explain later violations.
-        let mut overlooked = BTreeSet::new();
-        let mut violations = distinct_violations(judgement);
-        violations.retain(|violation| {
-            if violation.breach.is_hashed() || *accepted == AcceptedBugs::Only([].into()) {
-                return true;
-            }
-            let causes = judgement.likely_causes(violation, releases);
-            overlooked.extend(causes.iter().copied());
-            causes.is_empty()
-        });
-        let records = violations.into_iter().map(|violation| {
-            let mut causes = judgement.likely_causes(violation, releases);
-            earlier_causes.extend(causes.iter().copied());
-            if causes.is_empty() {
-                causes.extend(
-                    earlier_causes
-                        .iter()
-                        .filter(|cause| is_known_consequence(cause, violation)),
-                );
-            }
+        let confirmed = |entry: &JudgedViolation| entry.causes.clone().unwrap_or_default();
+        let records = distinct(judgement.failures()).into_iter().map(|entry| {
+            let violation = &entry.violation;
             ViolationRecord {
                 signature: signature(violation),
-                likely_causes: to_strings(causes),
-                ..ViolationRecord::of(violation, Vec::new())
+                likely_causes: to_strings(likely_causes(entry, judgement, releases)),
+                ..ViolationRecord::of(violation, to_strings(confirmed(entry)))
             }
         });
         self.violations = records.collect();
+        let is_of_accepted_event = |fault: &LoggedFault| {
+            let mut accepted = judgement.with_status(Status::Accepted);
+            accepted.any(|entry| {
+                (entry.violation.at, entry.violation.node) == (fault.at, Some(fault.node))
+            })
+        };
         let faults = judgement.logged_faults().iter();
+        let faults = faults.filter(|fault| !is_of_accepted_event(fault));
         let faults = faults.map(|fault| ViolationRecord {
             likely_causes: likely_causes_of(fault, &self.violations),
             ..ViolationRecord::of_fault(fault)
         });
-        let mut build_run = BuildRun {
-            hash: self.hash,
-            violations: self.violations.iter().cloned().chain(faults).collect(),
-        };
-        self.excused = build_run.remove_accepted(accepted);
-        self.excused.extend(to_strings(overlooked));
-        let records = build_run.violations.into_iter();
-        let (faults, violations) = records.partition(ViolationRecord::is_logged_fault);
+        let mut records = self.violations.iter().cloned().chain(faults).collect();
+        self.excused
+            .extend(remove_accepted_signatures(&mut records, accepted));
+        let (faults, violations) = records
+            .into_iter()
+            .partition(ViolationRecord::is_logged_fault);
         self.logged_faults = faults;
         self.keep_violations(violations);
     }
@@ -77,28 +63,50 @@ impl SeedResult {
     }
 }
 
-impl BuildRun {
-    /// Removes the violations that the user accepts, and returns their signatures.
-    pub(crate) fn remove_accepted(&mut self, accepted: &AcceptedBugs) -> Vec<String> {
-        let is_accepted = |record: &mut ViolationRecord| match accepted {
-            AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names) => {
-                names
-                    .iter()
-                    .any(|name| signature_covers(name, &record.signature))
-                    || record.likely_causes.iter().any(|name| names.contains(name))
-            }
-            AcceptedBugs::All => !record.likely_causes.is_empty(),
-            _ => false,
-        };
-        let removed: Vec<_> = self.violations.extract_if(.., is_accepted).collect();
-        // One event can violate several invariants, so also remove the violations with the same time and node as an accepted one.
-        self.violations.retain(|record| {
-            removed
-                .iter()
-                .all(|other| (other.at_us, other.node) != (record.at_us, record.node))
-        });
-        removed.into_iter().map(|record| record.signature).collect()
+/// Removes the failures whose signatures the user accepts, and returns those.
+pub(crate) fn remove_accepted_signatures(
+    records: &mut Vec<ViolationRecord>,
+    accepted: &AcceptedBugs,
+) -> Vec<String> {
+    let (AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names)) = accepted else {
+        return Vec::new();
+    };
+    let is_accepted = |record: &mut ViolationRecord| {
+        let mut names = names.iter();
+        names.any(|name| signature_covers(name, &record.signature))
+    };
+    let removed: Vec<_> = records.extract_if(.., is_accepted).collect();
+    // One event can violate several invariants, so also remove the violations with the same time and node as an accepted one.
+    records.retain(|record| {
+        removed
+            .iter()
+            .all(|other| (other.at_us, other.node) != (record.at_us, record.node))
+    });
+    removed.into_iter().map(|record| record.signature).collect()
+}
+
+/// The causes of a violation. If it has none, the known bugs that it resembles, or else those of earlier violations that it can follow from.
+fn likely_causes(
+    entry: &JudgedViolation,
+    judgement: &Judgement,
+    releases: &[Release],
+) -> Vec<&'static str> {
+    let own_causes = |entry: &JudgedViolation| match &entry.causes {
+        Some(causes) if !causes.is_empty() => causes.clone(),
+        _ => judgement.likely_causes(&entry.violation, releases),
+    };
+    let causes = own_causes(entry);
+    if !causes.is_empty() {
+        return causes;
     }
+    let onset = earliest_onset(&entry.violation);
+    let earlier = judgement.violations();
+    let earlier = earlier.filter(|other| earliest_onset(&other.violation) <= onset);
+    let causes: BTreeSet<_> = earlier.flat_map(own_causes).collect();
+    let causes = causes.into_iter();
+    causes
+        .filter(|cause| is_known_consequence(cause, &entry.violation))
+        .collect()
 }
 
 /// Published releases log rare faults too, which any change of timing moves to other seeds. With a likely cause, it takes more
@@ -122,22 +130,27 @@ fn earliest_onset(violation: &Violation) -> Time {
     }
 }
 
-/// The first violation with each signature, ordered by [`earliest_onset`]. Violations with the same exit reason count as one.
-pub(crate) fn distinct_violations(judgement: &Judgement) -> Vec<&Violation> {
-    let mut violations: Vec<&Violation> = judgement
-        .violations()
-        .map(|entry| &entry.violation)
-        .collect();
-    violations.sort_by_key(|violation| (earliest_onset(violation), violation.node.is_none()));
-    let mut unique: Vec<&Violation> = Vec::new();
-    for violation in violations {
-        let exit = violation.breach.exit_reason();
-        let is_duplicate = |earlier: &&Violation| {
-            signature(earlier) == signature(violation)
-                || exit.is_some() && earlier.breach.exit_reason() == exit
+/// The first violation with each signature and causes, ordered by [`earliest_onset`]. Exits with the same reason count as one.
+pub(crate) fn distinct<'a>(
+    entries: impl Iterator<Item = &'a JudgedViolation>,
+) -> Vec<&'a JudgedViolation> {
+    let mut entries: Vec<_> = entries.collect();
+    entries.sort_by_key(|entry| {
+        (
+            earliest_onset(&entry.violation),
+            entry.violation.node.is_none(),
+        )
+    });
+    let mut unique: Vec<&JudgedViolation> = Vec::new();
+    for entry in entries {
+        let exit = entry.violation.breach.exit_reason();
+        let is_duplicate = |earlier: &&JudgedViolation| {
+            earlier.causes == entry.causes
+                && (signature(&earlier.violation) == signature(&entry.violation)
+                    || exit.is_some() && earlier.violation.breach.exit_reason() == exit)
         };
         if !unique.iter().any(is_duplicate) {
-            unique.push(violation);
+            unique.push(entry);
         }
     }
     unique
@@ -155,7 +168,7 @@ fn a_periodically_checked_violation_is_ordered_by_earliest_onset() {
         let node = records::NodeId(1);
         run.report(Time::from_secs(5), node, property, breach);
         let policy = engine::judge::Policy::for_random_runs(AcceptedBugs::Standard);
-        let judgement = Judgement::of(run.violations(), run.check_summary(), policy);
-        assert_eq!(distinct_violations(&judgement)[0].id, first);
+        let judgement = Judgement::new(run.check_summary(), policy);
+        assert_eq!(distinct(judgement.violations())[0].violation.id, first);
     }
 }

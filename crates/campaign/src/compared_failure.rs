@@ -74,10 +74,10 @@ impl ComparedFailure {
     /// Whether the failure is undecided and may be a new bug of the patched build. The comparison is then inconclusive.
     pub fn is_possible_regression(&self) -> bool {
         let is_on_baseline = self.baseline_seeds + self.search.failed_on_other_build > 0;
-        // Doubt the likely known cause in two cases: the failure is easy to reproduce, or it inherited the cause from an earlier violation
+        // Doubt an unconfirmed cause in two cases: the failure is easy to reproduce, or it inherited the cause from an earlier violation
         // but also occurs on its own.
-        let is_cause_doubtful =
-            self.search.failed > 1 || self.inherits_causes && self.follows.is_none();
+        let is_cause_doubtful = self.violation.known_bugs.is_empty()
+            && (self.search.failed > 1 || self.inherits_causes && self.follows.is_none());
         self.result == Change::Undecided
             && self.seeds > 0
             && (self.needs_baseline_seeds

@@ -87,13 +87,15 @@ impl SeedResult {
         else {
             return;
         };
+        let mut records = self.violations.iter();
+        let new = records.find(|record| record.known_bugs.is_empty());
+        path.new_failure = new.map(PathFailure::of_record);
         // An introduced fault fails a path that has completed.
-        if path.end == PathOutcome::Completed {
-            path.end = PathOutcome::Unknown;
-        }
-        path.new_failure = self.violations.first().map(PathFailure::of_record);
-        if self.violations.is_empty() {
-            path.end = PathOutcome::KnownCause;
+        path.end = new.map_or(PathOutcome::KnownCause, |_| PathOutcome::Unknown);
+        path.is_rejected = new.is_none() && !self.violations.is_empty();
+        if let Some(record) = new.or(self.violations.first()) {
+            path.causes.clone_from(&record.known_bugs);
+        } else {
             for event in &mut path.events {
                 if let PathEvent::Rollback(_, Some(outcome)) = event
                     && outcome == upgrade::Outcome::Failed.name()
@@ -130,7 +132,8 @@ impl SeedResult {
         let Some(first) = self.path.as_ref().and_then(|path| path.new_failure.clone()) else {
             return Vec::new();
         };
-        let later = self.violations.iter().skip(1);
+        let new = self.violations.iter();
+        let later = new.filter(|record| record.known_bugs.is_empty()).skip(1);
         let later = later.filter(|record| {
             record.likely_causes.is_empty() && self.predecessor_of(record).is_none()
         });

@@ -152,7 +152,7 @@ impl Runner {
                 let agreeing = controls.filter(|control| control.agrees_with(&result));
                 result.without_effect = agreeing.map(|control| control.id().to_owned()).collect();
                 if let Some(gate) = &self.gate {
-                    gate.run_baseline(&mut result, campaign);
+                    gate.run_baseline(&mut result);
                 }
                 result
             },

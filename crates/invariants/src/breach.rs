@@ -53,6 +53,14 @@ macro_rules! breaches {
         }
 
         impl Breach {
+            /// What a promise about metadata names as wrong, such as a replica; `None` for any other breach.
+            pub(crate) fn subject(&self) -> Option<&str> {
+                match self {
+                    $(Breach::$promise { subject, .. } => Some(subject),)*
+                    _ => None,
+                }
+            }
+
             pub fn symptom(&self) -> Symptom {
                 match self {
                     $(Breach::$variant { .. } => Symptom::$variant,)*

@@ -6,6 +6,7 @@ use determinism::Time;
 use node::ExitReason;
 
 use crate::compat::frozen_view::FrozenView;
+use crate::explanation::Explanation;
 use crate::known_failures::Precondition;
 use crate::process_exit::ProcessExit;
 use crate::skip::{Period, Skip, Subject};
@@ -36,6 +37,8 @@ pub struct CheckSummary {
     pub logged_faults: Vec<crate::LoggedFault>,
     /// The error of the JVM driver of a real Kafka node, if it failed. All other results of the run are then invalid.
     pub driver_failure: Option<String>,
+    /// In a run with real nodes, what the observed mechanisms of known bugs say about each violation.
+    pub(crate) explanations: Vec<(Violation, Option<Explanation>)>,
     /// The periods in which each cluster-wide precondition of a known failure held. An open period ends at `Time::MAX`.
     periods: BTreeMap<Precondition, Vec<(Time, Time)>>,
 }
@@ -44,6 +47,16 @@ impl CheckSummary {
     /// Every violation, in order, once for each invariant and symptom.
     pub fn violations(&self) -> &[Violation] {
         &self.violations
+    }
+
+    /// How far the mechanisms that a run with real nodes has observed explain one of its violations; `None` if they do not.
+    #[doc(hidden)]
+    pub fn explanation(&self, violation: &Violation) -> Option<&Explanation> {
+        let mut explanations = self.explanations.iter();
+        explanations
+            .find(|(other, _)| other == violation)?
+            .1
+            .as_ref()
     }
 
     pub fn preconditions(&self) -> &BTreeSet<Precondition> {

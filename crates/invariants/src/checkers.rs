@@ -22,6 +22,7 @@ use super::known_failures::{
 };
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
+use super::mechanisms::Mechanisms;
 use super::metadata_checks::MetadataChecks;
 use super::observation::{Observation, Observed};
 use super::occasion::Occasion;
@@ -46,6 +47,7 @@ pub struct Invariants {
     /// Present in a strict run.
     metadata: Option<Box<MetadataChecks>>,
     pub(crate) reports: Reports,
+    mechanisms: Mechanisms,
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
     /// The nodes that were formatted and have not started since.
@@ -164,6 +166,7 @@ impl Invariants {
             self.skip_once(now, Skip::Spin, Subject::Node(node));
         }
         self.record_audit_skip(now, node, event);
+        self.explain_inspection(now, event);
         self.violations().len() - initial_count
     }
 
@@ -320,6 +323,7 @@ impl Invariants {
         self.track_disk_replacement(now, observation);
         self.reports.context.has_brokers |=
             matches!(observation.what, Observed::BrokerStarted { .. });
+        self.mechanisms.observe(&self.logs, observation);
         let first_new_batch = self.logs.observe(observation);
         let (old_batches, new_batches) = self.logs.committed().split_at(first_new_batch);
         let node = observation.node;
@@ -370,6 +374,7 @@ impl Invariants {
             self.begin_precondition(now, precondition);
         }
         self.record_skips(now, observation, first_new_batch);
+        self.explain_observation(now, observation);
         self.violations().len() - initial_count
     }
 
@@ -497,6 +502,7 @@ impl Invariants {
     }
 }
 
+mod explanations;
 mod skips;
 #[cfg(test)]
 mod tests;

@@ -38,6 +38,7 @@ pub mod controller_model;
 mod coverage;
 mod documented_configs;
 mod exit_justification;
+mod explanation;
 mod fact;
 pub mod format_model;
 mod history;
@@ -51,6 +52,7 @@ mod likely_causes;
 mod liveness_property;
 mod logged_fault;
 pub mod logs;
+mod mechanisms;
 mod metadata_checks;
 mod metadata_facts;
 mod metadata_history;
@@ -98,9 +100,13 @@ pub use content::{CommittedBatch, is_no_op, records, sets_metadata_version};
 pub use coverage::Comparison;
 use coverage::Coverage;
 pub use exit_justification::{ExitJustification, documented_exit, documented_exit_named};
+pub use explanation::Explanation;
 pub use invariant::{CheckKind, CustomInvariant, Invariant};
 use invariant::{Checker, Context};
-pub use likely_causes::{bugs_of_real_nodes, is_known_consequence, likely_causes};
+pub use likely_causes::{
+    bugs_of_real_nodes, bugs_with_signature, has_same_subject, is_known_consequence, likely_causes,
+    modelled_exit,
+};
 pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use logged_fault::LoggedFault;
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};

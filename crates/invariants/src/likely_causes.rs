@@ -1,12 +1,15 @@
-//! Suggests known bugs as causes of a violation on real Kafka nodes. The suggestion is unconfirmed, so the run still fails.
+//! Compares a violation on real Kafka nodes with the model's, and with the known bugs. A resemblance alone confirms no cause, so the run
+//! still fails.
 
 use node::ExitReason;
 use raft::Assertion;
 use releases::{KnownBug, Release};
 
-use crate::breach::Symptom;
+use crate::breach::{Breach, Symptom};
 use crate::check_summary::CheckSummary;
+use crate::explanation::Explanation;
 use crate::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition, SignaturePattern};
+use crate::mechanisms::STANDBY_REFUSES_DELETION;
 use crate::signature::general_signature;
 use crate::violation::Violation;
 
@@ -34,40 +37,82 @@ const THROWING_METHODS: [(&str, Assertion); 8] = [
     ),
 ];
 
-/// A bug that only real nodes have: its name, the suffix of its signature, and a substring of the signatures that follow from it.
-const STANDBY_REFUSES_DELETION: (&str, &str, &str) = (
-    "standby-refuses-deletion",
-    "/delete-topic/UNKNOWN_TOPIC_OR_PARTITION",
-    "/delete-topic/unknown",
-);
-
 /// The names of the bugs that occur only on real Kafka nodes, because the model does not have them.
 pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
-    std::iter::once(STANDBY_REFUSES_DELETION.0)
+    std::iter::once(STANDBY_REFUSES_DELETION)
 }
 
 /// Whether `violation` is a known consequence of the bug or finding `cause`.
 pub fn is_known_consequence(cause: &str, violation: &Violation) -> bool {
-    let actual_signature = general_signature(violation).to_lowercase();
-    let Some(row) = KnownFailure::named(cause) else {
-        let (name, _, later) = STANDBY_REFUSES_DELETION;
-        return cause == name && actual_signature.contains(later);
+    let breach = &violation.breach;
+    KnownFailure::named(cause)
+        .is_some_and(|row| row.matches(breach.symptom(), breach.exit_reason()))
+}
+
+/// The reason with which the model exits where a real node has; `None` unless `violation` is an exit.
+#[doc(hidden)]
+pub fn modelled_exit(violation: &Violation, summary: &CheckSummary) -> Option<ExitReason> {
+    let exit = violation.breach.exit_reason()?;
+    let has_old_first_level = || {
+        let preconditions = summary.preconditions_at(violation.at, Some(exit));
+        preconditions.contains(&Precondition::OldFirstLevel)
     };
-    let symptom = violation.breach.symptom();
-    let entity = row.signatures.iter().find_map(|pattern| match pattern {
-        SignaturePattern::Entity { later, .. } => Some(later),
-        _ => None,
-    });
-    match entity {
-        Some(later) => actual_signature.contains(later) || symptom == Symptom::BrokerImageDiffers,
-        None => row.matches(symptom, violation.breach.exit_reason()),
+    Some(match exit {
+        ExitReason::Thrown("RecordBatchTooLargeException") => ExitReason::BatchTooLarge,
+        ExitReason::Thrown(method) => {
+            let site = THROWING_METHODS.iter().find(|(name, _)| *name == method);
+            site.map_or(exit, |(_, assertion)| ExitReason::Assertion(*assertion))
+        }
+        // Kafka throws from the same method whether a level is too old or too new.
+        ExitReason::LevelTooNew if has_old_first_level() => ExitReason::LevelTooOld,
+        _ => exit,
+    })
+}
+
+/// Whether two violations with one symptom are about the same record, entity or request. The offset at which a check has noticed that
+/// depends on timing. If a violation names nothing else, all its values must be equal.
+#[doc(hidden)]
+pub fn has_same_subject(first: &Violation, second: &Violation) -> bool {
+    fn subject(violation: &Violation) -> Option<[&str; 2]> {
+        let detail = violation.difference();
+        Some(match &violation.breach {
+            Breach::RecordDiffers { difference, .. } => [difference, ""],
+            Breach::ImageDiffers { .. }
+            | Breach::BrokerImageDiffers { .. }
+            | Breach::FeaturesDiffer { .. } => [detail?, ""],
+            Breach::ReplayDiffers { difference, .. }
+            | Breach::SnapshotDiffers { difference, .. } => [difference, detail.unwrap_or("")],
+            Breach::PartitionState {
+                partition, what, ..
+            } => [partition, what],
+            breach => [breach.subject()?, detail.unwrap_or("")],
+        })
+    }
+    match (subject(first), subject(second)) {
+        (None, None) => {
+            (&first.breach, first.difference()) == (&second.breach, second.difference())
+        }
+        (first, second) => first == second,
     }
 }
 
-/// The known bugs with a signature pattern that satisfies `is_match`.
-fn bugs_with_pattern(is_match: impl Fn(SignaturePattern) -> bool) -> Vec<&'static KnownBug> {
+/// The known bugs that have the signature of `violation`, in any release.
+#[doc(hidden)]
+pub fn bugs_with_signature(
+    violation: &Violation,
+    summary: &CheckSummary,
+) -> Vec<&'static KnownBug> {
+    let actual = general_signature(violation);
+    let preconditions = summary.preconditions_at(violation.at, violation.breach.exit_reason());
+    let is_match = |pattern: &SignaturePattern| match pattern {
+        SignaturePattern::Prefix(prefix) => actual.starts_with(prefix),
+        SignaturePattern::PrefixIf(prefix, precondition) => {
+            actual.starts_with(prefix) && preconditions.contains(precondition)
+        }
+        SignaturePattern::Entity { .. } => false,
+    };
     let rows = KNOWN_FAILURES.iter();
-    let matching = rows.filter(|row| row.signatures.iter().copied().any(&is_match));
+    let matching = rows.filter(|row| row.signatures.iter().any(is_match));
     matching.filter_map(|row| row.bug).collect()
 }
 
@@ -77,98 +122,36 @@ pub fn likely_causes(
     summary: &CheckSummary,
     releases: &[Release],
 ) -> Vec<&'static str> {
-    if let Some(bug) = summary.overlooked_bug(violation) {
-        return vec![bug.id];
+    match summary.explanation(violation) {
+        Some(Explanation::Complete(causes)) => return causes.clone(),
+        Some(Explanation::Partial) => return Vec::new(),
+        None => {}
     }
     let is_in_tested_release =
-        |bug: &&KnownBug| releases.iter().any(|release| bug.is_in(release.base()));
-    let actual_signature = general_signature(violation);
-    let bugs = bugs_with_pattern(|pattern| match pattern {
-        SignaturePattern::Prefix(prefix) => actual_signature.starts_with(prefix),
-        SignaturePattern::Entity { first, .. } => actual_signature.ends_with(first),
-        SignaturePattern::PrefixIf(..) => false,
-    });
-    if !bugs.is_empty() {
-        return bugs
-            .into_iter()
-            .filter(is_in_tested_release)
-            .map(|bug| bug.id)
-            .collect();
-    }
-    if actual_signature.ends_with(STANDBY_REFUSES_DELETION.1) {
-        return vec![STANDBY_REFUSES_DELETION.0];
-    }
-    let exit = violation.breach.exit_reason();
-    let preconditions = summary.preconditions_at(violation.at, exit);
-    let bugs = bugs_with_pattern(|pattern| {
-        matches!(pattern, SignaturePattern::PrefixIf(prefix, precondition)
-            if actual_signature.starts_with(prefix) && preconditions.contains(&precondition))
-    });
+        |bug: &KnownBug| releases.iter().any(|release| bug.is_in(release.base()));
+    let mut bugs = bugs_with_signature(violation, summary);
     // If no modelled release has the bug, its precondition checks the release instead.
-    if let Some(bug) = bugs
-        .into_iter()
-        .find(|bug| bug.affects.is_empty() || is_in_tested_release(bug))
-    {
-        return vec![bug.id];
+    bugs.retain(|bug| is_in_tested_release(bug) || bug.id == KnownBug::KAFKA_20247.id);
+    if !bugs.is_empty() {
+        return bugs.iter().map(|bug| bug.id).collect();
     }
-    let throw_site = THROWING_METHODS
-        .iter()
-        .find(|(method, _)| exit == Some(ExitReason::Thrown(method)));
-    let exit = match (throw_site, exit) {
-        (Some((_, assertion)), _) => Some(ExitReason::Assertion(*assertion)),
-        (_, Some(ExitReason::Thrown("RecordBatchTooLargeException"))) => {
-            Some(ExitReason::BatchTooLarge)
-        }
-        _ => exit,
-    };
-    // Kafka throws from the same method whether a level is too old or too new.
-    let is_too_old = exit == Some(ExitReason::LevelTooNew)
-        && preconditions.contains(&Precondition::OldFirstLevel);
-    let exit = if is_too_old {
-        Some(ExitReason::LevelTooOld)
-    } else {
-        exit
-    };
+    let (breach, exit) = (&violation.breach, modelled_exit(violation, summary));
+    let preconditions = summary.preconditions_at(violation.at, breach.exit_reason());
+    // Most new bugs have a broad symptom too, such as a lost record, so that alone points to no known one.
+    let is_specific = breach.subject().is_some()
+        || matches!(
+            breach.symptom(),
+            Symptom::DynamicFormatRefused | Symptom::AddressNotReported | Symptom::SlowRetry
+        );
     let is_match = |row: &&KnownFailure| {
-        row.matches(violation.breach.symptom(), exit)
-            && (row.finding.is_some() || !row.needs.is_empty())
+        row.matches(breach.symptom(), exit)
+            && (is_specific || row.finding.is_some() || !row.needs.is_empty())
             && row.needs.iter().all(|need| preconditions.contains(need))
     };
     let name = |row: &KnownFailure| match row.bug {
-        Some(bug) => is_in_tested_release(&bug).then_some(bug.id),
+        Some(bug) => is_in_tested_release(bug).then_some(bug.id),
         None => row.finding.map(|(name, _)| name),
     };
-    KNOWN_FAILURES
-        .iter()
-        .filter(is_match)
-        .filter_map(name)
-        .collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use determinism::Time;
-
-    use super::*;
-    use crate::breach::Breach;
-
-    #[test]
-    fn a_difference_in_two_records_points_to_both_bugs() {
-        let causes = |extra: &str| {
-            let difference = format!(
-                "UserScramCredentialRecord {{name: a}} is missing, and the node has {extra} {{name: b}}"
-            );
-            let breach = Breach::RecordDiffers {
-                offset: 1,
-                difference,
-            };
-            let violation = Violation::new(Time::ZERO, None, ("SNAP-3", "", ""), breach);
-            likely_causes(&violation, &CheckSummary::default(), &[Release::V4_4_0])
-        };
-        assert_eq!(
-            causes("ConfigRecord"),
-            ["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"]
-        );
-        assert!(causes("TopicRecord").is_empty());
-    }
+    let rows = KNOWN_FAILURES.iter();
+    rows.filter(is_match).filter_map(name).collect()
 }

@@ -12,7 +12,7 @@ use crate::one_line::OneLineFormatter;
 use crate::plain_entries::Key;
 
 /// A record that only one of two images would write to a snapshot.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct DifferingRecord {
     pub(crate) key: Key,
     record: VersionedRecord,

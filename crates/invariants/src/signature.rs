@@ -138,7 +138,7 @@ fn details(breach: &Breach) -> Vec<String> {
 }
 
 /// A request without its arguments: `delete topic orders` and `delete-topic orders` are both `delete-topic`.
-fn operation(request: &str) -> String {
+pub(crate) fn operation(request: &str) -> String {
     let is_word = |word: &&str| word.chars().all(|c| c.is_ascii_alphabetic() || c == '-');
     let words: Vec<&str> = request.split(' ').take(2).take_while(is_word).collect();
     match words[..] {

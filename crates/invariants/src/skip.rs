@@ -205,6 +205,8 @@ skips! {
         "A real controller had another request at the same time.";
     ControllerBusy, "LIN-3/controller-busy", Omitted, ["LIN-3"],
         "A real controller had not published all its changes when the request or the response arrived.";
+    WrongImage, "LIN-3/wrong-image", Omitted, ["LIN-3"],
+        "The image of a real node, from which LIN-3 predicts a response, differed from the committed log. SNAP-3 reports that.";
     PeriodicChange, "LIN-3/periodic-change", Omitted, ["LIN-3"],
         "A periodic task of a real controller changed the metadata during the request.";
     LostResponse, "LIN-3/lost-response", NotApplicable, ["LIN-3"],

@@ -60,13 +60,13 @@ impl Jars {
     }
 
     /// Like [`judge`](crate::judge()), but runs these jars wherever the scenario uses their release or its [base](Release::base).
-    /// Failures are not attributed to known Kafka bugs.
+    /// A failure gets a known cause only if the run has shown that bug's mechanism, or the model has the same failure.
     ///
     /// # Errors
     /// If the scenario cannot be run, needs a feature that only simulated nodes have, or starts no real node, or if the JVM fails.
     pub fn judge(&self, text: &str) -> Result<Judgement, Problem> {
         let releases = [self.release, self.driver.bind(self.release.base())];
-        let judgement = scenario::play_with_jars(text, &releases)?.judgement;
+        let judgement = scenario::judge_with_jars(text, &releases)?;
         // Some checks are skipped on real nodes, so such a skip proves that a node ran these jars.
         if judgement
             .checks()

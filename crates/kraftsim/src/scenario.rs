@@ -64,9 +64,18 @@ pub(crate) fn play_with_jars(
 ///
 /// Fails in the same cases as [`play`].
 pub fn judge(text: &str) -> Result<Judgement, Problem> {
-    let mut outcome = play(text)?;
-    ScenarioInputs::new(&parse(text)?, &Options::default(), &InputFiles::new())
-        .attribute(&mut outcome.judgement, outcome.events);
+    judge_with_jars(text, &[])
+}
+
+/// Like [`judge`], with the jars of [`play_with_jars`].
+pub(crate) fn judge_with_jars(text: &str, jar_releases: &[Release]) -> Result<Judgement, Problem> {
+    let mut outcome = play_with_jars(text, jar_releases)?;
+    ScenarioInputs::new(
+        &parse(text)?.with_jars(jar_releases),
+        &Options::default(),
+        &InputFiles::new(),
+    )
+    .attribute(&mut outcome.judgement, outcome.events);
     Ok(outcome.judgement)
 }
 

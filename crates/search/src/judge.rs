@@ -3,10 +3,12 @@
 use engine::judge::{Judgement, Status};
 use engine::playback::{InputFiles, Options};
 use engine::{ViolationFilter, judge_until_error};
+use invariants::{CheckSummary, Skip, Violation};
 use scenario::action::Declaration;
 use scenario::{Command, Problem, Scenario};
 
 use crate::known_bugs::named_causes;
+use crate::real_nodes::RunOnJars;
 use crate::shrink::file_loader;
 
 /// A scenario with everything else that its run depends on.
@@ -42,8 +44,26 @@ impl<'a> ScenarioInputs<'a> {
         let entry = judgement
             .violations()
             .find(|entry| filter.matches(&entry.violation))?;
-        let original_run = (std::slice::from_ref(&entry.violation), events);
-        named_causes(self.scenario, self.options, self.files, original_run).pop()
+        let violations = std::slice::from_ref(&entry.violation);
+        self.causes(violations, judgement.check_summary(), events)
+            .pop()
+    }
+
+    fn causes(
+        self,
+        violations: &[Violation],
+        summary: &CheckSummary,
+        events: u64,
+    ) -> Vec<Vec<&'static str>> {
+        let (scenario, options, files) = (self.scenario, self.options, self.files);
+        if scenario.has_jars()
+            || options.release.is_some_and(releases::Release::runs_on_jars)
+            || summary.skipped.contains(&Skip::RealNode)
+        {
+            let run = RunOnJars::new(summary).of_scenario(scenario, options, files);
+            return run.causes(violations);
+        }
+        named_causes(scenario, options, files, (violations, events))
     }
 
     /// Returns the verdict, without causes, and the number of simulated events.
@@ -58,16 +78,9 @@ impl<'a> ScenarioInputs<'a> {
         }
     }
 
-    /// Like [`Self::attribute`], for the violations with this status. Runs on real Kafka jars get no causes.
+    /// Like [`Self::attribute`], for the violations with this status.
     pub fn attribute_status(self, judgement: &mut Judgement, status: Status, events: u64) {
-        let has_jars = || {
-            self.scenario.has_jars()
-                || self
-                    .options
-                    .release
-                    .is_some_and(releases::Release::runs_on_jars)
-        };
-        if judgement.with_status(status).next().is_none() || has_jars() {
+        if judgement.with_status(status).next().is_none() {
             return;
         }
         let statements = self.scenario.all_statements().into_iter();
@@ -79,9 +92,9 @@ impl<'a> ScenarioInputs<'a> {
             .chain(&self.options.bug_overrides().with)
             .cloned()
             .collect();
+        let summary = judgement.check_summary().clone();
         judgement.attribute(status, &injected, |violations| {
-            let original_run = (violations, events);
-            named_causes(self.scenario, self.options, self.files, original_run)
+            self.causes(violations, &summary, events)
         });
     }
 }

@@ -36,6 +36,7 @@ mod fewer_nodes;
 mod judge;
 mod known_bugs;
 mod metadata_delta_bugs;
+mod real_nodes;
 mod removable;
 mod script;
 mod shrink;
@@ -56,6 +57,7 @@ pub use known_bugs::{
     causes_of_violation, evidence, known_bugs, known_causes, named_causes, triage,
 };
 pub use metadata_delta_bugs::METADATA_DELTA_BUGS;
+pub use real_nodes::RunOnJars;
 pub use shrink::{
     DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, find_sequentially, shrink, shrink_violation,
 };

@@ -203,12 +203,12 @@ impl Checker {
     pub(crate) fn judge(&self, execution: Execution<'_>) -> Verdict {
         let mut judgement = execution.judge(self.policy());
         judgement.attribute(Status::Failed, &self.bugs.with, |violations| {
-            let mut all_causes = causes(&execution, &evidence(violations, execution.events()));
+            let mut all_causes = if execution.path.has_jars() {
+                execution.causes_on_jars(violations)
+            } else {
+                causes(&execution, &evidence(violations, execution.events()))
+            };
             for (causes, violation) in all_causes.iter_mut().zip(violations) {
-                // No rerun can confirm a cause on real jars, but the symptom of an overlooked bug is specific enough.
-                if execution.path.has_jars() {
-                    causes.extend(execution.overlooked_bug(violation).map(|bug| bug.id));
-                }
                 if is_harmless_epoch_loss(&execution, violation, causes) {
                     *causes = vec![FORGOTTEN_OLD_EPOCHS];
                 }

@@ -91,11 +91,14 @@ impl<'a> Execution<'a> {
         self.cluster.run.world().events()
     }
 
-    pub(crate) fn overlooked_bug(
+    /// The causes of violations of a path on Kafka's jars: those that `kraftsim run` finds for its scenario.
+    pub(crate) fn causes_on_jars(
         &self,
-        violation: &invariants::Violation,
-    ) -> Option<&'static KnownBug> {
-        self.summary.overlooked_bug(violation)
+        violations: &[invariants::Violation],
+    ) -> Vec<Vec<&'static str>> {
+        let (script, _) = self.cluster.clone().into_script();
+        let scenario = scenario::Scenario::from_commands("", &script).in_version(scenario::VERSION);
+        search::RunOnJars::causes_in(&scenario, &self.summary, violations)
     }
 
     /// Whether every process that ended was stopped cleanly.

@@ -271,8 +271,8 @@ impl Verdict {
         }
         for entry in self.judgement.violations() {
             write!(f, "\n  {}", wording.violation(entry))?;
-            if !self.path.has_jars() {
-                let causes = entry.causes.as_deref().unwrap_or_default();
+            let causes = entry.causes.as_deref().unwrap_or_default();
+            if !self.path.has_jars() || !causes.is_empty() {
                 write!(f, "; {}", describe_causes_of(&entry.violation, causes))?;
             } else if let likely @ [_, ..] = &self
                 .judgement

@@ -10,7 +10,7 @@ use super::cache::Cache;
 use super::reproducer::{ReleaseMapping, Reproducer};
 use super::sample::is_sampled;
 use super::verdicts::{Builds, Comparison, Failures};
-use crate::build_run::distinct_violations;
+use crate::build_run::distinct;
 use crate::campaign::Campaign;
 use crate::compared_failure::ComparedFailure;
 use crate::jobs::Jobs;
@@ -50,7 +50,8 @@ pub struct Gate {
 }
 
 impl Gate {
-    /// Creates a gate that runs `baseline`. The `cache` path must be unique to the baseline's jars, options and kraftsim version.
+    /// Creates a gate that runs `baseline`, which must accept the same as the patched build's campaign. The `cache` path must be unique
+    /// to the baseline's jars, options and kraftsim version.
     pub fn new(baseline: Campaign, replacements: Vec<Replacement>, cache: Option<&Path>) -> Self {
         Gate {
             baseline,
@@ -67,19 +68,19 @@ impl Gate {
     }
 
     /// Attaches the baseline's run of the seed to `result`, for [`Self::conclude`], if the seed has failed, is sampled or is cached.
-    pub(crate) fn run_baseline(&self, result: &mut SeedResult, campaign: &Campaign) {
+    pub(crate) fn run_baseline(&self, result: &mut SeedResult) {
         result.violations = result.comparable_failures();
         result.is_uncompared = result.violations.is_empty()
             && !self.compares_every_seed
             && !is_sampled(result.seed)
             && self.cache.get(result.seed).is_none();
         if !result.is_uncompared {
-            result.baseline = Some(self.baseline_run(result.seed, campaign));
+            result.baseline = Some(self.baseline_run(result.seed));
         }
     }
 
-    fn baseline_run(&self, seed: u64, campaign: &Campaign) -> BuildRun {
-        let mut build_run = self.cache.get(seed).unwrap_or_else(|| {
+    fn baseline_run(&self, seed: u64) -> BuildRun {
+        self.cache.get(seed).unwrap_or_else(|| {
             let baseline = self.baseline.run_seed(seed, &[]);
             let build_run = BuildRun {
                 hash: baseline.hash,
@@ -89,9 +90,7 @@ impl Gate {
                 self.cache.add(seed, &build_run);
             }
             build_run
-        });
-        build_run.remove_accepted(campaign.accepted());
-        build_run
+        })
     }
 
     /// Classifies each failure, and fails the seeds whose failure the patch introduced. The runs for this stop at about `deadline`.
@@ -134,7 +133,7 @@ impl<'a> Builds for GateBuilds<'a> {
     }
 
     fn run_baseline(&self, seed: u64) -> BuildRun {
-        self.gate.baseline_run(seed, self.campaign)
+        self.gate.baseline_run(seed)
     }
 
     fn shrink(
@@ -151,10 +150,12 @@ impl<'a> Builds for GateBuilds<'a> {
 
     fn rerun(&self, reproducer: &Reproducer<'a>, build: usize, schedule: u64) -> Option<Failures> {
         let judgement = reproducer.run(build, schedule)?;
-        let violations = distinct_violations(&judgement).into_iter();
+        let violations = distinct(judgement.violations()).into_iter();
         let faults = judgement.logged_faults().iter();
         Some(Failures {
-            violations: violations.map(signature).collect(),
+            violations: violations
+                .map(|entry| signature(&entry.violation))
+                .collect(),
             logged_faults: faults.map(|fault| fault.signature.clone()).collect(),
         })
     }

@@ -102,10 +102,9 @@ impl<'a> Reproducer<'a> {
             }
             Reproducer::Faults(explorations, seed, None) => {
                 let outcome = explorations[build].run_with_schedule(*seed, schedule);
-                Some(Judgement::of(
-                    &outcome.violations,
+                Some(Judgement::new(
                     outcome.check_summary().clone(),
-                    engine::judge::Policy::for_random_runs(AcceptedBugs::Standard),
+                    engine::judge::Policy::for_random_runs(AcceptedBugs::NONE),
                 ))
             }
             Reproducer::Path(checker, paths) => {

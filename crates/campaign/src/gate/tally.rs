@@ -18,12 +18,13 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
                 let hidden_by = result
                     .failures_not_on_baseline()
                     .find(|other| build == BASELINE && !is_common && !other.is_logged_fault());
-                // Prefer an example that is on the patched build, is on one build only, is not hidden, is first in its run, has no
-                // known cause, is early.
+                // Prefer an example that is on the patched build, is on one build only, is not hidden, has no confirmed cause, is first
+                // in its run, resembles no known bug, is early.
                 let rank = (
                     build,
                     is_common,
                     hidden_by.map(|other| &other.signature),
+                    !violation.known_bugs.is_empty(),
                     position > 0,
                     !violation.likely_causes.is_empty(),
                     violation.at_us,
@@ -64,7 +65,7 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
             violation: violation.clone(),
             follows: failing_seed_ranks(PATCHED)
                 .chain(failing_seed_ranks(BASELINE))
-                .all(|(_, _, _, is_later, ..)| is_later)
+                .all(|(_, _, _, _, is_later, ..)| is_later)
                 .then(|| first.signature.clone())
                 // A failure with its own known cause is not a consequence of the first one. Faults are not listed in time order.
                 .filter(|_| {

@@ -5,6 +5,7 @@ use super::cache::Cache;
 use super::decision::Evidence;
 use super::tally::tally;
 use super::verdicts::apply_verdicts;
+use crate::build_run::remove_accepted_signatures;
 use crate::result::BuildRun;
 use crate::{Change, SeedResult, Summary, ViolationRecord};
 
@@ -154,13 +155,37 @@ fn a_likely_known_cause_rules_out_a_regression_only_with_evidence() {
 
 #[test]
 fn accepting_a_signature_keeps_other_violations() {
-    let mut build_run = run("ab");
-    assert!(build_run.remove_accepted(&AcceptedBugs::All).is_empty());
-    assert_eq!(
-        build_run.remove_accepted(&AcceptedBugs::Only(["a".to_owned()].into())),
-        ["a"]
-    );
-    assert_eq!(build_run.violations, run("ab").violations[1..]);
+    let mut records = run("ab").violations;
+    records[1].likely_causes = vec!["MISSING-EPOCHS".to_owned()];
+    let original = records.clone();
+    assert!(remove_accepted_signatures(&mut records, &AcceptedBugs::All).is_empty());
+    let names = ["a".to_owned(), "MISSING-EPOCHS".to_owned()];
+    let accepted = AcceptedBugs::Exactly(names.into());
+    assert_eq!(remove_accepted_signatures(&mut records, &accepted), ["a"]);
+    assert_eq!(records, original[1..], "a resemblance is not accepted");
+}
+
+#[test]
+fn a_rare_failure_with_a_confirmed_cause_is_no_possible_regression() {
+    let mut violations = run("a").violations;
+    violations[0].known_bugs = vec!["RECORD-AFTER-CHECKPOINT".to_owned()];
+    violations[0].likely_causes = violations[0].known_bugs.clone();
+    let mut results = vec![SeedResult {
+        violations,
+        baseline: Some(run("")),
+        ..SeedResult::default()
+    }];
+    let [mut known] = tally(results.iter()).try_into().unwrap();
+    known.search.failed = 2;
+    assert!(!known.is_possible_regression());
+
+    results.push(SeedResult {
+        seed: 1,
+        violations: run("a").violations,
+        ..results[0].clone()
+    });
+    let [with_unnamed_seed] = tally(results.iter()).try_into().unwrap();
+    assert!(with_unnamed_seed.is_possible_regression());
 }
 
 #[test]

@@ -52,6 +52,12 @@ impl Judgement {
         Self::with_expected_failures(summary, policy, ExpectedFailures::default())
     }
 
+    /// What the checks of the run have recorded.
+    #[doc(hidden)]
+    pub fn check_summary(&self) -> &CheckSummary {
+        &self.summary
+    }
+
     /// The known bugs and findings that match a violation on these releases. Use it for real Kafka, where no rerun can confirm a cause.
     pub fn likely_causes(
         &self,

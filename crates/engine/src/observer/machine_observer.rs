@@ -82,6 +82,8 @@ impl MachineObserver<'_> {
             };
             self.check(Observed::Started);
             self.track_start();
+            let release = self.machine.started_rules().release;
+            self.results.invariants.record_release(self.id, release);
             self.results
                 .invariants
                 .record_former_rules(self.machine.started_rules());
@@ -226,6 +228,8 @@ impl MachineObserver<'_> {
                     .invariants
                     .begin_precondition(self.now, Precondition::OlderThanTool);
             }
+            let invariants = &mut self.results.invariants;
+            invariants.record_callback(self.id, *listener, *callback);
             let orders = &mut self.results.callback_orders;
             orders.record(&mut state.last_callbacks, *listener, *callback);
             self.record(JournalEvent::Callback(*listener, *callback));

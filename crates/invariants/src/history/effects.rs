@@ -50,6 +50,8 @@ struct Controller {
     epoch: i32,
     sessions: Sessions,
     last_token: Option<u64>,
+    /// Whether the published image of a real node differs from the committed log. It is then not its controller's state.
+    has_wrong_image: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -117,6 +119,16 @@ impl Effects {
 
     pub(super) fn on_start(&mut self, node: NodeId) {
         self.controllers.remove(&node);
+    }
+
+    /// Notes whether the image that a real node has published differs from the committed log.
+    pub(super) fn on_image(&mut self, node: NodeId, is_wrong: bool) {
+        self.controllers.entry(node).or_default().has_wrong_image = is_wrong;
+    }
+
+    fn has_wrong_image(&self, node: NodeId) -> bool {
+        let controller = self.controllers.get(&node);
+        controller.is_some_and(|controller| controller.has_wrong_image)
     }
 
     #[inline]
@@ -300,6 +312,7 @@ impl Effects {
             None => self.give_up(&arrival, Skip::BrokerRequest),
             Some(_) if has_rival => self.give_up(&arrival, Skip::RequestOverlap),
             Some(_) if image.is_none() => self.give_up(&arrival, Skip::ControllerBusy),
+            Some(_) if self.has_wrong_image(id) => self.give_up(&arrival, Skip::WrongImage),
             Some(number) => {
                 let progress = Progress::Arrived(Box::new(arrival));
                 self.pending.insert(number, progress);
@@ -356,6 +369,7 @@ impl Effects {
                 (after, _) if after.last_periodic_change >= Some(arrival.before.next_offset) => {
                     Skip::PeriodicChange
                 }
+                _ if self.has_wrong_image(arrival.node) => Skip::WrongImage,
                 (after, outcome) => {
                     let rules = after.config.release.rules();
                     let exchange = Exchange::new(

@@ -16,6 +16,7 @@ use responses::{Origin, Responses};
 
 use crate::content::CommittedBatch;
 use crate::controller_model::Replay;
+use crate::image_replays::ReplayResult;
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::ObservedImage;
@@ -85,7 +86,11 @@ impl History {
             }
             Observed::Stable(view) => self.on_image(node, view),
             // A real controller cannot report its own state after a record of an unknown type.
-            Observed::Image(view) if view.rules.release.runs_on_jars() => self.on_image(node, view),
+            Observed::Image(view) if view.rules.release.runs_on_jars() => {
+                let is_wrong = matches!(logs.replays().result, ReplayResult::Differs(_));
+                self.effects.on_image(node, is_wrong);
+                self.on_image(node, view);
+            }
             _ => {}
         }
         result

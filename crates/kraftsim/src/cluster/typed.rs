@@ -200,8 +200,9 @@ impl Cluster {
         let (world, options) = (self.session.world(), Options::default());
         if (judgement.first_failure().is_some() || !judgement.exits().is_empty())
             && let Ok(scenario) = parse(self.scenario())
-            && attempt(&scenario, &options, &mut |_| Err(String::new()))
-                .is_some_and(|(run, _)| run.world().hash() == world.hash())
+            && (self.session.run().has_real_node()
+                || attempt(&scenario, &options, &mut |_| Err(String::new()))
+                    .is_some_and(|(run, _)| run.world().hash() == world.hash()))
         {
             ScenarioInputs::new(&scenario, &options, &InputFiles::new())
                 .attribute(&mut judgement, world.events());

@@ -12,6 +12,7 @@ use super::outcome::SeedOutcome;
 use crate::attribution::{Evidence, Rerunnable, attribute, causes};
 use crate::failure::Failure;
 use crate::known_bugs::evidence;
+use crate::real_nodes::RunOnJars;
 
 /// How long a rerun continues past the last sign of a failure in the original run.
 const RERUN_MARGIN: Time = Time::from_secs(3);
@@ -37,6 +38,11 @@ impl Exploration {
     pub fn causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static str>> {
         if outcome.all_violations().next().is_none() {
             return Vec::new();
+        }
+        if self.releases().any(releases::Release::runs_on_jars) {
+            let violations: Vec<_> = outcome.all_violations().cloned().collect();
+            let scenario = outcome.scenario_with_all_violations();
+            return RunOnJars::causes_in(&scenario, outcome.check_summary(), &violations);
         }
         causes(
             &self.seed_run(outcome),

@@ -29,7 +29,6 @@ impl ExploreArgs {
         };
         let mut baseline_args = ExploreArgs {
             baseline: None,
-            accept: Vec::new(),
             ..self.clone()
         };
         baseline_args

@@ -12,6 +12,14 @@ pub(super) fn describe_likely_causes(causes: &[String]) -> Option<String> {
     (!causes.is_empty()).then(|| format!("probably {}", causes.join(" or ")))
 }
 
+/// Names the confirmed `causes` of a failure, or else the `likely` ones.
+pub(super) fn describe_known_causes(causes: &[String], likely: &[String]) -> Option<String> {
+    match causes {
+        [] => describe_likely_causes(likely),
+        _ => Some(engine::judge::describe_causes(causes)),
+    }
+}
+
 /// Describes a failure that the comparison has not decided, and so must not call introduced. `None` for any other.
 pub(super) fn describe_consequence(summary: &Summary, signature: &str) -> Option<String> {
     let mut compared = summary.compared.iter();
@@ -136,6 +144,20 @@ pub(super) fn remarks(
         .collect()
 }
 
+/// What to do about an undecided failure. Without a time limit, the same search would end in the same way.
+fn advice(args: &ExploreArgs, seed: u64) -> String {
+    if args.length.is_some() {
+        let command = args.repeat_command(seed);
+        return format!("  to search without a time limit: {command}");
+    }
+    let without_baseline = ExploreArgs {
+        baseline: None,
+        ..args.clone()
+    };
+    let command = without_baseline.repeat_command(seed);
+    format!("  run more seeds to decide it, or get its scenario and Kafka's logs: {command}")
+}
+
 fn failure_lines(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
     let (signature, reruns) = (&failure.signature, &failure.search);
     let result = match failure.result {
@@ -147,7 +169,8 @@ fn failure_lines(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
         Change::Consequence => "seen only later",
         _ => "undecided",
     };
-    let cause = describe_likely_causes(&failure.violation.likely_causes)
+    let violation = &failure.violation;
+    let cause = describe_known_causes(&violation.known_bugs, &violation.likely_causes)
         .map(|text| format!("; {text}"))
         .unwrap_or_default();
     let seeds = counted(failure.seeds, "seed");
@@ -177,16 +200,11 @@ fn failure_lines(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
     if failure.needs_baseline_seeds {
         lines.push("  it seems more frequent, but too few seeds ran on the baseline; repeat these seeds without --for".to_owned());
     } else if failure.is_possible_regression() {
-        lines.push(format!(
-            "  {}",
-            scenario::modernize_message(&failure.violation)
-        ));
-        lines.push(format!(
-            "  to search without a time limit: {}",
-            args.repeat_command(failure.example_seed)
-        ));
+        lines.push(format!("  {violation}"));
+        lines.push(advice(args, failure.example_seed));
     }
-    if failure.is_possible_regression() || failure.result == Change::Introduced {
+    // Whether an undecided failure is the patch's is unknown, so nobody can intend it.
+    if failure.result == Change::Introduced {
         lines.push(format!("  if this is intended: --accept {signature}"));
     }
     lines

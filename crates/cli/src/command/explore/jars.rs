@@ -56,7 +56,10 @@ impl ExploreArgs {
         causes: &[String],
         likely: &[String],
     ) -> String {
-        match (self.baseline, comparison::describe_likely_causes(likely)) {
+        match (
+            self.baseline,
+            comparison::describe_known_causes(causes, likely),
+        ) {
             (Some(_), None) => "introduced".to_owned(),
             (Some(_), Some(description)) => format!("introduced, {description}"),
             (None, Some(description)) => description,

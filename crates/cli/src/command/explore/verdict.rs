@@ -88,7 +88,8 @@ pub(super) fn print<'a>(
         }
     }
     let causes_of = |violation: &campaign::ViolationRecord| -> Vec<String> {
-        let likely = super::comparison::describe_likely_causes(&violation.likely_causes);
+        let likely = super::comparison::describe_likely_causes(&violation.likely_causes)
+            .filter(|_| violation.known_bugs.is_empty());
         violation.known_bugs.iter().cloned().chain(likely).collect()
     };
     let rest: Vec<_> = groups

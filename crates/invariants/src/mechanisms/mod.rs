@@ -1,0 +1,175 @@
+//! Recognises the mechanisms of known bugs in what a run has observed. No bug can be switched off in Kafka's jars, so there a rerun
+//! cannot confirm a cause.
+//!
+//! [`Mechanisms`] notes the callbacks and file changes that can trigger a bug. When a check fails, it works out what each bug would have
+//! done with them. A bug is a cause only if that is what the check has found.
+
+mod metadata;
+mod raft_state;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use node::{Callback, Listener};
+use raft::message::Errors;
+use records::NodeId;
+use releases::{KnownBug, Release};
+
+pub(crate) use self::metadata::Compared;
+use self::metadata::Deliveries;
+use self::raft_state::RaftHistory;
+use crate::breach::{Breach, Symptom};
+use crate::explanation::Explanation;
+use crate::logs::Logs;
+use crate::observation::{Observation, Observed};
+
+/// A bug that only real nodes have: a controller that is not active calls an existing topic unknown.
+pub(crate) const STANDBY_REFUSES_DELETION: &str = "standby-refuses-deletion";
+
+/// The checks that report the mechanism of one bug under a symptom of its own, apart from all other ways to break their invariant.
+const SELF_EVIDENT: [(Symptom, &KnownBug); 4] = [
+    (
+        Symptom::CancelledOutOfSync,
+        KnownBug::UNMARKED_UNCLEAN_CANCEL,
+    ),
+    (
+        Symptom::PartitionsPartlyPlaced,
+        KnownBug::PARTIAL_NEW_PARTITIONS,
+    ),
+    (
+        Symptom::ElectedWhileGoingOffline,
+        KnownBug::OFFLINE_REPLICA_ELECTED,
+    ),
+    (
+        Symptom::RemovedReplicaIsEligible,
+        KnownBug::REMOVED_REPLICA_IN_ELR,
+    ),
+];
+
+/// What the failed check was given.
+#[derive(Clone, Copy)]
+pub(crate) enum Checked<'a> {
+    Metadata(Compared<'a>),
+    /// The leader epoch that a process has cached for an offset.
+    Epochs(&'a dyn Fn(i64) -> Option<i32>),
+    /// The response to the request with this number.
+    Response(u32),
+    Other,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Mechanisms {
+    /// The release of each node's latest process.
+    releases: BTreeMap<NodeId, Release>,
+    deliveries: Deliveries,
+    raft: BTreeMap<NodeId, RaftHistory>,
+    /// The nodes whose controller has been told that it leads.
+    active: BTreeSet<NodeId>,
+    /// The requests that were sent to any other real node.
+    sent_to_standby: BTreeSet<(NodeId, u32)>,
+}
+
+/// This output is hashed to detect equal simulation states, and nothing here affects the rest of a run.
+impl fmt::Debug for Mechanisms {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Mechanisms").finish_non_exhaustive()
+    }
+}
+
+impl Mechanisms {
+    pub(crate) fn on_start(&mut self, node: NodeId, release: Release) {
+        self.releases.insert(node, release);
+        self.deliveries.on_start(node);
+        self.raft.entry(node).or_default().on_start();
+        self.active.remove(&node);
+        self.sent_to_standby.retain(|(target, _)| *target != node);
+    }
+
+    pub(crate) fn on_callback(
+        &mut self,
+        logs: &Logs,
+        node: NodeId,
+        listener: Listener,
+        callback: Callback,
+    ) {
+        if let (Listener::Controller, Callback::LeaderChange(change)) = (listener, callback) {
+            self.active.remove(&node);
+            self.active.extend(change.is_leader(node).then_some(node));
+        }
+        if let Some(release) = self.releases.get(&node) {
+            self.deliveries
+                .on_callback(logs, (node, *release), listener, callback);
+        }
+    }
+
+    fn is_real_standby(&self, node: NodeId) -> bool {
+        let release = self.releases.get(&node);
+        release.is_some_and(|release| release.runs_on_jars()) && !self.active.contains(&node)
+    }
+
+    /// Notes an observation. `logs` must not have it yet.
+    #[inline]
+    pub(crate) fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) {
+        let node = observation.node;
+        match observation.what {
+            Observed::Requested { number, .. } if self.is_real_standby(node) => {
+                self.sent_to_standby.insert((node, number));
+            }
+            Observed::DiskReplaced => _ = self.raft.remove(&node),
+            Observed::Appended(batch) if !batch.is_control() => {}
+            Observed::Appended(_)
+            | Observed::Truncated(_)
+            | Observed::Checkpoint { .. }
+            | Observed::LogBegins(_) => {
+                if let Some(log) = logs.replica(node) {
+                    let history = self.raft.entry(node).or_default();
+                    history.observe(log, &observation.what);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Explains a breach on `node`; `None` if no observed mechanism has a part in it.
+    pub(crate) fn explain(
+        &self,
+        logs: &Logs,
+        node: NodeId,
+        breach: &Breach,
+        checked: Checked<'_>,
+    ) -> Option<Explanation> {
+        let release = *self.releases.get(&node)?;
+        let bug = match (breach, checked) {
+            (
+                Breach::ImageDiffers { .. }
+                | Breach::RecordDiffers { .. }
+                | Breach::ReplayDiffers { .. }
+                | Breach::SnapshotDiffers { .. }
+                | Breach::BrokerImageDiffers { .. },
+                Checked::Metadata(compared),
+            ) => return self.deliveries.explain(logs, (node, release), compared),
+            (Breach::WrongResponse { request, found, .. }, Checked::Response(number)) => {
+                let is_observed = *found == Errors::UNKNOWN_TOPIC_OR_PARTITION
+                    && crate::signature::operation(request) == "delete-topic"
+                    && (self.sent_to_standby.contains(&(node, number))
+                        || self.is_real_standby(node));
+                return is_observed.then(|| Explanation::Complete(vec![STANDBY_REFUSES_DELETION]));
+            }
+            (Breach::EpochsIncomplete { offset, .. }, Checked::Epochs(cached_epoch_at)) => {
+                let (history, log) = (self.raft.get(&node)?, logs.replica(node)?);
+                history
+                    .has_forgotten_epoch(log, *offset, cached_epoch_at)
+                    .then_some(KnownBug::MISSING_EPOCHS)?
+            }
+            _ => {
+                let mut self_evident = SELF_EVIDENT.iter();
+                match self_evident.find(|(symptom, _)| *symptom == breach.symptom()) {
+                    Some((_, bug)) => bug,
+                    None => self.raft.get(&node)?.cause_of_wrong_voters(breach)?,
+                }
+            }
+        };
+        bug.is_in(release.base())
+            .then(|| Explanation::Complete(vec![bug.id]))
+    }
+}

@@ -1,0 +1,222 @@
+//! Attributes the violations of a run on Kafka's jars, in which no bug can be switched off.
+//!
+//! A violation has a known cause in one of these cases, which are tried in order:
+//!
+//! 1. The run has observed the bug's mechanism, and that accounts for all that the check has found.
+//! 2. The same scenario shows the same violation on the model of the same releases, where fixing the bug removes it.
+//! 3. The violation is a finding whose preconditions this run has observed, as on the model.
+//!
+//! A similar symptom is never enough, because a new bug in a patched build can have it too.
+
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use engine::judge::Status;
+use engine::judge_until_error;
+use engine::playback::{InputFiles, Options};
+use invariants::known_failures::Precondition;
+use invariants::{CheckSummary, Explanation, Symptom, Violation};
+use releases::{KnownBug, Release};
+use scenario::Scenario;
+
+use crate::attribution::{Evidence, Rerunnable, causes};
+use crate::failure::Failure;
+use crate::known_bugs::{evidence, named_causes};
+use crate::shrink::file_loader;
+
+/// Real nodes draw other timeouts than the model, so another node may lead. The model gets this many further schedules to match them.
+const OTHER_SCHEDULES: u64 = 16;
+
+type Causes = Vec<&'static str>;
+
+/// A finished run in which a node or the storage tool was one of Kafka's jars.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+#[doc(hidden)]
+pub struct RunOnJars<'a> {
+    summary: &'a CheckSummary,
+    inputs: Option<(&'a Scenario, &'a Options, &'a InputFiles)>,
+}
+
+impl<'a> RunOnJars<'a> {
+    /// A run that cannot be repeated, so that only its observations name causes.
+    pub fn new(summary: &'a CheckSummary) -> Self {
+        RunOnJars {
+            summary,
+            inputs: None,
+        }
+    }
+
+    /// Adds the scenario that repeats the run.
+    #[must_use]
+    pub fn of_scenario(
+        self,
+        scenario: &'a Scenario,
+        options: &'a Options,
+        files: &'a InputFiles,
+    ) -> Self {
+        RunOnJars {
+            inputs: Some((scenario, options, files)),
+            ..self
+        }
+    }
+
+    /// [`Self::causes`] for a generated run, whose recorded `scenario` needs no options and no files.
+    pub fn causes_in(
+        scenario: &Scenario,
+        summary: &CheckSummary,
+        violations: &[Violation],
+    ) -> Vec<Causes> {
+        let (options, files) = (Options::default(), InputFiles::new());
+        let run = RunOnJars::new(summary).of_scenario(scenario, &options, &files);
+        run.causes(violations)
+    }
+
+    /// The known bugs or the finding that cause each violation. One without causes is new.
+    pub fn causes(self, violations: &[Violation]) -> Vec<Causes> {
+        if self.summary.driver_failure.is_some() {
+            return vec![Vec::new(); violations.len()];
+        }
+        let observed = |violation| {
+            Some(match self.summary.explanation(violation)? {
+                Explanation::Complete(causes) => causes.clone(),
+                _ => Vec::new(),
+            })
+        };
+        let mut decided: Vec<Option<Causes>> = violations.iter().map(observed).collect();
+        self.decide_on_model(violations, &mut decided);
+        let results = violations.iter().zip(decided);
+        results
+            .map(|(violation, causes)| causes.unwrap_or_else(|| self.finding(violation)))
+            .collect()
+    }
+
+    /// Fills in the causes of the violations that the model shows too.
+    fn decide_on_model(self, violations: &[Violation], decided: &mut [Option<Causes>]) {
+        let Some((scenario, options, files)) = self.inputs.filter(|_| decided.contains(&None))
+        else {
+            return;
+        };
+        let Some(original) = without_jars(scenario) else {
+            return;
+        };
+        let options = &Options {
+            release: options.release.map(Release::base),
+            ..options.clone()
+        };
+        let others = (1..=OTHER_SCHEDULES).map(|seed| original.with_schedule(seed));
+        for (number, scenario) in std::iter::once(original.clone()).chain(others).enumerate() {
+            let Ok((judgement, events)) =
+                judge_until_error(&scenario, options, &mut file_loader(files))
+            else {
+                return;
+            };
+            let statuses = [
+                Status::Failed,
+                Status::Accepted,
+                Status::Expected,
+                Status::Warning,
+            ];
+            for entry in statuses.iter().flat_map(|s| judgement.with_status(*s)) {
+                let modelled = &entry.violation;
+                let open = violations.iter().zip(decided.iter_mut());
+                for (real, decision) in open.filter(|(_, decision)| decision.is_none()) {
+                    let Some(likeness) = self.likeness(real, modelled) else {
+                        continue;
+                    };
+                    let run = (std::slice::from_ref(modelled), events);
+                    let causes = named_causes(&scenario, options, files, run).concat();
+                    let is_confirmed = match likeness {
+                        Likeness::Same => !causes.is_empty() || number == 0 && real == modelled,
+                        Likeness::IfCausedBy(bugs) => bugs.iter().any(|bug| causes.contains(bug)),
+                    };
+                    *decision = is_confirmed.then_some(causes);
+                }
+            }
+            if !decided.contains(&None) {
+                return;
+            }
+        }
+    }
+
+    /// Whether the model's violation is the one of this run; `None` if it is not.
+    fn likeness(self, real: &Violation, modelled: &Violation) -> Option<Likeness> {
+        let kind =
+            |violation: &Violation| (violation.id, violation.node, violation.breach.symptom());
+        if kind(real) != kind(modelled) {
+            return None;
+        }
+        let is_same = match invariants::modelled_exit(real, self.summary) {
+            Some(reason) => modelled.breach.exit_reason() == Some(reason),
+            None => invariants::has_same_subject(real, modelled),
+        };
+        if is_same {
+            return Some(Likeness::Same);
+        }
+        let is_exception = matches!(
+            real.breach.symptom(),
+            Symptom::ProcessExits | Symptom::UnexpectedError
+        );
+        let bugs = is_exception.then(|| invariants::bugs_with_signature(real, self.summary));
+        let bugs: Causes = bugs?.iter().map(|bug| bug.id).collect();
+        (!bugs.is_empty()).then_some(Likeness::IfCausedBy(bugs))
+    }
+
+    fn finding(self, violation: &Violation) -> Causes {
+        let mut run = evidence([violation], 0);
+        run.events = None;
+        for (failure, _) in &mut run.failures {
+            failure.exit = invariants::modelled_exit(violation, self.summary);
+        }
+        let exit = violation.breach.exit_reason();
+        let observations = Observations(self.summary.preconditions_at(violation.at, exit));
+        causes(&observations, &run).concat()
+    }
+}
+
+enum Likeness {
+    Same,
+    /// Kafka describes an exception in other words than the model. It was thrown where these bugs throw.
+    IfCausedBy(Causes),
+}
+
+/// The preconditions that held at a violation, as a run that has no bug to fix.
+struct Observations(BTreeSet<Precondition>);
+
+impl Rerunnable for Observations {
+    fn may_reach(&self, _: &KnownBug) -> bool {
+        false
+    }
+
+    fn loses_unsynced_tail(&self) -> bool {
+        self.0.contains(&Precondition::LostUnsyncedTail)
+    }
+
+    fn mutants(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    fn rerun(&self, _: &[&str], _: Option<u64>) -> Option<Evidence> {
+        None
+    }
+
+    fn preconditions_of(&self, _: &Failure, _: Time) -> BTreeSet<Precondition> {
+        self.0.clone()
+    }
+}
+
+/// The scenario with the base release in place of each build. Its text has the names of builds, but not their jars.
+fn without_jars(scenario: &Scenario) -> Option<Scenario> {
+    let text = scenario.to_string();
+    let words = text.split_inclusive([' ', '\n']).map(|word| {
+        let name = word.trim_end();
+        match Release::parse_jars_name(name) {
+            Some(release) => word.replace(name, release.base().name()),
+            None => word.to_owned(),
+        }
+    });
+    scenario::parse(&words.collect::<String>()).ok()
+}
+
+#[cfg(test)]
+mod tests;
