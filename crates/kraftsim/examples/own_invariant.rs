@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use kraftsim::judge::Policy;
 use kraftsim::{
     Cluster, Invariant, Logs, Observation, Observed, Problem, QuorumKind, Release, Violation,
 };
@@ -44,7 +45,7 @@ impl Invariant for ElectionLimit {
 
 /// Rolls three controllers with this limit on elections, and returns the violations.
 fn violations_during_roll(limit: u32) -> Result<Vec<Violation>, Problem> {
-    let mut cluster = Cluster::new(3, 3, QuorumKind::Static)?;
+    let mut cluster = Cluster::strict(3, 3, QuorumKind::Static)?;
     cluster.format("all", Release::V4_3_1)?;
     cluster.start("all", Release::V4_3_1)?;
     cluster.run_until("working", Duration::from_secs(10))?;
@@ -53,7 +54,11 @@ fn violations_during_roll(limit: u32) -> Result<Vec<Violation>, Problem> {
         limit,
     });
     cluster.roll(Release::V4_4_0)?;
-    Ok(cluster.violations().to_vec())
+    let judgement = cluster.judge(Policy::default());
+    Ok(judgement
+        .violations()
+        .map(|entry| entry.violation.clone())
+        .collect())
 }
 
 pub fn main() -> Result<(), Problem> {

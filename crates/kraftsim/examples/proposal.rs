@@ -2,6 +2,7 @@
 //!
 //! `cargo run --example proposal`
 
+use kraftsim::judge::Policy;
 use kraftsim::releases::controller::EmptyLogTest;
 use kraftsim::{Cluster, Problem, QuorumKind, Release, Rules};
 
@@ -31,15 +32,18 @@ fn apply_proposal(rules: &mut Rules) {
 }
 
 fn run_scenario(proposal: Option<fn(&mut Rules)>) -> Result<Vec<String>, Problem> {
-    let mut cluster = Cluster::new(1, 3, QuorumKind::Static)?;
+    let mut cluster = Cluster::strict(1, 3, QuorumKind::Static)?;
     if let Some(change) = proposal {
         cluster.propose(change);
     }
     for command in COMMANDS.lines().filter(|line| !line.is_empty()) {
         cluster.execute(command)?;
     }
-    let violations = cluster.violations().iter();
-    Ok(violations.map(ToString::to_string).collect())
+    let judgement = cluster.judge(Policy::default());
+    Ok(judgement
+        .violations()
+        .map(|entry| entry.violation.to_string())
+        .collect())
 }
 
 pub fn main() -> Result<(), Problem> {

@@ -16,7 +16,7 @@ const CRASH_POINTS: [&str; 4] = [
 pub fn main() -> Result<(), Error> {
     let (node, timeout) = (Target::Node(NodeId(1)), Duration::from_secs(20));
     for point in CRASH_POINTS {
-        let mut cluster = Cluster::new(1, 3, QuorumKind::Dynamic)?;
+        let mut cluster = Cluster::strict(1, 3, QuorumKind::Dynamic)?;
         cluster.apply(Action::Format(Target::All, Release::V4_4_0))?;
         cluster.execute(&format!("crash 1 at {point}"))?;
         cluster.apply(Action::Start(Target::All, Release::V4_4_0))?;
@@ -25,6 +25,7 @@ pub fn main() -> Result<(), Error> {
 
         cluster.wait_until(State::Stable, timeout)?; // a write can commit, and all nodes have caught up
         cluster.expect(State::Running(Target::All))?;
+        cluster.check()?;
         let active = cluster
             .active()
             .expect("a cluster that works has an active controller");

@@ -9,7 +9,7 @@ use determinism::Time;
 use records::NodeId;
 use releases::{Release, Rules};
 use simulator::DownReason;
-use simulator::invariants::{CustomInvariant, Violation};
+use simulator::invariants::CustomInvariant;
 use simulator::observer::{EventData, JournalEntry, JournalEvent, ResponseCode};
 use simulator::run::action::QuorumKind;
 use simulator::run::condition::{Condition, Fact};
@@ -27,42 +27,53 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 /// There are two interfaces. The typed one ([`Self::apply`], [`Self::wait_until`], [`Self::expect`], [`Self::request`]) returns an
 /// [`Error`] for everything that goes wrong, including a violated invariant. The other methods take text in the scenario
 /// language (`docs/scenarios.md`), such as `"1 3"`, `"leader"` or `"all"` for nodes. They return an error for a failed
-/// expectation or a timeout, and leave violations to [`Self::check`] and [`Self::violations`].
+/// expectation or a timeout, and leave violations to [`Self::check`] and [`Self::judge`].
 ///
 /// ```
 /// use std::time::Duration;
+/// use kraftsim::judge::{Policy, RunResult};
 /// use kraftsim::{Cluster, QuorumKind, Release};
 ///
-/// let mut cluster = Cluster::new(7, 3, QuorumKind::Dynamic)?;
+/// let mut cluster = Cluster::strict(7, 3, QuorumKind::Dynamic)?;
 /// cluster.format("all", Release::V4_3_1)?;
 /// cluster.start("all", Release::V4_3_1)?;
 /// assert!(cluster.run_until("working", Duration::from_secs(10))?);
 ///
-/// cluster.crash("leader")?;
+/// let leader = cluster.leader().expect("a working cluster has one").to_string();
+/// cluster.crash(&leader)?;
 /// assert!(cluster.run_until("working", Duration::from_secs(10))?);
-/// cluster.start("1 2 3", Release::V4_3_1)?;
+/// cluster.start(&leader, Release::V4_3_1)?;
 ///
 /// assert!(cluster.roll(Release::V4_4_0)?);
 /// assert_eq!(cluster.ask("upgrade-feature metadata.version 4.4-IV2")?, "NONE");
-/// assert_eq!(cluster.violations(), []);
+/// let judgement = cluster.judge(Policy::default());
+/// assert_eq!(judgement.result(), RunResult::Passed, "{judgement}");
 /// # Ok::<(), kraftsim::Problem>(())
 /// ```
 pub struct Cluster {
-    session: Session<'static, 'static>,
+    pub(crate) session: Session<'static, 'static>,
     quorum: QuorumKind,
 }
 
 impl Cluster {
-    /// Creates controllers 1 to `voters` with empty disks. The seed decides delays and elections: the same seed gives the same run.
+    /// Creates controllers 1 to `voters` with empty disks, and checks every invariant, as a scenario of version 3 does. The seed decides
+    /// delays and elections: the same seed gives the same run.
+    ///
+    /// # Errors
+    /// If there is no voter.
+    pub fn strict(seed: u64, voters: u8, quorum: QuorumKind) -> Result<Self, Problem> {
+        Self::described(&format!(
+            "version 3\n{}",
+            declarations(seed, voters, quorum)
+        ))
+    }
+
+    /// Like [`Self::strict`], but as a scenario of version 1: the strict properties are not checked, and a process may exit.
     ///
     /// # Errors
     /// If there is no voter.
     pub fn new(seed: u64, voters: u8, quorum: QuorumKind) -> Result<Self, Problem> {
-        let node_ids: Vec<String> = (1..=voters).map(|id| id.to_string()).collect();
-        let (node_ids, name) = (node_ids.join(" "), quorum.name());
-        Self::described(&format!(
-            "seed {seed}\ncontrollers {node_ids}\nquorum {name}\nrandom delays"
-        ))
+        Self::described(&declarations(seed, voters, quorum))
     }
 
     /// Creates a cluster from scenario declarations, one per line, such as `controllers 1 2 3`, `observers 4` and `quorum dynamic`.
@@ -286,11 +297,6 @@ impl Cluster {
         self.session.run().spec().nodes()
     }
 
-    /// The violations so far, at most one per invariant.
-    pub fn violations(&self) -> &[Violation] {
-        self.session.violations()
-    }
-
     /// All events of the run, in order.
     pub fn journal(&self) -> &[JournalEntry] {
         self.session.journal()
@@ -318,6 +324,12 @@ impl Cluster {
         self.session.add_comment("From here on, a program changes the rules. This file does not, so its output can differ.");
         self.session.run_mut().change_rules(change);
     }
+}
+
+fn declarations(seed: u64, voters: u8, quorum: QuorumKind) -> String {
+    let node_ids: Vec<String> = (1..=voters).map(|id| id.to_string()).collect();
+    let (node_ids, name) = (node_ids.join(" "), quorum.name());
+    format!("seed {seed}\ncontrollers {node_ids}\nquorum {name}\nrandom delays")
 }
 
 fn parse_condition(text: &str) -> Result<Condition, Problem> {

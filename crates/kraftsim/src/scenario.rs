@@ -51,10 +51,10 @@ pub(crate) fn play_with_jars(
 /// Runs the text of a scenario, and returns the verdict of `kraftsim run`, with the known causes of its failures.
 ///
 /// ```
-/// use kraftsim::judge::CheckResult;
+/// use kraftsim::judge::{CheckResult, RunResult};
 ///
 /// let judgement = kraftsim::judge("version 3\ncontrollers 1\nformat 1\nstart 1\nrun 5s\n")?;
-/// assert!(judgement.passed(), "{judgement}");
+/// assert_eq!(judgement.result(), RunResult::Passed, "{judgement}");
 /// // The scenario has no broker.
 /// assert!(matches!(judgement.checks().result("BRK-1"), CheckResult::NotChecked(_)));
 /// # Ok::<(), kraftsim::Problem>(())
@@ -76,7 +76,7 @@ pub fn judge(text: &str) -> Result<Judgement, Problem> {
 ///
 /// Returns the first such failure, or the error of [`play`].
 pub fn verify(text: &str) -> Result<(), Error> {
-    let mut judgement = play(text)?.judgement;
+    let mut judgement = judge(text)?;
     judgement.policy.transcript = Transcript::ComparedIfPresent;
     if let Some(failure) = judgement.failures().next() {
         return Err(Error::Violated(Box::new(failure.violation.clone())));

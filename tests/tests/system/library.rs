@@ -11,7 +11,7 @@ use crate::support::Workdir;
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 fn running_cluster(seed: u64, quorum: QuorumKind) -> Cluster {
-    let mut cluster = Cluster::new(seed, 3, quorum).unwrap();
+    let mut cluster = Cluster::strict(seed, 3, quorum).unwrap();
     cluster
         .apply(Action::Format(Target::All, Release::V4_3_1))
         .unwrap();

@@ -39,7 +39,7 @@ fn run(commands: &str, change: RuleChange) -> Run {
 }
 
 fn symptoms(run: &Run) -> Vec<(&'static str, Symptom)> {
-    let violations = run.observer().invariants().violations();
+    let violations = run.observer().invariants().results().violations();
     violations
         .iter()
         .map(|violation| (violation.id, violation.breach.symptom()))

@@ -184,19 +184,35 @@ impl Cluster {
         self.response_to(&request.to_string(), journal_start, output)
     }
 
-    /// Fails if an invariant was violated or an expectation failed, at any time of the run. Unless the cluster was declared with
-    /// `version 3`, a process that has exited does not fail this check; [`Self::judge`] reports it.
+    /// Fails if an invariant was violated or an expectation failed, at any time of the run. Unless the cluster is [strict](Self::strict)
+    /// or was declared with `version 3`, a process that has exited does not fail this check; [`Self::judge`] reports it.
     pub fn check(&self) -> Result<(), Error> {
-        self.check_result(self.session.failures().first().cloned().map_or(Ok(()), Err))
+        self.session.run().check_drivers()?;
+        self.check_violations()?;
+        Ok(self
+            .session
+            .failures()
+            .first()
+            .cloned()
+            .map_or(Ok(()), Err)?)
     }
 
-    /// The verdict on the run so far, with the result of each invariant. Under the default policy, an unexpected exit fails.
+    /// The verdict on the run so far, with the result of each invariant. Under the default policy, an unexpected exit fails,
+    /// and only the known bugs of the cluster's `accept` lines do not.
     ///
     /// Failures are attributed to known Kafka bugs by replaying [`Self::scenario`]. If the replay differs from this run, for example
     /// after [`Self::propose`], no failure is attributed.
     pub fn judge(&self, policy: Policy) -> Judgement {
         let mut judgement = self.session.judge();
-        judgement.policy = policy;
+        let declared = std::mem::replace(&mut judgement.policy, policy).accepted;
+        if judgement.policy.accepted == Policy::default().accepted {
+            judgement.policy.accepted = declared;
+        }
+        self.attribute(&mut judgement);
+        judgement
+    }
+
+    fn attribute(&self, judgement: &mut Judgement) {
         let (world, options) = (self.session.world(), Options::default());
         if (judgement.first_failure().is_some() || !judgement.exits().is_empty())
             && let Ok(scenario) = parse(self.scenario())
@@ -204,18 +220,29 @@ impl Cluster {
                 .is_some_and(|(run, _)| run.world().hash() == world.hash())
         {
             ScenarioInputs::new(&scenario, &options, &InputFiles::new())
-                .attribute(&mut judgement, world.events());
+                .attribute(judgement, world.events());
         }
-        judgement
+    }
+
+    /// Fails for the first violation that is neither expected nor accepted.
+    fn check_violations(&self) -> Result<(), Error> {
+        let mut judgement = self.session.judge();
+        if judgement.policy.accepted != Policy::default().accepted {
+            self.attribute(&mut judgement);
+        }
+        let failure = judgement.failures().next();
+        failure.map_or(Ok(()), |entry| {
+            Err(Error::Violated(Box::new(entry.violation.clone())))
+        })
     }
 
     /// Returns `result`, unless a JVM driver failed or an invariant was violated. Those come first, as the likely cause of other errors.
     fn check_result<T>(&self, result: Result<T, Problem>) -> Result<T, Error> {
         self.session.run().check_drivers()?;
-        match self.session.unexpected_violations().next() {
-            Some(violation) => Err(Error::Violated(Box::new(violation.clone()))),
-            None => Ok(result?),
+        if self.session.unexpected_violations().next().is_some() {
+            self.check_violations()?;
         }
+        Ok(result?)
     }
 }
 

@@ -22,7 +22,7 @@ fn jars_are_usable_until_dropped() {
     assert!(!jars.judge(&failing_scenario).unwrap().passed());
     assert!(jars.judge(&format!("release 4.3.1\n{scenario}")).is_err());
 
-    let mut cluster = Cluster::new(1, 3, QuorumKind::Dynamic).unwrap();
+    let mut cluster = Cluster::strict(1, 3, QuorumKind::Dynamic).unwrap();
     cluster.format("all", Release::V4_3_1).unwrap();
     cluster.start("all", Release::V4_3_1).unwrap();
     cluster
