@@ -11,6 +11,7 @@ use super::breach::Breach;
 use super::check_summary::CheckSummary;
 use super::checker_groups::{Checkers, StrictCheckers, TrackedChecker, definition};
 use super::coverage::{Comparison, Coverage};
+use super::custom_checker::CustomChecker;
 use super::fact::Fact;
 use super::history::History;
 use super::image_replays::InitialSnapshot;
@@ -52,43 +53,6 @@ pub struct Invariants {
     formatted_disks: BTreeSet<NodeId>,
     /// The end offset and the hash of the last batch that the previous cluster committed, until the new one has committed that offset.
     previous_commit: Option<(i64, u64)>,
-}
-
-#[derive(Clone, Debug)]
-struct CustomChecker {
-    /// The initial state of the invariant, which is restored when all disks are replaced.
-    initial: Box<dyn CustomInvariant>,
-    current: Box<dyn CustomInvariant>,
-    /// Marked by any observation, because a custom invariant does not declare which observations it uses.
-    coverage: Coverage,
-}
-
-impl CustomChecker {
-    /// Forwards an observation. A request for several topics or configs is reduced to its first one, as custom invariants expect.
-    fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
-        self.coverage.mark();
-        if let Observed::Requested {
-            number,
-            request,
-            server,
-        } = observation.what
-            && let Some(request) = &request.to_single_item()
-        {
-            let what = Observed::Requested {
-                number,
-                request,
-                server,
-            };
-            return self.current.observe(
-                logs,
-                &Observation {
-                    what,
-                    ..*observation
-                },
-            );
-        }
-        self.current.observe(logs, observation)
-    }
 }
 
 impl Invariants {

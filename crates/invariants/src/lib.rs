@@ -36,6 +36,7 @@ mod conformance;
 mod content;
 pub mod controller_model;
 mod coverage;
+mod custom_checker;
 mod documented_configs;
 mod exit_justification;
 mod fact;

@@ -13,6 +13,7 @@ pub(crate) mod render;
 pub(crate) mod report;
 mod seed_measurements;
 mod seeds;
+mod violations;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

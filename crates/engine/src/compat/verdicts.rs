@@ -4,6 +4,8 @@ use invariants::{Age, CheckSummary, Invariants, Violation};
 use releases::{BugProperty, KnownBug};
 
 use crate::judge::{AcceptedBugs, AddedFaults, JudgedViolation, Judgement, Origin, Policy};
+use crate::playback::Session;
+use crate::run::Run;
 
 impl Judgement {
     /// Like [`Self::new`], but judges `violations` and the [`exits`](CheckSummary::exits) of `summary` instead of its own list.
@@ -11,12 +13,39 @@ impl Judgement {
         summary.join_two_lists(violations);
         Self::new(summary, policy)
     }
+
+    /// [`Self::violations`] for released fields and JSON keys. They have a further symptom of an invariant only if it adds a status or a
+    /// cause, or if they always had it.
+    #[doc(hidden)]
+    pub fn distinct_violations(&self) -> impl Iterator<Item = &JudgedViolation> {
+        self.violations().enumerate().filter_map(|(index, entry)| {
+            let repeats = |other: &JudgedViolation| {
+                other.violation.id == entry.violation.id
+                    && other.causes == entry.causes
+                    && self.status(other) == self.status(entry)
+            };
+            let is_new = matches!(entry.origin, Origin::Check(age) if !age.was_reported());
+            (!is_new || !self.violations().take(index).any(repeats)).then_some(entry)
+        })
+    }
 }
 
 impl JudgedViolation {
     /// Whether the violation is part of the run hash.
     pub fn is_hashed(&self) -> bool {
         self.origin == Origin::Check(Age::Hashed)
+    }
+}
+
+/// The violations that [`Run::hash`](crate::run::Run::hash) covers.
+pub(crate) fn frozen_violations(run: &Run) -> &[Violation] {
+    run.observer().invariants().violations()
+}
+
+impl Session<'_, '_> {
+    /// The violations that the run's hash covers. [`Self::judge`] has the others too.
+    pub fn violations(&self) -> &[Violation] {
+        frozen_violations(self.run())
     }
 }
 

@@ -144,7 +144,7 @@ impl Executor<'_, '_> {
             warnings,
             ineffective,
             violations: judgement
-                .violations()
+                .distinct_violations()
                 .map(|entry| entry.violation.clone())
                 .collect(),
             expected_violations: agent.expected.invariants,

@@ -212,8 +212,4 @@ impl<'l, 's> Session<'l, 's> {
     pub fn failures(&self) -> &[Problem] {
         &self.executor.agent.failures
     }
-
-    pub fn violations(&self) -> &[Violation] {
-        self.executor.run.observer().invariants().violations()
-    }
 }

@@ -412,7 +412,7 @@ impl Run {
     pub fn hash(&self) -> u64 {
         let mut digest = Digest::new();
         digest.write_u64(self.world.hash());
-        for violation in self.observer.invariants().violations() {
+        for violation in crate::compat::verdicts::frozen_violations(self) {
             digest.write_bytes(violation.id.as_bytes());
             digest.write_u64(violation.at.as_micros());
             digest.write_bytes(violation.frozen_description().as_bytes());

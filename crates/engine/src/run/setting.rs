@@ -191,10 +191,8 @@ impl ClusterSpec {
             self.span = span.clone();
         }
         match declaration {
-            Declaration::Title(_)
-            | Declaration::Shows(_)
-            | Declaration::Version(_)
-            | Declaration::Accept(_) => {}
+            Declaration::Title(_) | Declaration::Shows(_) => {}
+            Declaration::Version(_) | Declaration::Accept(_) => {}
             Declaration::ConnectionErrors => self.connection_errors = true,
             Declaration::Strict => self.is_strict = true,
             Declaration::Pedantic => (self.is_strict, self.is_pedantic) = (true, true),
