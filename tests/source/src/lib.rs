@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod bug_names;
+mod check_age;
 mod features;
 mod hygiene;
 mod layers;

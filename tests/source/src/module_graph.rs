@@ -53,11 +53,7 @@ impl ModuleGraph {
             })
             .collect();
         let mut graph = ModuleGraph::default();
-        // `compat` keeps the API of earlier kraftsim versions working, and is exempt from the cycle check.
-        for (current, imports) in sources
-            .iter()
-            .filter(|(current, _)| !current.starts_with(&["compat".to_owned()]))
-        {
+        for (current, imports) in &sources {
             let used = imports
                 .used
                 .iter()
@@ -75,20 +71,28 @@ impl ModuleGraph {
     }
 
     /// The groups of modules that depend on each other. A folder also counts as one module, together with all its files.
+    /// `compat` is exempt, because it keeps the API of earlier kraftsim versions working.
     pub(crate) fn cycles(&self) -> Vec<Vec<String>> {
+        let mut uses = self.uses.clone();
+        uses.retain(|current, _| !current.starts_with(&["compat".to_owned()]));
+        let graph = ModuleGraph { uses };
         let max_depth = self.uses.keys().map(Vec::len).max().unwrap_or(0);
+        let cycles =
+            (1..=max_depth).flat_map(|depth| graph.collapsed_to_depth(depth).file_cycles());
+        cycles.collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
+    /// The groups of files that depend on each other, including those of `compat`.
+    pub(crate) fn file_cycles(&self) -> BTreeSet<Vec<String>> {
         let mut cycles = BTreeSet::new();
-        for graph in (1..=max_depth).map(|depth| self.collapsed_to_depth(depth)) {
-            for current in graph.uses.keys() {
-                let reached = graph.reachable_from(current);
-                if reached.contains(current) {
-                    let reaches_back =
-                        |other: &&Module| graph.reachable_from(other).contains(current);
-                    cycles.insert(reached.iter().filter(reaches_back).map(name_of).collect());
-                }
+        for current in self.uses.keys() {
+            let reached = self.reachable_from(current);
+            if reached.contains(current) {
+                let reaches_back = |other: &&Module| self.reachable_from(other).contains(current);
+                cycles.insert(reached.iter().filter(reaches_back).map(name_of).collect());
             }
         }
-        cycles.into_iter().collect()
+        cycles
     }
 
     /// The graph in which each module at this depth includes the modules below it.
