@@ -23,7 +23,7 @@ use super::quiet::{Goal, Instability};
 use super::rollback::{rollbacks, running_releases};
 use super::step_audit::StepAudit;
 use super::tools;
-use crate::compat::verdicts::released_violations;
+use crate::compat::verdicts::violations_of_hash;
 
 /// Runs the plan with its seed. The first start and each step are one phase, which ends when the cluster's state stops changing.
 pub fn rehearse(plan: &Plan) -> Rehearsal {
@@ -100,7 +100,7 @@ fn run_phases(
         seed: plan.seed,
         crash: plan.crash,
         phases,
-        violations: released_violations(run.observer().invariants()),
+        violations: violations_of_hash(run.observer().invariants()),
         check_summary: run.check_summary(),
         hash: run.hash(),
         written_records: (log_end(&runner) - initial_end).max(0).unsigned_abs(),

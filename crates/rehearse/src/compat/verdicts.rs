@@ -4,7 +4,7 @@ use invariants::{CheckSummary, Invariants, Violation};
 use releases::KnownBug;
 
 /// The value of the released field `Rehearsal::violations`: those that the run hash covers.
-pub(crate) fn released_violations(invariants: &Invariants) -> Vec<Violation> {
+pub(crate) fn violations_of_hash(invariants: &Invariants) -> Vec<Violation> {
     invariants.violations().to_vec()
 }
 
