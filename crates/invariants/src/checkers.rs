@@ -11,6 +11,7 @@ use super::breach::Breach;
 use super::check_summary::CheckSummary;
 use super::checker_groups::{Checkers, StrictCheckers, TrackedChecker, definition};
 use super::coverage::{Comparison, Coverage};
+use super::custom_checker::CustomChecker;
 use super::fact::Fact;
 use super::history::History;
 use super::image_replays::InitialSnapshot;
@@ -22,6 +23,7 @@ use super::known_failures::{
 };
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
+use super::mechanisms::Mechanisms;
 use super::metadata_checks::MetadataChecks;
 use super::observation::{Observation, Observed};
 use super::occasion::Occasion;
@@ -46,49 +48,13 @@ pub struct Invariants {
     /// Present in a strict run.
     metadata: Option<Box<MetadataChecks>>,
     pub(crate) reports: Reports,
+    mechanisms: Mechanisms,
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
     /// The nodes that were formatted and have not started since.
     formatted_disks: BTreeSet<NodeId>,
     /// The end offset and the hash of the last batch that the previous cluster committed, until the new one has committed that offset.
     previous_commit: Option<(i64, u64)>,
-}
-
-#[derive(Clone, Debug)]
-struct CustomChecker {
-    /// The initial state of the invariant, which is restored when all disks are replaced.
-    initial: Box<dyn CustomInvariant>,
-    current: Box<dyn CustomInvariant>,
-    /// Marked by any observation, because a custom invariant does not declare which observations it uses.
-    coverage: Coverage,
-}
-
-impl CustomChecker {
-    /// Forwards an observation. A request for several topics or configs is reduced to its first one, as custom invariants expect.
-    fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
-        self.coverage.mark();
-        if let Observed::Requested {
-            number,
-            request,
-            server,
-        } = observation.what
-            && let Some(request) = &request.to_single_item()
-        {
-            let what = Observed::Requested {
-                number,
-                request,
-                server,
-            };
-            return self.current.observe(
-                logs,
-                &Observation {
-                    what,
-                    ..*observation
-                },
-            );
-        }
-        self.current.observe(logs, observation)
-    }
 }
 
 impl Invariants {
@@ -164,6 +130,7 @@ impl Invariants {
             self.skip_once(now, Skip::Spin, Subject::Node(node));
         }
         self.record_audit_skip(now, node, event);
+        self.explain_inspection(now, event);
         self.violations().len() - initial_count
     }
 
@@ -318,6 +285,7 @@ impl Invariants {
         self.track_disk_replacement(now, observation);
         self.reports.context.has_brokers |=
             matches!(observation.what, Observed::BrokerStarted { .. });
+        self.mechanisms.observe(&self.logs, observation);
         let first_new_batch = self.logs.observe(observation);
         let (old_batches, new_batches) = self.logs.committed().split_at(first_new_batch);
         let node = observation.node;
@@ -368,6 +336,7 @@ impl Invariants {
             self.begin_precondition(now, precondition);
         }
         self.record_skips(now, observation, first_new_batch);
+        self.explain_observation(now, observation);
         self.violations().len() - initial_count
     }
 
@@ -495,6 +464,7 @@ impl Invariants {
     }
 }
 
+mod explanations;
 mod skips;
 #[cfg(test)]
 mod tests;
