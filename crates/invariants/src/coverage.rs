@@ -41,6 +41,10 @@ impl Coverage {
         applies
     }
 
+    pub(crate) fn forget(&mut self, skip: Skip) {
+        self.excused.remove(&skip);
+    }
+
     pub(crate) fn excused(&self) -> impl Iterator<Item = (Skip, u64)> {
         self.excused.iter().map(|(skip, count)| (*skip, *count))
     }

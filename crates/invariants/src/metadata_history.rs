@@ -45,7 +45,7 @@ pub(crate) struct MetadataHistory {
     /// Whether the records that were written before the run are passed on too.
     pub(crate) includes_recorded_log: bool,
     /// Counts what is not passed on.
-    coverage: Coverage,
+    pub(crate) coverage: Coverage,
 }
 
 #[derive(Clone)]

@@ -75,8 +75,26 @@ impl Period {
     }
 }
 
-/// Declares [`Skip`]. Each row has the variant, its name, its kind, the affected invariants and the reason.
+/// Declares [`Skip`]. Each row has the variant, its name, its kind, the affected invariants and the reason. The rows of the
+/// exemptions have no kind, because that is always [`SkipKind::NotApplicable`].
 macro_rules! skips {
+    (
+        $($variant:ident, $name:literal, $kind:ident, $invariants:expr, $reason:literal;)*
+        @exemptions
+        $($exemption:ident, $its_name:literal, $its_invariants:expr, $its_reason:literal;)*
+    ) => {
+        skips! {
+            $($variant, $name, $kind, $invariants, $reason;)*
+            $($exemption, $its_name, NotApplicable, $its_invariants, $its_reason;)*
+        }
+
+        impl Skip {
+            /// Whether a check has looked at a single record or response, and has let it pass for this reason.
+            pub fn is_exemption(self) -> bool {
+                matches!(self, $(Skip::$exemption)|*)
+            }
+        }
+    };
     ($($variant:ident, $name:literal, $kind:ident, $invariants:expr, $reason:literal;)*) => {
         /// A reason why a check did not apply to a part of a run.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -138,10 +156,10 @@ const METADATA_PROMISES: [&str; 21] = [
     "PART-3", "PART-4",
 ];
 
-/// The promises that judge committed records.
-const RECORD_PROMISES: [&str; 16] = [
-    "META-1", "BRK-4", "BRK-5", "BRK-6", "DIR-1", "DIR-2", "ELR-1", "ELR-2", "FEAT-3", "FEAT-4",
-    "META-2", "META-3", "PART-1", "PART-2", "PART-3", "PART-4",
+/// The checks that judge what a controller has decided to write.
+const RECORD_CHECKS: [&str; 18] = [
+    "META-1", "BOOT-3", "LIN-2", "BRK-4", "BRK-5", "BRK-6", "DIR-1", "DIR-2", "ELR-1", "ELR-2",
+    "FEAT-3", "FEAT-4", "META-2", "META-3", "PART-1", "PART-2", "PART-3", "PART-4",
 ];
 
 skips! {
@@ -231,95 +249,95 @@ skips! {
         "A node's metadata differ from the committed log, which is reported. Until it restarts, the wrong decisions that follow are not.";
     Handover, "LIVE-4/no-successor", NotApplicable, ["LIVE-4"],
         "LIVE-4 checks a handover only if the leader is one of at least three voters.";
-    UnknownMetadata, "META-1/unknown-metadata", NotApplicable, RECORD_PROMISES,
+
+    @exemptions
+    UnknownMetadata, "META-1/unknown-metadata", RECORD_CHECKS,
         "A record is not judged while the metadata before it are unknown, as after a gap in the log or a record of an unknown type.";
-    InjectedRecord, "META-1/injected-record", NotApplicable, RECORD_PROMISES,
+    InjectedRecord, "META-1/injected-record", RECORD_CHECKS,
         "A record that a scenario has injected is not the controller's decision.";
-    RecordedLog, "META-1/recorded-log", NotApplicable, RECORD_PROMISES,
+    RecordedLog, "META-1/recorded-log", RECORD_CHECKS,
         "A record that was written before the run is not judged.";
-    UnknownRequest, "PART-1/unknown-request", NotApplicable, ["PART-1", "BOOT-3", "BRK-5", "DIR-1", "ELR-1", "FEAT-3", "LIN-2"],
+    UnknownRequest, "PART-1/unknown-request", ["PART-1", "BRK-5", "DIR-1", "ELR-1", "FEAT-3"],
         "A record was written before the run, so the request for it and the settings of its writer are unknown.";
-    UnknownBeginning, "BOOT-1/unknown-beginning", NotApplicable, ["BOOT-1", "BRK-3", "FEAT-2", "LOG-1", "SNAP-1"],
+    UnknownBeginning, "BOOT-1/unknown-beginning", ["BOOT-1", "BRK-3", "FEAT-2", "LOG-1", "SNAP-1"],
         "The check needs records from before the first one that the run has seen.";
-    UnknownVoters, "Q-1/unknown-voters", NotApplicable, ["Q-1", "LIN-1", "SNAP-4"],
+    UnknownVoters, "Q-1/unknown-voters", ["Q-1", "LIN-1", "SNAP-4"],
         "The voter set to compare with is in a snapshot or in the configuration, and not in the log.";
-    SplitOperation, "PART-1/split-operation", NotApplicable, ["PART-1", "BRK-6", "ELR-1", "ELR-2", "META-2", "META-3"],
+    SplitOperation, "PART-1/split-operation", ["PART-1", "BRK-6", "ELR-1", "ELR-2", "META-2", "META-3"],
         "A record is in or after a full batch, so the record that justifies it may be in another batch.";
-    UnfinishedOperation, "PART-2/unfinished-operation", NotApplicable, ["PART-2", "BRK-6", "DIR-1", "ELR-2", "FEAT-4"],
+    UnfinishedOperation, "PART-2/unfinished-operation", ["PART-2", "BRK-6", "DIR-1", "ELR-2", "FEAT-4"],
         "The epoch or the run has ended after a full batch, so the controller may not have written all records of its operation.";
-    EarlierState, "ELR-1/earlier-state", NotApplicable, ["ELR-1", "DIR-1", "META-3", "PART-1"],
+    EarlierState, "ELR-1/earlier-state", ["ELR-1", "DIR-1", "META-3", "PART-1"],
         "Kafka computes all records of a request from the state before it, so a record may ignore an earlier one of its batch.";
-    AmbiguousMinimum, "ELR-1/ambiguous-minimum", NotApplicable, ["ELR-1"],
+    AmbiguousMinimum, "ELR-1/ambiguous-minimum", ["ELR-1"],
         "The minimum of the ISR is capped by the replication factor, which is ambiguous during a reassignment.";
-    LeaderHandover, "PART-1/handover", NotApplicable, ["PART-1", "BRK-3"],
+    LeaderHandover, "PART-1/handover", ["PART-1", "BRK-3"],
         "A leader may add its successor to the ISR and hand over in the same record.";
-    FailedLeader, "PART-1/failed-leader", NotApplicable, ["PART-1", "PART-2"],
+    FailedLeader, "PART-1/failed-leader", ["PART-1", "PART-2"],
         "A partition's old leader seems able to lead, but the metadata cannot say that its last directory has failed.";
-    ReplicaCameOnline, "PART-2/came-online", NotApplicable, ["PART-2"],
+    ReplicaCameOnline, "PART-2/came-online", ["PART-2"],
         "The assignment of an offline replica to a working directory starts no election.";
-    EligibleAfterCancellation, "PART-3/eligible-replica", NotApplicable, ["PART-3"],
+    EligibleAfterCancellation, "PART-3/eligible-replica", ["PART-3"],
         "A cancellation leaves only a member of the ELR, which has all committed records.";
-    OverwrittenIsr, "PART-3/unclean-election", NotApplicable, ["PART-3"],
+    OverwrittenIsr, "PART-3/unclean-election", ["PART-3"],
         "An unclean election has overwritten the ISR with which a reassignment ended.";
-    ElectionInReassignment, "PART-4/election", NotApplicable, ["PART-4"],
+    ElectionInReassignment, "PART-4/election", ["PART-4"],
         "An election changes the ISR only after the controller has tested whether the reassignment is complete.";
-    Cancellation, "BRK-3/cancellation", NotApplicable, ["BRK-3", "BRK-6"],
+    Cancellation, "BRK-3/cancellation", ["BRK-3", "BRK-6"],
         "A cancelled reassignment can put any original replica into the ISR. Only PART-3 judges that.";
-    SeveralChanges, "BRK-3/several-changes", NotApplicable, ["BRK-3"],
+    SeveralChanges, "BRK-3/several-changes", ["BRK-3"],
         "A partition has changed several times between two images, so only PART-1 judges the election.";
-    UnknownRelease, "BRK-2/unknown-release", NotApplicable, ["BRK-2"],
+    UnknownRelease, "BRK-2/unknown-release", ["BRK-2"],
         "An unfenced broker is not a process of this run, so its release is unknown.";
-    ServesAgain, "BRK-6/serves-again", NotApplicable, ["BRK-6"],
+    ServesAgain, "BRK-6/serves-again", ["BRK-6"],
         "The mark of a controlled shutdown stays until the next registration, also on a broker that asks to serve again.";
-    ReplacedDirectories, "DIR-1/registration", NotApplicable, ["DIR-1"],
+    ReplacedDirectories, "DIR-1/registration", ["DIR-1"],
         "A registration replaces the directories of a leader's broker without a report that any has failed.";
-    OwnRegistration, "FEAT-3/active-controller", NotApplicable, ["FEAT-3"],
+    OwnRegistration, "FEAT-3/active-controller", ["FEAT-3"],
         "The active controller knows its own levels, and its registration may be that of an earlier process.";
-    KRaftVersion, "FEAT-3/kraft-version", NotApplicable, ["FEAT-3", "BRK-2", "FEAT-4"],
+    KRaftVersion, "FEAT-3/kraft-version", ["FEAT-3", "BRK-2", "FEAT-4"],
         "Raft keeps kraft.version, so a level of it in a metadata record has no effect.";
-    RetiredRecord, "FEAT-2/retired-record", NotApplicable, ["FEAT-2"],
+    RetiredRecord, "FEAT-2/retired-record", ["FEAT-2"],
         "Only the first levels of metadata.version define a version of this record.";
-    NotANumber, "META-2/not-a-number", NotApplicable, ["META-2"],
+    NotANumber, "META-2/not-a-number", ["META-2"],
         "Kafka accepts NaN as the value of a quota.";
-    ConcurrentRequest, "LIN-4/overlap", NotApplicable, ["LIN-4", "LIN-5"],
+    ConcurrentRequest, "LIN-4/overlap", ["LIN-4", "LIN-5"],
         "Another request, the bootstrap or a change of the leader may explain why the committed metadata do not match a response.";
-    ConfigNotDeleted, "LIN-4/dropped-config", NotApplicable, ["LIN-4"],
+    ConfigNotDeleted, "LIN-4/dropped-config", ["LIN-4"],
         "A controller that has dropped a config writes no record to delete it.";
-    RepeatedItem, "LIN-4/subtraction", NotApplicable, ["LIN-4"],
+    RepeatedItem, "LIN-4/subtraction", ["LIN-4"],
         "A subtraction from a list removes only one of several equal items.";
-    DeposedController, "LIN-2/deposed-controller", NotApplicable, ["LIN-2", "BRK-4", "BRK-7", "LIN-1"],
+    DeposedController, "LIN-2/deposed-controller", ["LIN-2", "BRK-4", "BRK-7", "LIN-1"],
         "A deposed controller responds from its own metadata, which may be old, or have records that were truncated.";
-    UncommittedState, "LIN-2/uncommitted-state", NotApplicable, ["LIN-2"],
+    UncommittedState, "LIN-2/uncommitted-state", ["LIN-2"],
         "Kafka refuses a registration, a heartbeat or the unregistration of a controller at once, even because of an uncommitted \
          record.";
-    Inconclusive, "LIN-2/inconclusive", NotApplicable, ["LIN-2"],
+    Inconclusive, "LIN-2/inconclusive", ["LIN-2"],
         "A timeout, an unexpected error or the response of a node that does not lead says nothing about the metadata.";
-    Undetermined, "LIN-2/undetermined", NotApplicable, ["LIN-2"],
+    Undetermined, "LIN-2/undetermined", ["LIN-2"],
         "The log does not determine whether a request is refused, as when that depends on a broker's session.";
-    UnmodelledResponse, "LIN-2/form-not-modelled", NotApplicable, ["LIN-2"],
+    UnmodelledResponse, "LIN-2/form-not-modelled", ["LIN-2"],
         "LIN-2 does not predict the response to this form of a request. Only LIN-3 judges it.";
-    ConcurrentConfig, "LIN-2/concurrent-config", NotApplicable, ["LIN-2"],
+    ConcurrentConfig, "LIN-2/concurrent-config", ["LIN-2"],
         "Another request may have changed a broker's config in the batch that enables eligible leader replicas.";
-    RepeatedChange, "LIN-1/repeated-change", NotApplicable, ["LIN-1"],
+    RepeatedChange, "LIN-1/repeated-change", ["LIN-1"],
         "A refused change was committed, but another request has asked for it too.";
-    VersionUpdate, "LIN-1/version-update", NotApplicable, ["LIN-1"],
-        "A refused update of metadata.version or kraft.version has taken effect, perhaps by the bootstrap or by another request.";
-    AdoptedDecision, "LIN-3/adopted-decision", NotApplicable, ["LIN-3"],
+    AdoptedDecision, "LIN-3/adopted-decision", ["LIN-3"],
         "The model knows a time or an offset only as a range, or Kafka chooses at random, so it adopts the controller's decision.";
-    LateLeader, "LOG-1/late-leader", NotApplicable, ["LOG-1"],
+    LateLeader, "LOG-1/late-leader", ["LOG-1"],
         "A late vote has made a node the leader of an epoch that has ended. It lacks committed records, and can commit nothing.";
-    DeletedRecords, "LOG-2/deleted-records", NotApplicable, ["LOG-2"],
+    DeletedRecords, "LOG-2/deleted-records", ["LOG-2"],
         "A log does not begin at offset 0, so its batches are compared without the earlier ones, and old no-op records not at all.";
-    DroppedVote, "LDR-1/dropped-vote", NotApplicable, ["LDR-1"],
+    DroppedVote, "LDR-1/dropped-vote", ["LDR-1"],
         "A replica may drop its vote once it knows the leader, and then restarts without it.";
-    ReplacedDisk, "LDR-2/replaced-disk", NotApplicable, ["LDR-2", "LDR-1"],
-        "A node whose files were changed from outside may have lost its epoch and its vote.";
-    UnconfirmedRemoval, "LDR-4/unconfirmed-removal", NotApplicable, ["LDR-4"],
+    ReplacedDisk, "LDR-2/replaced-disk", ["LDR-2", "LDR-1"],
+        "A node has lost its epoch or its vote, because its files were changed from outside.";
+    UnconfirmedRemoval, "LDR-4/unconfirmed-removal", ["LDR-4"],
         "A leader that is no longer a voter must resign only once it has confirmed its removal.";
-    EarlierError, "RPC-1/earlier-error", NotApplicable, ["RPC-1"],
+    EarlierError, "RPC-1/earlier-error", ["RPC-1"],
         "Kafka refuses a malformed request before it checks the epoch and the receiver.";
-    RepeatedVote, "RPC-1/repeated-vote", NotApplicable, ["RPC-1"],
+    RepeatedVote, "RPC-1/repeated-vote", ["RPC-1"],
         "A voter repeats its vote without comparing the logs again, although its own has grown.";
-    EmptyLog, "RPC-1/empty-log", NotApplicable, ["RPC-1"],
+    EmptyLog, "RPC-1/empty-log", ["RPC-1"],
         "The voter has only a snapshot, so its log is not compared with the candidate's.";
 }

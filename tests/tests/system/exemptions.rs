@@ -1,6 +1,6 @@
 //! Every exemption inside a check is a skip, which the JSON of a run counts.
 
-use invariants::{Skip, SkipKind};
+use invariants::Skip;
 use kraftsim::Exit;
 use kraftsim_tests::repository;
 use serde_json::{Value, json};
@@ -23,7 +23,7 @@ fn each_exemption_is_counted_in_a_scenario_that_needs_it() {
             panic!("a row has three columns: {row}");
         };
         let skip = Skip::ALL.iter().find(|skip| skip.name() == name).unwrap();
-        assert_eq!(skip.kind(), SkipKind::NotApplicable, "{name}");
+        assert!(skip.is_exemption(), "{name}");
         let checks = checks_of(path);
         let skipped = checks[skip.invariants()[0]]["skipped"].as_array();
         let entry = skipped
@@ -33,6 +33,16 @@ fn each_exemption_is_counted_in_a_scenario_that_needs_it() {
         let expected = json!(count.parse::<u64>().unwrap());
         assert_eq!(entry.map(|entry| &entry["count"]), Some(&expected), "{row}");
     }
+}
+
+#[test]
+fn a_search_counts_its_exemptions_apart_from_its_other_skips() {
+    let line = "explore --profile full --kafka 4.4.0 --new-only --seeds 1 --no-failures --json";
+    let (_, out, errors) = run_captured(&line.split(' ').collect::<Vec<_>>());
+    let report: Value = serde_json::from_str(&out).expect(&errors);
+    let name = Skip::Inconclusive.name();
+    assert_eq!(report["exemptions"][name]["seeds"], 1);
+    assert_eq!(report["skipped"][name], Value::Null);
 }
 
 #[test]

@@ -107,6 +107,10 @@ impl Invariants {
             .take_if(|(end, _)| *end <= self.logs.committed_end())
             && self.logs.committed_at(end - 1).map(batch_hash) == Some(hash)
         {
+            // The old cluster's checks have judged these records.
+            if let Some(metadata) = &mut self.metadata {
+                metadata.history.coverage.forget(Skip::RecordedLog);
+            }
             let subject = Subject::RecordsBefore(end);
             for skip in [Skip::NewCluster, Skip::ChangedFiles] {
                 summary.skipped_parts.remove(&(skip, subject.clone()));

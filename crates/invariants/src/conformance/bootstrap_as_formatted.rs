@@ -7,9 +7,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use crate::SourceKind;
 use crate::content::{custom_builds_for_version, sets_metadata_version};
 use crate::record_difference::describe_pair;
-use crate::{
-    Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation, Skip,
-};
+use crate::{Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation};
 
 /// Checks that the bootstrap records are committed once, atomically, and as expected from the disk and release of the leader.
 #[derive(Clone, Debug, Default)]
@@ -42,7 +40,7 @@ impl Checker for BootstrapAsFormatted {
                 let epoch = batch.leader_epoch();
                 self.check_single_batch(epoch, batch.base_offset(), batch.metadata())?;
                 batch.with_offsets().try_for_each(|(offset, record)| {
-                    self.on_committed_record(cx, epoch, offset, record)
+                    self.on_committed_record(epoch, offset, record)
                 })
             }
             _ => Ok(()),
@@ -134,7 +132,6 @@ impl BootstrapAsFormatted {
 
     fn on_committed_record(
         &mut self,
-        cx: &mut Context<'_>,
         epoch: i32,
         offset: i64,
         record: &VersionedRecord,
@@ -153,10 +150,6 @@ impl BootstrapAsFormatted {
             MetadataRecord::EndTransaction(_) => match self.open_transaction.take() {
                 Some((start_epoch, start_offset)) => {
                     self.mark_bootstrapped(start_offset)?;
-                    cx.excuse_if(
-                        !self.expected.contains_key(&start_epoch),
-                        Skip::UnknownRequest,
-                    );
                     self.check_records(start_epoch, &self.open_transaction_records)
                 }
                 None => Ok(()),

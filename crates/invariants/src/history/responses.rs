@@ -367,11 +367,6 @@ impl Responses {
             .is_some_and(|epoch| self.last_led_epochs.values().any(|other| *other > epoch))
     }
 
-    /// Whether the current batch was written before the run.
-    fn is_before_run(&self) -> bool {
-        Some(self.last_committed_epoch) < self.first_epoch
-    }
-
     fn begin_batch(&mut self, model: &Replay, batch: &CommittedBatch) {
         let old_epoch = std::mem::replace(&mut self.last_committed_epoch, batch.leader_epoch());
         if old_epoch != self.last_committed_epoch {
@@ -382,7 +377,8 @@ impl Responses {
         if batch.is_control() && voter_set(batch).is_some() {
             self.voters_offset = Some(batch.last_offset());
         }
-        self.needs_no_request = model.state.level(METADATA_VERSION) == 0 || self.is_before_run();
+        self.needs_no_request = model.state.level(METADATA_VERSION) == 0
+            || Some(self.last_committed_epoch) < self.first_epoch;
         let enables_elr = batch.metadata().iter().any(|entry| {
             matches!(&entry.record, MetadataRecord::FeatureLevel(feature)
                 if feature.name == ELR && feature.feature_level > 0)
@@ -416,7 +412,7 @@ impl Responses {
         }
         // These texts are frozen, because run hashes cover them.
         let change = match (record, change.filter(|change| !self.was_requested(change))) {
-            _ if model.is_in_transaction() => return Ok(()),
+            _ if self.needs_no_request || model.is_in_transaction() => return Ok(()),
             (MetadataRecord::UnregisterController(change), _)
                 if !self
                     .registration_counts
@@ -437,11 +433,6 @@ impl Responses {
             }
             _ => return Ok(()),
         };
-        if self.needs_no_request {
-            self.coverage
-                .excuse_if(self.is_before_run(), Skip::UnknownRequest);
-            return Ok(());
-        }
         Err(Breach::UnrequestedChange { change })
     }
 

@@ -2,6 +2,7 @@
 
 mod brokers;
 mod cluster;
+mod exemptions;
 mod operations;
 mod partitions;
 mod records;

@@ -1,6 +1,7 @@
 //! LDR-2: the epoch of a replica never decreases.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use records::NodeId;
 
@@ -8,10 +9,19 @@ use super::{Fact, Promise};
 use crate::{Breach, Context, Skip};
 
 /// The epoch of a replica must never decrease, in memory or on disk.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub struct MonotonicEpoch {
     in_memory: BTreeMap<NodeId, i32>,
     on_disk: BTreeMap<NodeId, i32>,
+    /// The epoch of each node before its files were changed, until its next process shows one.
+    replaced: BTreeMap<NodeId, i32>,
+}
+
+/// This output is hashed to detect equal simulation states, so it omits what only the count of an exemption needs.
+impl fmt::Debug for MonotonicEpoch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (&self.in_memory, &self.on_disk).fmt(f)
+    }
 }
 
 impl Promise for MonotonicEpoch {
@@ -26,7 +36,7 @@ impl Promise for MonotonicEpoch {
         let (location, epochs, epoch) = match *fact {
             Fact::DiskReplaced => {
                 self.in_memory.remove(&node);
-                cx.excuse_if(self.on_disk.remove(&node).is_some(), Skip::ReplacedDisk);
+                self.replaced.extend(self.on_disk.remove_entry(&node));
                 return Ok(());
             }
             Fact::Epoch(epoch) => ("memory", &mut self.in_memory, epoch),
@@ -35,6 +45,10 @@ impl Promise for MonotonicEpoch {
         };
         let previous = epochs.insert(node, epoch);
         cx.coverage.mark_if(previous.is_some());
+        cx.excuse_if(
+            self.replaced.remove(&node) > Some(epoch),
+            Skip::ReplacedDisk,
+        );
         match previous {
             Some(previous) if previous > epoch => Err(Breach::EpochDecreased {
                 place: location,

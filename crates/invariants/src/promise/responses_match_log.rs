@@ -97,11 +97,6 @@ impl Promise for ResponsesMatchLog {
     }
 }
 
-/// Whether a feature is one whose committed levels are not matched with requests, because a bootstrap can set it outside a transaction.
-fn is_version(feature: &str) -> bool {
-    [KRAFT_VERSION, METADATA_VERSION].contains(&feature)
-}
-
 impl ResponsesMatchLog {
     /// The metadata at the end of the last epoch that `node` has led, if a later epoch has committed a batch.
     fn deposed_state(&self, node: NodeId) -> Option<&CommittedMetadata> {
@@ -204,7 +199,8 @@ impl ResponsesMatchLog {
                 let (name, level) = (record.name.clone(), record.feature_level);
                 metadata.levels.insert(name.clone(), level);
                 // No client requested the levels in the bootstrap transaction.
-                let is_exempt = self.pre_transaction.is_some() || is_version(&name);
+                let is_exempt = self.pre_transaction.is_some()
+                    || [KRAFT_VERSION, METADATA_VERSION].contains(&&*name);
                 return (!is_exempt).then_some(AdminChange::SetFeature(name, level));
             }
             MetadataRecord::Topic(record) => {
@@ -253,12 +249,6 @@ impl ResponsesMatchLog {
         let was_committed = self.committed[pending.commits_at_request..].contains(&change);
         let is_in_effect = self.is_in_effect(&change, &self.metadata);
         if outcome == AdminOutcome::Refused {
-            let is_version =
-                matches!(&change, AdminChange::SetFeature(name, _) if is_version(name));
-            cx.excuse_if(
-                is_version && is_in_effect && !pending.was_in_effect,
-                Skip::VersionUpdate,
-            );
             self.refused
                 .push((change.clone(), pending.commits_at_request));
             return if was_committed {

@@ -1,6 +1,7 @@
 //! LDR-1: Raft's election safety property.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use node::HandledRequest;
 use records::NodeId;
@@ -10,15 +11,22 @@ use crate::replica_log::ReplicaLog;
 use crate::{Breach, Context, Skip};
 
 /// There must be at most one leader in each epoch, and each node must have at most one durable vote in each epoch.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub struct SingleLeader {
     leaders: BTreeMap<i32, NodeId>,
     /// The latest durable vote of each node: the epoch and the candidate.
     votes: BTreeMap<NodeId, (i32, NodeId)>,
     /// The nodes whose file still has that vote, and whether each has just started. A running node may drop it once it knows the leader.
     stored: BTreeMap<NodeId, bool>,
-    /// A node that has started after it had dropped a vote, until it has read its file.
-    starting: Option<NodeId>,
+    /// The epoch of each vote that a node need not keep, and why, until the node's next process has read its file.
+    released: BTreeMap<NodeId, (i32, Skip)>,
+}
+
+/// This output is hashed to detect equal simulation states, so it omits what only the count of an exemption needs.
+impl fmt::Debug for SingleLeader {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (&self.leaders, &self.votes, &self.stored).fmt(f)
+    }
 }
 
 impl Promise for SingleLeader {
@@ -34,23 +42,24 @@ impl Promise for SingleLeader {
         let node = cx.node;
         match *fact {
             Fact::DiskReplaced => {
-                self.votes.remove(&node);
+                if let Some((epoch, _)) = self.votes.remove(&node) {
+                    self.released.insert(node, (epoch, Skip::ReplacedDisk));
+                }
                 self.stored.remove(&node);
             }
-            Fact::Started => {
-                self.stored.entry(node).and_modify(|is_new| *is_new = true);
-                let has_dropped =
-                    self.votes.contains_key(&node) && !self.stored.contains_key(&node);
-                self.starting = has_dropped.then_some(node);
-            }
+            Fact::Started => match (self.stored.get_mut(&node), self.votes.get(&node)) {
+                (Some(is_new), _) => *is_new = true,
+                (None, Some((epoch, _))) => {
+                    _ = self.released.insert(node, (*epoch, Skip::DroppedVote))
+                }
+                (None, None) => {}
+            },
             Fact::Election { epoch, voted: None } => {
+                if let Some((vote_epoch, skip)) = self.released.remove(&node) {
+                    cx.excuse_if(vote_epoch == epoch, skip);
+                }
                 let is_new = self.stored.remove(&node) == Some(true);
-                let has_voted = self.votes.get(&node).is_some_and(|vote| vote.0 == epoch);
-                cx.excuse_if(
-                    self.starting.take() == Some(node) && has_voted,
-                    Skip::DroppedVote,
-                );
-                if is_new && has_voted {
+                if is_new && self.votes.get(&node).is_some_and(|vote| vote.0 == epoch) {
                     return Err(Breach::VoteForgotten {
                         subject: format!("the vote of epoch {epoch}"),
                         offset: cx.logs.replica(node).map_or(0, ReplicaLog::end_offset),
@@ -74,7 +83,7 @@ impl Promise for SingleLeader {
             } => {
                 cx.coverage.mark();
                 self.stored.insert(node, false);
-                self.starting = None;
+                self.released.remove(&node);
                 let previous_vote = self.votes.insert(node, (epoch, voted));
                 if let Some((previous_epoch, previous_candidate)) = previous_vote
                     && previous_epoch == epoch

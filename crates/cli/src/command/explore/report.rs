@@ -107,6 +107,7 @@ struct Document<'a> {
     #[serde(rename = "excused")]
     accepted: BTreeMap<String, verdict::SeedCount>,
     skipped: BTreeMap<String, verdict::SeedCount>,
+    exemptions: BTreeMap<String, verdict::SeedCount>,
     checks: checks::Document,
     #[serde(flatten)]
     jars: Option<jars::Document<'a>>,
@@ -162,7 +163,8 @@ fn print(
             rules_not_consulted: &summary.without_effect,
             accept: &args.accept,
             accepted: verdict::document(&summary.excused),
-            skipped: verdict::document(&summary.skipped),
+            skipped: verdict::skips(&summary.skipped, false),
+            exemptions: verdict::skips(&summary.skipped, true),
             checks: checks::document(&summary.checks()),
             jars: jars::document(args, summary),
             failed_earlier: earlier_failures,

@@ -142,6 +142,17 @@ pub(super) struct SeedCount {
     first_seed: u64,
 }
 
+/// Like [`document`], for either the exemptions or the other skips.
+pub(super) fn skips(counts: &Counts<String>, are_exemptions: bool) -> BTreeMap<String, SeedCount> {
+    let is_exemption = |name: &str| {
+        let mut skips = invariants::Skip::ALL.iter();
+        skips.any(|skip| skip.name() == name && skip.is_exemption())
+    };
+    let mut skips = document(counts);
+    skips.retain(|name, _| is_exemption(name) == are_exemptions);
+    skips
+}
+
 pub(super) fn document(counts: &Counts<String>) -> BTreeMap<String, SeedCount> {
     let entries = counts.iter().map(|(name, count)| {
         let (seeds, first_seed) = (count.times, count.first_seed);

@@ -18,7 +18,7 @@ use records::{NodeId, Uuid};
 use crate::inspection::{Inspection, LeaderSettings};
 use crate::logs::Logs;
 use crate::metadata_checks::MetadataChecks;
-use crate::{CommittedBatch, Observation, Observed, Symptom, testing};
+use crate::{CommittedBatch, Observation, Observed, Skip, Symptom, testing};
 
 pub(super) const SESSION: Time = Time::from_secs(9);
 pub(super) const MIN_ISR: &str = "min.insync.replicas";
@@ -212,6 +212,14 @@ impl Cluster {
         cluster.now = SESSION + SESSION;
         assert_eq!(cluster.symptoms, []);
         cluster
+    }
+
+    /// The exemptions that the promises have needed.
+    pub(super) fn excused(&self) -> Vec<(Skip, u64)> {
+        let promises = self.checks.all().into_iter();
+        promises
+            .flat_map(|(_, _, coverage)| coverage.excused())
+            .collect()
     }
 
     fn inspect(&mut self, event: &Inspection<'_>) {
