@@ -5,13 +5,13 @@ use std::sync::Arc;
 use engine::judge::{AcceptedBugs, Judgement, Policy, Status};
 use engine::playback::{Options, attempt};
 use engine::run::BugOverrides;
-use invariants::known_failures::findings;
-use releases::{ActiveRule, KNOWN_BUGS, Release};
+use releases::{ActiveRule, Release};
 use search::Failure;
 use search::explore::{CoverageEvent, Exploration, SeedOutcome, keeps_frozen_run};
 use upgrade::profile::Scope;
 use upgrade::{Checker, Generator};
 
+use crate::compat;
 use crate::profile_paths::ProfilePaths;
 use crate::result::{CoveragePoint, Replay, SeedResult, ViolationRecord, to_strings};
 use crate::stored_checks::StoredChecks;
@@ -139,17 +139,11 @@ impl Campaign {
     }
 
     fn accepted_in(&self, seed: u64) -> AcceptedBugs {
-        if !self.accepts_latest_causes || keeps_frozen_run(seed) {
-            return self.accepted().clone();
+        if self.accepts_latest_causes {
+            compat::accepted_with_latest_as_default(&self.accepted, seed)
+        } else {
+            self.accepted.clone()
         }
-        let AcceptedBugs::Only(names) = self.accepted() else {
-            return AcceptedBugs::All;
-        };
-        // The list can have signatures, which `All` would lose.
-        let known = KNOWN_BUGS.iter().map(|bug| bug.id);
-        let known = known.chain(findings().map(|(name, _)| name));
-        let known = known.chain(invariants::bugs_of_real_nodes());
-        AcceptedBugs::Only(known.map(str::to_owned).chain(names.clone()).collect())
     }
 
     pub(crate) fn accepted(&self) -> &AcceptedBugs {
@@ -262,14 +256,18 @@ impl Campaign {
     }
 
     fn judge(&self, exploration: &Exploration, outcome: &SeedOutcome) -> Judgement {
-        let mut judgement = Judgement::of(
-            &outcome.violations,
+        let mut judgement = Judgement::new(
             outcome.check_summary().clone(),
             Policy::for_random_runs(self.accepted_in(outcome.seed)),
         );
-        // A random run expects no violations, so `causes` returns one entry for each failed violation, in the same order.
-        judgement.attribute(Status::Failed, &exploration.bug_overrides().with, |_| {
-            exploration.causes(outcome)
+        let injected = &exploration.bug_overrides().with;
+        judgement.attribute(Status::Failed, injected, |violations| {
+            let all: Vec<_> = (outcome.all_violations().zip(exploration.causes(outcome))).collect();
+            let causes_of = |violation| {
+                let entry = all.iter().find(|(other, _)| *other == violation);
+                entry.map(|(_, causes)| causes.clone()).unwrap_or_default()
+            };
+            violations.iter().map(causes_of).collect()
         });
         judgement
     }
@@ -281,14 +279,13 @@ impl Campaign {
         outcome
             .reached
             .extend(covered_rules.into_iter().map(CoverageEvent::from));
-        let (mut violations, mut excused, mut has_hidden) = (Vec::new(), BTreeSet::new(), false);
+        let (mut violations, mut excused) = (Vec::new(), BTreeSet::new());
         let judgement = self.judge(exploration, &outcome);
         // The summary counts each record as one failed seed, so record a failure only once, even if several nodes have it.
         let mut seen_failures = BTreeSet::new();
         for entry in judgement.violations() {
             let (violation, causes) = (&entry.violation, entry.causes.iter().flatten().copied());
             if judgement.status(entry) == Status::Accepted {
-                has_hidden |= entry.is_hashed();
                 excused.extend(causes);
             } else if seen_failures.insert((Failure::of(violation), &entry.causes)) {
                 violations.push(ViolationRecord::of(violation, to_strings(causes)));
@@ -300,7 +297,7 @@ impl Campaign {
             hash: outcome.hash,
             violations,
             description: format!("{label}{}", outcome.drawn), // `drawn` describes the generated cluster.
-            has_hidden,
+            has_hidden: compat::counts_as_hidden(&judgement),
             excused: to_strings(excused),
             skipped: to_strings(
                 skipped
@@ -321,6 +318,7 @@ impl Campaign {
             recovery_us: outcome.recovered_in.map(determinism::Time::as_micros),
             ..SeedResult::default()
         };
+        result.mark_injected(&exploration.bug_overrides().with);
         if exploration.releases().any(Release::runs_on_jars) {
             let releases: Vec<_> = exploration.releases().collect();
             result.record_jar_violations(&judgement, &releases, &self.accepted_in(seed));
@@ -374,14 +372,10 @@ impl Campaign {
         for line in steps.chain(recovery) {
             writeln!(description, "  {line}").expect("writing to a string cannot fail");
         }
-        // `outcome.scenario()` reports only the violations that are part of the run's hash, and most process exits are not.
-        let has_unhashed_failure = !outcome.check_summary().exits.is_empty()
-            && self
-                .judge(exploration, &outcome)
-                .failures()
-                .any(|entry| !entry.is_hashed());
+        let judge = || self.judge(exploration, &outcome);
         let has_fault = !outcome.check_summary().logged_faults.is_empty();
-        let (hash, scenario, violations) = if has_unhashed_failure || has_fault {
+        let (hash, scenario, violations) = if has_fault || compat::needs_version_2(&outcome, judge)
+        {
             let scenario = outcome.scenario_with_all_violations();
             let run = attempt(&scenario, &Options::default(), &mut |_| Err(String::new()));
             let hash = run.map_or(outcome.hash, |(run, _)| run.hash());

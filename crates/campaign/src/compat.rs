@@ -1,11 +1,92 @@
-//! Handles the strings that cannot change because stored files contain them, and keeps older method names.
+//! Keeps what earlier releases stored and accepted: frozen strings, the fields of shards, defaults, and older method names.
 
 use determinism::deprecated_aliases;
-use search::explore::{FaultContract, Recipe};
+use engine::judge::{AcceptedBugs, JudgedViolation, Judgement, Status};
+use invariants::known_failures::findings;
+use releases::KNOWN_BUGS;
+use search::explore::{FaultContract, Recipe, SeedOutcome, keeps_frozen_run};
+use serde_json::Value;
 
 use crate::profile::ProfileKind;
 pub use crate::profile::ProfileKind as SeedKind;
+use crate::result::{PathOutcome, is_injected};
+use crate::result_counts::ResultCounts;
 use crate::seeds::Seeds;
+use crate::summary::Summary;
+
+/// What a seed accepts if `--for` has selected the profile `latest`. Only the runs that the earlier default had too can fail for a
+/// known bug, unless the user accepts nothing.
+pub(crate) fn accepted_with_latest_as_default(accepted: &AcceptedBugs, seed: u64) -> AcceptedBugs {
+    match accepted {
+        _ if keeps_frozen_run(seed) => accepted.clone(),
+        AcceptedBugs::Exactly(_) => accepted.clone(),
+        // The list can have signatures, which `All` would lose.
+        AcceptedBugs::Only(names) => {
+            let known = KNOWN_BUGS.iter().map(|bug| bug.id);
+            let known = known.chain(findings().map(|(name, _)| name));
+            let known = known.chain(invariants::bugs_of_real_nodes());
+            AcceptedBugs::Only(known.map(str::to_owned).chain(names.clone()).collect())
+        }
+        _ => AcceptedBugs::All,
+    }
+}
+
+/// Whether the JSON key `hidden` counts this run. It omits the accepted violations that the run hash omits.
+pub(crate) fn counts_as_hidden(judgement: &Judgement) -> bool {
+    (judgement.with_status(Status::Accepted)).any(JudgedViolation::is_hashed)
+}
+
+/// Whether the seed fails for a violation that version 1 of the scenario language, in which seeds are written, does not report.
+pub(crate) fn needs_version_2(outcome: &SeedOutcome, judge: impl FnOnce() -> Judgement) -> bool {
+    outcome.all_violations().count() > outcome.violations.len()
+        && judge().failures().any(|entry| !entry.is_hashed())
+}
+
+/// Derives the results of a shard that has none. It counts each accepted cause, but not the seeds that have any, so the number of known
+/// bugs can be too high. `options` are those of the shard.
+pub(crate) fn add_missing_results(summary: &mut Summary, options: &Value) {
+    if summary.results.total() > 0 {
+        return;
+    }
+    let injected: Vec<String> = serde_json::from_value(options["with"].clone()).unwrap_or_default();
+    for result in &mut summary.failures {
+        result.mark_injected(&injected);
+    }
+    let of_injected = summary
+        .failed_for
+        .iter()
+        .filter(|(causes, _)| causes.iter().any(|cause| is_injected(cause, &injected)));
+    let failed = of_injected
+        .fold(summary.new, |sum, (_, count)| {
+            sum.saturating_add(count.times)
+        })
+        .min(summary.failed);
+    let seeds = summary
+        .seed_count()
+        .saturating_sub(summary.pending.len() as u64);
+    let rest = seeds.saturating_sub(summary.failed);
+    let as_expected = summary.ends.times(&PathOutcome::Documented).min(rest);
+    let accepted = if summary.ends.iter().next().is_some() {
+        (rest - as_expected).saturating_sub(summary.ends.times(&PathOutcome::Completed))
+    } else {
+        let counts = || summary.excused.iter().map(|(_, count)| count.times);
+        let at_most = counts()
+            .fold(0, u64::saturating_add)
+            .max(summary.hidden)
+            .min(rest);
+        let at_least = counts()
+            .fold(summary.hidden, u64::max)
+            .saturating_sub(summary.failed);
+        summary.has_estimated_results = at_least < at_most;
+        at_most
+    };
+    summary.results = ResultCounts {
+        passed: rest - as_expected - accepted,
+        as_expected,
+        known_bug: summary.failed - failed + accepted,
+        failed,
+    };
+}
 
 /// Phrases of the frozen descriptions, each with its replacement.
 const PHRASES: [(&str, &str); 6] = [

@@ -13,7 +13,7 @@
 //! let campaign = Campaign::from_exploration(Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?, false);
 //! let mut summary = Summary::of(&campaign.run_seed(2, &[]));
 //! summary.merge(Summary::of(&campaign.run_seed(1, &[])))?;
-//! assert_eq!((summary.seed_count(), summary.failed), (2, 0));
+//! assert_eq!((summary.seed_count(), summary.results.passed), (2, 2));
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
@@ -34,6 +34,7 @@ mod profile;
 mod profile_file;
 mod profile_paths;
 mod result;
+mod result_counts;
 mod resume;
 mod runner;
 pub mod runs_hash;
@@ -61,6 +62,7 @@ pub use result::{
     CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, Transition,
     ViolationRecord,
 };
+pub use result_counts::ResultCounts;
 pub use resume::has_resumable_seeds;
 pub use runner::{Runner, StopReason};
 pub use seeds::{ParseSeedsError, Seeds, UNBOUNDED};

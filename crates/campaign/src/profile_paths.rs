@@ -63,7 +63,7 @@ impl ProfilePaths {
             (
                 judged.judgement.passed(),
                 judged.causes.clone(),
-                PathFailure::of(judged.deciding_outcome()),
+                PathFailure::of(judged),
             )
         };
         let mut smallest = self.judge(&self.path(seed), seed, &AcceptedBugs::All);
@@ -83,7 +83,7 @@ impl ProfilePaths {
             seed,
             hash: outcome.rehearsal.hash,
             scenario: outcome.scenario(),
-            violations: outcome.violations().to_vec(),
+            violations: outcome.all_violations().cloned().collect(),
             description: outcome.to_string(),
             steps: path
                 .steps()
@@ -134,7 +134,7 @@ impl ProfilePaths {
         let unsupported_step = outcome
             .unsupported_operation()
             .map(|step| step.name().to_owned());
-        SeedResult {
+        let mut result = SeedResult {
             seed,
             hash: outcome.rehearsal.hash,
             description: format!("{}{}", outcome.topology, outcome.path),
@@ -142,8 +142,7 @@ impl ProfilePaths {
             path: Some(PathResult {
                 end,
                 is_rejected: end == PathOutcome::KnownCause && !is_accepted,
-                new_failure: (end == PathOutcome::Unknown)
-                    .then(|| PathFailure::of(judged.deciding_outcome())),
+                new_failure: (end == PathOutcome::Unknown).then(|| PathFailure::of(&judged)),
                 causes: to_strings(causes.iter().copied()),
                 classification: (unsupported_step.is_none() || has_no_violation)
                     .then(|| (unsupported_step, outcome.kind().name().to_owned())),
@@ -155,6 +154,8 @@ impl ProfilePaths {
             skipped: to_strings(judged.audited.is_none().then_some(Skip::Audit.name())),
             checks: StoredChecks::of(&judgement.checks()),
             ..SeedResult::default()
-        }
+        };
+        result.mark_injected(&self.bug_overrides.with);
+        result
     }
 }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use engine::judge::RunResult;
 use invariants::{LoggedFault, Violation};
 use node::ExitReason;
 use scenario::Scenario;
@@ -9,7 +10,7 @@ use search::Failure;
 use search::explore::CoverageEvent;
 use serde::{Deserialize, Serialize};
 use upgrade::Stage;
-use upgrade::profile::{Outcome, OutcomeKind};
+use upgrade::profile::{JudgedOutcome, OutcomeKind};
 
 /// The result of one seed of any profile.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +28,9 @@ pub struct SeedResult {
     pub logged_faults: Vec<ViolationRecord>,
     /// Whether violations were omitted from `violations` because their cause is an accepted known bug.
     pub has_hidden: bool,
+    /// Whether a bug that was injected into the run is among the causes of its violations.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_injected_cause: bool,
     /// The accepted known causes of the seed's failures. They do not fail the campaign.
     #[serde(default)]
     pub excused: Vec<String>,
@@ -109,6 +113,31 @@ impl SeedResult {
         !self.violations.is_empty()
             || self.is_new()
             || self.path.as_ref().is_some_and(|path| path.is_rejected)
+    }
+
+    /// The result of the seed, whatever the campaign accepts. A failure that the baseline has too counts as a known bug.
+    pub fn result(&self) -> RunResult {
+        let end = self.path.as_ref().map(|path| path.end);
+        if self.is_new() || self.has_injected_cause {
+            RunResult::Failed
+        } else if self.has_failed()
+            || self.has_hidden
+            || !self.excused.is_empty()
+            || end == Some(PathOutcome::KnownCause)
+        {
+            RunResult::KnownBug
+        } else if end == Some(PathOutcome::Documented) {
+            RunResult::AsExpected
+        } else {
+            RunResult::Passed
+        }
+    }
+
+    /// Records whether one of the `injected` bugs is among the causes of the seed's failures.
+    pub(crate) fn mark_injected(&mut self, injected: &[String]) {
+        let causes = self.violations.iter().flat_map(|record| &record.known_bugs);
+        let mut causes = causes.chain(self.path.iter().flat_map(|path| &path.causes));
+        self.has_injected_cause = causes.any(|cause| is_injected(cause, injected));
     }
 
     /// The seed's earliest violation with the same known or likely causes as `later`; `None` if `later` is itself the earliest.
@@ -374,8 +403,15 @@ pub struct PathFailure {
 }
 
 impl PathFailure {
-    pub(crate) fn of(outcome: &Outcome) -> Self {
-        Self::new(outcome.violations().first(), outcome.kind())
+    pub(crate) fn of(judged: &JudgedOutcome) -> Self {
+        // The judgement also has a violation that only stands for an unexpected outcome, which the kind describes.
+        let runs = || judged.audited.iter().chain([&judged.outcome]);
+        let reported = judged.judgement.violations().filter(|entry| {
+            runs().any(|run| run.all_violations().any(|other| *other == entry.violation))
+        });
+        let first = reported.min_by_key(|entry| entry.causes.iter().flatten().next().is_some());
+        let violation = first.map(|entry| &entry.violation);
+        Self::new(violation, judged.deciding_outcome().kind())
     }
 
     pub(crate) fn of_violation(violation: &Violation) -> Self {
@@ -446,6 +482,11 @@ pub struct Replay {
     pub description: String,
     /// The steps of an upgrade path.
     pub steps: Vec<String>,
+}
+
+pub(crate) fn is_injected(cause: &str, injected: &[String]) -> bool {
+    let mut ids = injected.iter();
+    ids.any(|id| releases::Rules::known_bug(id) == Ok(cause))
 }
 
 pub(crate) fn to_strings<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<String> {

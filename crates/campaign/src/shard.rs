@@ -118,12 +118,13 @@ impl ShardFile {
         let document: Value =
             serde_json::from_str(&text).map_err(|error| unreadable(&error.to_string()))?;
         format_version::check_json(&document).map_err(|newer| newer.at(path))?;
-        let file: ShardFile =
+        let mut file: ShardFile =
             serde_json::from_value(document).map_err(|error| unreadable(&error.to_string()))?;
         let checksummed = text.trim_end().split_once(',').unwrap_or_default().1;
         if text.trim_end() != with_checksum(checksummed) {
             Err(unreadable("content that does not match its checksum"))
         } else if file.is_consistent() {
+            crate::compat::add_missing_results(&mut file.summary, &file.options);
             Ok(file)
         } else {
             Err(unreadable(

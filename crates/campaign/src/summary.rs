@@ -1,7 +1,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::judge::Checks;
+use engine::judge::{Checks, RunResult};
 use files::limits::MAX_FAILURES_KEPT;
 use invariants::Skip;
 use serde::{Deserialize, Serialize};
@@ -12,6 +12,7 @@ use crate::counts::Counts;
 use crate::result::{
     CoveragePoint, PathEvent, PathFailure, PathOutcome, SeedResult, Transition, ViolationRecord,
 };
+use crate::result_counts::ResultCounts;
 use crate::runs_hash::RunsHash;
 use crate::stored_checks::StoredChecks;
 
@@ -23,7 +24,13 @@ const MAX_LISTED_SEEDS: usize = 10;
 pub struct Summary {
     /// The run hashes of each seed range, keyed by its first seed. All are kept, because the digest is order-dependent.
     hashes: BTreeMap<u64, Vec<u64>>,
-    /// Number of seeds that [failed](SeedResult::has_failed).
+    /// Number of seeds with each [result](SeedResult::result).
+    #[serde(default)]
+    pub results: ResultCounts,
+    /// Whether `results` may count seeds that passed as known bugs, because a shard of an earlier release did not tell them apart.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_estimated_results: bool,
+    /// Number of seeds that [fail the campaign](SeedResult::has_failed).
     pub failed: u64,
     /// Number of seeds with a [new](SeedResult::is_new) failure: one without a known cause.
     pub new: u64,
@@ -166,6 +173,11 @@ impl Summary {
         }
     }
 
+    /// The worst result of any seed; `None` if none ran, or if there is [no verdict](Self::has_no_verdict).
+    pub fn result(&self) -> Option<RunResult> {
+        self.results.worst().filter(|_| !self.has_no_verdict())
+    }
+
     /// Whether the patch went untested: it changes classes, and no run has loaded any of them.
     pub fn is_patch_untested(&self) -> bool {
         self.changed_classes.values().max() == Some(&false)
@@ -205,6 +217,7 @@ impl Summary {
         let violated_ids: BTreeSet<_> = result.violations.iter().map(|record| &record.id).collect();
         let known_causes: BTreeSet<_> = causes.filter(|causes| !causes.is_empty()).collect();
         Summary {
+            results: [result.result()].into_iter().collect(),
             failed: result.has_failed().into(),
             new: result.is_new().into(),
             hidden: result.has_hidden.into(),
@@ -251,6 +264,8 @@ impl Summary {
         for (from, hashes) in other.hashes {
             self.add_hashes(from, hashes);
         }
+        self.results.merge(other.results);
+        self.has_estimated_results |= other.has_estimated_results;
         self.failed += other.failed;
         self.new += other.new;
         self.hidden += other.hidden;

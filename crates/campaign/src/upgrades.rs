@@ -111,6 +111,7 @@ impl GeneratedPaths {
             simulated_us: verdict.duration.as_micros() as u64,
             ..SeedResult::default()
         };
+        result.mark_injected(&self.bug_overrides.with);
         let releases = verdict.path.releases();
         if releases.iter().any(|release| release.runs_on_jars()) {
             result.record_jar_violations(judgement, &releases, accepted);

@@ -8,7 +8,7 @@ pub use crate::release_args::OverrideArgs as QuirkArgs;
 #[cfg(test)]
 mod tests;
 
-use campaign::ViolationRecord;
+use campaign::{AcceptedBugs, ViolationRecord};
 use determinism::deprecated_aliases;
 use engine::run::BugOverrides;
 use terminal::Diagnosis;
@@ -27,6 +27,14 @@ impl OutputArgs {
 impl OverrideArgs {
     deprecated_aliases! {
         quirks => overrides(&self) -> Result<BugOverrides, Diagnosis>;
+    }
+}
+
+/// What `--accept` means in `explore` without `--profile latest`: a list also accepts what earlier releases accepted beside it.
+pub(crate) fn accepted_by_explore(option: AcceptedBugs) -> AcceptedBugs {
+    match option {
+        AcceptedBugs::Exactly(names) if !names.is_empty() => AcceptedBugs::Only(names),
+        other => other,
     }
 }
 

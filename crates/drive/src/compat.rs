@@ -23,6 +23,12 @@ impl crate::Drive {
 #[cfg(feature = "schedule")]
 #[doc(hidden)]
 impl crate::schedule::ScheduleSession {
+    /// The violations that the run hash covers, oldest first. [`Self::all_violations`] has the others too.
+    pub fn violations(&self) -> &[invariants::Violation] {
+        self.invariants()
+            .map_or(&[], invariants::Invariants::violations)
+    }
+
     pub fn obey(&mut self, command: &serde_json::Value) -> serde_json::Value {
         self.execute(command)
     }

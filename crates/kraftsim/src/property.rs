@@ -5,7 +5,7 @@
 //!
 //! ```
 //! use kraftsim::Release;
-//! use kraftsim::property::{Checker, Fault, UpgradePath};
+//! use kraftsim::property::{Checker, Fault, RunResult, UpgradePath};
 //!
 //! let path = UpgradePath::builder(Release::V3_9_2)
 //!     .roll(Release::V4_4_0)
@@ -13,6 +13,7 @@
 //!     .finalize()
 //!     .build()?;
 //! let verdict = Checker::strict().check(&path)?;
+//! assert_eq!(verdict.result(), RunResult::Passed);
 //! assert!(verdict.steps[2].makes_quorum_dynamic);
 //! # Ok::<(), kraftsim::property::Error>(())
 //! ```
@@ -20,6 +21,8 @@
 #[cfg(feature = "proptest")]
 mod strategy;
 
+#[doc(inline)]
+pub use crate::judge::RunResult;
 #[doc(inline)]
 pub use simulator::search::upgrade::{
     Brokers, Checker, EarlyUpgrade, Error, Fault, FeatureLevel, FormatOptions, Generator, Hazard,

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{Discriminant, discriminant};
 use std::ops::Range;
 
+use engine::judge::{Policy, Status};
 use engine::observer::{EventData, JournalEvent, ResponseCode};
 use engine::playback::{InputFiles, Options, Trial};
 use engine::{ViolationFilter, run_partially};
@@ -19,7 +20,9 @@ use scenario::verbs::time::Timing;
 use scenario::{Command, Problem, Scenario, Span};
 use world::DownReason;
 
+use super::failure::Failure;
 use super::fewer_nodes::without_node;
+use super::judge::ScenarioInputs;
 use super::removable::{Removable, ends_fault};
 use super::script::{Script, action_of, command_count, is_wait, only_prints_or_checks};
 use super::shrink::{FindFirst, file_loader};
@@ -44,7 +47,7 @@ pub struct ShrunkExpectation {
 }
 
 /// Shrinks the first failed expectation of a scenario, within `event_budget` events. `None` if there is none, or if an invariant
-/// is violated unexpectedly: [`shrink`](fn@crate::shrink) is for that.
+/// is violated without being expected or accepted: [`shrink`](fn@crate::shrink) is for that.
 ///
 /// # Errors
 ///
@@ -56,11 +59,23 @@ pub fn shrink_expectation(
     event_budget: u64,
 ) -> Result<Option<ShrunkExpectation>, Problem> {
     let original = run(scenario, u64::MAX, files)?;
-    let Some(failure) = first_failure(&original).filter(|_| !is_violated(&original)) else {
+    let Some(failure) = first_failure(&original) else {
         return Ok(None);
     };
+    let mut judgement = original.judgement.clone();
+    if judgement.policy.accepted != Policy::default().accepted {
+        let events = original.run.world().events();
+        ScenarioInputs::new(scenario, &Options::default(), files).attribute(&mut judgement, events);
+    }
+    if judgement.first_failure().is_some() {
+        return Ok(None);
+    }
+    let accepted = judgement.with_status(Status::Accepted);
     let mut search = Search {
         best: Vec::new(),
+        accepted: accepted
+            .map(|entry| Failure::of(&entry.violation))
+            .collect(),
         span: failure.span.clone(),
         message: without_time(&failure.message).to_owned(),
         context: None,
@@ -106,8 +121,9 @@ fn first_failure(trial: &Trial) -> Option<&Problem> {
     trial.failures.first().or(trial.failed_requests.first())
 }
 
-fn is_violated(trial: &Trial) -> bool {
-    trial.judgement.failures().next().is_some()
+fn is_violated(trial: &Trial, accepted: &BTreeSet<Failure>) -> bool {
+    let mut failures = trial.judgement.failures();
+    failures.any(|entry| !accepted.contains(&Failure::of(&entry.violation)))
 }
 
 /// Whether this command expects an invariant violation or a process exit that would otherwise fail the scenario.
@@ -179,6 +195,8 @@ struct Search<'a> {
     /// The shortest failing scenario so far. Its statements keep their source spans, which distinguish equal expectations.
     best: Vec<Statement>,
     /// The source span of the failed expectation.
+    /// The violations of the input whose causes it accepts. A shorter scenario may have them too.
+    accepted: BTreeSet<Failure>,
     span: Span,
     message: String,
     /// The cluster state at the original failure; `None` until the commands after the failure are removed.
@@ -251,8 +269,10 @@ impl Search<'_> {
         let is_same = failure.span == self.span && without_time(&failure.message) == self.message;
         let is_comparable =
             |original| FailureContext::of(&trial).has_no_new_failure_cause(original, statements);
-        (is_same && !is_violated(&trial) && self.context.as_ref().is_none_or(is_comparable))
-            .then_some(trial)
+        (is_same
+            && !is_violated(&trial, &self.accepted)
+            && self.context.as_ref().is_none_or(is_comparable))
+        .then_some(trial)
     }
 
     /// Accepts the first of `count` candidates that fails in the same way. Returns whether there was one.

@@ -16,7 +16,7 @@ use super::script::{Script, action_of};
 /// The commands that shrinking may remove.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Removable {
-    /// All commands except those that select the release, its bugs, and whether connection errors are simulated.
+    /// All commands except those that select the release, its bugs, what is accepted, and whether connection errors are simulated.
     Anything,
     /// Only faults. Removing a command that ends a fault, or a request, could make a liveness condition unreachable.
     Faults,
@@ -43,6 +43,7 @@ impl Removable {
                         | Declaration::With(_)
                         | Declaration::Without(_)
                         | Declaration::ConnectionErrors
+                        | Declaration::Accept(_)
                 )
             ),
             Removable::Faults => action_of(command).is_some_and(is_fault),

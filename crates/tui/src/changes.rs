@@ -33,7 +33,7 @@ pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
         lines.extend(printed.iter().map(|line| format!("| {line}")));
     }
     if stop + 1 == replay.stops().len() {
-        let verdict = format!("The run has {}", replay.judgement);
+        let verdict = format!("Result: {}", replay.judgement);
         lines.extend(
             verdict
                 .lines()

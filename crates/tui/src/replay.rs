@@ -1,7 +1,7 @@
 //! [`Replay`]: a scenario that was run, with everything that is needed to show it event by event.
 
 use engine::describe::escape_unprintable;
-use engine::judge::{Judgement, Transcript};
+use engine::judge::{Judgement, Status, Transcript};
 use engine::observer::{EventData, Importance, JournalEntry, JournalEvent};
 use engine::playback::{History, Options, Stop};
 use engine::run::{IdPlaceholders, Run};
@@ -117,8 +117,11 @@ impl Replay {
         entries.any(|entry| match entry.data {
             // A process exit can fail the run without a violation in the journal.
             EventData::Exit(Some(_)) => {
-                let mut failures = self.judgement.failures().map(|failure| &failure.violation);
-                failures.any(|violation| (violation.node, violation.at) == (entry.node, entry.at))
+                let accepted = self.judgement.with_status(Status::Accepted);
+                let mut violations = accepted
+                    .chain(self.judgement.failures())
+                    .map(|entry| &entry.violation);
+                violations.any(|violation| (violation.node, violation.at) == (entry.node, entry.at))
             }
             _ => matches!(entry.what, JournalEvent::Violation(_)),
         })

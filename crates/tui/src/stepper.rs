@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use engine::judge::RunResult;
 use engine::playback::inspect;
 use files::json::Secrets;
 use files::loader::Loader;
@@ -68,10 +69,10 @@ impl Stepper {
     pub(super) fn new(source: &ScenarioText, secrets: Secrets) -> Result<Self, Problem> {
         let mut loader = Loader::for_scenario(&source.path);
         let replay = Replay::new(&source.text, secrets, &mut loader)?;
-        let message = if replay.judgement.passed() {
-            ""
-        } else {
-            "this run fails; its last event says why"
+        let message = match replay.judgement.result() {
+            RunResult::Passed | RunResult::AsExpected => "",
+            RunResult::KnownBug => "this run hits a known bug; its last event says which",
+            _ => "this run fails; its last event says why",
         };
         let file_name = source.path.file_name().unwrap_or_default();
         Ok(Stepper {

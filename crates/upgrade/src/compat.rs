@@ -1,4 +1,4 @@
-//! Aliases that keep the public names of earlier kraftsim releases compiling. This crate does not use them itself.
+//! Aliases that keep the public names of earlier kraftsim releases compiling. It also has what older commands saw of a run.
 
 use determinism::deprecated_aliases;
 use rehearse::Rehearsal;
@@ -9,6 +9,11 @@ pub use crate::profile::{
     ExpectedState as Standing, OutcomeKind as Ending, PathStep as Leg, Transition as Passage,
     UnsupportedOperation as Beyond, fault_names as troubles,
 };
+
+/// The violations for which `matrix` has always failed on jars: those of the run hash, without the strict properties.
+pub(crate) fn failures_of_matrix_cell(run: &Rehearsal) -> Vec<invariants::Violation> {
+    run.violations.clone()
+}
 
 #[doc(hidden)]
 impl Path {

@@ -5,7 +5,7 @@ use std::fmt;
 
 use determinism::Time;
 use engine::describe::shell;
-use engine::judge::{JudgedViolation, Judgement, Status, describe_causes_of};
+use engine::judge::{JudgedViolation, Judgement, RunResult, Status, describe_causes_of};
 use engine::run::BugOverrides;
 use records::feature::KRAFT_VERSION;
 use scenario::action::RELEASE_VERSION;
@@ -18,7 +18,7 @@ use crate::path::UpgradePath;
 use crate::stage::Stage;
 use crate::step::Step;
 
-/// The result of a path or of one step, from the best to the worst.
+/// Whether a path or one step is acceptable, from the best to the worst. [`Verdict::result`] does not depend on what is accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Outcome {
@@ -50,10 +50,11 @@ enum Wording {
 }
 
 impl Wording {
-    fn outcome(self, outcome: Outcome) -> &'static str {
-        match (self, outcome) {
-            (Wording::Standard, Outcome::KnownHazard) => "known bug",
-            _ => outcome.name(),
+    fn outcome(self, outcome: Outcome, result: RunResult) -> String {
+        match (self, outcome, result) {
+            (Wording::Stored, ..) => outcome.name().to_owned(),
+            (_, Outcome::Failed, RunResult::KnownBug) => format!("{result}, not accepted"),
+            _ => result.to_string(),
         }
     }
 
@@ -70,8 +71,10 @@ impl Wording {
 #[non_exhaustive]
 pub struct StepReport {
     pub step: Step,
-    /// The step's result. An invariant is reported only in the step that violates it first.
+    /// Whether the step is acceptable. An invariant is reported only in the step that violates it first.
     pub outcome: Outcome,
+    /// The step's result, whatever the checker accepts.
+    pub result: RunResult,
     /// The injected fault; `None` if none was planned, or if the step fails even without a fault.
     pub fault: Option<InjectedFault>,
     /// For a rollback to the initial release, the stage that the upgrade had reached.
@@ -116,6 +119,14 @@ fn worst_outcome(judgement: &Judgement, is_included: impl Fn(Time) -> bool) -> O
     }
 }
 
+fn worst_result(judgement: &Judgement, is_included: impl Fn(Time) -> bool) -> RunResult {
+    let included = judgement
+        .violations()
+        .filter(|entry| is_included(entry.violation.at));
+    let results = included.map(|entry| judgement.result_of(entry));
+    results.max().unwrap_or(RunResult::Passed)
+}
+
 impl Verdict {
     pub(crate) fn of(execution: Execution<'_>, judgement: Judgement) -> Self {
         let (path, states, executed) = (execution.path, &execution.states, &execution.executed);
@@ -126,11 +137,11 @@ impl Verdict {
                 _ => None,
             };
             let (before, after) = (&states[number.saturating_sub(1)], &states[number]);
+            let is_of_step = |at| executed.iter().position(|(end, _)| at <= *end) == Some(number);
             StepReport {
                 step,
-                outcome: worst_outcome(&judgement, |at| {
-                    executed.iter().position(|(end, _)| at <= *end) == Some(number)
-                }),
+                outcome: worst_outcome(&judgement, is_of_step),
+                result: worst_result(&judgement, is_of_step),
                 fault: *fault,
                 rolls_back: before.stage.filter(|_| after.stage.is_none()),
                 prevents_rollback: upgrade
@@ -160,7 +171,12 @@ impl Verdict {
         }
     }
 
-    /// The worst result of any step.
+    /// Whether the path has passed, hit a known bug, or failed, whatever the checker accepts.
+    pub fn result(&self) -> RunResult {
+        self.judgement.result()
+    }
+
+    /// The worst outcome of any step.
     pub fn outcome(&self) -> Outcome {
         worst_outcome(&self.judgement, |_| true)
     }
@@ -245,7 +261,7 @@ impl Verdict {
         write!(
             f,
             "{}: {}",
-            wording.outcome(self.outcome()),
+            wording.outcome(self.outcome(), self.result()),
             self.path.describe_cluster()
         )?;
         if !self.without_effect.is_empty() {
@@ -256,10 +272,10 @@ impl Verdict {
             let fault = report
                 .and_then(|report| report.fault)
                 .map(|fault| format!("; {fault}"));
-            let outcome = match report.map(|report| report.outcome) {
-                Some(Outcome::Passed) if number == 0 && fault.is_none() => continue,
-                Some(Outcome::Passed) => String::new(),
-                Some(outcome) => format!("  <- {}", wording.outcome(outcome)),
+            let outcome = match report.map(|report| (report.outcome, report.result)) {
+                Some((Outcome::Passed, _)) if number == 0 && fault.is_none() => continue,
+                Some((Outcome::Passed, _)) => String::new(),
+                Some((outcome, result)) => format!("  <- {}", wording.outcome(outcome, result)),
                 None => "  <- not reached".to_owned(),
             };
             write!(

@@ -70,7 +70,8 @@ function violationArticle(run, one, go) {
     element("p", sentence(one.node ? one.what.replace(/^it /, `node ${one.node} `) : one.what), "what"), rule, tools);
   const summary = (id) => {
     const bug = ABOUT.quirks.find(([known]) => known === id);
-    return bug ? `This is the known bug ${id}. ${sentence(bug[1])}` : `This is the known finding ${id}.`;
+    const hit = run.knownBugs[id], harm = hit ? ` Severity ${hit.severity}: ${hit.harm}` : "";
+    return `This is the known bug ${id}.${bug ? ` ${sentence(bug[1])}` : ""}${harm}`;
   };
   if (one.knownBugs && (one.knownBugs.length || !one.permittedBecause)) rule.before(element("p", one.knownBugs.map(summary).join(" ") || (one.documentedBecause ? sentence(one.documentedBecause) : "No known bug explains this.")));
   article.append(what);
@@ -85,17 +86,25 @@ function showUnchecked(run) {
   by("unchecked").textContent = `In this run, ${run.notChecked.join("; ")}`;
 }
 
+// The result of a run, and its class. `held` is false if anything fails the command, as an unexpected result of another run does.
+function resultLabel({ result, held, request, violations }) {
+  if (result === "known-bug") return held ? ["! known bug, accepted", "warning"] : ["✗ known bug, not accepted", "bad"];
+  // A changed run need not do what its scenario waits for.
+  if (!held && request && !violations.length) return ["≠ differs from what the scenario expects", ""];
+  if (!held || result === "failed") return ["✗ failed", "bad"];
+  if (result === "as-expected") return ["✓ as expected: the scenario expects its violation", "good"];
+  return [request ? "✓ passed: no invariant is violated" : "✓ passed", "good"];
+}
+
 function showVerdict(run, go) {
   const [worst] = run.violations, title = run.title ?? (worst && !worst.permittedBecause ? `${worst.id} is violated` : run.file);
   by("title").textContent = run.request ? nameOf(RUNS[numberOf(run)]) : title;
   document.title = `${by("result")?.querySelector("h1").textContent ?? title} – kraftsim`;
-  const shown = run.violations.length ? "passed, with the violation that the scenario expects" : run.request ? "passed: no invariant is violated" : "passed";
-  // A changed run need not do what its scenario waits for.
-  const isOther = run.request && !run.violations.length, failed = isOther ? "≠ differs from what the scenario expects" : "✗ failed";
+  const isOther = run.request && !run.violations.length;
   // The scenario of a rehearsal expects nothing, so it "holds" even if every node is down.
   const example = run.request ? "A changed run, which the result above does not cover" : "One of the runs behind the result above";
   const isExample = by("result") && (run.request || !("onlyRun" in by("result").dataset));
-  const verdict = isExample ? example : element("strong", run.held ? `✓ ${shown}` : failed, run.held ? "good" : isOther ? "" : "bad");
+  const verdict = isExample ? example : element("strong", ...resultLabel(run));
   by("summary").replaceChildren(verdict, ` · ${run.events.length} listed events in ${seconds(run.simulated)} · hash `, element("code", run.hash));
   showUnchecked(run);
   by("omissions").textContent = run.omissions.join(" ");

@@ -7,7 +7,7 @@
 //! ```
 //! let request = r#"{"text": "controllers 1\nformat 1\nstart 1\nrun 5s\n", "release": "4.4.0"}"#;
 //! let run: serde_json::Value = serde_json::from_str(&viewer::handle_request(request))?;
-//! assert_eq!(run["held"], true); // `held` means that the run passed.
+//! assert_eq!(run["result"], "passed");
 //! # Ok::<(), serde_json::Error>(())
 //! ```
 

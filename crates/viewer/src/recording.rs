@@ -4,10 +4,9 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::zip;
 
-use engine::judge;
+use engine::judge::{self, Judgement, Transcript};
 use engine::playback::{
     Files, FinalNodeState, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange, StateDelta,
-    Verdict,
 };
 use releases::Release;
 use scenario::{LineColumn, Problem, Scenario};
@@ -43,12 +42,32 @@ impl<'a> Recording<'a> {
         let command_failed = report
             .verdict
             .is_some_and(|verdict| verdict.status == Status::Failed);
+        let judgement = self.judgement();
+        let output_matches = self.outcome.mismatches.is_empty() || !self.scenario.has_transcript();
         ReportRun {
             recording: self,
-            passed: !command_failed && has_passed(self.scenario, self.outcome),
+            passed: !command_failed && judgement.assertions_hold() && output_matches,
+            judgement,
             embedding: report.embedding,
             budget: (!self.loaded.is_empty()).then(|| Budget::shared_by(run_count)),
         }
+    }
+}
+
+impl Recording<'_> {
+    /// The verdict with the causes of its violations. Output is compared only if the scenario has a transcript.
+    fn judgement(self) -> Judgement {
+        let mut judgement = self.outcome.judgement.clone();
+        if !self.scenario.has_transcript() {
+            judgement.policy.transcript = Transcript::Ignored;
+        }
+        // Attributing violations to known bugs takes several reruns, which is too slow if the scenario loads files.
+        if self.loaded.is_empty() {
+            let inputs = ScenarioInputs::new(self.scenario, self.options, self.loaded);
+            inputs.attribute(&mut judgement, self.outcome.events);
+            inputs.attribute_status(&mut judgement, judge::Status::Expected, self.outcome.events);
+        }
+        judgement
     }
 }
 
@@ -62,6 +81,8 @@ impl Serialize for Recording<'_> {
 /// A recording with the settings and size limits of its report.
 pub(crate) struct ReportRun<'a> {
     recording: Recording<'a>,
+    judgement: Judgement,
+    /// Whether nothing fails the run. It can have accepted and expected violations.
     passed: bool,
     embedding: Embedding,
     budget: Option<Budget>,
@@ -73,6 +94,7 @@ struct Summary<'a> {
     title: Option<&'a str>,
     #[serde(rename = "held")]
     passed: bool,
+    result: &'static str,
     events: usize,
 }
 
@@ -160,6 +182,8 @@ impl Serialize for ReportRun<'_> {
         };
         map.serialize_entry("choices", &run_options)?;
         map.serialize_entry("held", &self.passed)?;
+        map.serialize_entry("result", self.judgement.result().name())?;
+        map.serialize_entry("knownBugs", &known_bugs(&self.judgement))?;
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
         write_nodes(&mut map, outcome)?;
@@ -178,7 +202,7 @@ impl Serialize for ReportRun<'_> {
         let failures = outcome.failures.iter().map(locate);
         let failures = failures.chain(output_mismatches(text, scenario, outcome));
         map.serialize_entry("failures", &failures.collect::<Vec<_>>())?;
-        map.serialize_entry("violations", &violations(self.recording))?;
+        map.serialize_entry("violations", &violations(&self.judgement))?;
         let not_checked = judge::skip_notes(&outcome.judgement.checks(), "--json");
         map.serialize_entry("notChecked", &not_checked)?;
         let activations = outcome.activations.iter();
@@ -203,6 +227,7 @@ impl ReportRun<'_> {
             file: self.recording.file,
             title: outcome.title.as_deref(),
             passed: self.passed,
+            result: self.judgement.result().name(),
             events: outcome.journal.len(),
         }
     }
@@ -269,15 +294,26 @@ fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Resul
     Ok(())
 }
 
-fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
-    let mut judgement = run.outcome.judgement.clone();
-    // Attributing violations to known bugs takes several reruns, which is too slow if the scenario loads files.
-    if run.loaded.is_empty() {
-        let inputs = ScenarioInputs::new(run.scenario, run.options, run.loaded);
-        for status in [judge::Status::Failed, judge::Status::Expected] {
-            inputs.attribute_status(&mut judgement, status, run.outcome.events);
-        }
-    }
+#[derive(Serialize)]
+struct KnownBugJson {
+    severity: String,
+    harm: &'static str,
+}
+
+fn known_bugs(judgement: &Judgement) -> BTreeMap<String, KnownBugJson> {
+    let bugs = judgement.known_bugs();
+    let entries = bugs.iter().filter_map(|(name, _)| {
+        let harm = releases::harm(name)?;
+        let bug = KnownBugJson {
+            severity: harm.severity.to_string(),
+            harm: harm.sentence,
+        };
+        Some((name.to_owned(), bug))
+    });
+    entries.collect()
+}
+
+fn violations(judgement: &Judgement) -> Vec<ViolationJson> {
     let violations = judgement.violations().map(|entry| {
         let violation = &entry.violation;
         ViolationJson {
@@ -319,12 +355,6 @@ fn output_mismatches(
         (line, message)
     });
     mismatches.collect()
-}
-
-/// Output is compared only if the scenario has a transcript, which lists the expected output.
-fn has_passed(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
-    outcome.verdict() == Verdict::PASSED
-        || (!scenario.has_transcript() && outcome.expectations_hold())
 }
 
 /// A state change: the index of the preceding event (-1 if there is none), the node, the kind and its details.

@@ -2,6 +2,8 @@
 
 use std::io::{self, Write};
 
+use engine::judge::RunResult;
+
 /// The overall result of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -9,6 +11,19 @@ pub enum Status {
     Passed,
     Warning,
     Failed,
+    KnownBug,
+    AsExpected,
+}
+
+impl From<RunResult> for Status {
+    fn from(result: RunResult) -> Self {
+        match result {
+            RunResult::Passed => Status::Passed,
+            RunResult::AsExpected => Status::AsExpected,
+            RunResult::KnownBug => Status::KnownBug,
+            _ => Status::Failed,
+        }
+    }
 }
 
 /// The summary that the command printed. The lines are plain text, and must hold no secrets.
@@ -68,6 +83,8 @@ impl Verdict {
         let (class, label) = match self.status {
             Status::Passed => ("passed", "✓ Passed"),
             Status::Warning => ("warning", "! Warning"),
+            Status::AsExpected => ("passed", "As expected"),
+            Status::KnownBug => ("warning", "! Known bug"),
             Status::Failed => ("failed", "✗ Failed"),
         };
         write!(
@@ -109,7 +126,13 @@ mod tests {
 
     #[test]
     fn text_is_escaped_and_only_a_pass_has_a_check_mark() {
-        for status in [Status::Passed, Status::Warning, Status::Failed] {
+        for status in [
+            Status::Passed,
+            Status::AsExpected,
+            Status::KnownBug,
+            Status::Warning,
+            Status::Failed,
+        ] {
             let name = || "<b>&".to_owned();
             let verdict = Verdict::new(status, name());
             let verdict = verdict

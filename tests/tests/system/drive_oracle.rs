@@ -101,7 +101,7 @@ fn a_known_bug_violates_an_invariant_in_a_schedule() {
         for line in schedule.lines() {
             session.line(&ScheduleLine::Whole(line.to_owned()));
         }
-        let violations = session.violations().iter();
+        let violations = session.all_violations();
         violations.map(|violation| violation.id).collect::<Vec<_>>()
     };
     assert_eq!(violated_invariants(Release::V3_9_2), ["BOOT-1"]);

@@ -44,8 +44,8 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
             errors.extend((error_count <= MAX_LISTED).then(|| format!("line {number}: {reason}")));
         }
     }
-    for violation in session.violations() {
-        writeln!(console.err, "{}", scenario::modernize_message(violation))?;
+    for violation in session.all_violations() {
+        writeln!(console.err, "{violation}")?;
     }
     if error_count == 0 {
         return Ok(Exit::SUCCESS);

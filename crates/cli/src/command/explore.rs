@@ -1,6 +1,6 @@
 //! `kraftsim explore`: runs a campaign (one randomized simulation per seed), and prints the results.
 
-mod accept;
+mod acceptance;
 mod arguments;
 mod as_scenario;
 mod baseline;
@@ -21,6 +21,7 @@ mod render;
 mod report;
 mod rule_sets;
 mod shard;
+mod signatures;
 mod stored_configs;
 mod stored_options;
 mod table;
@@ -39,6 +40,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 
 pub use self::arguments::ExploreArgs;
 pub(crate) use self::arguments::parse_time_limit;
+pub(crate) use self::render::describe_counts;
 use crate::output::{check_output_file, join};
 use crate::output_args::OutputFormat;
 

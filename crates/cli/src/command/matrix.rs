@@ -1,28 +1,39 @@
 //! `kraftsim matrix`: shows which bootstrap records a controller writes, by the release that formatted its disk and the one that it runs.
 
 mod document;
-mod jar_checks;
 mod report;
+mod scenarios;
 mod table;
+mod verdicts;
 
 use std::path::PathBuf;
 
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
+use engine::describe::escape_unprintable;
 use rayon::prelude::*;
 use releases::{Release, RuleChange};
+use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use upgrade::matrix::{CellOutcome, Matrix};
 
-use self::jar_checks::JarCellChecks;
+use self::table::CellFormat;
+use self::verdicts::Verdicts;
 use super::outcomes;
-use super::run::html::HtmlOptions;
+use crate::accept::AcceptArgs;
 use crate::builds::{self, Builds};
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::release_or_jars_parser;
 
+const AFTER_HELP: &str = "\
+Each cell is judged as `kraftsim run` judges its scenario. An exit that Kafka makes by design is as expected.
+
+Exit status: with --accept, 1 if a cell fails or hits a known bug that is not accepted. Without it, only some violations on jars give 1 \
+(docs/compatibility.md). 2 bad usage.";
+
 /// Arguments of `kraftsim matrix`.
 #[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
 pub struct MatrixArgs {
     /// Compare only these releases, rule-set files and jars:DIR, and print descriptions instead of codes
     #[arg(long, alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = release_or_jars_parser())]
@@ -30,6 +41,8 @@ pub struct MatrixArgs {
     /// Compare each release of --kafka, or else the newest one, with itself under this rule
     #[arg(long = "rule", value_name = "RULE=BEHAVIOUR")]
     pub rules: Vec<RuleChange>,
+    #[command(flatten)]
+    pub(crate) accept: AcceptArgs,
     /// Print comma separated values instead of text
     #[arg(long, conflicts_with = "json")]
     pub csv: bool,
@@ -52,6 +65,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     if !builds.is_empty() && !args.rules.is_empty() {
         return Err(builds::overrides_on_jars_error().into());
     }
+    let accepted = args.accept.resolve()?;
     let selected = args.selected_releases()?;
     crate::report_file::check(args.report.as_deref())?;
     let releases = if selected.is_empty() {
@@ -62,40 +76,54 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     let matrix = jobs.install(|| compute(releases));
     builds.check()?;
     let matrix = matrix.map_err(Diagnosis::new)?;
-    let jar_checks = JarCellChecks::new(&matrix);
-    let exit = Exit::failed_if(jar_checks.failures.len() as u64);
+    let verdicts = jobs.install(|| Verdicts::of(&matrix, builds.releases(), accepted.as_ref()));
+    builds.check()?;
+    let verdicts = verdicts?;
+    let failures = verdicts.failures();
+    let exit = Exit::failed_if(failures.len() as u64);
+    let summary = [vec![verdicts.headline()], verdicts.details()].concat();
     if let Some(path) = &args.report {
-        let mut html = if builds.is_empty() {
-            HtmlOptions::with_verdict(None)
-        } else {
-            HtmlOptions::for_search(exit, jar_checks.failures.clone(), &jar_checks.checks)
-        };
+        let mut html = report::options(&verdicts, exit);
         html.command_line = Some(command_line);
-        jobs.install(|| report::save(path, &matrix, (&selected, builds.releases()), html))?;
+        jobs.install(|| {
+            report::save(
+                path,
+                (&matrix, &verdicts),
+                (&selected, builds.releases()),
+                html,
+            )
+        })?;
     }
     outcomes::warn_unused_rules(console, &unused_rules(&matrix), "every cell is")?;
     builds.print_notes(console)?;
     match args.output.format() {
-        _ if args.csv => table::csv(&matrix, console.out)?,
+        _ if args.csv => {
+            table::csv(&matrix, console.out)?;
+            writeln!(console.err, "{}", summary.join("\n"))?;
+        }
         OutputFormat::Json => {
-            let document = document::document(&matrix, builds.caveats(), &jar_checks);
+            let document = document::document(&matrix, builds.caveats(), &verdicts);
             files::json::print(console, &document)?;
         }
-        OutputFormat::Text if selected.is_empty() => {
-            table::print(console, &matrix, table::CellFormat::Codes)?;
+        OutputFormat::Text => {
+            let format = if selected.is_empty() {
+                CellFormat::Codes
+            } else {
+                CellFormat::Descriptions
+            };
+            table::print(console, (&matrix, &verdicts), format)?;
+            writeln!(console.out, "{}", summary.join("\n"))?;
+            super::checks::print_skip_notes(console, &verdicts.checks())?;
+            if !builds.is_empty() {
+                builds.print_limitations(console)?;
+            }
         }
-        OutputFormat::Text => table::print(console, &matrix, table::CellFormat::Descriptions)?,
     }
-    if !builds.is_empty() && !args.csv && args.output.format() == OutputFormat::Text {
-        super::checks::print_skip_notes(console, &jar_checks.checks)?;
-        builds.print_limitations(console)?;
+    for failure in failures.iter().take(MAX_LISTED) {
+        writeln!(console.err, "not accepted: {}", escape_unprintable(failure))?;
     }
-    for failure in &jar_checks.failures {
-        writeln!(
-            console.err,
-            "failed: {}",
-            engine::describe::escape_unprintable(&scenario::modernize_message(failure))
-        )?;
+    if let more @ 1.. = failures.len().saturating_sub(MAX_LISTED) {
+        writeln!(console.err, "and {more} more, which --json lists")?;
     }
     Ok(exit)
 }

@@ -1,12 +1,17 @@
 //! The options that make `step` and `shrink` reproduce one run of `run --seeds`.
 
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches as _};
+use engine::judge::{AcceptedBugs, Policy};
 use engine::playback::Options;
 use files::scenarios::ScenarioText;
 use releases::Release;
+use scenario::action::Declaration;
+use scenario::document::{ScenarioLine, Statement};
+use scenario::{Scenario, Spanned};
 use terminal::Diagnosis;
 use world::Wire;
 
+use crate::accept::AcceptArgs;
 use crate::command::run::{insertion, parse_wire};
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
 
@@ -24,6 +29,8 @@ pub(crate) struct RerunArgs {
     kafka: Option<Release>,
     #[command(flatten)]
     overrides: OverrideArgs,
+    #[command(flatten)]
+    accept: AcceptArgs,
     /// Turn the wire encoding of messages on or off
     #[arg(long, value_name = "on|off", value_parser = parse_wire)]
     wire: Option<Wire>,
@@ -57,8 +64,11 @@ impl RerunArgs {
             wire: self.wire,
             ..self.overrides.options(self.kafka)?
         };
-        let is_changed =
-            self.schedule.is_some() || self.insert.is_some() || options != Options::default();
+        let accepted = self.accept.resolve()?;
+        let is_changed = accepted.is_some()
+            || self.schedule.is_some()
+            || self.insert.is_some()
+            || options != Options::default();
         // An invalid text stays as it is, so that its error points to the right line.
         let valid = scenario::parse(&source.text)
             .ok()
@@ -67,6 +77,9 @@ impl RerunArgs {
             let mut scenario = viewer::with_options(&scenario, &options);
             if let Some(seed) = self.schedule {
                 scenario = scenario.with_schedule(seed);
+            }
+            if let Some(option) = accepted {
+                declare_accepted(&mut scenario, option);
             }
             let text = scenario.to_string();
             // Drop the expected output (the lines that start with `|`), which belongs to the unchanged run.
@@ -77,4 +90,31 @@ impl RerunArgs {
         }
         Ok(source)
     }
+}
+
+/// Replaces the `accept` lines by one with what they and `--accept` accept together.
+fn declare_accepted(scenario: &mut Scenario, option: AcceptedBugs) {
+    let names = match Policy::of(scenario).accepting(Some(option)).accepted {
+        AcceptedBugs::All => vec!["all".to_owned()],
+        AcceptedBugs::Exactly(names) if !names.is_empty() => Vec::from_iter(names),
+        _ => vec!["none".to_owned()],
+    };
+    let declares = |line: &ScenarioLine, is_match: fn(&Declaration) -> bool| {
+        matches!(line, ScenarioLine::Statement(statement)
+            if matches!(&statement.command.value, scenario::Command::Declaration(declaration) if is_match(declaration)))
+    };
+    let lines = &mut scenario.lines;
+    lines.retain(|line| {
+        !declares(line, |declaration| {
+            matches!(declaration, Declaration::Accept(_))
+        })
+    });
+    let version = lines.iter().position(|line| {
+        declares(line, |declaration| {
+            matches!(declaration, Declaration::Version(_))
+        })
+    });
+    let accept = Declaration::Accept(names.into_iter().map(Spanned::unspanned).collect());
+    let line = ScenarioLine::Statement(Statement::new(scenario::Command::Declaration(accept)));
+    lines.insert(version.map_or(0, |at| at + 1), line);
 }

@@ -1,15 +1,14 @@
 //! `kraftsim shrink`: reduces a failing scenario to the shortest one that fails in the same way.
 
+mod folder;
 mod shrinker;
 
 use std::path::PathBuf;
-use std::time::Instant;
 
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
-use engine::ViolationFilter;
 use engine::describe::{counted, escape_unprintable};
-use engine::judge::{Checks, Status, describe_causes, describe_causes_of};
+use engine::judge::{Judgement, RunResult, Status, describe_causes, describe_causes_of};
 use engine::playback::{Options, Refusals};
 use files::json::Secrets;
 use files::new_folder::Access;
@@ -26,7 +25,7 @@ use serde::Serialize;
 use serde_json::Value;
 use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt};
 
-pub(crate) use self::shrinker::Shrinker;
+pub(crate) use self::shrinker::{Shrinker, filter_for};
 use super::run;
 use super::run::report::{RunReport, with_text};
 use crate::command::rerun_args::RerunArgs;
@@ -35,11 +34,11 @@ use crate::output::{check_output_file, reject};
 use crate::output_args::{OutputArgs, OutputFormat};
 
 const AFTER_HELP: &str = "\
-The result preserves the first violation that no known bug explains, or else the first one: the same invariant, violated in the same \
+The result preserves the first violation that no known bug explains, or else the first one that is not accepted: the same invariant, violated in the same \
 way. Without a violation, it preserves the first failed expectation, with the same actual value. Everything that is not needed is \
 removed: commands, nodes, settings, the seed. Times are rounded. The result does not depend on the number of jobs. Ctrl-C stops the \
 search, and the shortest scenario so far is the result.\n\n\
-Exit status: 0 a shorter scenario was found, or there is none; 1 no invariant or expectation fails; 2 the scenario cannot be read, or bad usage; 130 \
+Exit status: 0 a shorter scenario was found, or there is none; 1 no invariant or expectation fails, or only accepted known bugs occur; 2 the scenario cannot be read, or bad usage; 130 \
 interrupted.";
 
 /// The budget of the search for shorter scenarios.
@@ -98,17 +97,21 @@ struct ShrinkResult {
     runs: u64,
     /// Whether nothing shorter was found, so that this is the input scenario.
     is_unchanged: bool,
-    /// The invariant checks of the input scenario.
-    checks: Checks,
+    /// The verdict on the input scenario.
+    judgement: Judgement,
 }
 
 impl ShrinkResult {
-    fn from_violation(shrunk: &ShrunkScenario, bugs: Vec<&'static str>, checks: Checks) -> Self {
+    fn from_violation(
+        shrunk: &ShrunkScenario,
+        bugs: Vec<&'static str>,
+        judgement: Judgement,
+    ) -> Self {
         let id = shrunk.violation.id;
         ShrinkResult {
-            checks,
+            judgement,
             text: with_violation_comment(shrunk),
-            verdict: if shrunk.scenario.has_jars() {
+            verdict: if shrunk.scenario.has_jars() && bugs.is_empty() {
                 format!("{id}: known bugs are not identified in jars")
             } else if shrunk.violation.breach.exit_justification().is_some() {
                 format!(
@@ -133,7 +136,7 @@ impl ShrinkResult {
     fn from_expectation(
         shrunk: &ShrunkExpectation,
         bugs: Vec<&'static str>,
-        checks: Checks,
+        judgement: Judgement,
     ) -> Self {
         let verdict = escape_unprintable(&shrunk.failure).into_owned();
         ShrinkResult {
@@ -145,7 +148,7 @@ impl ShrinkResult {
                     describe_causes(bugs)
                 ),
             },
-            checks,
+            judgement,
             invariant: None,
             violation: Value::Null,
             bugs,
@@ -177,7 +180,7 @@ pub(crate) fn run_with(
     let jar_releases: &[Release] = &[&args.jars.bound, rerun.jars().as_slice()].concat();
     let _jvm_guard = JvmGuard::new(jar_releases.iter().copied());
     if args.scenario.is_dir() && args.write.is_none() && jar_releases.is_empty() {
-        return shrink_folder(args, rerun, console);
+        return folder::shrink_folder(args, rerun, console);
     }
     check_output_file(args.write.as_deref(), "--write")?;
     let source = &rerun.apply(scenarios::find_one(&args.scenario)?)?;
@@ -223,7 +226,9 @@ pub(crate) fn run_with(
                 scenario: &text,
                 expectation: shrunk.expectation.as_deref(),
                 known_bugs: &shrunk.bugs,
-                checks: super::checks::document(&shrunk.checks),
+                checks: super::checks::document(&shrunk.judgement.checks()),
+                known_bugs_hit: crate::accept::known_bugs_document(&shrunk.judgement.known_bugs()),
+                result: shrunk.judgement.result().name(),
             };
             files::json::print(console, &document)?;
         }
@@ -238,6 +243,7 @@ pub(crate) fn run_with(
             }
             writeln!(console.err, "{}", summary(&shrunk, interrupted))?;
             writeln!(console.err, "{}", shrunk.verdict)?;
+            print_known_bugs(&shrunk.judgement, console)?;
         }
     }
     write_result?;
@@ -258,6 +264,8 @@ struct Document<'a> {
     expectation: Option<&'a str>,
     known_bugs: &'a [&'static str],
     checks: super::checks::Document,
+    known_bugs_hit: Vec<crate::accept::KnownBugDocument>,
+    result: &'static str,
 }
 
 fn report_nothing_to_shrink(
@@ -265,9 +273,20 @@ fn report_nothing_to_shrink(
     jar_releases: &[Release],
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let outcome = run_text(source, jar_releases, &source.text)?.outcome;
+    let mut report = run_text(source, jar_releases, &source.text)?;
+    run::find_causes(
+        &mut report,
+        files::loader::Loader::for_scenario(&source.path),
+    );
+    let outcome = report.outcome;
     let reason = outcome.failures.first().map_or_else(
-        || "no invariant is violated, and no expectation fails".to_owned(),
+        || match outcome.judgement.result() {
+            RunResult::KnownBug => "known bug, and accepted; --accept none shrinks it".to_owned(),
+            _ if outcome.judgement.with_status(Status::Warning).next().is_some() => {
+                "this version of the language only warns of what went wrong; --accept none shrinks a violation".to_owned()
+            }
+            _ => "no invariant is violated, and no expectation fails".to_owned(),
+        },
         |first| {
             format!(
                 "only a violation or a false expectation can be \
@@ -282,7 +301,15 @@ fn report_nothing_to_shrink(
         source.name,
         escape_unprintable(&reason)
     )?;
+    print_known_bugs(&outcome.judgement, console)?;
     Ok(Exit::Failed)
+}
+
+fn print_known_bugs(judgement: &Judgement, console: &mut Console) -> std::io::Result<()> {
+    let lines = crate::accept::known_bug_lines(&judgement.known_bugs());
+    lines
+        .iter()
+        .try_for_each(|line| writeln!(console.err, "{line}"))
 }
 
 fn summary(shrunk: &ShrinkResult, interrupted: bool) -> String {
@@ -298,64 +325,6 @@ fn summary(shrunk: &ShrinkResult, interrupted: bool) -> String {
         (false, true) => format!("{line}, after {runs}; a larger --effort tries more"),
         (false, false) => format!("{line}, after {runs}"),
     }
-}
-
-#[derive(Serialize)]
-struct Row {
-    file: String,
-    violation: Option<&'static str>,
-    known_bugs: Vec<&'static str>,
-    commands_before: usize,
-    commands: usize,
-    seconds: f64,
-    expectation: Option<String>,
-}
-
-fn shrink_folder(
-    args: &ShrinkArgs,
-    rerun: &RerunArgs,
-    console: &mut Console,
-) -> Result<Exit, CommandError> {
-    let sources = scenarios::find(std::slice::from_ref(&args.scenario))?;
-    let jobs = Jobs::new(args.jobs)?;
-    let mut rows = Vec::new();
-    for source in sources {
-        let source = &rerun.apply(source)?;
-        let started_at = Instant::now();
-        let shrunk = match shrink(source, &[], &jobs, args.effort.effort) {
-            Ok(shrunk) => shrunk,
-            Err(problem) => return reject(console, &problem),
-        };
-        if jobs.interrupted() {
-            return Ok(Exit::Interrupted);
-        }
-        let Some(shrunk) = shrunk else {
-            continue;
-        };
-        let seconds = started_at.elapsed().as_secs_f64();
-        rows.push(Row {
-            file: source.name.clone(),
-            violation: shrunk.invariant,
-            known_bugs: shrunk.bugs,
-            commands_before: shrunk.commands_before,
-            commands: shrunk.commands,
-            seconds,
-            expectation: shrunk.expectation,
-        });
-        if args.output.format() == OutputFormat::Text {
-            let (commands_before, commands) = (shrunk.commands_before, shrunk.commands);
-            writeln!(
-                console.out,
-                "{commands_before:>3} commands became {commands:>2} in {seconds:>4.1} s  {:<8} {}",
-                shrunk.invariant.unwrap_or("expect"),
-                escape_unprintable(&source.name)
-            )?;
-        }
-    }
-    if args.output.format() == OutputFormat::Json {
-        files::json::print(console, &rows)?;
-    }
-    Ok(Exit::SUCCESS)
 }
 
 /// Shrinks the scenario's failure. Returns `None` if nothing fails, or if Ctrl-C interrupted the first run.
@@ -374,7 +343,6 @@ fn shrink(
         return Ok(None);
     };
     let judgement = judgement.map_err(locate)?;
-    let checks = judgement.checks();
     let message = format!("looking for a shorter {}", escape_unprintable(&source.name));
     let shrinker = Shrinker {
         jobs,
@@ -402,7 +370,11 @@ fn shrink(
             // An interrupted initial run returns an error, which is not a problem of the scenario.
             Err(_) if jobs.interrupted() => Ok(None),
             shrunk => Ok(shrunk.map_err(locate)?.as_ref().map(|shrunk| {
-                ShrinkResult::from_expectation(shrunk, Vec::from_iter(judgement.causes()), checks)
+                ShrinkResult::from_expectation(
+                    shrunk,
+                    Vec::from_iter(judgement.causes()),
+                    judgement.clone(),
+                )
             })),
         };
     };
@@ -411,10 +383,16 @@ fn shrink(
         .run(
             &scenario,
             &loaded,
-            (ViolationFilter::at(&target.violation), &bugs),
+            (
+                filter_for(
+                    &target.violation,
+                    judgement.violations().map(|entry| &entry.violation),
+                ),
+                &bugs,
+            ),
         )
         .map_err(locate)?;
-    Ok(shrunk.map(|shrunk| ShrinkResult::from_violation(&shrunk, bugs, checks)))
+    Ok(shrunk.map(|shrunk| ShrinkResult::from_violation(&shrunk, bugs, judgement.clone())))
 }
 
 /// Prepends a comment about the violation to the shrunk scenario, and runs it. `causes` are the known bugs behind that violation.
@@ -456,7 +434,7 @@ fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
         Some(justification) => format!("{}.", justification.explanation()),
         None => format!("{}: {}", violation.id, violation.statement()),
     };
-    let violation = scenario::modernize_message(violation);
+    let violation = violation.to_string();
     format!(
         "# {}.\n# {rule}\n{scenario}",
         escape_unprintable(&violation)

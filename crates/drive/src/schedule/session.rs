@@ -1,4 +1,4 @@
-use invariants::Violation;
+use invariants::{Invariants, Violation};
 use records::feature::UnstableFeatureVersions;
 use releases::Rules;
 use serde_json::Value;
@@ -33,10 +33,15 @@ impl ScheduleSession {
         }
     }
 
-    /// The invariant violations so far, oldest first.
-    pub fn violations(&self) -> &[Violation] {
-        let observer = self.drive.as_ref().map(Drive::observer);
-        observer.map_or(&[], |observer| observer.invariants().violations())
+    /// Every invariant violation so far.
+    pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
+        self.invariants()
+            .into_iter()
+            .flat_map(Invariants::all_violations)
+    }
+
+    pub(crate) fn invariants(&self) -> Option<&Invariants> {
+        Some(self.drive.as_ref()?.observer().invariants())
     }
 
     /// The error message if the last line was not a valid command. `None` for a valid command, even if a node refused it.

@@ -1,7 +1,6 @@
 //! Computes one cell of the matrix: starts a controller on a prepared disk, and records how it bootstraps.
 
-use engine::judge::{Judgement, Policy};
-use invariants::SourceKind;
+use invariants::{SourceKind, Violation};
 use raft_log::FileKind;
 use raft_log::batch::read_batches;
 use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
@@ -19,7 +18,8 @@ pub struct Cell<T> {
     pub quorum: QuorumKind,
     pub server: Release,
     pub outcome: CellOutcome,
-    pub judgement: Judgement,
+    /// The violations that decide the exit status of `matrix` on jars, unless `--accept` is given.
+    pub default_failures: Vec<Violation>,
 }
 
 /// How a controller bootstraps, or why it does not.
@@ -55,8 +55,8 @@ impl WriteMode {
 }
 
 impl CellOutcome {
-    /// Starts `server` on a copy of a prepared disk. Returns the outcome, and the result of the invariant checks.
-    pub fn compute(fixture: &Fixture, server: Release) -> (Self, Judgement) {
+    /// Starts `server` on a copy of a prepared disk. Returns the outcome, and the [`Cell::default_failures`].
+    pub fn compute(fixture: &Fixture, server: Release) -> (Self, Vec<Violation>) {
         let node = PlannedNode {
             config: fixture.config.clone(),
             disk: fixture.disk.clone(),
@@ -64,10 +64,7 @@ impl CellOutcome {
         };
         let id = fixture.config.node_id();
         let mut run = rehearse(&Plan::new(vec![node]));
-        // Kafka is expected to reject some disks, so a process exit does not count as a violation.
-        run.check_summary.exits.clear();
-        run.check_summary.process_exits.clear();
-        let judgement = Judgement::of(&run.violations, run.check_summary, Policy::default());
+        let default_failures = crate::compat::failures_of_matrix_cell(&run);
         let mut phase = run.phases.pop().expect("a rehearsal has a phase");
         let node = phase.nodes.remove(&id).expect("the node was started");
         let activation = node.deciding_activation();
@@ -96,7 +93,7 @@ impl CellOutcome {
                 .find_map(|record| metadata_version_name(record, server)),
             exit_reason: node.refusal,
         };
-        (outcome, judgement)
+        (outcome, default_failures)
     }
 
     /// The cell's label: the source of the bootstrap records, or the reason why none were written.

@@ -3,7 +3,7 @@
 mod cell;
 mod fixture;
 
-use engine::judge::Judgement;
+use invariants::Violation;
 use releases::Release;
 use releases::raft::VoterRecords;
 use scenario::action::QuorumKind;
@@ -12,7 +12,7 @@ pub use self::cell::{Cell, CellOutcome, WriteMode};
 pub use self::fixture::{DirectoryState, Fixture, metadata_versions};
 
 /// Applies [`CellOutcome::compute`] to each disk and release, perhaps in parallel, and returns the results in order.
-pub type StartAll = fn(&[(Fixture, Release)]) -> Vec<(CellOutcome, Judgement)>;
+pub type StartAll = fn(&[(Fixture, Release)]) -> Vec<(CellOutcome, Vec<Violation>)>;
 
 /// For each quorum kind, the outcome of starting each release on a disk formatted by each release, and on one in each `DirectoryState`.
 pub struct Matrix {
@@ -63,12 +63,12 @@ impl Matrix {
 
 fn cells<T>(all: Vec<((T, QuorumKind), (Fixture, Release))>, start_all: StartAll) -> Vec<Cell<T>> {
     let (rows, starts): (Vec<_>, Vec<_>) = all.into_iter().unzip();
-    let cell = |(((row, quorum), &(_, server)), (outcome, judgement))| Cell {
+    let cell = |(((row, quorum), &(_, server)), (outcome, default_failures))| Cell {
         row,
         quorum,
         server,
         outcome,
-        judgement,
+        default_failures,
     };
     let results = start_all(&starts);
     rows.into_iter()

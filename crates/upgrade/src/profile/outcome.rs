@@ -284,13 +284,18 @@ impl Outcome {
         run_in(path, topology, seed, self.bug_overrides(), &[])
     }
 
-    /// The violated invariants, each at most once.
+    /// The violations that the run hash covers, at most one for each invariant. [`Self::all_violations`] has the others too.
     pub fn violations(&self) -> &[Violation] {
         &self.rehearsal.violations
     }
 
+    /// Every violation of the run. [`Path::verify`] judges them.
+    pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
+        self.rehearsal.check_summary.violations().iter()
+    }
+
     pub(super) fn custom_violations(&self) -> impl Iterator<Item = &Violation> {
-        let all = self.violations().iter();
+        let all = self.all_violations();
         all.filter(|violation| matches!(violation.breach, Breach::Own { .. }))
     }
 
@@ -328,7 +333,7 @@ impl Outcome {
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}: {}{}", self.kind().label(), self.topology, self.path)?;
-        for violation in self.violations() {
+        for violation in self.all_violations() {
             writeln!(f, "  {violation}")?;
         }
         for phase in &self.rehearsal.phases {

@@ -1,5 +1,6 @@
 //! Tests that every command and library function gives the same verdict (pass or fail, with causes) for the same run.
 
+mod acceptance;
 mod cases;
 mod entry_points;
 mod generator;

@@ -51,12 +51,12 @@ Profiles:
   upgrade      upgrade paths with fewer steps and faults than those of --from and --to
   FILE.toml    your own mix of faults (docs/random-testing.md)
 
-Each violation is compared with the known bugs, and failures with no known cause are listed first. Kafka's documented exits are accepted \
-in every profile. Upgrade paths and --new-only accept every known cause, and docs/compatibility.md lists those that are always accepted. --accept replaces these defaults. \
-Where latest is the default, the known causes in the runs that only it has are accepted too.
+A seed has passed, hit a known bug, or failed. Failures with no known cause are listed first. By default, --profile latest accepts the \
+known bugs behind Kafka's documented exits, and upgrade paths and --new-only accept every known bug. Other profiles, and --for without \
+--profile, accept what docs/compatibility.md lists. --accept replaces these defaults.
 
-Exit status: 0 every seed passed; 1 a failure that is not accepted; 2 bad usage, or no verdict on jars; 130 interrupted, and the seeds \
-that ran passed. Ctrl-C stops with a summary of what ran; a second one exits at once.";
+Exit status: 0 every seed passed, or hit only accepted known bugs; 1 a seed failed, or hit another known bug; 2 bad usage, or no verdict \
+on jars; 130 interrupted, and 0 for the seeds that ran. Ctrl-C stops with a summary of what ran; a second one exits at once.";
 
 /// Why a search uses the profile `latest`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -183,9 +183,9 @@ pub struct ExploreArgs {
     /// Look only for new failures: remove the known bugs of the releases, and accept those that remain
     #[arg(long)]
     pub new_only: bool,
-    /// Accept only failures with these known bugs as their causes, so that any other one fails; or `all`, or `none`. A
+    /// Exit with 0 although these known bugs occur, and with 1 for any other; or `all`, or `none`. A
     /// bug that --with injects is never accepted. With jars, also the signature of an intended change, which the output offers
-    #[arg(long, value_name = "CAUSE,…", value_delimiter = ',', value_parser = super::accept::parse_cause)]
+    #[arg(long, value_name = "NAME,…|all|none", value_delimiter = ',', value_parser = super::signatures::parse_cause)]
     pub accept: Vec<&'static str>,
     /// Also print the failing seeds, the totals of the runs, the skipped checks, and the coverage
     #[arg(long, conflicts_with = "table")]
@@ -385,7 +385,11 @@ impl ExploreArgs {
         seed: u64,
     ) -> String {
         let seeds = format!("--seeds {seed}");
-        self.command(releases, selection, Some(seeds), "--unsupported")
+        let explicit = self.with_explicit_defaults(seed);
+        explicit
+            .as_ref()
+            .unwrap_or(self)
+            .command(releases, selection, Some(seeds), "--unsupported")
     }
 
     fn command(

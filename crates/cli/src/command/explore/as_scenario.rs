@@ -19,7 +19,7 @@ pub(super) const NOT_REPRODUCED_NOTE: &str = "# `explore` failed with a check th
 pub(super) fn run_and_write_outputs(
     args: &ExploreArgs,
     replay: &Replay,
-    (exit, remarks): (Exit, Vec<String>),
+    (exit, banner, remarks): (Exit, Option<viewer::Verdict>, Vec<String>),
     command_line: &[String],
 ) -> Result<RunReport, Diagnosis> {
     let report = run_as_scenario(args, replay)?;
@@ -38,10 +38,14 @@ pub(super) fn run_and_write_outputs(
         .filter(|_| args.campaign_report().is_none())
     {
         let details = replay.description.lines().filter(|_| is_unreproduced);
-        let html_options = html::HtmlOptions {
-            command_line: Some(command_line),
-            ..html::HtmlOptions::for_run(exit, details.map(str::to_owned).collect(), &report)
+        let details: Vec<String> = details.map(str::to_owned).collect();
+        let mut html_options = match banner {
+            Some(banner) => {
+                html::HtmlOptions::with_verdict(Some(banner.details(details).of_only_run()))
+            }
+            None => html::HtmlOptions::for_run(exit, details, &report),
         };
+        html_options.command_line = Some(command_line);
         html_options
             .with_remarks(remarks)
             .save(path, std::slice::from_ref(&report))?;

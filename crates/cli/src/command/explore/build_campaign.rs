@@ -9,7 +9,7 @@ use terminal::Diagnosis;
 use upgrade::profile::Scope;
 use upgrade::{Brokers, Error, Generator};
 
-use super::arguments::{ExploreArgs, Latest};
+use super::arguments::ExploreArgs;
 
 impl ExploreArgs {
     pub(super) fn campaign(
@@ -17,20 +17,10 @@ impl ExploreArgs {
         releases: &[Release],
         selection: &Selection,
     ) -> Result<Campaign, Diagnosis> {
-        let accepted = super::accept::policy(&self.accept, self.latest != Some(Latest::Requested))?;
-        if let Some(bug) = self
-            .accept
-            .iter()
-            .find(|cause| self.override_args().injected_bugs().contains(cause))
-        {
-            let message = format!("--with injects {bug}, and an injected bug is never accepted");
-            return Err(Diagnosis::new(message).advice("remove it from --with or from --accept"));
-        }
+        let accepted = self.accepted()?;
         let campaign = self.base_campaign(releases, selection)?;
         let campaign = accepted.into_iter().fold(campaign, Campaign::accepting);
-        // With a baseline, known failures fail nothing, and accepting them could hide an introduced one.
-        let is_lenient = self.latest == Some(Latest::Default) && self.baseline.is_none();
-        Ok(if is_lenient {
+        Ok(if self.accepts_latest_causes() {
             campaign.accepting_latest_causes()
         } else {
             campaign

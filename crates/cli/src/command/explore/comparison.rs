@@ -3,10 +3,10 @@
 use campaign::{Change, ComparedFailure, Summary};
 use engine::describe::counted;
 
-use super::accept::is_signature;
 use super::arguments::ExploreArgs;
 use super::changed_lines;
 use super::failures::FailureFolder;
+use super::signatures::is_signature;
 
 pub(super) fn describe_likely_causes(causes: &[String]) -> Option<String> {
     (!causes.is_empty()).then(|| format!("probably {}", causes.join(" or ")))

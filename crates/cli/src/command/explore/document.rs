@@ -93,6 +93,7 @@ struct FailedSeed<'a> {
     hash: String,
     #[serde(rename = "drawn")]
     cluster_description: &'a str,
+    result: &'static str,
     violations: &'a [ViolationRecord],
     faults: u64,
     command: String,
@@ -103,6 +104,7 @@ fn failure<'a>(args: &ExploreArgs, result: &'a SeedResult) -> FailedSeed<'a> {
         seed: result.seed,
         hash: format!("{:016x}", result.hash),
         cluster_description: &result.description,
+        result: result.result().name(),
         violations: &result.violations,
         faults: result.faults,
         command: args.repeat_command(result.seed),

@@ -202,6 +202,7 @@ fn shrink_failure(
     let violation = replay.violations.iter().find(|violation| {
         let exit_reason = violation.breach.exit_reason();
         violation.id == failure.violation.id
+            && violation.breach.symptom().name() == failure.violation.symptom
             && exit_reason.map(node::ExitReason::stored_name) == failure.violation.exit
             && (!args.has_jars() || invariants::signature(violation) == failure.violation.signature)
     });
@@ -209,7 +210,7 @@ fn shrink_failure(
         let stop_at = if args.has_jars() {
             engine::ViolationFilter::at_signature(violation)
         } else {
-            engine::ViolationFilter::at(violation)
+            crate::command::shrink::filter_for(violation, &replay.violations)
         };
         let shrunk = shrinker.run(&replay.scenario, &InputFiles::new(), (stop_at, &bugs));
         shrunk.ok()

@@ -14,7 +14,7 @@ use terminal::console::Tone;
 use terminal::{Console, Diagnosis};
 
 use super::arguments::ExploreArgs;
-use super::{accept, changed_lines, comparison, verdict};
+use super::{changed_lines, comparison, signatures, verdict};
 use crate::command::run::kafka_logs::printable;
 use crate::jars_args;
 use crate::output::print_line;
@@ -85,7 +85,11 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         );
     }
     if !args.has_jars() {
-        if let Some(name) = args.accept.iter().find(|name| accept::is_signature(name)) {
+        if let Some(name) = args
+            .accept
+            .iter()
+            .find(|name| signatures::is_signature(name))
+        {
             return Err(Diagnosis::new(format!("--accept {name} is for jars"))
                 .advice("on the model, accept a known bug"));
         }

@@ -16,7 +16,7 @@ use crate::output_args::OutputArgs;
 
 const AFTER_HELP: &str = "\
 The output, the failures, the coverage and the report are those of `kraftsim explore` with the same seeds on one machine.\n\n\
-Exit status: 0 every seed passed; 1 some failed; 2 a shard is missing, duplicate, foreign, unfinished or unreadable.";
+Exit status: 0 and 1 as in explore; 2 a shard is missing, duplicate, foreign, unfinished or unreadable.";
 
 /// Arguments of `kraftsim merge`.
 #[derive(Clone, Debug, Args)]
@@ -136,6 +136,10 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         .collect();
     if !problems.is_empty() {
         return report_problems(&problems, console);
+    }
+    if combined.summary.has_estimated_results {
+        let note = "shards of earlier releases do not say which seeds hit an accepted known bug, so some that passed may count as such";
+        writeln!(console.err, "note: {note}")?;
     }
     let mut ledger_files = LedgerFiles::default();
     ledger_files.coverage.clone_from(&merge.coverage);

@@ -2,9 +2,10 @@
 
 use std::io;
 
-use campaign::{Runner, SeedResult, StopReason, Summary, ViolationRecord};
+use campaign::{ResultCounts, Runner, SeedResult, StopReason, Summary, ViolationRecord};
 use determinism::Time;
 use engine::describe::counted;
+use engine::judge::RunResult;
 use indicatif::ProgressBar;
 use scenario::modernize_message;
 use terminal::console::Tone;
@@ -13,7 +14,7 @@ use terminal::{Console, progress_bar};
 use super::arguments::ExploreArgs;
 use super::coverage::saturation;
 use super::document::seeds_by_invariant;
-use crate::output::print_line;
+use crate::output::{join, print_line};
 
 const MAX_PRINTED_FAILURES: usize = 10;
 
@@ -30,8 +31,11 @@ pub(super) fn progress(runner: &Runner, seed_count: u64) -> ProgressBar {
 /// Advances the bar. Only the thread that holds the lock on standard error may call this; any other would deadlock.
 pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, summary_so_far: &Summary) {
     progress.inc(1);
-    if result.has_failed() && !result.is_pending() {
-        progress.set_message(format!("{} failed", summary_so_far.failed + 1));
+    if result.result() != RunResult::Passed && !result.is_pending() {
+        let mut results = summary_so_far.results;
+        results.merge([result.result()].into_iter().collect());
+        let (known_bug, failed) = (results.known_bug, results.failed);
+        progress.set_message(format!("{known_bug} hit a known bug, {failed} failed"));
     }
 }
 
@@ -162,47 +166,67 @@ pub(super) fn note_one_seed(console: &mut Console, args: &ExploreArgs) -> io::Re
     Ok(())
 }
 
+/// The results of all seeds in words.
+pub(super) fn describe_results(args: &ExploreArgs, summary: &Summary) -> String {
+    if summary.seed_count() == 0 {
+        "nothing was checked".to_owned()
+    } else if args.baseline.is_some() && summary.failed == 0 {
+        super::comparison::headline(summary)
+    } else if args.baseline.is_some() {
+        format!("{} failed, unlike the baseline", summary.failed)
+    } else if summary.result() == Some(RunResult::Passed) && !args.runs_upgrade_paths() {
+        "all passed".to_owned()
+    } else {
+        describe_counts(summary.results, summary.failed)
+    }
+}
+
+/// The number of runs with each result. `failing` runs give the exit status 1, which the text mentions if some hit only known bugs.
+pub(crate) fn describe_counts(results: ResultCounts, failing: u64) -> String {
+    let text = crate::accept::describe_results(|result| results.count(result));
+    if failing > results.failed {
+        format!("{text}; {failing} not accepted")
+    } else {
+        text
+    }
+}
+
+/// The first line of a fault campaign's result. `paint` receives the part with the results.
+pub(super) fn headline(
+    args: &ExploreArgs,
+    (summary, stop_reason): (&Summary, StopReason),
+    paint: impl Fn(&str) -> String,
+) -> String {
+    let counts = seeds_by_invariant(summary).into_iter();
+    let counts = join(counts.map(|(id, count)| format!("{id}: {count}")), ", ");
+    let mut results = describe_results(args, summary);
+    if !counts.is_empty() {
+        results = format!("{results} ({counts})");
+    }
+    let results = paint(&results);
+    let seeds = describe_seed_count(args, summary, stop_reason, "seed");
+    let (profile, releases) = (&args.profile, args.kafka_argument());
+    let unused = describe_unused(summary) + &super::changed_lines::suffix(args, summary);
+    format!("{profile}, {releases}: {seeds}: {results}{unused}")
+}
+
 pub(super) fn print_verdict(
     console: &mut Console,
     args: &ExploreArgs,
     summary: &Summary,
     stop_reason: StopReason,
 ) -> io::Result<()> {
-    let (failed, accepted_count) = (summary.failed, summary.hidden);
-    let verdict = if summary.seed_count() == 0 {
-        "nothing was checked".to_owned()
-    } else if failed == 0 && args.baseline.is_some() {
-        let tone = if summary.has_no_verdict() {
-            Tone::Strong
-        } else {
-            Tone::Good
-        };
-        console.paint(tone, &super::comparison::headline(summary))
-    } else if failed == 0 && args.new_only {
-        console.paint(Tone::Good, "no new failure")
-    } else if failed == 0 && accepted_count > 0 {
-        console.paint(Tone::Good, "no failure that is not accepted")
-    } else if failed == 0 {
-        console.paint(Tone::Good, "all passed")
-    } else {
-        let counts = seeds_by_invariant(summary).into_iter();
-        let counts: Vec<String> = counts.map(|(id, count)| format!("{id}: {count}")).collect();
-        let suffix = match args.baseline {
-            Some(_) => ", unlike the baseline".to_owned(),
-            None if args.has_jars() => String::new(),
-            None => format!(", {} with no known cause", summary.new),
-        };
-        let text = format!("{failed} failed ({}){suffix}", counts.join(", "));
-        console.paint(Tone::Bad, &text)
+    let tone = match summary.result() {
+        _ if summary.failed > 0 => Tone::Bad,
+        None => Tone::Strong,
+        Some(RunResult::KnownBug) if args.baseline.is_none() => Tone::Warning,
+        Some(_) => Tone::Good,
     };
-    let seeds = describe_seed_count(args, summary, stop_reason, "seed");
-    let (profile, releases) = (&args.profile, args.kafka_argument());
-    let unused = describe_unused(summary) + &super::changed_lines::suffix(args, summary);
-    writeln!(
-        console.out,
-        "{profile}, {releases}: {seeds}: {verdict}{unused}"
-    )?;
-    if profile.exceeds_fault_tolerance() {
+    let headline = headline(args, (summary, stop_reason), |text| {
+        console.paint(tone, text)
+    });
+    writeln!(console.out, "{headline}")?;
+    if args.profile.exceeds_fault_tolerance() {
         writeln!(
             console.out,
             "outside of the fault contract, so only safety was checked"
@@ -212,6 +236,13 @@ pub(super) fn print_verdict(
         writeln!(console.out, "{}", saturation(summary))?;
     }
     Ok(())
+}
+
+/// The status of the HTML report's banner.
+pub(super) fn banner_status(summary: &Summary, stop_reason: StopReason) -> viewer::Status {
+    let is_incomplete = summary.failed == 0 && stop_reason == StopReason::Interrupted;
+    let result = summary.result().filter(|_| !is_incomplete);
+    result.map_or(viewer::Status::Warning, viewer::Status::from)
 }
 
 /// The end of the first line, if an injected bug or a changed rule had no effect.

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use campaign::{Campaign, Ledger, ProfileKind, Replay, Runner, Seeds, StopReason, Summary};
+use campaign::{
+    Campaign, Ledger, ProfileKind, Replay, ResultCounts, Runner, Seeds, StopReason, Summary,
+};
+use engine::judge::RunResult;
 use serde::Serialize;
 use terminal::{CommandError, Console, Exit};
 
@@ -10,6 +13,7 @@ use super::arguments::ExploreArgs;
 use super::failures::{self, FailureFolder};
 use super::path_failures::{self, FailedPath};
 use super::{as_scenario, comparison, coverage, document, jars, render, upgrade, verdict};
+use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::command::run::document::Trace;
 use crate::command::run::html::HtmlOptions;
 use crate::command::{checks, run};
@@ -73,7 +77,10 @@ pub(super) fn conclude(
         } else {
             let remarks = comparison::remarks(args, summary, &folders);
             let runs = failures::runs_to_show(args, campaign, summary, folders, runner)?;
-            let options = HtmlOptions::for_search(exit, Vec::new(), &summary.checks());
+            let options = match banner(args, summary, stop_reason) {
+                None => HtmlOptions::for_search(exit, Vec::new(), &summary.checks()),
+                banner => HtmlOptions::with_verdict(banner),
+            };
             (options.with_remarks(remarks), runs)
         };
         if runs.is_empty() {
@@ -84,6 +91,28 @@ pub(super) fn conclude(
         }
     }
     Ok(exit)
+}
+
+/// The banner of an HTML report; `None` if every seed has passed, and for a comparison with a baseline.
+fn banner(
+    args: &ExploreArgs,
+    summary: &Summary,
+    stop_reason: StopReason,
+) -> Option<viewer::Verdict> {
+    if summary.result()? == RunResult::Passed || args.baseline.is_some() {
+        return None;
+    }
+    let headline = if args.runs_upgrade_paths() {
+        upgrade::headline(args, summary, stop_reason)
+    } else {
+        render::headline(args, (summary, stop_reason), str::to_owned)
+    };
+    let banner = viewer::Verdict::new(render::banner_status(summary, stop_reason), headline);
+    Some(
+        banner
+            .details(args.known_bug_lines(summary))
+            .not_checked(checks::skip_notes(&summary.checks(), "--json")),
+    )
 }
 
 fn exit_status(summary: &Summary, stop_reason: StopReason, earlier_failures: &[Seeds]) -> Exit {
@@ -112,6 +141,9 @@ struct Document<'a> {
     jars: Option<jars::Document<'a>>,
     failed_earlier: &'a [Seeds],
     passed: bool,
+    result: Option<&'static str>,
+    results: ResultCounts,
+    known_bugs_hit: Vec<KnownBugDocument>,
     distinct: DistinctFailures<'a>,
     coverage: coverage::Document<'a>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -141,7 +173,11 @@ fn print(
         .map(|seed| campaign.replay(seed));
     let exit = exit_status(summary, stop_reason, earlier_failures);
     let report = single_run.as_ref().filter(|_| args.needs_one_seed());
-    let outcome = (exit, comparison::remarks(args, summary, failures));
+    let outcome = (
+        exit,
+        banner(args, summary, stop_reason),
+        comparison::remarks(args, summary, failures),
+    );
     let report = report
         .map(|replay| as_scenario::run_and_write_outputs(args, replay, outcome, &console.typed))
         .transpose()?;
@@ -167,6 +203,13 @@ fn print(
             jars: jars::document(args, summary),
             failed_earlier: earlier_failures,
             passed: exit == Exit::SUCCESS,
+            // The resume file does not say why a seed has failed.
+            result: (summary
+                .result()
+                .max(earlier_failures.first().map(|_| RunResult::Failed)))
+            .map(RunResult::name),
+            results: summary.results,
+            known_bugs_hit: known_bugs_document(&args.known_bugs(summary)),
             distinct,
             coverage: coverage::document(summary, ledger.coverage_targets()),
             trace: traced_run.map(|report| Trace(&report.outcome.journal)),
@@ -182,6 +225,9 @@ fn print(
         render::print_verdict(console, args, summary, stop_reason)?;
     }
     let mut printed = verdict::print(console, args, summary, failures)?;
+    for line in args.known_bug_lines(summary) {
+        writeln!(console.out, "{line}")?;
+    }
     printed.extend(super::path_failures::introduced_signatures(paths));
     jars::print(console, args, summary, &printed)?;
     let is_detailed = args.verbose || single_run.is_some();

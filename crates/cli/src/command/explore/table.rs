@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::{Duration, Instant};
 
-use campaign::{Campaign, Runner, Seeds, StopReason, Summary};
+use campaign::{Campaign, ResultCounts, Runner, Seeds, StopReason, Summary};
 use engine::describe::counted;
-use engine::judge::describe_stored_causes;
+use engine::judge::{KnownBugsHit, RunResult, describe_stored_causes};
 use files::json;
 use releases::Release;
 use search::explore::{QuorumKind, Selection, Situation};
@@ -18,6 +18,7 @@ use super::arguments::ExploreArgs;
 use super::document::seeds_by_invariant;
 use super::release_set::ReleaseSet;
 use super::render;
+use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::output::{join, print_line};
 use crate::output_args::OutputFormat;
 
@@ -88,6 +89,9 @@ pub(super) fn run(
         OutputFormat::Json => json::print(console, &document(args, &rows, &total))?,
         OutputFormat::Text => {
             total.print(console)?;
+            for line in crate::accept::known_bug_lines(&known_bugs(args, &rows)) {
+                writeln!(console.out, "{line}")?;
+            }
             let unused = rows
                 .last()
                 .map_or(&[][..], |row| &row.summary.without_effect);
@@ -95,6 +99,14 @@ pub(super) fn run(
         }
     }
     Ok(Exit::failed_if(total.failed).max(Exit::interrupted_if(total.interrupted)))
+}
+
+fn known_bugs(args: &ExploreArgs, rows: &[Row]) -> KnownBugsHit {
+    let mut bugs = KnownBugsHit::default();
+    for row in rows {
+        bugs.merge(&args.known_bugs(&row.summary));
+    }
+    bugs
 }
 
 fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
@@ -142,6 +154,8 @@ struct Total {
     /// Includes the cells that were skipped after Ctrl-C or the time limit (`--for`).
     planned_cells: usize,
     seed_count: u64,
+    results: ResultCounts,
+    /// The seeds that give the exit status 1.
     failed: u64,
     events: u64,
     simulated_us: u64,
@@ -152,7 +166,12 @@ struct Total {
 impl Total {
     fn new(rows: &[Row], planned_cells: usize, elapsed: Duration) -> Self {
         let sum = |field: fn(&Summary) -> u64| rows.iter().map(|row| field(&row.summary)).sum();
+        let mut results = ResultCounts::default();
+        for row in rows {
+            results.merge(row.summary.results);
+        }
         Total {
+            results,
             cell_count: rows.len(),
             planned_cells,
             seed_count: sum(Summary::seed_count),
@@ -167,11 +186,22 @@ impl Total {
     }
 
     fn print(&self, console: &mut Console) -> io::Result<()> {
-        let verdict = match (self.failed, self.interrupted) {
-            (0, false) => console.paint(Tone::Good, "all passed"),
-            (0, true) => console.paint(Tone::Warning, "interrupted; the seeds that ran passed"),
-            (failed, _) => console.paint(Tone::Bad, &format!("{failed} failed")),
+        let (tone, mut text) = match self.results.worst() {
+            None => (Tone::Strong, "nothing was checked".to_owned()),
+            Some(RunResult::Passed) => (Tone::Good, "all passed".to_owned()),
+            Some(_) => {
+                let tone = if self.failed > 0 {
+                    Tone::Bad
+                } else {
+                    Tone::Warning
+                };
+                (tone, render::describe_counts(self.results, self.failed))
+            }
         };
+        if self.interrupted {
+            text = format!("interrupted; of the seeds that ran, {text}");
+        }
+        let verdict = console.paint(tone, &text);
         let cells = match self.planned_cells - self.cell_count {
             0 => counted(self.cell_count as u64, "cell"),
             _ => format!(
@@ -193,15 +223,18 @@ impl Total {
 
 fn print_heading(console: &mut Console) -> io::Result<()> {
     let heading = format!(
-        "{:<12} {:>6} {:<8} {:<21} {:>7} {:>7} {:>12} {:>9}",
-        "kafka", "voters", "quorum", "situation", "seeds", "failed", "events", "time"
+        "{:<12} {:>6} {:<8} {:<21} {:>7} {:>10} {:>7} {:>12} {:>9}",
+        "kafka", "voters", "quorum", "situation", "seeds", "known bug", "failed", "events", "time"
     );
     print_line(console, Tone::Strong, &heading)
 }
 
 fn print_row(console: &mut Console, args: &ExploreArgs, row: &Row) -> io::Result<()> {
     let (cell, summary, elapsed) = (&row.cell, &row.summary, row.elapsed);
-    let failed = format!("{:>7}", summary.failed);
+    let failed = format!(
+        "{:>10} {:>7}",
+        summary.results.known_bug, summary.results.failed
+    );
     let failed = if summary.failed == 0 {
         failed
     } else {
@@ -243,6 +276,7 @@ fn format_seconds(elapsed: Duration) -> String {
 #[derive(Serialize)]
 struct FailedSeed<'a> {
     seed: u64,
+    result: &'static str,
     violations: Vec<&'a str>,
     command: String,
 }
@@ -254,6 +288,8 @@ struct CellDocument<'a> {
     quorum: &'static str,
     situation: &'static str,
     ran: u64,
+    result: Option<&'static str>,
+    results: ResultCounts,
     failed: u64,
     violations: BTreeMap<&'a str, u64>,
     events: u64,
@@ -269,11 +305,14 @@ struct Document<'a> {
     seeds: Seeds,
     cells: Vec<CellDocument<'a>>,
     ran: u64,
+    result: Option<&'static str>,
+    results: ResultCounts,
     failed: u64,
     events: u64,
     simulated_us: u64,
     took_ms: u64,
     interrupted: bool,
+    known_bugs_hit: Vec<KnownBugDocument>,
 }
 
 fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
@@ -285,6 +324,7 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
                 args.repeat_command_on(&cell.releases.to_string(), &cell.selection, result.seed);
             FailedSeed {
                 seed: result.seed,
+                result: result.result().name(),
                 violations: ids.collect(),
                 command,
             }
@@ -295,6 +335,8 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
             quorum: cell.quorum.name(),
             situation: cell.situation.name(),
             ran: summary.seed_count(),
+            result: summary.result().map(RunResult::name),
+            results: summary.results,
             failed: summary.failed,
             violations: seeds_by_invariant(summary),
             events: summary.events,
@@ -309,10 +351,13 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
         seeds: args.seeds,
         cells: cells.collect(),
         ran: total.seed_count,
+        result: total.results.worst().map(RunResult::name),
+        results: total.results,
         failed: total.failed,
         events: total.events,
         simulated_us: total.simulated_us,
         took_ms: total.elapsed.as_millis() as u64,
         interrupted: total.interrupted,
+        known_bugs_hit: known_bugs_document(&known_bugs(args, rows)),
     }
 }

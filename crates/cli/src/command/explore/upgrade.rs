@@ -22,13 +22,6 @@ use crate::command::checks;
 use crate::command::run::report::RunReport;
 use crate::output::{join, print_line};
 
-const OUTCOME_LABELS: [(PathOutcome, &str); 4] = [
-    (PathOutcome::Completed, "as requested"),
-    (PathOutcome::Documented, "with another expected outcome"),
-    (PathOutcome::KnownCause, "for a known cause"),
-    (PathOutcome::Unknown, "for no known cause"),
-];
-
 fn outcome_table(summary: &Summary) -> Table {
     let rows = std::iter::once(None).chain(UnsupportedOperation::ALL.map(Some));
     let cells = rows.flat_map(|unsupported| {
@@ -72,36 +65,12 @@ pub(super) fn print_tables(
     Ok(())
 }
 
-fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> String {
+pub(super) fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> String {
     let paths = super::render::describe_seed_count(args, summary, stop_reason, "path");
-    let failed = summary.failed;
-    let result = if summary.seed_count() == 0 {
-        "nothing was checked".to_owned()
-    } else if args.baseline.is_some() && failed == 0 {
-        super::comparison::headline(summary)
-    } else if args.baseline.is_some() {
-        format!("{failed} failed, unlike the baseline")
-    } else if args.upgrade.sources_and_targets().is_some() {
-        let table = UpgradeTable::new(args, summary);
-        format!(
-            "{} passed, {} hit a known bug, {failed} failed",
-            table.passed_count, table.hazard_count
-        )
-    } else {
-        let counts = OUTCOME_LABELS
-            .into_iter()
-            .map(|(outcome, label)| (summary.ends.times(&outcome), label));
-        let outcomes = counts
-            .filter(|(count, _)| *count > 0)
-            .map(|(count, label)| format!("{count} {label}"));
-        let outcomes = join(outcomes, ", ");
-        let verdict = if failed == 0 {
-            "passed".to_owned()
-        } else {
-            format!("{failed} failed")
-        };
-        format!("{outcomes}; {verdict}; hash {:016x}", summary.hash())
-    };
+    let mut result = super::render::describe_results(args, summary);
+    if args.upgrade.sources_and_targets().is_none() && summary.seed_count() > 0 {
+        result = format!("{result}; hash {:016x}", summary.hash());
+    }
     let unused =
         super::render::describe_unused(summary) + &super::changed_lines::suffix(args, summary);
     format!("{}: {paths}: {result}{unused}", args.title())
@@ -167,7 +136,7 @@ fn details(
             }
             sections.push(lines);
         }
-        sections.extend(is_sample.then(|| section(table.rollback_lines(), None)));
+        sections.extend(is_sample.then(|| section(table.rollback_lines(summary), None)));
     }
     sections.push(section(
         Vec::from_iter(FaultCounts::new(summary).line()),
@@ -201,23 +170,14 @@ pub(super) fn print_verdict(
     Ok(())
 }
 
-/// The banner and the runs of the HTML report. A known Kafka problem is a warning, so the banner is green only if every path passed.
+/// The banner and the runs of the HTML report.
 pub(super) fn html(
     args: &ExploreArgs,
     campaign: &Campaign,
     (summary, stop_reason): (&Summary, StopReason),
     failures: &[FailedPath],
 ) -> Result<(viewer::Verdict, Vec<RunReport>), Diagnosis> {
-    let status = match summary.failed {
-        0 if summary.has_no_verdict()
-            || stop_reason == StopReason::Interrupted
-            || summary.ends.times(&PathOutcome::KnownCause) > 0 =>
-        {
-            viewer::Status::Warning
-        }
-        0 => viewer::Status::Passed,
-        _ => viewer::Status::Failed,
-    };
+    let status = super::render::banner_status(summary, stop_reason);
     let hazards = args
         .upgrade
         .sources_and_targets()
@@ -255,6 +215,7 @@ pub(super) fn html(
         };
     }
     let verdict = verdict
+        .details(args.known_bug_lines(summary))
         .details(super::comparison::lines(
             args,
             summary,
@@ -291,6 +252,7 @@ struct CauseCount<'a> {
 #[derive(Serialize)]
 struct FailedSeed<'a> {
     seed: u64,
+    result: &'static str,
     outcome: Option<&'a String>,
     causes: Option<&'a Vec<String>>,
     command: String,
@@ -379,6 +341,7 @@ pub(super) fn document<'a>(
     });
     let failures = summary.failures.iter().map(|result| FailedSeed {
         seed: result.seed,
+        result: result.result().name(),
         outcome: result.path.as_ref().map(|path| &path.outcome),
         causes: result.path.as_ref().map(|path| &path.causes),
         command: args.repeat_command(result.seed),

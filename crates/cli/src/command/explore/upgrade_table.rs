@@ -174,9 +174,15 @@ impl UpgradeTable {
         }
     }
 
-    pub(super) fn rollback_lines(&self) -> Vec<String> {
+    pub(super) fn rollback_lines(&self, summary: &Summary) -> Vec<String> {
+        // The third column also counts the known bugs that are not accepted.
+        let columns = if summary.failed > summary.results.failed {
+            " accepted  others"
+        } else {
+            "known bug  failed"
+        };
         let mut lines = vec![format!(
-            "{:32}passed  known bug  failed  not supported",
+            "{:32}passed  {columns}  not supported",
             "rollback after"
         )];
         lines.extend(self.rollbacks.iter().map(|row| {

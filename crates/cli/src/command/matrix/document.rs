@@ -1,46 +1,55 @@
 //! The matrix as a JSON document, with one object for each cell.
 
-use engine::judge::Checks;
+use campaign::ResultCounts;
+use engine::judge::RunResult;
 use serde::Serialize;
+use serde_json::Value;
 use upgrade::matrix::{Cell, Matrix, WriteMode};
 
-use super::jar_checks::JarCellChecks;
+use super::verdicts::{CellVerdict, Verdicts};
+use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::builds::JarsCaveats;
 use crate::command::checks;
 
 #[derive(Serialize)]
-struct Document<'a> {
+struct Document {
     /// The cells whose row is the release that formatted the disk.
     formatters: Vec<CellDocument>,
     states: Vec<CellDocument>,
     #[serde(flatten)]
     jars: Option<JarsCaveats>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    checks: Option<checks::Document>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    failures: Option<&'a [String]>,
+    checks: checks::Document,
+    failures: Vec<String>,
+    result: Option<&'static str>,
+    results: ResultCounts,
+    known_bugs_hit: Vec<KnownBugDocument>,
 }
 
 pub(super) fn document(
     matrix: &Matrix,
     jars: Option<JarsCaveats>,
-    jar_checks: &JarCellChecks,
+    verdicts: &Verdicts,
 ) -> impl Serialize {
-    let formatters = matrix.formatter_cells.iter().map(|cell| {
+    let formatters = matrix.formatter_cells.iter().zip(&verdicts.formatter_cells);
+    let formatters = formatters.map(|(cell, verdict)| {
         let formatter = cell.row.name();
-        cell_document(Row::Formatter { formatter }, cell)
+        cell_document(Row::Formatter { formatter }, cell, verdict)
     });
-    let states = matrix.state_cells.iter().map(|cell| {
+    let states = matrix.state_cells.iter().zip(&verdicts.state_cells);
+    let states = states.map(|(cell, verdict)| {
         let (state, files) = (cell.row.number(), cell.row.describe_files(cell.server));
-        cell_document(Row::State { state, files }, cell)
+        cell_document(Row::State { state, files }, cell, verdict)
     });
-    let has_jar_cells = jar_checks.checks != Checks::default();
+    let results = verdicts.results();
     Document {
         formatters: formatters.collect(),
         states: states.collect(),
         jars,
-        checks: has_jar_cells.then(|| checks::document(&jar_checks.checks)),
-        failures: has_jar_cells.then_some(&jar_checks.failures),
+        checks: checks::document(&verdicts.checks()),
+        failures: verdicts.failures(),
+        result: results.worst().map(RunResult::name),
+        results,
+        known_bugs_hit: known_bugs_document(&verdicts.known_bugs()),
     }
 }
 
@@ -65,9 +74,17 @@ struct CellDocument {
     loses_formatted_records: bool,
     deletes_legacy_file: bool,
     refusal: Option<String>,
+    result: &'static str,
+    violations: Vec<Value>,
 }
 
-fn cell_document<T>(row: Row, cell: &Cell<T>) -> CellDocument {
+fn cell_document<T>(row: Row, cell: &Cell<T>, verdict: &CellVerdict) -> CellDocument {
+    let violations = verdict.judgement.violations().map(|entry| {
+        files::json::violation_with_bugs(
+            &entry.violation,
+            entry.causes.as_deref().unwrap_or_default(),
+        )
+    });
     let outcome = &cell.outcome;
     CellDocument {
         row,
@@ -81,5 +98,7 @@ fn cell_document<T>(row: Row, cell: &Cell<T>) -> CellDocument {
         loses_formatted_records: outcome.loses_formatted_records,
         deletes_legacy_file: outcome.deletes_legacy_file,
         refusal: outcome.exit_reason.clone(),
+        result: verdict.judgement.result().name(),
+        violations: violations.collect(),
     }
 }

@@ -1,40 +1,54 @@
 //! The bootstrap matrix (disk states by release) as an HTML report. Each cell links to a scenario that reproduces its outcome.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
+use engine::judge::{RunResult, skip_notes};
 use engine::observer::{JournalEntry, JournalEvent};
-use files::scenarios::ScenarioText;
 use invariants::SourceKind;
 use rayon::prelude::*;
 use rehearse::PhaseVerdict;
 use releases::{Release, RuleSet};
 use scenario::action::QuorumKind;
-use terminal::Diagnosis;
-use upgrade::matrix::{
-    Cell, CellOutcome, DirectoryState, Matrix, WriteMode, metadata_versions, releases_supporting,
-};
+use terminal::{Diagnosis, Exit};
+use upgrade::matrix::{Cell, CellOutcome, DirectoryState, Matrix, WriteMode, releases_supporting};
 use viewer::{Grid, GridCell, GridRow};
 
+use super::scenarios::Row;
+use super::verdicts::{CellVerdict, Verdicts};
+use crate::command::run::html::HtmlOptions;
 use crate::command::run::report::RunReport;
-use crate::command::run::{self, html};
-use crate::output::strings;
+use crate::output::{join, strings};
 
 const GRID_NOTE: &str = "A row is a disk, a column the release that starts with it. A cell says where the first bootstrap records \
                     come from, and their metadata.version. Where a cell says “exits”, the process does not stay alive. Each cell opens its run.";
 
-struct CellScenario<'a> {
+struct ShownCell<'a> {
     outcome: &'a CellOutcome,
-    title: String,
-    commands: String,
+    verdict: &'a CellVerdict,
     server: Release,
+}
+
+/// The summary of all cells. It is a banner only for a failure, so that the page otherwise shows the result of the open cell.
+pub(super) fn options(verdicts: &Verdicts, exit: Exit) -> HtmlOptions<'static> {
+    let not_checked = skip_notes(&verdicts.checks(), "--json");
+    let result = verdicts.results().worst().unwrap_or_default();
+    if exit == Exit::SUCCESS && result != RunResult::Failed {
+        let mut options = HtmlOptions::with_verdict(None);
+        options.notes = [vec![verdicts.headline()], verdicts.details(), not_checked].concat();
+        return options;
+    }
+    let banner = viewer::Verdict::new(result.into(), verdicts.headline());
+    HtmlOptions::with_verdict(Some(
+        banner.details(verdicts.details()).not_checked(not_checked),
+    ))
 }
 
 /// Writes the HTML report. If `selected` is empty, shows the latest patch of each minor release that supports dynamic quorums.
 pub(super) fn save(
     path: &Path,
-    matrix: &Matrix,
+    (matrix, verdicts): (&Matrix, &Verdicts),
     (selected, jar_releases): (&[Release], &[Release]),
-    options: html::HtmlOptions<'_>,
+    options: HtmlOptions<'_>,
 ) -> Result<(), Diagnosis> {
     let releases = if selected.is_empty() {
         latest_patches()
@@ -45,12 +59,13 @@ pub(super) fn save(
     let kinds = kinds.iter().filter(|(_, servers)| !servers.is_empty());
     let mut tables = Vec::new();
     for (quorum, servers) in kinds.clone() {
-        let rows = servers
-            .iter()
-            .map(|row| (format!("formatted by {row}"), *row));
+        let rows = servers.iter().map(|row| (row.label(), *row));
         let title = format!("Who formatted, who runs: {} quorum", quorum.name());
-        let commands = |row, _| format_command(row, *quorum, "");
-        let rows = rows_of(rows, commands, (*quorum, servers), &matrix.formatter_cells);
+        let rows = rows_of(
+            rows,
+            (*quorum, servers),
+            (&matrix.formatter_cells, &verdicts.formatter_cells),
+        );
         tables.push((title, rows));
     }
     for (quorum, servers) in kinds {
@@ -59,12 +74,15 @@ pub(super) fn save(
             (format!("state {}: {files}", row.number()), row)
         });
         let title = format!("The states of KIP-1170: {} quorum", quorum.name());
-        let commands = |row, server| state_commands(row, *quorum, server);
-        let rows = rows_of(rows, commands, (*quorum, servers), &matrix.state_cells);
+        let rows = rows_of(
+            rows,
+            (*quorum, servers),
+            (&matrix.state_cells, &verdicts.state_cells),
+        );
         tables.push((title, rows));
     }
     let cells = tables.iter().flat_map(|(_, rows)| rows);
-    let cells: Vec<&CellScenario<'_>> = cells.flat_map(|(_, cells)| cells).collect();
+    let cells: Vec<&ShownCell<'_>> = cells.flat_map(|(_, cells)| cells).collect();
     let reports: Result<Vec<RunReport>, Diagnosis> = cells
         .into_par_iter()
         .map(|cell| cell.run(jar_releases))
@@ -86,7 +104,7 @@ pub(super) fn save(
             .collect(),
     });
     let grids: Vec<Grid> = grids.collect();
-    let html_options = html::HtmlOptions {
+    let html_options = HtmlOptions {
         grids: &grids,
         ..options
     };
@@ -104,21 +122,19 @@ fn latest_patches() -> Vec<Release> {
 
 fn rows_of<'a, T: Copy + PartialEq>(
     rows: impl IntoIterator<Item = (String, T)>,
-    commands: impl Fn(T, Release) -> String,
     (quorum, servers): (QuorumKind, &[Release]),
-    cells: &'a [Cell<T>],
-) -> Vec<(String, Vec<CellScenario<'a>>)> {
+    (cells, verdicts): (&'a [Cell<T>], &'a [CellVerdict]),
+) -> Vec<(String, Vec<ShownCell<'a>>)> {
     rows.into_iter()
         .map(|(name, row)| {
             let row_cells = servers.iter().copied().filter_map(|server| {
-                let mut cells = cells.iter();
-                let cell = cells.find(|cell| {
+                let mut cells = cells.iter().zip(verdicts);
+                let (cell, verdict) = cells.find(|(cell, _)| {
                     cell.quorum == quorum && cell.row == row && cell.server == server
                 })?;
-                Some(CellScenario {
+                Some(ShownCell {
                     outcome: &cell.outcome,
-                    title: format!("{name}, {} quorum, started on {server}", quorum.name()),
-                    commands: format!("quorum {}\n{}", quorum.name(), commands(row, server)),
+                    verdict,
                     server,
                 })
             });
@@ -127,62 +143,12 @@ fn rows_of<'a, T: Copy + PartialEq>(
         .collect()
 }
 
-fn format_command(release: Release, quorum: QuorumKind, options: &str) -> String {
-    let voters = match quorum {
-        QuorumKind::Static => "",
-        QuorumKind::Dynamic => " standalone",
-    };
-    format!("format 1 with {release}{voters}{options}\n")
-}
-
-/// The scenario commands that recreate the files of `Fixture::in_state`. `format … again` empties the directory first.
-fn state_commands(state: DirectoryState, quorum: QuorumKind, server: Release) -> String {
-    const PARTITION: &str = "1:__cluster_metadata-0";
-    let [legacy_version, zero_version] = metadata_versions(server);
-    let options = format!(" metadata-version {legacy_version}");
-    let save_legacy = format_command(Release::V3_9_2, quorum, &options)
-        + "copy 1:bootstrap.checkpoint as legacy\n";
-    let format_on_4_4 = |suffix| {
-        let options = format!(" metadata-version {zero_version}{suffix}");
-        format_command(Release::V4_4_0, quorum, &options)
-    };
-    let put_back = "put legacy at 1:bootstrap.checkpoint\n";
-    let remove = format!("remove {PARTITION}\n");
-    match state {
-        DirectoryState::Neither => format_on_4_4("") + &remove,
-        DirectoryState::LegacyOnly => save_legacy + &format_on_4_4(" again") + &remove + put_back,
-        DirectoryState::LegacyAndControl => {
-            let checkpoint = "00000000000000000000-0000000000.checkpoint";
-            let truncate = format!("truncate {PARTITION}/{checkpoint} to control batches\n");
-            save_legacy + &format_on_4_4(" again") + &truncate + put_back
-        }
-        DirectoryState::ZeroOnly => format_on_4_4(""),
-        DirectoryState::Both => save_legacy + &format_on_4_4(" again") + put_back,
-    }
-}
-
-impl CellScenario<'_> {
+impl ShownCell<'_> {
     /// Runs the scenario. It must have the same outcome as the cell.
     fn run(&self, jar_releases: &[Release]) -> Result<RunReport, Diagnosis> {
-        let (title, commands, server) = (&self.title, &self.commands, self.server);
-        let text = format!(
-            "title \"{title}\"\ncontrollers 1\n{commands}files 1\nstart 1 on {server}\nrun 1s\nlog 1\n"
-        );
-        let source = ScenarioText {
-            path: PathBuf::new(),
-            name: "cell.scenario".to_owned(),
-            text,
-        };
-        let mismatch_error = |actual: String| {
-            Diagnosis::new(format!(
-                "the scenario for this cell has a different outcome: {title}"
-            ))
-            .found(actual)
-            .advice("this is a bug in kraftsim: please report it")
-        };
-        let loader = files::loader::Loader::for_scenario(&source.path);
-        let report = run::run_with_loader(source, jar_releases, &viewer::options(), loader)
-            .map_err(|problem| mismatch_error(problem.render(terminal::Style::Plain)))?;
+        let scenario = &self.verdict.scenario;
+        let mut report = scenario.run(jar_releases, &viewer::options())?;
+        self.verdict.copy_causes_to(&mut report.outcome.judgement);
         let actual = bootstrap_outcome(&report);
         let expected = match self.outcome.verdict {
             PhaseVerdict::Active => (
@@ -195,9 +161,7 @@ impl CellScenario<'_> {
         if actual == expected {
             Ok(report)
         } else {
-            Err(mismatch_error(format!(
-                "{actual:?} instead of {expected:?}"
-            )))
+            Err(scenario.mismatch(format!("{actual:?} instead of {expected:?}")))
         }
     }
 
@@ -219,7 +183,12 @@ impl CellScenario<'_> {
                 .metadata_version
                 .filter(|_| outcome.verdict == PhaseVerdict::Active)
                 .unwrap_or(""),
-            detail: outcome.exit_reason.clone().or(records).unwrap_or_default(),
+            detail: join(
+                [self.verdict.note(), outcome.exit_reason.clone().or(records)]
+                    .iter()
+                    .flatten(),
+                "; ",
+            ),
             run,
         }
     }

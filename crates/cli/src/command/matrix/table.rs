@@ -12,11 +12,14 @@ use upgrade::matrix::{
     Cell, CellOutcome, DirectoryState, Matrix, WriteMode, metadata_versions, releases_supporting,
 };
 
+use super::verdicts::{CellVerdict, Verdicts};
+
 const LEGEND: &str = "\
 L  from the legacy file, bootstrap.checkpoint     -  active, and no bootstrap records are written
 Z  from the zero checkpoint                       x  the process exits
 D  from no file: the release's default            o  no controller becomes active
 C  from no file: what 3.9's configuration implies
+!  an invariant is violated, and not by an exit that Kafka makes by design
 The number counts the bootstrap records; t: in a metadata transaction, else in one atomic batch.
 --json and --csv have the metadata.version that is activated, and why a process exits. --kafka A,B compares some in words.
 ";
@@ -32,7 +35,11 @@ pub(super) enum CellFormat {
 type RowOrColumn = ([String; 2], Vec<(String, PhaseVerdict)>);
 
 /// Prints two tables per quorum kind: one with a row per release that formatted the disk, and one with a row per directory state.
-pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) -> io::Result<()> {
+pub(super) fn print(
+    console: &mut Console,
+    (matrix, verdicts): (&Matrix, &Verdicts),
+    format: CellFormat,
+) -> io::Result<()> {
     let print_title = |console: &mut Console, heading: &str, quorum: QuorumKind| {
         let title = console.paint(
             Tone::Strong,
@@ -53,9 +60,14 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) 
     let kinds = kinds.iter().filter(|(_, releases)| !releases.is_empty());
     for (quorum, releases) in kinds.clone() {
         print_title(console, "Formatted by", *quorum)?;
-        let rows = releases
-            .iter()
-            .map(|row| row_of(label(*row), &matrix.formatter_cells, (row, *quorum), format));
+        let rows = releases.iter().map(|row| {
+            row_of(
+                label(*row),
+                (&matrix.formatter_cells, &verdicts.formatter_cells),
+                (row, *quorum),
+                format,
+            )
+        });
         print_table(
             console,
             merge_adjacent(rows.collect(), format),
@@ -78,7 +90,12 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) 
             } else {
                 format!("state {}", row.number())
             };
-            row_of(name, &matrix.state_cells, (row, *quorum), format)
+            row_of(
+                name,
+                (&matrix.state_cells, &verdicts.state_cells),
+                (row, *quorum),
+                format,
+            )
         });
         print_table(console, rows.collect(), releases, format)?;
     }
@@ -90,7 +107,7 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, format: CellFormat) 
         writeln!(console.out, "state {}: {files}", state.number())?;
     }
     let [legacy, zero] = metadata_versions(Release::V3_7_2);
-    write!(
+    writeln!(
         console.out,
         "For 3.7 and 3.8, the files have {legacy} and {zero}.\n\n{LEGEND}"
     )
@@ -109,24 +126,26 @@ fn label(release: Release) -> String {
 
 fn row_of<T: PartialEq>(
     name: String,
-    cells: &[Cell<T>],
+    (cells, verdicts): (&[Cell<T>], &[CellVerdict]),
     (row, quorum): (&T, QuorumKind),
     format: CellFormat,
 ) -> RowOrColumn {
     let row_cells = cells
         .iter()
-        .filter(|cell| cell.quorum == quorum && cell.row == *row);
-    let text = if format == CellFormat::Descriptions {
-        CellOutcome::description
-    } else {
-        CellOutcome::code
-    };
-    (
-        [name.clone(), name],
-        row_cells
-            .map(|cell| (text(&cell.outcome), cell.outcome.verdict))
-            .collect(),
-    )
+        .zip(verdicts)
+        .filter(|(cell, _)| cell.quorum == quorum && cell.row == *row);
+    let texts = row_cells.map(|(cell, verdict)| {
+        let text = match (format, verdict.note()) {
+            (CellFormat::Codes, None) => cell.outcome.code(),
+            (CellFormat::Codes, Some(_)) => cell.outcome.code() + "!",
+            (CellFormat::Descriptions, None) => cell.outcome.description(),
+            (CellFormat::Descriptions, Some(note)) => {
+                format!("{}\n{note}", cell.outcome.description())
+            }
+        };
+        (text, cell.outcome.verdict)
+    });
+    ([name.clone(), name], texts.collect())
 }
 
 fn merge_adjacent(mut lines: Vec<RowOrColumn>, format: CellFormat) -> Vec<RowOrColumn> {

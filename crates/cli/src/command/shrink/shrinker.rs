@@ -5,11 +5,28 @@ use std::time::Instant;
 use campaign::jobs::Jobs;
 use engine::ViolationFilter;
 use engine::playback::Options;
+use invariants::Violation;
 use scenario::{Problem, Scenario};
 use search::{
-    FindFirst, InputFiles, ScenarioInputs, ShrunkScenario, find_sequentially, shrink_until,
+    Failure, FindFirst, InputFiles, ScenarioInputs, ShrunkScenario, find_sequentially, shrink_until,
 };
 use terminal::progress_bar;
+
+/// The filter that selects `target` among the `violations` of its run, of which several can be of one invariant.
+pub(crate) fn filter_for<'a>(
+    target: &Violation,
+    violations: impl IntoIterator<Item = &'a Violation>,
+) -> ViolationFilter {
+    let filter = ViolationFilter::at(target);
+    let first = violations
+        .into_iter()
+        .find(|violation| filter.matches(violation));
+    if first.is_some_and(|first| Failure::of(first) != Failure::of(target)) {
+        ViolationFilter::at_signature(target)
+    } else {
+        filter
+    }
+}
 
 /// A search for a shorter scenario. It stops after `max_events` simulated events, at Ctrl-C, or at `deadline`.
 pub(crate) struct Shrinker<'a> {
