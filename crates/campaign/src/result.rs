@@ -298,7 +298,7 @@ impl fmt::Display for ViolationRecord {
             "{}{verb}{}: {}",
             self.id,
             node.unwrap_or_default(),
-            invariants::standard_wording(&self.what)
+            crate::compat::standard_message(&self.what)
         )
     }
 }

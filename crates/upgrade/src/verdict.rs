@@ -57,13 +57,6 @@ impl Wording {
             _ => result.to_string(),
         }
     }
-
-    fn violation(self, entry: &JudgedViolation) -> String {
-        match self {
-            Wording::Standard => scenario::modernize_message(&entry.violation),
-            Wording::Stored => entry.violation.to_string(),
-        }
-    }
 }
 
 /// What happened in one step.
@@ -286,7 +279,7 @@ impl Verdict {
             )?;
         }
         for entry in self.judgement.violations() {
-            write!(f, "\n  {}", wording.violation(entry))?;
+            write!(f, "\n  {}", entry.violation)?;
             if !self.path.has_jars() {
                 let causes = entry.causes.as_deref().unwrap_or_default();
                 write!(f, "; {}", describe_causes_of(&entry.violation, causes))?;

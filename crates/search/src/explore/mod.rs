@@ -19,7 +19,7 @@
 //!
 //! let exploration = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?;
 //! let outcome = exploration.run_seed(1);
-//! assert_eq!(outcome.violations, []);
+//! assert_eq!(outcome.all_violations().next(), None);
 //! assert_eq!(outcome.hash, exploration.run_seed(1).hash);
 //! # Ok::<(), releases::UnknownBug>(())
 //! ```

@@ -14,7 +14,7 @@ pub struct SeedOutcome {
     pub seed: u64,
     /// A description of the seed's random parameters: the quorum, the releases and the kinds of faults.
     pub drawn: String,
-    /// The violations in order, at most one per invariant.
+    /// The violations that `hash` covers, at most one per invariant. [`Self::all_violations`] has the others too.
     pub violations: Vec<Violation>,
     /// The run as commands: the declarations, then every action with its time.
     pub script: Vec<Command>,
@@ -29,7 +29,7 @@ pub struct SeedOutcome {
     pub events: u64,
     pub messages: u64,
     pub simulated: Time,
-    /// Check results that `hash` does not cover: the skipped checks, and further violations, which are mostly process exits.
+    /// The results of the checks: every violation, the process exits and the skipped checks.
     pub remarks: CheckSummary,
     /// The commands after `script`, which wait until the nodes have caught up. The hash does not cover them.
     #[doc(hidden)]
@@ -79,9 +79,11 @@ impl SeedOutcome {
         Scenario::from_commands(&self.drawn, &self.script)
     }
 
-    /// Iterates over [`Self::violations`], followed by the process exits in [`Self::check_summary`].
+    /// Every violation of the run: [`Self::violations`], followed by the others.
     pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
-        self.violations.iter().chain(&self.check_summary().exits)
+        let all = self.check_summary().violations().iter();
+        let others = all.filter(|violation| !self.violations.contains(violation));
+        self.violations.iter().chain(others)
     }
 
     /// A scenario that reports [`Self::all_violations`]. It can run for longer than [`Self::scenario`].

@@ -33,9 +33,10 @@ fn tamper(cluster: &mut Cluster, id: NodeId, edit: impl Fn(&mut SimDisk)) {
 }
 
 fn violated_ids(cluster: &Cluster) -> Vec<&'static str> {
-    let violations = cluster.violations().iter();
+    let violations = cluster.run.observer().invariants().all_violations();
     let mut ids: Vec<&str> = violations.map(|violation| violation.id).collect();
     ids.sort_unstable();
+    ids.dedup();
     ids
 }
 

@@ -37,7 +37,7 @@ fn an_injected_bug_is_found_and_its_seed_passes_with_the_fix() {
     let exploration = bootstrap(with_injected_bug());
     let outcome = INJECTED_BUG_SEEDS
         .map(|seed| exploration.run_seed(seed))
-        .find(|outcome| !outcome.violations.is_empty())
+        .find(|outcome| outcome.all_violations().next().is_some())
         .expect("some seed shows KAFKA-20839");
     let mut violations = outcome.violations.iter();
     assert!(

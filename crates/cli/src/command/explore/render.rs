@@ -7,7 +7,6 @@ use determinism::Time;
 use engine::describe::counted;
 use engine::judge::RunResult;
 use indicatif::ProgressBar;
-use scenario::modernize_message;
 use terminal::console::Tone;
 use terminal::{Console, progress_bar};
 
@@ -75,13 +74,12 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
         .filter(is_first_occurrence)
         .map(|violation| {
             format!(
-                "{prefix} ({}): {}",
+                "{prefix} ({}): {violation}",
                 args.describe_causes(
                     violation.exit.as_deref(),
                     &violation.known_bugs,
                     &violation.likely_causes
-                ),
-                modernize_message(violation)
+                )
             )
         })
         .collect();
@@ -130,7 +128,7 @@ pub(super) fn print_failures(
     for result in summary.failures.iter().take(MAX_PRINTED_FAILURES) {
         let label = console.paint(Tone::Bad, &format!("seed {}", result.seed));
         for violation in &result.violations {
-            writeln!(console.out, "{label}: {}", modernize_message(violation))?;
+            writeln!(console.out, "{label}: {violation}")?;
             let time = Time::from_micros(violation.at_us);
             let context = format!("  at {time}: {}", violation.statement);
             print_line(console, Tone::Faint, &context)?;
