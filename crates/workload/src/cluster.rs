@@ -233,10 +233,6 @@ impl Cluster {
         self.preamble.len() + self.director.command_count()
     }
 
-    pub fn violations(&self) -> &[invariants::Violation] {
-        self.run.observer().invariants().violations()
-    }
-
     /// Returns the recorded commands and the number of injected faults.
     pub fn into_script(self) -> (Vec<Command>, u64) {
         let (mut script, faults) = self.director.into_script();

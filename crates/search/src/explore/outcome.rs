@@ -52,7 +52,7 @@ impl SeedOutcome {
         recovered_in: Option<Time>,
     ) -> Self {
         let (run, world) = (&cluster.run, cluster.run.world());
-        let violations = run.observer().invariants().violations().to_vec();
+        let violations = cluster.violations().to_vec();
         let (hash, events, messages) = (run.hash(), world.events(), world.messages_sent());
         let (simulated, check_summary) = (world.now(), run.check_summary());
         let reached = coverage::reached_points(&cluster);
