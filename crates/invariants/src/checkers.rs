@@ -23,6 +23,7 @@ use super::known_failures::{
 };
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
+use super::mechanisms::Mechanisms;
 use super::metadata_checks::MetadataChecks;
 use super::observation::{Observation, Observed};
 use super::occasion::Occasion;
@@ -47,6 +48,7 @@ pub struct Invariants {
     /// Present in a strict run.
     metadata: Option<Box<MetadataChecks>>,
     pub(crate) reports: Reports,
+    mechanisms: Mechanisms,
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
     /// The nodes that were formatted and have not started since.
@@ -128,6 +130,7 @@ impl Invariants {
             self.skip_once(now, Skip::Spin, Subject::Node(node));
         }
         self.record_audit_skip(now, node, event);
+        self.explain_inspection(now, event);
         self.violations().len() - initial_count
     }
 
@@ -284,6 +287,7 @@ impl Invariants {
         self.track_disk_replacement(now, observation);
         self.reports.context.has_brokers |=
             matches!(observation.what, Observed::BrokerStarted { .. });
+        self.mechanisms.observe(&self.logs, observation);
         let first_new_batch = self.logs.observe(observation);
         let (old_batches, new_batches) = self.logs.committed().split_at(first_new_batch);
         let node = observation.node;
@@ -334,6 +338,7 @@ impl Invariants {
             self.begin_precondition(now, precondition);
         }
         self.record_skips(now, observation, first_new_batch);
+        self.explain_observation(now, observation);
         self.violations().len() - initial_count
     }
 
@@ -461,6 +466,7 @@ impl Invariants {
     }
 }
 
+mod explanations;
 mod skips;
 #[cfg(test)]
 mod tests;
