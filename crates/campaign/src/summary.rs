@@ -168,6 +168,8 @@ impl Summary {
         for mut result in std::mem::take(&mut self.pending) {
             judge(&mut result);
             result.baseline = None;
+            // What remains is the patch's, even if it is a known bug.
+            result.has_injected_cause |= result.has_failed();
             self.merge(Summary::from_final_result(&result))
                 .expect("a verdict has no hashes");
         }
