@@ -51,7 +51,7 @@ pub enum CliCommand {
     Explore(explore::ExploreArgs),
     /// Merge the shards of `explore --shard` into the result that one machine would give
     Merge(explore::merge::MergeArgs),
-    /// Try every combination of a few faults, starting at the end of a scenario
+    /// Try every combination of a few faults, in one phase of a scenario
     Exhaust(exhaust::ExhaustArgs),
     /// Reduce a failing scenario to the shortest one that fails in the same way
     Shrink(shrink::ShrinkArgs),

@@ -11,7 +11,7 @@ mod trial;
 
 use determinism::Time;
 use engine::describe::without_numbers;
-use engine::judge::{AddedFaults, Judgement, Policy};
+use engine::judge::{AcceptedBugs, AddedFaults, Judgement, Policy};
 use engine::playback::{Options, ScenarioOutcome};
 use engine::run::{CrashOverlaps, DownAfterStatement};
 use engine::run_continued;
@@ -24,7 +24,7 @@ pub use self::lost_requests::LostRequests;
 use self::planner::Planner;
 pub use self::point::SweepPoint;
 use self::point::{DOWNTIME, Restart};
-use self::recovery::Recovery;
+pub(crate) use self::recovery::Recovery;
 use super::expectation::without_time;
 use super::failure::Failure;
 use super::judge::ScenarioInputs;
@@ -35,7 +35,7 @@ use crate::InputFiles;
 /// The outcome of a run with one fault. Runs are grouped by it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SweepOutcome {
-    /// The run passed.
+    /// Nothing fails the run. It may have a violation that is expected or accepted.
     Held,
     /// An invariant was violated that the scenario does not expect to be violated.
     Violated(Failure),
@@ -135,6 +135,20 @@ impl<'a> Sweep<'a> {
         files: &'a InputFiles,
         options: &Options,
     ) -> Result<Self, Problem> {
+        Self::accepting(scenario, files, options, None)
+    }
+
+    /// Like [`Self::with_options`], but the `accepted` known bugs fail no run. See [`Policy::accepting`].
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::of`].
+    pub fn accepting(
+        scenario: &'a Scenario,
+        files: &'a InputFiles,
+        options: &Options,
+        accepted: Option<AcceptedBugs>,
+    ) -> Result<Self, Problem> {
         let is_start = |line: &ScenarioLine| {
             let ScenarioLine::Statement(statement) = line else {
                 return false;
@@ -160,7 +174,7 @@ impl<'a> Sweep<'a> {
         let mut overlaps = CrashOverlaps::with_edits();
         let (mut outcome, _) = run_continued(
             scenario,
-            (&traced, &Policy::of(scenario)),
+            (&traced, &Policy::of(scenario).accepting(accepted)),
             &mut file_loader(files),
             0,
             &mut overlaps,
@@ -193,6 +207,14 @@ impl<'a> Sweep<'a> {
     /// The liveness property, if any, that the scenario leaves unmet even without a fault. Runs with a fault are exempt from it.
     pub fn unmet_liveness_property(&self) -> Option<&'static str> {
         self.recovery.unmet_property()
+    }
+
+    /// Whether the user has said which known bugs are accepted, so that the causes of a run decide its outcome.
+    pub fn judges_by_cause(&self) -> bool {
+        matches!(
+            self.policy.accepted,
+            AcceptedBugs::All | AcceptedBugs::Exactly(_)
+        )
     }
 
     pub fn files(&self) -> &InputFiles {

@@ -19,9 +19,19 @@ fn one_voter_survives_every_crash_in_each_state_of_kip_1170() {
         for release in ["4.3.1", "4.4.0", "kip-1170"] {
             let output = exhaust(
                 &format!("state-{state}-one-voter"),
-                &format!("--kafka {release}"),
+                &format!("--kafka {release} --json"),
             );
-            output.assert_out(0, "no violation within these bounds");
+            let report: serde_json::Value = serde_json::from_str(&output.out).unwrap();
+            let verdict = if (state, release) == (3, "4.3.1") {
+                "known-bug"
+            } else {
+                "passed"
+            };
+            assert_eq!(
+                (output.code, &report["verdict"]),
+                (0, &verdict.into()),
+                "{state} {release}"
+            );
         }
     }
 }

@@ -107,22 +107,3 @@ pub(crate) fn print_omission_notes(console: &mut Console, checks: &Checks) -> io
         .iter()
         .try_for_each(|note| print_line(console, Tone::Faint, note))
 }
-
-/// Prints the known bugs that a search has accepted.
-pub(crate) fn print_accepted(console: &mut Console, checks: &Checks) -> io::Result<()> {
-    for (id, result) in checks.results() {
-        if let CheckResult::Violated {
-            status: engine::judge::Status::Accepted,
-            causes,
-        } = result
-        {
-            let causes = engine::judge::describe_causes(&Vec::from_iter(causes).concat());
-            print_line(
-                console,
-                Tone::Warning,
-                &format!("accepted: some runs violate {id}; {causes}"),
-            )?;
-        }
-    }
-    Ok(())
-}

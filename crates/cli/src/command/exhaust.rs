@@ -1,9 +1,11 @@
-//! `kraftsim exhaust`: tries every combination of a few faults (each is called a path), starting from the final state of a scenario.
+//! `kraftsim exhaust`: tries every combination of a few faults (each is called a path), from the end of a scenario or from one of its lines.
 
 mod render;
+mod reproduce;
+mod start;
 
 use std::ops::ControlFlow;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
@@ -12,18 +14,18 @@ use clap::Args;
 use determinism::Time;
 use engine::playback::Options;
 use files::parsed::parse_with_files;
-use files::problems::LocatedProblem;
-use files::scenarios::{self, ScenarioText};
+use files::scenarios;
 use releases::Release;
-use search::exhaust::{Bounds, Counterexample, ExhaustiveSearch, Reductions, StartError};
-use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt, progress_bar};
+use search::exhaust::{Bounds, ExhaustiveSearch, Reductions, Start, StartError};
+use terminal::{CommandError, Console, Exit, catch_interrupt, progress_bar};
 
 use self::render::{Limit, ScenarioChanges, SearchSummary};
+use self::reproduce::Reproducer;
 use super::bench::process::peak_rss_bytes;
 use super::outcomes;
 use super::run::render::print_search_warnings;
-use super::run::report::{RunReport, reproducer, with_text};
-use crate::output::{check_output_file, reject, strings};
+use crate::accept::AcceptArgs;
+use crate::output::{check_output_file, reject};
 use crate::output_args::OutputArgs;
 use crate::release_args::{OverrideArgs, release_parser};
 
@@ -31,10 +33,10 @@ const AFTER_HELP: &str = "\
 The scenario runs first; then the nodes that are down are started. From there, the search tries every path with at most the given \
 numbers of faults, those with the fewest first. A path ends when a controller is active and every node that can reach it has caught up, which must \
 happen within 60 s after its last fault, and again after one more record. All invariants and `never` lines are checked, and at the end of every path \
-the `expect` lines that end the scenario. The distinct outcomes are listed. docs/exhaustive-search.md explains the bounds. To try \
-single faults over a whole scenario, use `kraftsim sweep`.\n\n\
+the `expect` lines that end the scenario. The distinct outcomes are listed. With --from-line, the faults begin earlier, and the later \
+lines run on every path. docs/exhaustive-search.md explains the bounds. To try single faults over a whole scenario, use `kraftsim sweep`.\n\n\
 A power loss of a sole voter is outside the fault model: it advances its high watermark before it syncs, which violates LOG-1.\n\n\
-Exit status: 0 no violation within the bounds; 1 a violation, or an expectation fails; 2 bad usage, or the search cannot start from \
+Exit status: 0 every path passed, is as expected, or hit only accepted known bugs; 1 another violation, or a line fails; 2 bad usage, or the search cannot start from \
 the scenario; 130 incomplete, because of --for, --max-memory or Ctrl-C.";
 
 /// Arguments of `kraftsim exhaust`.
@@ -42,9 +44,16 @@ the scenario; 130 incomplete, because of --for, --max-memory or Ctrl-C.";
 #[command(after_help = AFTER_HELP)]
 #[non_exhaustive]
 pub struct ExhaustArgs {
-    /// The scenario whose final state is the starting point of the search
+    /// The scenario that each path begins with
     #[arg(value_name = "FILE")]
     pub scenario: PathBuf,
+    /// Begin the faults at this line, and run it and the later lines on every path. The default is the end of the scenario or, if the
+    /// cluster has settled there, the last line that changes something
+    #[arg(long, value_name = "N", value_parser = start::parse_line_number)]
+    pub from_line: Option<usize>,
+    /// The known bugs that give exit status 0.
+    #[command(flatten)]
+    pub accept: AcceptArgs,
     /// Maximum number of process crashes per path: before any disk operation, or after a write or a send
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = count_parser())]
     pub crashes: u32,
@@ -127,16 +136,32 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Ok(parsed) => parsed,
         Err(problem) => return reject(console, &problem),
     };
-    let search_with = |options: &Options| {
-        catch_interrupt(|| ExhaustiveSearch::of(&scenario, options, &inputs, args.bounds()))
+    let accepted = args.accept.resolve()?;
+    let search_from = |start, options: &Options| {
+        let settings = (options, accepted.clone());
+        catch_interrupt(|| {
+            ExhaustiveSearch::beginning_at(start, &scenario, settings, &inputs, args.bounds())
+        })
     };
-    let mut search = match search_with(&options) {
+    let mut start = args.from_line.map_or(Ok(Start::End), |line| {
+        start::at_line(&source, &scenario, line)
+    })?;
+    let mut search = search_from(start, &options);
+    if let (Some(Err(StartError::Settled)), Some(line)) =
+        (&search, Start::at_last_change(&scenario))
+    {
+        (start, search) = (line, search_from(line, &options));
+    }
+    let reproducer = Reproducer {
+        source: &source,
+        scenario: &scenario,
+        options: &options,
+        flags: args.accept.flag(),
+    };
+    let mut search = match search {
         None => return Ok(Exit::Interrupted),
         Some(Ok(search)) => search,
-        Some(Err(StartError::Scenario(problem))) => {
-            return reject(console, &LocatedProblem::new(&source, problem));
-        }
-        Some(Err(other)) => return Err(start_error(&source, &other).into()),
+        Some(Err(reason)) => return start::refuse(console, (&source, &options), accepted, reason),
     };
     super::run::render::print_warnings(console, &source, &search.warnings)?;
     if args.no_reductions {
@@ -145,68 +170,39 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let mut summary = search_by_depth(args, &search, &jobs, started_at, args.bounds().depth());
     let warnings = &summary.results.warnings;
     print_search_warnings(console, (&source, &scenario), &search.warnings, warnings)?;
-    summary.changes = ScenarioChanges::of(&search, &source.text);
+    let from_line = start::line_number(&source, &scenario, start);
+    summary.changes =
+        ScenarioChanges::of(&search, &source.text, from_line, args.from_line.is_some());
     let expect_line = summary.changes.moved_lines.first().copied();
-    summary.rows = render::rows(&summary.results, &source.masked_text(), |commands| {
-        outcomes::insert_command((&source, &scenario), &options, &[(expect_line, commands)])
+    summary.rows = render::rows(&summary.results, &source.masked_text(), |end, commands| {
+        reproducer.command(summary.results.scripts.get(end), (expect_line, commands))
     });
     let changes = outcomes::scenario_rule_changes(&source.text, &options);
     let additions = (changes, &options.bug_overrides().with[..]);
-    let search_without = |id: &str| search_with(&outcomes::revert_rule(&options, id))?.ok();
+    let search_without = |id: &str| search_from(start, &outcomes::revert_rule(&options, id))?.ok();
     summary.unused_rules =
         unused_rules(args, (&search, &summary), additions, &jobs, search_without);
     outcomes::warn_unused_rules(console, &summary.unused_rules, "every path is")?;
-    let counterexample = summary.results.counterexample.as_ref();
-    let report = counterexample
-        .map(|counterexample| replay_counterexample(&source, counterexample, &options, expect_line))
-        .transpose()?;
-    if let Some(report) = &report {
-        summary.results.checks.merge(report.checks());
-    }
-    let failing_text = report
+    let failing_text = reproducer.failing_text(&summary.results, expect_line)?;
+    let written = args.write.as_deref().zip(failing_text);
+    let write_result = written.map(|(file, text)| reproducer.write(file, &text, &inputs));
+    let repeat_command = write_result
         .as_ref()
-        .map(|report| report.source.text.clone())
-        .or_else(|| failing_scenario(&source, &summary, expect_line));
-    let write_result = args
-        .write
-        .as_ref()
-        .zip(failing_text)
-        .map(|(file, text)| write_scenario(file, (&source, &text), &options, &inputs));
-    let file = args
-        .write
-        .as_deref()
-        .filter(|_| matches!(write_result, Some(Ok(()))));
-    let repeat_command = file.map(|file| {
-        let file = engine::describe::shell::path(file);
-        format!("kraftsim run {file}{}", outcomes::flags(&options))
-    });
+        .and_then(|result| result.as_deref().ok());
+    let format = args.output.format();
     render::print(
         console,
-        args.output.format(),
-        (&source.name, args.bounds()),
+        format,
+        (&source, args.bounds()),
         &summary,
-        report.as_ref(),
-        repeat_command.as_deref(),
+        repeat_command,
     )?;
     write_result.transpose()?;
+    let has_counterexample = summary.results.counterexample.is_some();
     Ok(
-        Exit::failed_if(u64::from(counterexample.is_some()) + summary.failed_path_count())
+        Exit::failed_if(u64::from(has_counterexample) + summary.failed_path_count())
             .max(Exit::interrupted_if(summary.limit.is_some())),
     )
-}
-
-fn start_error(source: &ScenarioText, reason: &StartError) -> Diagnosis {
-    let advice = match reason {
-        StartError::NoMajority => {
-            "add `heal` or `resume` at the end; `kraftsim sweep` also accepts a cluster that does not recover"
-        }
-        _ => {
-            "end the scenario just before what you want to test, such as a request without `admin`; in a cluster at rest, --window 600ms covers one idle write"
-        }
-    };
-    Diagnosis::new(reason.to_string())
-        .at(source.name.clone())
-        .advice(advice)
 }
 
 /// The ids of the rule changes that do not affect the search. `search_without(id)` builds the same search with that change reverted.
@@ -232,47 +228,6 @@ fn unused_rules(
         hash(&reverted, 0) != hash(search, 0)
             || hash(&reverted, args.bounds().depth()) != summary.results.hash
     })
-}
-
-/// Inserts the commands of a path that fails an expectation into the scenario, before `expect_line`; `None` if no path fails one.
-fn failing_scenario(
-    source: &ScenarioText,
-    summary: &SearchSummary,
-    expect_line: Option<usize>,
-) -> Option<String> {
-    let (_, (_, commands)) = summary
-        .results
-        .outcomes
-        .iter()
-        .find(|(final_state, _)| !final_state.failed_lines.is_empty())?;
-    let mut lines: Vec<String> = source.text.lines().map(str::to_owned).collect();
-    let at = expect_line.map_or(lines.len(), |line| line - 1);
-    lines.splice(at..at, commands.iter().map(ToString::to_string));
-    Some(lines.join("\n") + "\n")
-}
-
-/// Writes a failing path as a scenario. The `--rule` overrides are written into the file, so that it runs without that option.
-fn write_scenario(
-    file: &Path,
-    (source, text): (&ScenarioText, &str),
-    options: &Options,
-    inputs: &search::InputFiles,
-) -> Result<(), Diagnosis> {
-    let has_changed_rules =
-        !outcomes::changed_rules(options.release, options.bug_overrides()).is_empty();
-    let text = match scenario::parse(text) {
-        Ok(parsed) if has_changed_rules => {
-            let changed = viewer::with_options(&parsed, options);
-            reproducer(&changed, &changed.to_string(), &Options::default(), inputs)
-        }
-        Ok(parsed) => reproducer(&parsed, text, options, inputs),
-        Err(_) => scenario::with_version_line(text),
-    };
-    scenarios::write_new(
-        file,
-        &scenarios::rebase_paths(&text, &source.path, file)?,
-        "--write",
-    )
 }
 
 /// Searches by iterative deepening: first the run without faults, then all runs with one fault, and so on.
@@ -328,39 +283,9 @@ fn search_by_depth(
             break;
         }
         summary.complete_depth = Some(depth);
+        if !search.has_paths_with_faults() {
+            break;
+        }
     }
     summary
-}
-
-/// Runs the counterexample as a scenario, and checks that it reproduces.
-fn replay_counterexample(
-    source: &ScenarioText,
-    counterexample: &Counterexample,
-    options: &Options,
-    expect_line: Option<usize>,
-) -> Result<RunReport, Diagnosis> {
-    let commands = strings(&counterexample.commands);
-    // Omit the final `expect` lines: the counterexample stops at its violation, before they apply.
-    let prefix: Vec<&str> = source
-        .text
-        .lines()
-        .take(expect_line.map_or(usize::MAX, |line| line - 1))
-        .collect();
-    let text = format!(
-        "{}\n\n# Found by `kraftsim exhaust`. To repeat it: kraftsim run FILE{}\n{}\n",
-        prefix.join("\n").trim_end(),
-        outcomes::flags(options),
-        commands.join("\n")
-    );
-    let report = super::run::run_scenario(with_text(source, &text), options).ok();
-    report
-        .filter(|report| report.outcome.hash == counterexample.hash)
-        .ok_or_else(|| {
-            Diagnosis::new(format!(
-                "the search found a path that does not repeat as a scenario: {}",
-                counterexample.violation
-            ))
-            .found(commands.join("; "))
-            .advice("this is a bug in kraftsim: please report it with the command that you ran")
-        })
 }

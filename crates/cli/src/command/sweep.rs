@@ -27,6 +27,7 @@ use self::results::{Group, Results};
 use super::outcomes;
 use super::run::report::{RunReport, reproducer, with_text};
 use super::run::{self, html};
+use crate::accept::{AcceptArgs, known_bug_lines};
 use crate::builds::Builds;
 use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -39,7 +40,8 @@ the fault too. A request that loses its response to the fault is no failure: suc
 lines that depend on the request and were not judged. The transcript (the `|` lines) is not checked, because a fault changes it.\n\n\
 Runs with the same result and the same known causes share a row, and the rarest failure comes last. Each failure is followed by its \
 first run, and by the command that repeats it. To try combinations of faults in one short phase, use `kraftsim exhaust`.\n\n\
-Exit status: 0 no run failed, nor did the one without a fault; 1 some failed, or there is no fault to try; 2 the scenario cannot \
+Exit status: 0 every run, also the one without a fault, passed, is as expected, or hit only accepted known bugs; 1 some did not, or \
+there is no fault to try; 2 the scenario cannot \
 be read, or bad usage; 130 interrupted.";
 
 /// The kinds of faults.
@@ -63,6 +65,9 @@ pub struct SweepArgs {
     /// Only this kind of fault
     #[arg(long, value_name = "KIND")]
     pub only: Option<SweepKind>,
+    /// The known bugs that give exit status 0.
+    #[command(flatten)]
+    pub accept: AcceptArgs,
     /// Run every process on this release, rule-set file or jars:DIR
     #[arg(long, alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser())]
     pub kafka: Option<Release>,
@@ -107,7 +112,8 @@ pub(crate) fn run_with(
     };
     let builds = Builds::new(jar_releases.iter().copied().chain(args.kafka));
     let scenario = scenario.with_jars(jar_releases);
-    let sweep = catch_interrupt(|| Sweep::with_options(&scenario, &loaded, &options));
+    let accepted = args.accept.resolve()?;
+    let sweep = catch_interrupt(|| Sweep::accepting(&scenario, &loaded, &options, accepted));
     builds.check()?;
     let sweep = match sweep {
         Some(Ok(sweep)) => sweep,
@@ -122,7 +128,8 @@ pub(crate) fn run_with(
         Some(SweepKind::Losses) => matches!(point, SweepPoint::Loss { .. }),
     };
     let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_selected).collect();
-    let results = Results::compute((&source, &scenario), jar_releases, &sweep, &points, &jobs);
+    let mut results = Results::compute((&source, &scenario), jar_releases, &sweep, &points, &jobs);
+    results.accept_flag = args.accept.flag();
     builds.check()?;
     builds.print_notes(console)?;
     run::render::print_search_warnings(
@@ -159,11 +166,14 @@ fn output_results(
     let save_result = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(source, results.jar_releases, sweep, &results.groups)?;
         let details = Vec::from_iter(results.failure_without_fault());
-        let html_options = html::HtmlOptions {
+        let mut html_options = html::HtmlOptions {
             command_line: Some(&console.typed),
             secrets,
             ..html::HtmlOptions::for_search(exit, details, &results.outcomes.checks)
         };
+        html_options
+            .notes
+            .extend(known_bug_lines(&results.known_bugs));
         html_options
             .save(file, &reports)
             .map(|access| access.warn(file, console))
@@ -218,7 +228,7 @@ fn reports(
 ) -> Result<Vec<RunReport>, Diagnosis> {
     let has_run = |group: &&Group<'_>| !matches!(group.trial.run.outcome(), SweepOutcome::Stuck(_));
     let reports = groups.iter().filter(has_run).map(|group| {
-        let title = Declaration::Title(escape_unprintable(group.description()).into_owned());
+        let title = Declaration::Title(escape_unprintable(&group.description()).into_owned());
         let scenario = without_title_and_output(&group.trial.scenario.to_string());
         let text = format!(
             "# {}. Number of runs that end like this: {}.\n{title}\n{scenario}",
@@ -273,7 +283,7 @@ fn write_failing_scenarios(
             let name = format!("{}.scenario", index + 1);
             let (scenario, description) = (
                 &group.trial.scenario,
-                escape_unprintable(group.description()),
+                escape_unprintable(&group.trial.run.text),
             );
             let scenario = viewer::with_options(scenario, sweep.options());
             let heading = format!("# {}.\n# {description}.\n", group.first_fault);

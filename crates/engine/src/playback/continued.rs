@@ -9,13 +9,13 @@ use scenario::{Command, Condition, Problem, Scenario, Span, Spanned, Statement};
 use super::executor::{Executor, LoadFiles, Options, coverage_warnings};
 use super::outcome::ScenarioOutcome;
 use super::scenario_agent::ScenarioAgent;
-use crate::judge::{AddedFaults, Judgement, Policy};
+use crate::judge::{AddedFaults, JudgedViolation, Judgement, Policy, Status};
 use crate::run::{CrashOverlaps, Run};
 
 /// A scenario in the middle of its run, to which the caller adds commands.
 pub struct Continuation<'e, 'l, 's> {
-    executor: &'e mut Executor<'l, 's>,
-    commands: Vec<Command>,
+    pub(super) executor: &'e mut Executor<'l, 's>,
+    pub(super) commands: Vec<Command>,
 }
 
 impl Continuation<'_, '_, '_> {
@@ -26,6 +26,12 @@ impl Continuation<'_, '_, '_> {
     /// Whether a violation or an assertion has failed the run so far.
     pub fn has_failed(&self) -> bool {
         !self.executor.agent.judge(self.run(), &[]).assertions_hold()
+    }
+
+    /// Whether an assertion or a wait has failed so far.
+    pub fn has_failed_line(&self) -> bool {
+        let judgement = self.executor.agent.judge(self.run(), &[]);
+        judgement.failed_lines().next().is_some()
     }
 
     /// Whether a request has got no definite response so far.
@@ -40,10 +46,15 @@ impl Continuation<'_, '_, '_> {
         self.executor.execute(&Statement::new(command))
     }
 
-    /// Stops checking the `never` assertions at these source positions.
-    pub fn stop_watching(&mut self, spans: &[Span]) {
+    /// Returns the commands that [`Self::execute`] has listed, and begins a new list.
+    pub fn take_commands(&mut self) -> Vec<Command> {
+        std::mem::take(&mut self.commands)
+    }
+
+    /// Stops checking the `never` assertions at the selected source positions.
+    pub fn stop_watching(&mut self, is_selected: impl Fn(&Span) -> bool) {
         let Executor { run, agent, .. } = &mut *self.executor;
-        agent.finish_never_where(run, |span| spans.contains(span));
+        agent.finish_never_where(run, is_selected);
     }
 }
 
@@ -99,8 +110,24 @@ impl PendingChecks {
         options: &Options,
         load: &mut LoadFiles<'_>,
     ) -> Result<(Run, Self, Vec<Problem>), Problem> {
+        Self::run_with_policy(scenario, (options, &Policy::of(scenario)), load, |_, _| {})
+    }
+
+    /// Like [`Self::run_scenario`], but goes on after the known bugs that `policy` accepts. `attribute` gets the judgement of a run
+    /// that has a violation, and its number of events.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::run_scenario`].
+    pub fn run_with_policy(
+        scenario: &Scenario,
+        (options, policy): (&Options, &Policy),
+        load: &mut LoadFiles<'_>,
+        attribute: impl FnOnce(&mut Judgement, u64),
+    ) -> Result<(Run, Self, Vec<Problem>), Problem> {
         check(scenario)?;
         let mut executor = Executor::new(scenario, options, load)?;
+        executor.agent.policy = policy.clone();
         let mut end_times = Vec::new();
         for statement in scenario.statements() {
             executor.execute(statement)?;
@@ -113,10 +140,14 @@ impl PendingChecks {
         let expected = &agent.expected.invariants;
         let masks_later_violations =
             |violation: &Violation| expected.iter().any(|id| id == violation.id);
-        let blocking_violation = agent
-            .violations(&run)
-            .find(|(violation, fails)| *fails || masks_later_violations(violation));
-        if let Some((violation, _)) = blocking_violation {
+        let mut judgement = agent.judge(&run, &[]);
+        if judgement.first_failure().is_some() {
+            attribute(&mut judgement, run.world().events());
+        }
+        let blocking_violation = judgement.violations().find(|entry| {
+            judgement.status(entry) == Status::Failed || masks_later_violations(&entry.violation)
+        });
+        if let Some(JudgedViolation { violation, .. }) = blocking_violation {
             let statement = end_times.into_iter().find(|(end, _)| *end >= violation.at);
             let message = format!("the scenario itself fails: {violation}");
             return Err(Problem::new(statement.map_or(0..0, |(_, span)| span), message)
@@ -142,17 +173,9 @@ impl PendingChecks {
         }
     }
 
-    /// Whether an invariant violation or a process exit has failed the run.
-    pub fn is_violated(&self, run: &Run) -> bool {
-        let is_accepted = |violation| {
-            run.observer()
-                .invariants()
-                .overlooked_cause(violation)
-                .is_some()
-        };
-        self.0
-            .violations(run)
-            .any(|(violation, fails)| fails && !is_accepted(violation))
+    /// The number of violations and exits that fail the run unless they are accepted. Cheap enough to call after every event.
+    pub fn unexpected_count(&self, run: &Run) -> usize {
+        self.0.violations(run).filter(|(_, fails)| *fails).count()
     }
 
     /// Adds the state of the pending checks to a fingerprint.
@@ -175,7 +198,7 @@ impl PendingChecks {
         self.0.requirements.unmet = ineffective;
     }
 
-    /// Judges the run, after [`Self::close`].
+    /// Judges the run. Commands without effect count only after [`Self::close`].
     pub fn judge(&self, run: &Run, added_faults: AddedFaults) -> Judgement {
         let mut judgement = self.0.judge(run, &self.0.requirements.unmet);
         judgement.policy.added_faults = added_faults;

@@ -27,6 +27,7 @@ mod operations;
 mod oracle;
 mod outcome;
 pub(crate) mod partial;
+pub(crate) mod paused;
 mod pitfalls;
 mod real_output;
 mod real_timing;
@@ -37,6 +38,7 @@ mod scenario_agent;
 mod session;
 mod show;
 pub(crate) mod stopwatch;
+pub(crate) mod supervisor;
 mod table;
 #[cfg(test)]
 mod tests;

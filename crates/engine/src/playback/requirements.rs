@@ -85,6 +85,13 @@ impl Requirements {
         self.by_position.get(&span.start) == Some(&ExpectedOutcome::Any)
     }
 
+    /// Allows any result of the commands that have no source position, including those that are still pending.
+    pub(super) fn allow_unspanned(&mut self) {
+        self.unmet
+            .retain(|command| !command.problem.span.is_empty());
+        self.by_position.insert(0, ExpectedOutcome::Any);
+    }
+
     pub(super) fn expects_refusal(&self, span: &Span) -> bool {
         self.by_position.get(&span.start) == Some(&ExpectedOutcome::Refusal)
     }

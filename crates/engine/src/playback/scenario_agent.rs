@@ -17,6 +17,7 @@ use super::recorder::Recorder;
 use super::requirements::Requirements;
 use super::saver::{SavePoint, StateSaver};
 use super::stopwatch::Stopwatch;
+use super::supervisor::{Order, Restart, Supervisor};
 use super::violation_filter::ViolationFilter;
 use crate::describe::escape_unprintable;
 use crate::judge::{ExpectedFailures, Policy};
@@ -77,6 +78,8 @@ pub(super) struct ScenarioAgent {
     pub(super) recorder: Option<Box<Recorder>>,
     /// Measures waits, elections and outages, if enabled.
     pub(super) stopwatch: Option<Box<Stopwatch>>,
+    /// Restarts the processes that a search kills, if there is one.
+    pub(super) supervisor: Option<Box<Supervisor>>,
     /// Number of waits that have timed out.
     pub(super) timeout_count: usize,
 }
@@ -272,6 +275,7 @@ impl ScenarioAgent {
             if let Some(stopwatch) = &mut self.stopwatch {
                 stopwatch.observe(run);
             }
+            self.supervise(run);
             let is_due = |deferred: &DeferredCommand| matches!(deferred.trigger, Trigger::After(step) if step <= steps);
             let Some(at) = self.deferred.iter().position(is_due) else {
                 return Ok(());
@@ -279,6 +283,23 @@ impl ScenarioAgent {
             let DeferredCommand { command, span, .. } = self.deferred.remove(at);
             self.print_journal(run);
             self.execute(run, &command, &span)?;
+        }
+    }
+
+    fn supervise(&mut self, run: &Run) {
+        let Some(supervisor) = &mut self.supervisor else {
+            return;
+        };
+        let is_same = |deferred: &DeferredCommand, restart: Restart| {
+            matches!(deferred.trigger, Trigger::At(at) if at == restart.at)
+                && deferred.command == restart.command()
+        };
+        let is_deferred = |restart| self.deferred.iter().any(|other| is_same(other, restart));
+        for order in supervisor.observe(run, is_deferred) {
+            match order {
+                Order::Schedule(new) => self.defer(Trigger::At(new.at), &new.command(), &(0..0)),
+                Order::Cancel(old) => self.deferred.retain(|other| !is_same(other, old)),
+            }
         }
     }
 

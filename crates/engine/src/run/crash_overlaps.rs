@@ -131,6 +131,11 @@ impl CrashOverlaps {
         self.stopping.insert((machine.id(), machine.starts()));
     }
 
+    /// Whether the process with this start count, which has just been killed, was shutting down.
+    pub(crate) fn was_stopping(&self, node: NodeId, process: u32, now: Time) -> bool {
+        self.stopping.contains(&(node, process)) || self.in_shutdown.contains(&(node, now))
+    }
+
     pub(super) fn on_event(&mut self, machine: &Machine, now: Time) {
         let has_crashed = self.record_crash(machine).is_some();
         if has_crashed && self.stopping.remove(&(machine.id(), machine.starts())) {

@@ -68,6 +68,11 @@ pub(super) struct Budget {
 }
 
 impl Budget {
+    pub(super) fn new(bounds: Bounds, total: u32) -> Self {
+        let counts = bounds.counts();
+        Budget { counts, total }
+    }
+
     pub(super) fn remaining(self, kind: Kind) -> u32 {
         self.counts[kind as usize].min(self.total)
     }

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
+use engine::observer::JournalEntry;
 use engine::run::{Agent as _, Run};
 use records::NodeId;
 use scenario::Action;
@@ -33,9 +34,9 @@ pub(super) struct Deviation {
 }
 
 #[derive(Clone, Copy)]
-struct SentMessage {
-    from: NodeId,
-    to: NodeId,
+pub(super) struct SentMessage {
+    pub(super) from: NodeId,
+    pub(super) to: NodeId,
     kind: MessageKind,
     /// Number of earlier messages of this kind on the same link.
     earlier_count: u32,
@@ -43,6 +44,11 @@ struct SentMessage {
 }
 
 impl SentMessage {
+    /// The action that holds the message back for longer than any reordering does.
+    pub(super) fn hold_back(self) -> Action {
+        self.action(MessageFault::Delayed(MAX_DELAY + MAX_THREAD_HANDOFF))
+    }
+
     fn action(self, fault: MessageFault) -> Action {
         let [from, to] = [self.from, self.to].map(selector);
         let which = MessageRange::Next {
@@ -92,7 +98,10 @@ pub(super) fn look_ahead(
     probe.advance(next_instant(cluster).unwrap_or(cluster.run.now()), |_| {
         false
     });
-    let sent = sent_since(&probe.run, journal_position);
+    let sent = sent_messages(
+        &probe.run,
+        &probe.run.observer().journal()[journal_position..],
+    );
     let (mut deviations, mut active_nodes) = (Vec::new(), Vec::new());
     for (before, after) in cluster.machines().zip(probe.machines()) {
         let node = before.id();
@@ -104,48 +113,69 @@ pub(super) fn look_ahead(
         if operations > 0 || outgoing().next().is_some() {
             active_nodes.push(node);
         }
-        let mut add = |kind, cost, action| {
-            deviations.extend((budget.remaining(kind) >= cost).then_some(Deviation {
-                node,
-                kind,
-                cost,
-                action,
-            }));
-        };
         let was_active = last_active_nodes.contains(&node) && before.process().is_some();
-        let points = (1..=operations).map(|nth| Some(DiskPoint { what: None, nth }));
-        for at in was_active.then_some(None).into_iter().chain(points) {
-            let crash = at
-                .clone()
-                .map_or(ProcessAction::Crash(Nodes::single(node)), |point| {
-                    ProcessAction::CrashAt(Nodes::single(node), point)
-                });
-            add(Kind::Crash, 1, crash.into());
-            add(
-                Kind::PowerLoss,
-                1,
-                ProcessAction::LoseUnsynced(Nodes::single(node), PowerLoss { at, torn: None })
-                    .into(),
-            );
-        }
         if was_active {
-            let jump = ClockChange::Forward(longest_timeout(before));
-            let action = MachineAction::Clock(Nodes::single(node), jump);
-            add(Kind::Timeout, 1, action.into());
+            deviations.extend(crashes(node, None));
+        }
+        deviations.extend((1..=operations).flat_map(|nth| crashes(node, Some(nth))));
+        if was_active {
+            deviations.push(early_timeout(before));
         }
         for message in outgoing() {
-            add(Kind::Drop, 1, message.action(MessageFault::Dropped));
             let delays = reordering_delays(cluster, *message, budget.remaining(Kind::Reordering));
-            for (cost, delay) in (1..).zip(delays) {
-                let action = message.action(MessageFault::Delayed(delay));
-                add(Kind::Reordering, cost, action);
-            }
+            deviations.extend(message_faults(*message, delays));
         }
     }
+    deviations.retain(|deviation| budget.remaining(deviation.kind) >= deviation.cost);
     Lookahead {
         deviations,
         active_nodes,
     }
+}
+
+/// A crash and a power loss, before the `nth` disk operation from now, or else at once.
+pub(super) fn crashes(node: NodeId, nth: Option<u32>) -> [Deviation; 2] {
+    let at = nth.map(|nth| DiskPoint { what: None, nth });
+    let crash = match at.clone() {
+        Some(point) => ProcessAction::CrashAt(Nodes::single(node), point),
+        None => ProcessAction::Crash(Nodes::single(node)),
+    };
+    let power_loss = ProcessAction::LoseUnsynced(Nodes::single(node), PowerLoss { at, torn: None });
+    [(Kind::Crash, crash), (Kind::PowerLoss, power_loss)].map(|(kind, action)| Deviation {
+        node,
+        kind,
+        cost: 1,
+        action: action.into(),
+    })
+}
+
+pub(super) fn early_timeout(machine: &Machine) -> Deviation {
+    let jump = ClockChange::Forward(longest_timeout(machine));
+    Deviation {
+        node: machine.id(),
+        kind: Kind::Timeout,
+        cost: 1,
+        action: MachineAction::Clock(Nodes::single(machine.id()), jump).into(),
+    }
+}
+
+/// The loss of a message, and a reordering for each of the delays.
+pub(super) fn message_faults(
+    message: SentMessage,
+    delays: Vec<Time>,
+) -> impl Iterator<Item = Deviation> {
+    let delayed = (1..).zip(delays);
+    let delayed =
+        delayed.map(|(cost, delay)| (Kind::Reordering, cost, MessageFault::Delayed(delay)));
+    let faults = [(Kind::Drop, 1, MessageFault::Dropped)]
+        .into_iter()
+        .chain(delayed);
+    faults.map(move |(kind, cost, fault)| Deviation {
+        node: message.from,
+        kind,
+        cost,
+        action: message.action(fault),
+    })
 }
 
 /// A time after which every raft timer has expired: a leader resigns after 1.5 fetch timeouts, and an election timeout is at most twice
@@ -157,10 +187,11 @@ fn longest_timeout(machine: &Machine) -> Time {
     Time::from_millis((3 * fetch / 2).max(2 * election) + 1)
 }
 
-fn sent_since(run: &Run, journal_position: usize) -> Vec<SentMessage> {
+/// The messages that are sent in these entries of the run's journal.
+pub(super) fn sent_messages(run: &Run, entries: &[JournalEntry]) -> Vec<SentMessage> {
     let mut counts: BTreeMap<(NodeId, NodeId, MessageKind), u32> = BTreeMap::new();
     let mut messages = Vec::new();
-    for entry in &run.observer().journal()[journal_position..] {
+    for entry in entries {
         let (Some(from), Some(TraceEvent::Sent { to, kind, .. } | TraceEvent::Lost { to, kind })) =
             (entry.node, entry.what.as_trace())
         else {
@@ -196,30 +227,56 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<SentMessage> {
 /// Returns up to `count` delays, each of which lets one more message or timeout at the receiver overtake `message`. Events of other
 /// nodes are ignored, because they commute with the delivery.
 fn reordering_delays(cluster: &Cluster, message: SentMessage, count: u32) -> Vec<Time> {
-    let mut delays = Vec::new();
     if count == 0 {
-        return delays;
+        return Vec::new();
     }
     let mut probe = clone_with_tracing(cluster);
-    probe.act(message.action(MessageFault::Delayed(MAX_DELAY + MAX_THREAD_HANDOFF)));
+    probe.act(message.hold_back());
     let mut journal_position = probe.run.observer().journal().len();
     let mut events = probe.run.world().events();
-    let mut last_event_at = Time::ZERO;
+    let mut overtakers = Overtakers::of(message);
     probe.advance(message.arrives + MAX_DELAY, |run| {
         let journal = run.observer().journal();
-        let has_arrived = journal[std::mem::replace(&mut journal_position, journal.len())..]
-            .iter()
-            .any(|entry| matches!(entry.what.as_trace(), Some(TraceEvent::Arrived { .. })));
+        let entries = &journal[std::mem::replace(&mut journal_position, journal.len())..];
         let is_event = std::mem::replace(&mut events, run.world().events()) != run.world().events();
         if is_event && run.world().touched_machine().map(Machine::id) == Some(message.to) {
-            let is_input = has_arrived || run.now().since(last_event_at) >= MAX_THREAD_HANDOFF;
-            last_event_at = run.now();
-            let delay = last_event_at.since(message.arrives) + Time::from_micros(1);
-            if is_input && last_event_at >= message.arrives && delays.last() != Some(&delay) {
-                delays.push(delay);
-            }
+            overtakers.add_event(run.now(), entries.iter().any(is_arrival));
         }
-        delays.len() as u32 >= count
+        overtakers.delays.len() as u32 >= count
     });
-    delays
+    overtakers.delays
+}
+
+pub(super) fn is_arrival(entry: &JournalEntry) -> bool {
+    matches!(entry.what.as_trace(), Some(TraceEvent::Arrived { .. }))
+}
+
+/// Finds the messages and timeouts that overtake a message which is [held back](SentMessage::hold_back).
+pub(super) struct Overtakers {
+    arrives: Time,
+    last_event_at: Time,
+    /// For each of them, the delay that lets the message arrive just after it.
+    pub(super) delays: Vec<Time>,
+}
+
+impl Overtakers {
+    pub(super) fn of(message: SentMessage) -> Self {
+        Overtakers {
+            arrives: message.arrives,
+            last_event_at: Time::ZERO,
+            delays: Vec::new(),
+        }
+    }
+
+    /// Adds an event of the receiver.
+    pub(super) fn add_event(&mut self, at: Time, is_arrival: bool) {
+        let gap = at.since(std::mem::replace(&mut self.last_event_at, at));
+        let delay = at.since(self.arrives) + Time::from_micros(1);
+        if (is_arrival || gap >= MAX_THREAD_HANDOFF)
+            && (self.arrives..=self.arrives + MAX_DELAY).contains(&at)
+            && self.delays.last() != Some(&delay)
+        {
+            self.delays.push(delay);
+        }
+    }
 }

@@ -2,43 +2,28 @@ use std::collections::BTreeSet;
 
 use determinism::Time;
 use engine::PendingChecks;
-use engine::judge::AddedFaults;
+use engine::judge::{AcceptedBugs, AddedFaults, Policy};
 use engine::playback::Options;
 use records::NodeId;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition, Problem, Scenario, ScenarioLine, Spanned};
+use scenario::{Command, Condition, Problem, Scenario, Spanned};
 
 use super::bounds::{Bounds, Budget};
 use super::deviation::look_ahead;
 use super::goal::Goal;
-use super::walk::{Reductions, SearchResult, State, Walk};
+use super::inputs::{Causes, Inputs};
+use super::replay::Replays;
+use super::result::SearchResult;
+use super::start::{MAX_TASKS, Start, StartError, trailing_expectations_start};
+use super::walk::{Reductions, State, Violations, Walk};
 use crate::InputFiles;
 use crate::shrink::file_loader;
 use crate::timeouts::ALL_TIMEOUTS;
 use workload::{Cluster, Supervision};
 
-/// Why a search cannot begin at the end of a scenario.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum StartError {
-    /// The scenario cannot run, fails, or leaves a pending command that the search would not execute.
-    #[error("{}", .0.message)]
-    Scenario(Problem),
-    #[error("the cluster has settled at the end of the scenario, so there is nothing to search")]
-    Settled,
-    #[error("without any fault, the cluster neither settles nor fails within {MAX_TASKS} steps")]
-    TooLong,
-    #[error(
-        "the scenario leaves no majority of the voters connected, so no path can end with a leader"
-    )]
-    NoMajority,
-}
-
 /// The number of steps between two stored states. A long path has too many states to keep them all.
 const STORED_STATE_INTERVAL: usize = 32;
-/// The maximum number of states on the path without deviations. Each of them branches, so a larger search would never finish.
-const MAX_TASKS: usize = 20_000;
 
 /// An exhaustive search over deviations (injected faults). Each state of the fault-free path is an independent task, so tasks can run
 /// in parallel.
@@ -54,11 +39,26 @@ pub struct ExhaustiveSearch {
     pub expectations: Vec<Spanned<Condition>>,
     /// The nodes that are down at the end of the scenario. The search starts them.
     pub started: Vec<NodeId>,
+    inputs: Inputs,
+    paths: Paths,
+}
+
+/// How the paths are produced. A line that is being executed cannot be copied, so paths through the lines of a scenario are replayed.
+#[derive(Clone, Debug)]
+enum Paths {
+    Walked(Walks),
+    Replayed(Box<Replays>),
+}
+
+/// The path without deviations from the end of a scenario.
+#[derive(Clone, Debug)]
+struct Walks {
     goal: Goal,
-    /// Every [`STORED_STATE_INTERVAL`]th state of the path without deviations.
+    /// Every [`STORED_STATE_INTERVAL`]th state.
     stored_states: Vec<State>,
     task_count: usize,
     window_end: Time,
+    causes: Causes,
 }
 
 impl ExhaustiveSearch {
@@ -69,9 +69,41 @@ impl ExhaustiveSearch {
         files: &InputFiles,
         bounds: Bounds,
     ) -> Result<Self, StartError> {
-        let (before, expectations) = split_trailing_expectations(scenario);
-        let mut search = Self::from_end_of(&before, options, expectations, files, bounds)?;
-        search.warnings.extend(finished_request_warning(&before));
+        Self::beginning_at(Start::End, scenario, (options, None), files, bounds)
+    }
+
+    /// Like [`Self::of`], but the faults begin at `start`, and the search goes on past the `accepted` known bugs. See
+    /// [`Policy::accepting`].
+    pub fn beginning_at(
+        start: Start,
+        scenario: &Scenario,
+        (options, accepted): (&Options, Option<AcceptedBugs>),
+        files: &InputFiles,
+        bounds: Bounds,
+    ) -> Result<Self, StartError> {
+        let mut inputs = Inputs {
+            scenario: scenario.clone(),
+            options: options.clone(),
+            files: files.clone(),
+            policy: Policy::of(scenario).accepting(accepted),
+        };
+        if let Start::Line(index) = start {
+            let replays = Replays::from_line(&inputs, index, bounds)?;
+            return Ok(ExhaustiveSearch {
+                reductions: Reductions::On,
+                keeps_ends: false,
+                warnings: replays.warnings.clone(),
+                expectations: replays.expectations.clone(),
+                started: replays.started.clone(),
+                inputs,
+                paths: Paths::Replayed(Box::new(replays)),
+            });
+        }
+        let expectations = split_trailing_expectations(&mut inputs.scenario);
+        let mut search = Self::from_end_of(inputs, expectations, bounds)?;
+        search
+            .warnings
+            .extend(finished_request_warning(&search.inputs.scenario));
         if !scenario.is_version_2_or_later() && !search.expectations.is_empty() {
             search.drop_preconditions();
         }
@@ -81,9 +113,12 @@ impl ExhaustiveSearch {
     /// In version 1 scenarios, an expectation that holds before the search but not after the fault-free path is a
     /// precondition. Removes the expectations up to the last precondition, with a warning for each.
     fn drop_preconditions(&mut self) {
-        let fault_free = self.search(0, self.task_count - 1, &|| false).outcomes;
+        let Paths::Walked(walks) = &self.paths else {
+            return;
+        };
+        let fault_free = self.search(0, walks.task_count - 1, &|| false).outcomes;
         let unmet = fault_free.keys().flat_map(|end| end.unmet.iter().copied());
-        let start = &self.stored_states[0].cluster.run;
+        let start = &walks.stored_states[0].cluster.run;
         let true_at_start = self
             .expectations
             .iter()
@@ -101,15 +136,22 @@ impl ExhaustiveSearch {
     }
 
     fn from_end_of(
-        scenario: &Scenario,
-        options: &Options,
+        inputs: Inputs,
         expectations: Vec<Spanned<Condition>>,
-        files: &InputFiles,
         bounds: Bounds,
     ) -> Result<Self, StartError> {
-        let (run, mut pending_checks, warnings) =
-            PendingChecks::run_scenario(scenario, options, &mut file_loader(files))
-                .map_err(StartError::Scenario)?;
+        let mut causes = Causes::default();
+        let (run, mut pending_checks, mut warnings) = PendingChecks::run_with_policy(
+            &inputs.scenario,
+            (&inputs.options, &inputs.policy),
+            &mut file_loader(&inputs.files),
+            |judgement, events| {
+                if inputs.accepts_bugs() {
+                    causes.attribute(&inputs, (judgement, events), || inputs.scenario.clone());
+                }
+            },
+        )
+        .map_err(StartError::Scenario)?;
         let start_time = run.now();
         let release = |machine: &world::Machine| {
             if machine.starts() > 0 {
@@ -129,122 +171,172 @@ impl ExhaustiveSearch {
             false
         });
         cluster.director.set_restart_delay(bounds.restart_after);
-        let goal = Goal::of(&cluster.run);
+        let mut goal = Goal::of(&cluster.run);
+        if inputs.accepts_bugs() {
+            goal.allow_exits();
+        }
         if !goal.is_reachable(&cluster.run) {
             return Err(StartError::NoMajority);
         }
         let started = start_stopped_nodes(&mut cluster);
-        let budget = Budget {
-            counts: bounds.counts(),
-            total: 0,
-        };
-        let window_end = start_time + bounds.window;
-        let last_active_nodes = cluster.ids();
-        let mut state = State {
+        let state = State {
+            last_active_nodes: cluster.ids(),
             cluster,
             pending_checks,
-            budget,
-            last_active_nodes,
+            budget: Budget::new(bounds, 0),
             deviations: Vec::new(),
             last_deviation: start_time,
             recorded_until: start_time,
+            violations: Violations::new(&inputs),
         };
-        let mut search = ExhaustiveSearch {
+        let mut walks = Walks {
+            goal,
+            stored_states: Vec::new(),
+            task_count: 0,
+            window_end: start_time + bounds.window,
+            causes: causes.into_fault_free(),
+        };
+        if bounds.window == Time::ZERO && walks.walk(&inputs, &|| false).has_settled(&state) {
+            return Err(StartError::Settled);
+        }
+        let end = walks.follow(&inputs, state)?;
+        warnings.extend(walks.check_effects(&inputs, end, &expectations)?);
+        Ok(ExhaustiveSearch {
             reductions: Reductions::On,
             keeps_ends: false,
             warnings,
             expectations,
             started,
-            goal,
-            stored_states: Vec::new(),
-            task_count: 0,
-            window_end,
+            inputs,
+            paths: Paths::Walked(walks),
+        })
+    }
+
+    /// Whether the scenario leaves nodes cut off or paused. Paths do not wait for those that cannot reach the leader.
+    pub fn is_partitioned(&self) -> bool {
+        match &self.paths {
+            Paths::Walked(walks) => !walks.goal.impaired.is_empty(),
+            Paths::Replayed(replays) => replays.is_partitioned,
+        }
+    }
+
+    /// The liveness property, if any, that the scenario leaves unmet by an exit or the loss of the majority. No path is checked for it.
+    pub fn unmet_liveness_property(&self) -> Option<&'static str> {
+        match &self.paths {
+            Paths::Walked(_) => None,
+            Paths::Replayed(replays) => replays.unmet_liveness_property(),
+        }
+    }
+
+    /// False if the search begins at a line, and the scenario fails even without a fault. Every path would fail for the same reason.
+    pub fn has_paths_with_faults(&self) -> bool {
+        !matches!(&self.paths, Paths::Replayed(replays) if replays.fails_without_faults())
+    }
+
+    /// The number of tasks.
+    pub fn tasks(&self) -> usize {
+        match &self.paths {
+            Paths::Walked(walks) => walks.task_count,
+            Paths::Replayed(replays) => replays.task_count(),
+        }
+    }
+
+    /// Searches the paths that have exactly `depth` deviations, and branch off at the state of `task`. Searching the depths in
+    /// ascending order finds a counterexample with the fewest deviations.
+    pub fn search(&self, depth: u32, task: usize, should_stop: &dyn Fn() -> bool) -> SearchResult {
+        if depth == 0 && task + 1 < self.tasks() {
+            return SearchResult {
+                states: 1,
+                ..SearchResult::default()
+            };
+        }
+        let walks = match &self.paths {
+            Paths::Walked(walks) => walks,
+            Paths::Replayed(replays) => {
+                let settings = (self.reductions, self.keeps_ends);
+                return replays.search(&self.inputs, (depth, task), settings, should_stop);
+            }
         };
-        let walk = search.walk(&[], &|| false);
-        if bounds.window == Time::ZERO && walk.has_settled(&state) {
-            return Err(StartError::Settled);
-        }
-        for task in 0..MAX_TASKS {
-            if task.is_multiple_of(STORED_STATE_INTERVAL) {
-                search.stored_states.push(state.clone());
-            }
-            if walk.is_end(&state) {
-                search.task_count = task + 1;
-                search.check_effects(state)?;
-                return Ok(search);
-            }
-            step(&mut state);
-        }
-        Err(StartError::TooLong)
-    }
-
-    /// Checks that every scenario command took effect on the fault-free path, which ends in `state`.
-    fn check_effects(&mut self, mut state: State) -> Result<(), StartError> {
-        state.advance(state.cluster.run.now() + ALL_TIMEOUTS, |_| false);
-        let unfired_faults = state.cluster.run.unfired_faults();
-        state
-            .pending_checks
-            .close(&mut state.cluster.run, &self.expectations);
-        let judgement = state
-            .pending_checks
-            .judge(&state.cluster.run, AddedFaults::None);
-        if !judgement.policy.requires_effects {
-            self.warnings.extend(unfired_faults);
-        }
-        // After a violation, ignore failed commands: the violation probably caused them, and is reported instead.
-        let ineffective = judgement
-            .failed_commands()
-            .next()
-            .filter(|_| judgement.first_failure().is_none());
-        ineffective.map_or(Ok(()), |problem| Err(StartError::Scenario(problem.clone())))
-    }
-
-    fn walk<'a>(
-        &self,
-        expectations: &'a [Spanned<Condition>],
-        should_stop: &'a dyn Fn() -> bool,
-    ) -> Walk<'a> {
-        Walk {
+        let mut walk = Walk {
             reductions: self.reductions,
             keeps_ends: self.keeps_ends,
+            expectations: &self.expectations,
+            ..walks.walk(&self.inputs, should_stop)
+        };
+        let mut state = walks.stored_states[task / STORED_STATE_INTERVAL].clone();
+        (0..task % STORED_STATE_INTERVAL).for_each(|_| step(&mut state));
+        state.budget.total = depth;
+        if depth == 0 {
+            walk.finish(state);
+        } else if task + 1 < walks.task_count {
+            walk.branch(&state, &[]);
+        }
+        walk.result
+    }
+}
+
+impl Walks {
+    fn walk<'a>(&'a self, inputs: &'a Inputs, should_stop: &'a dyn Fn() -> bool) -> Walk<'a> {
+        Walk {
+            reductions: Reductions::On,
+            keeps_ends: false,
             window_end: self.window_end,
-            goal: self.goal.clone(),
-            expectations,
+            goal: &self.goal,
+            inputs,
+            causes: self.causes.clone(),
+            expectations: &[],
             should_stop,
             visited: BTreeSet::new(),
             result: SearchResult::default(),
         }
     }
 
-    /// Whether the scenario leaves nodes cut off or paused. Paths do not wait for those that cannot reach the leader.
-    pub fn is_partitioned(&self) -> bool {
-        !self.goal.impaired.is_empty()
+    /// Follows the path without deviations, and returns its last state.
+    fn follow(&mut self, inputs: &Inputs, mut state: State) -> Result<State, StartError> {
+        for task in 0..MAX_TASKS {
+            if task.is_multiple_of(STORED_STATE_INTERVAL) {
+                self.stored_states.push(state.clone());
+            }
+            if self.walk(inputs, &|| false).is_end(&state) {
+                self.task_count = task + 1;
+                return Ok(state);
+            }
+            step(&mut state);
+        }
+        Err(StartError::TooLong)
     }
 
-    /// The number of tasks.
-    pub fn tasks(&self) -> usize {
-        self.task_count
-    }
-
-    /// Searches the paths that have exactly `depth` deviations, and branch off at the state of `task`. Searching the depths in
-    /// ascending order finds a counterexample with the fewest deviations.
-    pub fn search(&self, depth: u32, task: usize, should_stop: &dyn Fn() -> bool) -> SearchResult {
-        let mut walk = self.walk(&self.expectations, should_stop);
-        if depth == 0 && task + 1 < self.task_count {
-            return SearchResult {
-                states: 1,
-                ..SearchResult::default()
-            };
+    /// Checks that every scenario command took effect on the fault-free path, which ends in `state`. Returns the warnings.
+    fn check_effects(
+        &mut self,
+        inputs: &Inputs,
+        mut state: State,
+        expectations: &[Spanned<Condition>],
+    ) -> Result<Vec<Problem>, StartError> {
+        let end = state.cluster.run.now() + ALL_TIMEOUTS;
+        state.advance(end, |_| false);
+        let length = end.since(state.recorded_until);
+        state.cluster.director.record(Timing::RunFor(length).into());
+        let mut unfired_faults = state.cluster.run.unfired_faults();
+        state
+            .pending_checks
+            .close(&mut state.cluster.run, expectations);
+        let mut judgement = state
+            .pending_checks
+            .judge(&state.cluster.run, AddedFaults::None);
+        if inputs.accepts_bugs() {
+            state.attribute(inputs, &mut self.causes, &mut judgement);
+            self.causes = std::mem::take(&mut self.causes).into_fault_free();
         }
-        let mut state = self.stored_states[task / STORED_STATE_INTERVAL].clone();
-        (0..task % STORED_STATE_INTERVAL).for_each(|_| step(&mut state));
-        state.budget.total = depth;
-        if depth == 0 {
-            walk.finish(state);
-        } else if task + 1 < self.task_count {
-            walk.branch(&state, &[]);
-        }
-        walk.result
+        unfired_faults.retain(|_| !judgement.policy.requires_effects);
+        // After a violation, ignore failed commands: the violation probably caused them, and is reported instead.
+        let ineffective = judgement
+            .failed_commands()
+            .next()
+            .filter(|_| judgement.first_failure().is_none());
+        ineffective.map_or(Ok(unfired_faults), |problem| {
+            Err(StartError::Scenario(problem.clone()))
+        })
     }
 }
 
@@ -265,16 +357,9 @@ fn step(state: &mut State) {
 }
 
 /// Splits the `expect` lines off the end of a scenario. Commands that only print may appear between them.
-fn split_trailing_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Condition>>) {
-    let is_trailing = |line: &&ScenarioLine| match line {
-        ScenarioLine::Statement(statement) => matches!(
-            statement.command.value,
-            Command::Judging(Assertion::Expect(_, None)) | Command::Looking(_)
-        ),
-        _ => true,
-    };
-    let mut lines = scenario.lines.clone();
-    let last = lines.split_off(lines.len() - lines.iter().rev().take_while(is_trailing).count());
+fn split_trailing_expectations(scenario: &mut Scenario) -> Vec<Spanned<Condition>> {
+    let start = trailing_expectations_start(&scenario.lines);
+    let last = scenario.lines.split_off(start);
     let commands = scenario::document::statements(&last).map(|statement| &statement.command);
     let expectations = commands.filter_map(|Spanned { value, span }| match value.as_assertion() {
         Some(Assertion::Expect(condition, _)) => {
@@ -282,7 +367,7 @@ fn split_trailing_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Co
         }
         _ => None,
     });
-    (Scenario { lines }, expectations.collect())
+    expectations.collect()
 }
 
 /// Warns if the last command is an `admin`, which waits for its response, so that the search cannot disturb the request.
@@ -290,8 +375,7 @@ fn finished_request_warning(scenario: &Scenario) -> Option<Problem> {
     let last = &scenario::document::statements(&scenario.lines)
         .last()?
         .command;
-    let message =
-        "this request has finished before the faults begin; without `admin`, they hit it in flight";
+    let message = "this request has finished before the faults begin; with --from-line, they hit it in flight";
     matches!(last.value, Command::Timing(Timing::Admin(_)))
         .then(|| Problem::new(last.span.clone(), message))
 }

@@ -4,14 +4,19 @@ use config::ProcessRole;
 use engine::run::Run;
 use records::NodeId;
 use scenario::Condition;
-use scenario::action::Nodes;
+use scenario::action::{ClientAction, Nodes};
 use scenario::condition::Fact;
 use world::{Direction, LinkState, Machine};
+
+/// The first broker id that [`probe`] tries to register.
+const FIRST_PROBE_BROKER: i32 = 1_000;
 
 #[derive(Clone, Debug)]
 pub(super) struct Goal {
     /// The condition for a settled cluster.
-    pub(super) settled: Condition,
+    settled: Condition,
+    /// What takes its place once a process has exited, if a known bug may excuse that.
+    settled_after_exit: Option<Condition>,
     /// The nodes that stay paused, or that have a link that stays cut.
     pub(super) impaired: Vec<NodeId>,
     paused: Vec<NodeId>,
@@ -48,9 +53,23 @@ impl Goal {
         }
         Goal {
             settled: Condition::all(facts),
+            settled_after_exit: None,
             impaired,
             paused,
         }
+    }
+
+    /// Lets paths go on without the processes that have exited.
+    pub(super) fn allow_exits(&mut self) {
+        self.settled_after_exit = Some(Condition::all([Fact::Stable, Fact::REQUESTS_COMPLETED]));
+    }
+
+    /// The condition for a settled cluster in this state.
+    pub(super) fn settled(&self, run: &Run) -> &Condition {
+        let after_exit = self.settled_after_exit.as_ref();
+        after_exit
+            .filter(|_| has_exit(run))
+            .unwrap_or(&self.settled)
     }
 
     /// Whether the cuts and pauses leave some voter connected to a majority. Otherwise, no implementation could elect a leader.
@@ -80,8 +99,32 @@ impl Goal {
                 run.has_role(*id, ProcessRole::Broker) && self.is_connected(run, *id, leader)
             });
         }
+        if self.settled_after_exit.is_some() && has_exit(run) {
+            brokers.retain(|id| run.is_up(*id));
+        }
         brokers
     }
+}
+
+/// Whether a process is down because it has exited with an error.
+pub(super) fn has_exit(run: &Run) -> bool {
+    let mut machines = run.world().machines();
+    machines.any(|machine| machine.exit_reason().is_some())
+}
+
+/// A request that registers a new broker, and the end of the log before it. That appends a record on every release, and a stuck node
+/// only falls behind once the log grows.
+pub(super) fn probe(run: &Run) -> (Option<ClientAction>, i64) {
+    let active = run.active_process();
+    let brokers = active.map(|node| node.image().cluster());
+    let is_free = |id: &NodeId| {
+        brokers.is_none_or(|all| all.broker(*id).is_none()) && run.world().machine(*id).is_none()
+    };
+    let id = (FIRST_PROBE_BROKER..i32::MAX).map(NodeId).find(is_free);
+    (
+        id.map(ClientAction::BrokerHeartbeat),
+        active.map_or(0, node::NodeView::log_end_offset),
+    )
 }
 
 /// Whether the link between two nodes is cut in either direction.

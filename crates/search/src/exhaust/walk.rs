@@ -1,28 +1,25 @@
 //! Searches depth-first from one state. A path is a run with some deviations (injected faults) between its instants (timestamps).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use determinism::{Fingerprint, Time};
 use engine::PendingChecks;
-use engine::judge::{AddedFaults, Checks, Judgement};
-use engine::observer::BootstrapOutcome;
+use engine::judge::{AddedFaults, Judgement};
 use engine::run::Run;
-use invariants::Violation;
 use records::NodeId;
-use scenario::action::{ClientAction, Nodes};
+use scenario::action::Nodes;
 use scenario::condition::{Count, Fact};
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition, Problem, Spanned};
+use scenario::{Command, Condition, Spanned};
 
 use super::bounds::Budget;
 use super::deviation::{Deviation, look_ahead, next_instant};
-use super::goal::Goal;
+use super::goal::{Goal, probe};
+use super::inputs::{Causes, Inputs};
+use super::result::{Counterexample, PathEnd, SearchResult};
 use crate::explore::LIVENESS_BOUND;
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
 use workload::Cluster;
-
-/// The first broker id that [`write_probe_record`] tries to register.
-const FIRST_PROBE_BROKER: i32 = 1_000;
 
 /// Whether the search prunes equivalent paths, by sleep sets and state fingerprints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,82 +28,6 @@ pub enum Reductions {
     On,
     /// Follows every path. Tests compare the result with that of a pruned search.
     Off,
-}
-
-/// A path that violates an invariant.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Counterexample {
-    pub violation: Violation,
-    /// The commands that follow those of the input scenario.
-    pub commands: Vec<Command>,
-    /// The commands that inject the deviations, each with its time.
-    pub deviations: Vec<Command>,
-    pub hash: u64,
-}
-
-/// How a path ended. [`SearchResult::outcomes`] groups paths by this value.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub struct PathEnd {
-    pub outcome: BootstrapOutcome,
-    /// The [expectations](super::ExhaustiveSearch::expectations) that are not true at the end, by index.
-    pub unmet: Vec<usize>,
-    /// The source range of each failed scenario line: an unmet expectation, a `never`, or a refused request.
-    pub failed_lines: BTreeSet<(usize, usize)>,
-    /// The first invariant that the path violates.
-    pub violated: Option<&'static str>,
-}
-
-/// The result of a part of a search.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct SearchResult {
-    /// Number of visited states. A state lies between two instants of simulated time.
-    pub states: u64,
-    /// Number of paths that ran to their end.
-    pub paths: u64,
-    /// Number of paths that a reduction pruned.
-    pub pruned: u64,
-    /// The counterexample with the earliest violation.
-    pub counterexample: Option<Counterexample>,
-    /// Whether a limit ended the search.
-    pub is_incomplete: bool,
-    /// The fingerprints of the states in which paths ended, if they were requested.
-    pub ends: BTreeSet<u128>,
-    /// For each outcome: the number of its paths, and the commands of the first.
-    pub outcomes: BTreeMap<PathEnd, (u64, Vec<Command>)>,
-    /// The result of each invariant on all paths. Violations are not attributed to known bugs.
-    pub checks: Checks,
-    /// The first warning of each scenario line on any path, by its source offset.
-    pub warnings: BTreeMap<usize, Problem>,
-    /// The sum of the hashes of all paths.
-    pub hash: u64,
-}
-
-impl SearchResult {
-    /// Merges the result of a later part of the search.
-    pub fn merge(&mut self, other: SearchResult) {
-        self.states += other.states;
-        self.paths += other.paths;
-        self.pruned += other.pruned;
-        self.is_incomplete |= other.is_incomplete;
-        self.checks.merge(other.checks);
-        for (position, warning) in other.warnings {
-            self.warnings.entry(position).or_insert(warning);
-        }
-        self.ends.extend(other.ends);
-        self.hash = self.hash.wrapping_add(other.hash);
-        for (end, (count, commands)) in other.outcomes {
-            self.outcomes.entry(end).or_insert((0, commands)).0 += count;
-        }
-        let candidates = self
-            .counterexample
-            .take()
-            .into_iter()
-            .chain(other.counterexample);
-        self.counterexample = candidates.min_by_key(|example| example.violation.at);
-    }
 }
 
 /// A point of a path, between two instants.
@@ -121,6 +42,25 @@ pub(super) struct State {
     pub(super) last_deviation: Time,
     /// The time up to which the recorded script covers the run. Initially, the end of the input scenario.
     pub(super) recorded_until: Time,
+    pub(super) violations: Violations,
+}
+
+/// Decides whether the violations of a path end it.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Violations {
+    /// Whether any of them may turn out to be an accepted known bug. Only a violation of liveness then ends the path.
+    may_be_accepted: bool,
+    judged_count: usize,
+    end_the_path: bool,
+}
+
+impl Violations {
+    pub(super) fn new(inputs: &Inputs) -> Self {
+        Violations {
+            may_be_accepted: inputs.accepts_bugs(),
+            ..Violations::default()
+        }
+    }
 }
 
 impl State {
@@ -130,16 +70,46 @@ impl State {
             self.pending_checks.check_never(run);
             until(run)
         });
+        self.judge_new_violations();
+    }
+
+    fn judge_new_violations(&mut self) {
+        let (run, violations) = (&self.cluster.run, &mut self.violations);
+        let count = self.pending_checks.unexpected_count(run);
+        if !violations.may_be_accepted
+            && std::mem::replace(&mut violations.judged_count, count) != count
+        {
+            let judgement = self.pending_checks.judge(run, AddedFaults::MayLoseRequests);
+            violations.end_the_path = judgement.first_failure().is_some();
+        }
     }
 
     fn require(&mut self, condition: Condition, invariant: &str) {
         if !self.is_violated() {
+            let is_stuck = !self.cluster.run.holds(&condition);
             self.cluster.expect(condition, invariant);
+            self.violations.end_the_path = is_stuck && self.violations.may_be_accepted;
+            self.judge_new_violations();
         }
     }
 
     fn is_violated(&self) -> bool {
-        self.pending_checks.is_violated(&self.cluster.run)
+        self.violations.end_the_path
+    }
+
+    /// Finds the known causes in the judgement of this path.
+    pub(super) fn attribute(
+        &self,
+        inputs: &Inputs,
+        causes: &mut Causes,
+        judgement: &mut Judgement,
+    ) {
+        let scenario = || inputs.scenario_with(self.cluster.clone().into_script().0);
+        causes.attribute(
+            inputs,
+            (judgement, self.cluster.run.world().events()),
+            scenario,
+        );
     }
 }
 
@@ -147,7 +117,9 @@ pub(super) struct Walk<'a> {
     pub(super) reductions: Reductions,
     pub(super) keeps_ends: bool,
     pub(super) window_end: Time,
-    pub(super) goal: Goal,
+    pub(super) goal: &'a Goal,
+    pub(super) inputs: &'a Inputs,
+    pub(super) causes: Causes,
     pub(super) expectations: &'a [Spanned<Condition>],
     pub(super) should_stop: &'a dyn Fn() -> bool,
     pub(super) visited: BTreeSet<u128>,
@@ -174,7 +146,10 @@ impl Walk<'_> {
     }
 
     pub(super) fn has_settled(&self, state: &State) -> bool {
-        state.cluster.run.holds(&self.goal.settled)
+        state
+            .cluster
+            .run
+            .holds(self.goal.settled(&state.cluster.run))
     }
 
     fn deadline(&self, state: &State) -> Time {
@@ -265,7 +240,7 @@ impl Walk<'_> {
     /// Waits until the cluster has settled again, and returns the deadline for that.
     fn settle(&self, state: &mut State) -> Time {
         let deadline = state.cluster.run.now() + LIVENESS_BOUND;
-        state.advance(deadline, |run| run.holds(&self.goal.settled));
+        state.advance(deadline, |run| run.holds(self.goal.settled(run)));
         // A scenario cannot stop within an instant.
         state.advance(state.cluster.run.now(), |_| false);
         deadline
@@ -273,41 +248,31 @@ impl Walk<'_> {
 
     /// Adds a finished path to the results. If it has no violation, only its first `script_length` commands are kept.
     fn record_path(&mut self, cluster: &Cluster, judgement: &Judgement, script_length: usize) {
-        let violated = judgement.first_failure().map(|entry| entry.violation.id);
-        // A violation ends the path before its expectations are due.
-        let failed: Vec<_> = judgement
-            .failed_lines()
-            .filter(|_| violated.is_none())
-            .collect();
-        let is_unmet = |index: &usize| {
-            failed
-                .iter()
-                .any(|line| line.span == self.expectations[*index].span)
+        let bootstrap = cluster.run.observer().bootstrap_outcome();
+        let end = PathEnd::of(judgement, bootstrap, self.expectations);
+        let (result, length) = match end.violated {
+            // The lines that have failed were not due yet.
+            Some(_) => {
+                let results = judgement
+                    .violations()
+                    .map(|entry| judgement.result_of(entry));
+                (results.max().unwrap_or_default(), usize::MAX)
+            }
+            None => (judgement.result(), script_length),
         };
-        let end = PathEnd {
-            outcome: cluster.run.observer().bootstrap_outcome().clone(),
-            unmet: (0..self.expectations.len()).filter(is_unmet).collect(),
-            failed_lines: failed
-                .iter()
-                .map(|line| (line.span.start, line.span.end))
-                .collect(),
-            violated,
-        };
-        self.result.checks.merge(judgement.checks());
-        for warning in judgement.warnings() {
-            self.result
-                .warnings
-                .entry(warning.span.start)
-                .or_insert_with(|| warning.clone());
+        if !end.unmet.is_empty() {
+            let requests = judgement.unacknowledged_requests().iter();
+            let lost: Vec<_> = requests.map(|request| request.span.clone()).collect();
+            self.result.failed_unacknowledged.add_path(&lost, &[]);
         }
-        let new_entry = || {
+        let commands = || {
             let (mut commands, _) = cluster.clone().into_script();
-            commands.truncate(violated.map_or(script_length, |_| usize::MAX));
-            (0, commands)
+            commands.truncate(length);
+            commands
         };
-        self.result.outcomes.entry(end).or_insert_with(new_entry).0 += 1;
-        self.result.hash = self.result.hash.wrapping_add(cluster.run.hash_with_files());
-        self.result.paths += 1;
+        let hash = cluster.run.hash_with_files();
+        self.result
+            .add_path((judgement, result), (end, hash), commands);
     }
 
     /// Asserts that the cluster has settled by `deadline`, and records the elapsed time in the script.
@@ -319,12 +284,17 @@ impl Walk<'_> {
         let length = now.since(std::mem::replace(&mut state.recorded_until, now));
         state.cluster.director.record(Timing::RunFor(length).into());
         state.require(Fact::READY.into(), "LIVE-1");
-        state.require(self.goal.settled.clone(), "LIVE-3");
+        state.require(self.goal.settled(&state.cluster.run).clone(), "LIVE-3");
     }
 
     /// Requires that every node commits one more record.
     fn require_progress(&self, state: &mut State) {
-        let log_has_grown = write_probe_record(&mut state.cluster);
+        let (request, log_end) = probe(&state.cluster.run);
+        if let Some(request) = request {
+            state.cluster.act(request);
+            state.cluster.advance(state.cluster.run.now(), |_| false);
+        }
+        let log_has_grown = Fact::LogEnd(Count::AtLeast(log_end + 1), None).into();
         // If the request is refused, a no-op record serves the same purpose.
         state.advance(state.cluster.run.now() + LIVENESS_BOUND, |run| {
             run.holds(&log_has_grown)
@@ -365,53 +335,34 @@ impl Walk<'_> {
         state
             .pending_checks
             .close(&mut state.cluster.run, self.expectations);
+        state.judge_new_violations();
         let script_length = state.cluster.command_count();
         // A path that has not used up its budget was checked at a smaller depth.
         if state.budget.total == 0 && !state.is_violated() {
             self.require_progress(&mut state);
         }
-        let cluster = state.cluster;
         if self.keeps_ends {
-            self.result.ends.insert(fingerprint(&cluster).value());
+            self.result.ends.insert(fingerprint(&state.cluster).value());
         }
-        let judgement = state
+        let mut judgement = state
             .pending_checks
-            .judge(&cluster.run, AddedFaults::MayLoseRequests);
+            .judge(&state.cluster.run, AddedFaults::MayLoseRequests);
+        state.attribute(self.inputs, &mut self.causes, &mut judgement);
+        let cluster = state.cluster;
         if state.budget.total == 0 {
             self.record_path(&cluster, &judgement, script_length);
         }
         if let Some(failure) = judgement.first_failure() {
-            let (hash, commands) = (cluster.run.hash(), cluster.into_script().0);
-            let counterexample = Some(Counterexample {
+            self.result.add_counterexample(Counterexample {
                 violation: failure.violation.clone(),
-                commands,
+                causes: failure.causes.clone().unwrap_or_default(),
+                hash: cluster.run.hash(),
+                commands: cluster.into_script().0,
                 deviations: state.deviations,
-                hash,
-            });
-            self.result.merge(SearchResult {
-                counterexample,
-                ..SearchResult::default()
+                script: None,
             });
         }
     }
-}
-
-/// Registers a new broker, which appends a record on every release. A stuck node only falls behind once the log grows.
-///
-/// Returns the condition that the log has grown.
-fn write_probe_record(cluster: &mut Cluster) -> Condition {
-    let active = cluster.run.active_process();
-    let end = active.map_or(0, node::NodeView::log_end_offset);
-    let brokers = active.map(|node| node.image().cluster());
-    let is_free = |id: &NodeId| {
-        brokers.is_none_or(|all| all.broker(*id).is_none())
-            && cluster.run.world().machine(*id).is_none()
-    };
-    if let Some(id) = (FIRST_PROBE_BROKER..i32::MAX).map(NodeId).find(is_free) {
-        cluster.act(ClientAction::BrokerHeartbeat(id));
-        cluster.advance(cluster.run.now(), |_| false);
-    }
-    Fact::LogEnd(Count::AtLeast(end + 1), None).into()
 }
 
 fn total_starts(cluster: &Cluster) -> u32 {

@@ -1,6 +1,7 @@
 //! [`Handling`]: what an operator would do about the injected fault, so that the rest of the scenario still means the same.
 
 use determinism::Time;
+use engine::judge::RunResult;
 use engine::observer::JournalEvent;
 use engine::playback::ScenarioOutcome;
 use engine::run::DownAfterStatement;
@@ -79,13 +80,16 @@ impl Sweep<'_> {
         point: &SweepPoint,
         trial: &SweepTrial,
     ) -> bool {
-        // `Removable::of` returns `Faults` exactly for liveness violations. Any other violation stands, whatever has led to it.
-        let mut violations = trial
+        // `Removable::of` returns `Faults` exactly for liveness violations. Any other new violation stands, whatever has led to it.
+        let is_safe = trial
             .outcome
             .iter()
-            .flat_map(ScenarioOutcome::unexpected_violations);
-        let is_safe =
-            violations.all(|violation| Removable::of(&Failure::of(violation)) == Removable::Faults);
+            .all(|ScenarioOutcome { judgement, .. }| {
+                judgement.failures().all(|entry| {
+                    Removable::of(&Failure::of(&entry.violation)) == Removable::Faults
+                        || judgement.result_of(entry) == RunResult::KnownBug
+                })
+            });
         let crash = match (point, handling.restart) {
             (SweepPoint::Crash { node, at, .. }, Restart::At(_)) => Some((*node, *at)),
             _ => None,

@@ -12,8 +12,8 @@ use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario, Span};
 use world::ADMINISTRATOR;
 
-use super::point::DOWNTIME;
-use super::{Sweep, SweepPoint};
+use super::point::{DOWNTIME, SweepPoint};
+use crate::InputFiles;
 use crate::shrink::file_loader;
 use crate::timeouts::ALL_TIMEOUTS;
 
@@ -27,30 +27,31 @@ pub struct LostRequests {
     pub unjudged: Vec<Span>,
 }
 
-impl Sweep<'_> {
-    /// Removes from `judgement` the failures that follow from requests that were lost to the fault at `point`.
-    pub(super) fn excuse_lost_requests(
-        &self,
-        point: &SweepPoint,
-        options: &Options,
+impl LostRequests {
+    /// Removes from `judgement` the failures that follow from the requests that the injected faults `can_cost` their responses.
+    /// `fault_free` is the judgement of `scenario`, which has no such faults.
+    pub(crate) fn excuse(
         judgement: &mut Judgement,
-    ) -> LostRequests {
+        can_cost: impl Fn(&UnacknowledgedRequest) -> bool,
+        (scenario, fault_free): (&Scenario, &Judgement),
+        (options, files): (&Options, &InputFiles),
+    ) -> Self {
         let unacknowledged = judgement.unacknowledged_requests();
         let count = |requests: &[UnacknowledgedRequest], span| {
             requests.iter().filter(|other| other.span == span).count()
         };
         let is_lost = |request: &&UnacknowledgedRequest| {
             let span = || request.span.clone();
-            can_cost(point, request)
+            can_cost(request)
                 && count(unacknowledged, span())
-                    > count(self.judgement.unacknowledged_requests(), span())
+                    > count(fault_free.unacknowledged_requests(), span())
         };
         let lost = unacknowledged.iter().filter(is_lost);
         let requests: Vec<Span> = lost.map(|request| request.span.clone()).collect();
         let mut unjudged = Vec::new();
         if !requests.is_empty() && judgement.failed_lines().next().is_some() {
-            let lines = with_lost_requests(&self.scenario.lines, &requests);
-            let reference = run(&Scenario { lines }, options, &mut file_loader(self.files));
+            let lines = with_lost_requests(&scenario.lines, &requests);
+            let reference = run(&Scenario { lines }, options, &mut file_loader(files));
             let reference = reference
                 .map(|outcome| outcome.judgement)
                 .unwrap_or_default();
@@ -61,7 +62,7 @@ impl Sweep<'_> {
 }
 
 /// Whether the fault can be the reason why a request has no definite response.
-fn can_cost(point: &SweepPoint, request: &UnacknowledgedRequest) -> bool {
+pub(super) fn can_cost(point: &SweepPoint, request: &UnacknowledgedRequest) -> bool {
     if request.is_pending {
         // A crash closes the connection, and a leader that resigns responds. Otherwise, the controller owes a response.
         return matches!(point, SweepPoint::Loss { from, to, .. } if [from, to].contains(&&ADMINISTRATOR));

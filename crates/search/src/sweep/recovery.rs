@@ -85,8 +85,8 @@ fn healthy_nodes(run: &Run) -> Vec<NodeId> {
 }
 
 /// The state that the cluster eventually reaches if the scenario runs without an injected fault.
-#[derive(Debug, Default)]
-pub(super) struct Recovery {
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Recovery {
     stages: BTreeSet<Stage>,
     /// The exit reason of each node that exits and stays down.
     exits: Vec<ExitReason>,
@@ -104,16 +104,7 @@ impl Recovery {
     ) -> Result<Self, Problem> {
         let mut recovery = Recovery::default();
         let observe = |cluster: &mut Continuation<'_, '_, '_>| {
-            // A fault that the scenario injected may still be active, and may not have caused a timeout yet.
-            cluster.execute(Timing::RunFor(ALL_TIMEOUTS + detection_time(cluster.run())).into())?;
-            for stage in Stage::ALL {
-                if !wait_for(stage, cluster)? {
-                    break;
-                }
-                recovery.stages.insert(stage);
-            }
-            let machines = cluster.run().world().machines();
-            recovery.exits = machines.filter_map(Machine::exit_reason).collect();
+            recovery = Recovery::observe(cluster)?;
             Ok(())
         };
         let statement_count = scenario.statements().count();
@@ -133,8 +124,32 @@ impl Recovery {
         Ok(recovery)
     }
 
+    /// Every stage, and no exit.
+    pub(crate) fn complete() -> Self {
+        Recovery {
+            stages: Stage::ALL.into(),
+            ..Recovery::default()
+        }
+    }
+
+    /// Extends a run without faults, and records which stages it reaches.
+    pub(crate) fn observe(cluster: &mut Continuation<'_, '_, '_>) -> Result<Self, Problem> {
+        let mut recovery = Recovery::default();
+        // A fault that the scenario injected may still be active, and may not have caused a timeout yet.
+        cluster.execute(Timing::RunFor(ALL_TIMEOUTS + detection_time(cluster.run())).into())?;
+        for stage in Stage::ALL {
+            if !wait_for(stage, cluster)? {
+                break;
+            }
+            recovery.stages.insert(stage);
+        }
+        let machines = cluster.run().world().machines();
+        recovery.exits = machines.filter_map(Machine::exit_reason).collect();
+        Ok(recovery)
+    }
+
     /// The liveness property of the first stage that is not reached; `None` if the cluster recovers.
-    pub(super) fn unmet_property(&self) -> Option<&'static str> {
+    pub(crate) fn unmet_property(&self) -> Option<&'static str> {
         let mut missing_stages = Stage::ALL
             .into_iter()
             .filter(|stage| !self.stages.contains(stage));
@@ -147,29 +162,38 @@ impl Recovery {
         cluster: &mut Continuation<'_, '_, '_>,
         restart_at: Time,
     ) -> Result<(), Problem> {
-        cluster.stop_watching(&self.expiring_assertions);
+        cluster.stop_watching(|span| self.expiring_assertions.contains(span));
         let earliest = restart_at + detection_time(cluster.run());
         if cluster.run().now() <= earliest {
             cluster.execute(Timing::RunFor(earliest.since(cluster.run().now())).into())?;
         }
+        self.await_stages(cluster).map(drop)
+    }
+
+    /// Waits for each stage that the fault-free run reached, and returns whether the cluster has recovered.
+    pub(crate) fn await_stages(
+        &self,
+        cluster: &mut Continuation<'_, '_, '_>,
+    ) -> Result<bool, Problem> {
         for stage in &self.stages {
             // Allow time for the exits that the fault-free run also has, so that those nodes are not awaited.
             if *stage == Stage::CaughtUp && self.compare_exits(cluster.run()).1 > 0 {
                 cluster.execute(Timing::RunFor(ALL_TIMEOUTS).into())?;
             }
             if !wait_for(*stage, cluster)? {
-                return Ok(());
+                return Ok(false);
             }
         }
         let (exited, _) = self.compare_exits(cluster.run());
         if exited.is_empty() {
-            return Ok(());
+            return Ok(true);
         }
         let running = Fact::Running(Nodes::from_ids(exited)).into();
         cluster.execute(Command::from(Assertion::Expect(
             running,
             Some(Stage::CaughtUp.spanned_id()),
-        )))
+        )))?;
+        Ok(false)
     }
 
     /// The nodes that exited only in this run, and the number of exits that only the fault-free run has.

@@ -1,15 +1,17 @@
 //! Runs a scenario with one fault, and repeats the run until its [`Handling`] of that fault fits the scenario.
 
 use engine::describe::without_numbers;
-use engine::playback::Options;
+use engine::playback::{Options, ScenarioOutcome};
 use engine::run::CrashOverlaps;
 use engine::{Continuation, run_continued};
 use scenario::Scenario;
 use scenario::document::{ScenarioLine, Statement, statements};
 
 use super::handling::Handling;
+use super::lost_requests::can_cost;
 use super::point::{DOWNTIME, Restart};
 use super::{LostRequests, Sweep, SweepOutcome, SweepPoint, SweepRun, SweepTrial, classify};
+use crate::judge::ScenarioInputs;
 use crate::shrink::file_loader;
 
 impl Sweep<'_> {
@@ -52,7 +54,13 @@ impl Sweep<'_> {
         let (statement_count, load) = (statements(before).count(), &mut file_loader(self.files));
         let mut failed_at = None;
         let recover = |cluster: &mut Continuation<'_, '_, '_>| {
-            failed_at = (after.is_empty() && cluster.has_failed()).then(|| cluster.run().now());
+            // Whether a violation is accepted shows only after the run, so it is no reason to skip the recovery.
+            let has_failed = if self.judges_by_cause() {
+                cluster.has_failed_line()
+            } else {
+                cluster.has_failed()
+            };
+            failed_at = (after.is_empty() && has_failed).then(|| cluster.run().now());
             // A failure that follows from a lost request will be excused, so the recovery must still be checked.
             if failed_at.is_some() && !cluster.has_unacknowledged_request() {
                 return Ok(());
@@ -71,34 +79,29 @@ impl Sweep<'_> {
             &mut overlaps,
             recover,
         );
-        let mut lost = LostRequests::default();
-        let (run, outcome, recovery) = match result {
-            Ok((mut outcome, recovery)) => {
-                lost = self.excuse_lost_requests(point, options, &mut outcome.judgement);
-                outcome.failures = outcome.judgement.failed_lines().cloned().collect();
-                let mut run = classify(&outcome.judgement);
-                if !run.outcome().is_failure() && !lost.requests.is_empty() {
-                    run =
-                        SweepRun::new(SweepOutcome::Unacknowledged, "not acknowledged".to_owned());
-                }
-                (run, Some(outcome), recovery)
+        let recovery = result
+            .as_ref()
+            .map(|(_, recovery)| recovery.clone())
+            .unwrap_or_default();
+        let added = recovery.iter().cloned().map(Statement::new);
+        let added: Vec<_> = added.map(ScenarioLine::Statement).collect();
+        let lines = [before, &added, after].concat();
+        let whole = Scenario { lines };
+        let (run, lost, outcome) = match result {
+            Ok((mut outcome, _)) => {
+                let (run, lost) = self.conclude(point, (&whole, options), &mut outcome);
+                (run, lost, Some(outcome))
             }
             Err(problem) => {
                 let stuck = SweepOutcome::Stuck(without_numbers(&problem.message));
                 let text = format!("cannot continue: {}", problem.message);
-                (SweepRun::new(stuck, text), None, Vec::new())
+                (SweepRun::new(stuck, text), LostRequests::default(), None)
             }
         };
-        let added = recovery
-            .iter()
-            .cloned()
-            .map(Statement::new)
-            .map(ScenarioLine::Statement);
-        let lines = [before, &added.collect::<Vec<_>>(), after].concat();
         SweepTrial {
             run,
             outcome,
-            scenario: Scenario { lines },
+            scenario: whole,
             fault,
             insertions: insertions.collect(),
             failed_at,
@@ -107,5 +110,30 @@ impl Sweep<'_> {
             recovery,
             recovery_position: statements(after).next().map(|next| next.command.span.start),
         }
+    }
+
+    /// Judges the `outcome` of a scenario that has the fault at `point`.
+    fn conclude(
+        &self,
+        point: &SweepPoint,
+        (scenario, options): (&Scenario, &Options),
+        outcome: &mut ScenarioOutcome,
+    ) -> (SweepRun, LostRequests) {
+        let judgement = &mut outcome.judgement;
+        if self.judges_by_cause() {
+            ScenarioInputs::new(scenario, options, self.files).attribute(judgement, outcome.events);
+        }
+        let lost = LostRequests::excuse(
+            judgement,
+            |request| can_cost(point, request),
+            (self.scenario, &self.judgement),
+            (options, self.files),
+        );
+        outcome.failures = judgement.failed_lines().cloned().collect();
+        let mut run = classify(judgement);
+        if !run.outcome().is_failure() && !lost.requests.is_empty() {
+            run = SweepRun::new(SweepOutcome::Unacknowledged, "not acknowledged".to_owned());
+        }
+        (run, lost)
     }
 }

@@ -1,4 +1,4 @@
-//! Tests that scenarios which a new user would write pass `run`, `run --seeds` and `sweep`, unless Kafka loses a change.
+//! Tests that scenarios which a new user would write pass `run`, `run --seeds`, `sweep` and `exhaust`, unless Kafka loses a change.
 
 mod generator;
 
@@ -108,6 +108,45 @@ fn a_natural_scenario_survives_any_single_fault() {
         "{}",
         failures.into_values().collect::<Vec<_>>().join("\n")
     );
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_natural_scenario_survives_faults_from_its_first_request_on() {
+    use engine::judge::{AcceptedBugs, RunResult};
+    use simulator::search::exhaust::{Bounds, ExhaustiveSearch, SearchResult, Start};
+
+    for seed in seeds() {
+        let text = generator::scenario(seed);
+        let (scenario, files) = (parse(&text).unwrap(), InputFiles::new());
+        let start = Start::Line(
+            text.lines()
+                .position(|line| line.starts_with("admin"))
+                .unwrap(),
+        );
+        let settings = (&options(None), Some(AcceptedBugs::All));
+        let search =
+            ExhaustiveSearch::beginning_at(start, &scenario, settings, &files, Bounds::default())
+                .unwrap();
+        // A whole search has thousands of paths, so each seed takes other ones.
+        let stride = search.tasks().div_ceil(by_tier(10, 30, 60));
+        let mut all = SearchResult::default();
+        for task in (seed as usize % stride..search.tasks()).step_by(stride) {
+            all.merge(search.search(1, task, &|| false));
+        }
+        let mut failed = all
+            .scripts
+            .iter()
+            .filter(|(end, _)| end.violated.is_some() || !end.failed_lines.is_empty());
+        let failed = failed
+            .next()
+            .map(|(end, script)| format!("{end:?}\n{}", script.scenario));
+        assert!(
+            all.paths > 5 && all.result() <= RunResult::KnownBug,
+            "{}",
+            failed.unwrap_or(text)
+        );
+    }
 }
 
 #[test]

@@ -4,4 +4,5 @@ mod cases;
 mod entry_points;
 mod generator;
 mod properties;
+mod searches;
 mod skips;

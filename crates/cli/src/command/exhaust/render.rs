@@ -1,17 +1,24 @@
 //! Prints the result of an exhaustive search as text or JSON. A path is one combination of faults.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+
 use engine::describe::{counted, escape_unprintable};
+use engine::judge::{RunResult, describe_causes_of};
+use files::scenarios::ScenarioText;
 use records::NodeId;
 use scenario::{Command, LineColumn};
-use search::exhaust::{Bounds, ExhaustiveSearch, SearchResult};
+use search::exhaust::{
+    Bounds, Counterexample, ExhaustiveSearch, LostResponses, PathEnd, SearchResult,
+};
 use serde::Serialize;
 use serde_json::Value;
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
+use crate::accept::{KnownBugDocument, describe_results, known_bug_lines, known_bugs_document};
 use crate::command::checks;
 use crate::command::outcomes::{self, Row};
-use crate::command::run::report::RunReport;
 use crate::output::{print_line, strings};
 use crate::output_args::OutputFormat;
 
@@ -44,10 +51,21 @@ pub(super) struct ScenarioChanges {
     /// The line numbers of the `expect` lines that are checked at the end of every path.
     pub(super) moved_lines: Vec<usize>,
     partitioned: bool,
+    /// The line at which the faults begin; `None` for the end of the scenario.
+    from_line: Option<usize>,
+    #[serde(skip)]
+    is_line_chosen: bool,
+    #[serde(rename = "unreached_without_fault")]
+    unmet_liveness_property: Option<&'static str>,
 }
 
 impl ScenarioChanges {
-    pub(super) fn of(search: &ExhaustiveSearch, text: &str) -> Self {
+    pub(super) fn of(
+        search: &ExhaustiveSearch,
+        text: &str,
+        from_line: Option<usize>,
+        is_line_chosen: bool,
+    ) -> Self {
         let expectations = search.expectations.iter();
         ScenarioChanges {
             started_nodes: search.started.iter().map(|id| id.0).collect(),
@@ -55,11 +73,22 @@ impl ScenarioChanges {
                 .map(|expectation| LineColumn::from_offset(text, expectation.span.start).line)
                 .collect(),
             partitioned: search.is_partitioned(),
+            from_line,
+            is_line_chosen,
+            unmet_liveness_property: search.unmet_liveness_property(),
         }
     }
 
     fn describe(&self) -> Vec<String> {
         let mut notes = Vec::new();
+        notes.extend(self.from_line.map(|line| {
+            let reason = if self.is_line_chosen {
+                ""
+            } else {
+                ", the last line that changes something, because the cluster has settled at the end; --from-line chooses another"
+            };
+            format!("the faults begin at line {line}{reason}")
+        }));
         if !self.started_nodes.is_empty() {
             let ids: Vec<NodeId> = self.started_nodes.iter().copied().map(NodeId).collect();
             notes.push(format!(
@@ -68,21 +97,31 @@ impl ScenarioChanges {
             ));
         }
         if !self.moved_lines.is_empty() {
-            let noun = if self.moved_lines.len() == 1 {
-                "line"
-            } else {
-                "lines"
-            };
-            let lines = strings(&self.moved_lines).join(", ");
+            let lines = line_list(&self.moved_lines);
             notes.push(format!(
-                "moved to the end of every path: `expect` in {noun} {lines}"
+                "moved to the end of every path: `expect` in {lines}"
             ));
         }
         if self.partitioned {
             notes.push("not awaited: the nodes that the scenario leaves paused, or cut off from the leader".to_owned());
         }
+        notes.extend(self.unmet_liveness_property.map(|id| {
+            format!(
+                "the cluster does not recover even without a fault ({id}), so that is not checked"
+            )
+        }));
         notes
     }
+}
+
+fn line_list(lines: &[usize]) -> String {
+    let noun = if lines.len() == 1 { "line" } else { "lines" };
+    format!("{noun} {}", strings(lines).join(", "))
+}
+
+fn line_numbers(text: &str, positions: &BTreeSet<usize>) -> Vec<usize> {
+    let line = |position: &usize| LineColumn::from_offset(text, *position).line;
+    positions.iter().map(line).collect()
 }
 
 #[derive(Default)]
@@ -112,7 +151,7 @@ impl SearchSummary {
 pub(super) fn rows(
     results: &SearchResult,
     scenario_text: &str,
-    repeat_command: impl Fn(&[Command]) -> String,
+    repeat_command: impl Fn(&PathEnd, &[Command]) -> String,
 ) -> Vec<Row> {
     let rows = results.outcomes.iter().map(|(state, (count, commands))| {
         let failures = state
@@ -125,15 +164,10 @@ pub(super) fn rows(
             failures: failures
                 .chain(state.violated.map(|id| format!("violates {id}")))
                 .collect(),
-            repeat_command: repeat_command(commands),
+            repeat_command: repeat_command(state, commands),
         }
     });
     outcomes::most_frequent_first(rows.collect())
-}
-
-fn known_bugs(report: Option<&RunReport>) -> &[&str] {
-    let first = report.and_then(|report| report.outcome.judgement.first_failure()?.causes.as_ref());
-    first.map_or(&[], Vec::as_slice)
 }
 
 fn bounds_text(bounds: Bounds) -> String {
@@ -170,7 +204,7 @@ struct BoundsDocument {
 }
 
 #[derive(Serialize)]
-struct Counterexample<'a> {
+struct CounterexampleDocument<'a> {
     violation: Value,
     known_bugs: &'a [&'a str],
     faults: Vec<String>,
@@ -192,18 +226,25 @@ struct Document<'a> {
     checks: checks::Document,
     limit: Option<&'static str>,
     complete_up_to_faults: Option<u32>,
-    counterexample: Option<Counterexample<'a>>,
+    counterexample: Option<CounterexampleDocument<'a>>,
+    /// The worst result of any path. The released key `result` says only whether something fails the search.
+    verdict: &'static str,
+    results: BTreeMap<&'static str, u64>,
+    known_bugs_hit: Vec<KnownBugDocument>,
+    paths_with_added_wait: u64,
+    unacknowledged_paths: u64,
+    unacknowledged_lines: Vec<usize>,
+    unjudged_lines: Vec<usize>,
 }
 
 fn document<'a>(
-    (name, bounds): (&'a str, Bounds),
+    (source, bounds): (&'a ScenarioText, Bounds),
     summary: &'a SearchSummary,
-    report: Option<&'a RunReport>,
 ) -> Document<'a> {
     let results = &summary.results;
     let counterexample = &results.counterexample;
     Document {
-        file: name,
+        file: &source.name,
         result: match (counterexample, summary.limit) {
             (Some(_), _) => "violation",
             (None, _) if summary.failed_path_count() > 0 => "expectation-failed",
@@ -228,83 +269,165 @@ fn document<'a>(
         checks: checks::document(&summary.results.checks),
         limit: summary.limit.map(Limit::name),
         complete_up_to_faults: summary.complete_depth,
-        counterexample: counterexample.as_ref().map(|example| Counterexample {
-            violation: files::json::violation(&example.violation),
-            known_bugs: known_bugs(report),
-            faults: strings(&example.deviations),
-            commands: strings(&example.commands),
-        }),
+        counterexample: counterexample
+            .as_ref()
+            .map(|example| CounterexampleDocument {
+                violation: files::json::violation(&example.violation),
+                known_bugs: &example.causes,
+                faults: strings(&example.deviations),
+                commands: strings(&example.commands),
+            }),
+        verdict: results.result().name(),
+        results: results
+            .results
+            .iter()
+            .map(|(result, count)| (result.name(), *count))
+            .collect(),
+        known_bugs_hit: known_bugs_document(&results.known_bugs),
+        paths_with_added_wait: results.waiting_paths,
+        unacknowledged_paths: results.unacknowledged.paths,
+        unacknowledged_lines: line_numbers(&source.text, &results.unacknowledged.requests),
+        unjudged_lines: line_numbers(&source.text, &results.unacknowledged.unjudged),
     }
 }
 
-/// Prints the result. `report` is the run of the counterexample, and `repeat_command` reproduces that run.
+/// Prints the result. `repeat_command` runs the written scenario.
 pub(super) fn print(
     console: &mut Console,
     format: OutputFormat,
-    (name, bounds): (&str, Bounds),
+    (source, bounds): (&ScenarioText, Bounds),
     summary: &SearchSummary,
-    report: Option<&RunReport>,
     repeat_command: Option<&str>,
 ) -> Result<(), CommandError> {
     if format == OutputFormat::Json {
-        return files::json::print(console, &document((name, bounds), summary, report));
+        return files::json::print(console, &document((source, bounds), summary));
     }
-    let (states, paths) = (summary.results.states, summary.results.paths);
-    let size = format!("{}, {}", counted(states, "state"), counted(paths, "path"));
+    let results = &summary.results;
     outcomes::print_unused(console, &summary.unused_rules)?;
-    print_line(console, Tone::Strong, &escape_unprintable(name))?;
+    print_line(console, Tone::Strong, &escape_unprintable(&source.name))?;
     writeln!(console.out, "bounds: {}", bounds_text(bounds))?;
     for note in summary.changes.describe() {
         writeln!(console.out, "{note}")?;
     }
-    if let Some(example) = &summary.results.counterexample {
-        let heading = format!(
-            "a counterexample with {}, and none with fewer; {size}",
-            counted(example.deviations.len() as u64, "fault")
-        );
-        print_line(console, Tone::Bad, &heading)?;
-        writeln!(
-            console.out,
-            "{}",
-            escape_unprintable(&scenario::modernize_message(&example.violation))
-        )?;
-        let causes = known_bugs(report);
-        writeln!(
-            console.out,
-            "{}",
-            engine::judge::describe_causes_of(&example.violation, causes)
-        )?;
-        writeln!(
-            console.out,
-            "These commands at the end of the scenario repeat it:"
-        )?;
-        for command in &example.commands {
-            let line = command.to_string();
-            let line = scenario::modernize_syntax(&line).unwrap_or(line);
-            writeln!(console.out, "  {line}")?;
-        }
-        repeat_command
-            .iter()
-            .try_for_each(|command| writeln!(console.out, "again: {command}"))?;
+    print_verdict(console, summary)?;
+    if let Some(command) = repeat_command {
+        writeln!(console.out, "again: {command}")?;
+    }
+    let count = |result| results.results.get(&result).copied().unwrap_or(0);
+    writeln!(console.out, "paths: {}", describe_results(count))?;
+    for line in known_bug_lines(&results.known_bugs) {
+        print_line(console, Tone::Warning, &line)?;
+    }
+    for note in notes(results, &source.text) {
+        print_line(console, Tone::Faint, &note)?;
+    }
+    checks::print_skip_notes(console, &results.checks)?;
+    Ok(outcomes::print(console, "outcomes", &summary.rows)?)
+}
+
+fn print_verdict(console: &mut Console, summary: &SearchSummary) -> io::Result<()> {
+    let results = &summary.results;
+    let (states, paths) = (
+        counted(results.states, "state"),
+        counted(results.paths, "path"),
+    );
+    let (size, failures) = (format!("{states}, {paths}"), summary.failed_path_count());
+    if let Some(example) = &results.counterexample {
+        print_counterexample(console, example, &size)?;
     } else if let Some(limit) = summary.limit {
         let verdict = console.paint(Tone::Bad, "incomplete");
         let reason = limit.reason();
         let depth_note = summary.complete_depth.map_or(String::new(), |depth| {
-            let faults = counted(depth.into(), "fault");
-            format!("; only the paths with at most {faults} violate no invariant")
+            format!(
+                "; only the paths with at most {} are all searched",
+                counted(depth.into(), "fault")
+            )
         });
         writeln!(console.out, "{verdict}: {reason} after {size}{depth_note}")?;
-    } else if summary.failed_path_count() == 0 {
-        let verdict = console.paint(Tone::Good, "no violation within these bounds");
+    } else if failures == 0 {
+        let verdict = match results.result() {
+            RunResult::Passed => console.paint(Tone::Good, "no violation within these bounds"),
+            RunResult::AsExpected => console.paint(Tone::Good, "as expected within these bounds"),
+            result => console.paint(
+                Tone::Warning,
+                &format!("{result}, but accepted; no other failure within these bounds"),
+            ),
+        };
         writeln!(console.out, "{verdict}, {size}")?;
     }
-    if summary.failed_path_count() > 0 {
-        let (failures, paths) = (summary.failed_path_count(), counted(paths, "path"));
+    if failures > 0 {
         let failed = format!("an expectation fails on {failures} of {paths}");
         let failed = console.paint(Tone::Bad, &failed);
-        writeln!(console.out, "{failed}; {}", counted(states, "state"))?;
+        writeln!(console.out, "{failed}; {states}")?;
     }
-    checks::print_accepted(console, &summary.results.checks)?;
-    checks::print_skip_notes(console, &summary.results.checks)?;
-    Ok(outcomes::print(console, "outcomes", &summary.rows)?)
+    Ok(())
+}
+
+fn print_counterexample(
+    console: &mut Console,
+    example: &Counterexample,
+    size: &str,
+) -> io::Result<()> {
+    let faults = counted(example.deviations.len() as u64, "fault");
+    let heading = format!("a counterexample with {faults}, and none with fewer; {size}");
+    print_line(console, Tone::Bad, &heading)?;
+    writeln!(
+        console.out,
+        "{}",
+        escape_unprintable(&example.violation.to_string())
+    )?;
+    writeln!(
+        console.out,
+        "{}",
+        describe_causes_of(&example.violation, &example.causes)
+    )?;
+    let (heading, commands) = match example.script {
+        None => (
+            "These commands at the end of the scenario repeat it:",
+            &example.commands,
+        ),
+        Some(_) if example.deviations.is_empty() => return Ok(()),
+        Some(_) => ("The faults are:", &example.deviations),
+    };
+    writeln!(console.out, "{heading}")?;
+    for line in strings(commands) {
+        let line = scenario::modernize_syntax(&line).unwrap_or(line);
+        writeln!(console.out, "  {line}")?;
+    }
+    Ok(())
+}
+
+/// What the search has excused, and what else explains its result.
+fn notes(results: &SearchResult, text: &str) -> Vec<String> {
+    let describe = |lost: &LostResponses| {
+        let lines = line_numbers(text, &lost.requests);
+        let first = *lines.first()?;
+        let (paths, lines) = (counted(lost.paths, "path"), line_list(&lines));
+        Some((
+            format!("on {paths}, a fault cost the response to {lines}"),
+            first,
+        ))
+    };
+    let mut notes = Vec::new();
+    if let Some((lost, _)) = describe(&results.unacknowledged) {
+        let unjudged = match &line_numbers(text, &results.unacknowledged.unjudged)[..] {
+            [] => String::new(),
+            lines => format!("; not judged for that reason: {}", line_list(lines)),
+        };
+        notes.push(format!(
+            "not acknowledged: {lost}, which is no failure{unjudged}"
+        ));
+    }
+    if let Some((lost, line)) = describe(&results.failed_unacknowledged) {
+        notes.push(format!(
+            "{lost} before the expectation failed. Kafka promises nothing for such a request: --from-line {line} does not judge what depends on it"
+        ));
+    }
+    if results.waiting_paths > 0 {
+        let paths = counted(results.waiting_paths, "path");
+        notes.push(format!(
+            "on {paths}, a line waited for the recovery from a fault"
+        ));
+    }
+    notes
 }

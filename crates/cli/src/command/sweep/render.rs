@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use engine::describe::{counted, escape_unprintable};
-use engine::judge::describe_causes;
-use scenario::modernize_message;
+use engine::judge::{RunResult, describe_causes};
 use serde::Serialize;
 use terminal::console::Tone;
 use terminal::{Console, Exit};
 
 use super::results::{Group, Results};
+use crate::accept::{KnownBugDocument, describe_results, known_bug_lines, known_bugs_document};
 use crate::builds::JarsCaveats;
 use crate::command::{checks, outcomes};
 use crate::output::{print_line, strings};
@@ -32,7 +32,7 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
         print_line(console, Tone::Faint, note)?;
     }
     if let Some(line) = results.failure_without_fault() {
-        print_line(console, Tone::Bad, &modernize_message(line))?;
+        print_line(console, Tone::Bad, &line)?;
     }
     if results.planned == 0 {
         let reason = "nothing was tested: the run has no such disk operation or message; `kraftsim run --transcript` shows why";
@@ -56,30 +56,45 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
             format!("{runs} needed a wait for the recovery after `stable` or `admin`{retries}");
         print_line(console, Tone::Faint, &note)?;
     }
-    checks::print_accepted(console, &results.outcomes.checks)?;
+    if results.result() != RunResult::Passed && results.planned > 0 {
+        let counts = describe_results(|result| results.count(result));
+        writeln!(console.out, "runs with a fault: {counts}")?;
+    }
+    for line in known_bug_lines(&results.known_bugs) {
+        print_line(console, Tone::Warning, &line)?;
+    }
     checks::print_skip_notes(console, &results.outcomes.checks)?;
     outcomes::print(console, "outcomes", &results.outcome_rows())
 }
 
 fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) -> io::Result<()> {
-    let (tone, text) = match (group.has_failed(), group.has_exit_warning) {
-        (true, _) => (Tone::Bad, group.description()),
-        (false, _) if group.is_unacknowledged() => (Tone::Warning, group.description()),
-        (false, true) => (
-            Tone::Warning,
-            "passed, with an exit that fails in version 3",
-        ),
-        (false, false) => (Tone::Good, group.description()),
+    let is_remarkable = group.is_unacknowledged()
+        || group.has_exit_warning
+        || group.result() > RunResult::AsExpected;
+    let tone = match (group.has_failed(), is_remarkable) {
+        (true, _) => Tone::Bad,
+        (false, true) => Tone::Warning,
+        (false, false) => Tone::Good,
     };
-    let text = console.paint(tone, &escape_unprintable(&modernize_message(text)));
+    let mut text = group.description();
+    if group.has_exit_warning && !group.is_unacknowledged() {
+        text.push_str(", with an exit that fails in version 3");
+    }
+    let text = console.paint(tone, &escape_unprintable(&text));
     writeln!(console.out, "{:>7}  {text}", group.count)?;
-    if !group.causes.is_empty() {
-        writeln!(console.out, "         {}", describe_causes(&group.causes))?;
+    let hit = group.known_bugs.iter().map(|(name, _)| name);
+    let causes = if group.has_failed() || group.known_bugs.is_empty() {
+        group.causes.clone()
+    } else {
+        hit.collect()
+    };
+    if !causes.is_empty() {
+        writeln!(console.out, "         {}", describe_causes(&causes))?;
     }
     if group.is_unacknowledged() {
         writeln!(console.out, "         {}", describe_lost_requests(group))?;
     }
-    if group.has_failed() || group.has_exit_warning || group.is_unacknowledged() {
+    if group.has_failed() || is_remarkable {
         let fault = group.first_fault.to_string();
         let command = results.repeat_command(&group.trial);
         writeln!(
@@ -111,6 +126,9 @@ struct GroupDocument<'a> {
     #[serde(rename = "ending")]
     raw_outcome: &'a str,
     outcome: &'a str,
+    result: &'static str,
+    results: BTreeMap<&'static str, u64>,
+    known_bugs_hit: Vec<KnownBugDocument>,
     #[serde(rename = "held")]
     legacy_passed: bool,
     passed: bool,
@@ -144,6 +162,20 @@ struct Document<'a> {
     interrupted: bool,
     rules_not_consulted: Vec<String>,
     passed: bool,
+    result: &'static str,
+    results: BTreeMap<&'static str, u64>,
+    known_bugs_hit: Vec<KnownBugDocument>,
+}
+
+/// The number of runs with each result that occurs.
+fn result_counts<'g>(
+    groups: impl IntoIterator<Item = &'g Group<'g>>,
+) -> BTreeMap<&'static str, u64> {
+    let mut counts = BTreeMap::new();
+    for (result, count) in groups.into_iter().flat_map(|group| &group.results) {
+        *counts.entry(result.name()).or_default() += count;
+    }
+    counts
 }
 
 pub(super) fn document(
@@ -152,9 +184,16 @@ pub(super) fn document(
     unused_rules: Vec<String>,
     exit: Exit,
 ) -> impl Serialize {
-    let rows = results.groups.iter().map(|group| GroupDocument {
+    let rows = results.endings.iter().map(|group| GroupDocument {
         raw_outcome: &group.trial.run.text,
-        outcome: group.description(),
+        outcome: match group.result() {
+            _ if group.has_failed() || group.is_unacknowledged() => &group.trial.run.text,
+            RunResult::KnownBug if results.sweep.judges_by_cause() => "known bug",
+            _ => "passed",
+        },
+        result: group.result().name(),
+        results: result_counts([group]),
+        known_bugs_hit: known_bugs_document(&group.known_bugs),
         legacy_passed: !group.has_failed(),
         passed: !group.has_failed(),
         runs: group.count,
@@ -182,5 +221,8 @@ pub(super) fn document(
         interrupted: results.run_count() < results.planned,
         rules_not_consulted: unused_rules,
         passed: exit == Exit::SUCCESS,
+        result: results.result().name(),
+        results: result_counts(&results.groups),
+        known_bugs_hit: known_bugs_document(&results.known_bugs),
     }
 }

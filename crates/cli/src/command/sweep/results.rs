@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use campaign::jobs::Jobs;
 use engine::describe::escape_unprintable;
-use engine::judge::Status;
+use engine::judge::{KnownBugsHit, RunResult, Status};
 use files::scenarios::ScenarioText;
 use releases::Release;
 use scenario::{LineColumn, Problem, Scenario, Span};
@@ -17,8 +17,14 @@ use crate::command::outcomes::{self, Tally};
 const RUNS_PER_JOB: usize = 8;
 
 /// The runs with the same result and the same `causes`, which are ids of known Kafka bugs.
+#[derive(Clone)]
 pub(super) struct Group<'a> {
     pub(super) count: usize,
+    /// The number of runs with each result. Only [`Results::endings`] can have more than one.
+    pub(super) results: BTreeMap<RunResult, u64>,
+    pub(super) known_bugs: KnownBugsHit,
+    /// The first violation of the first run, even if it is accepted or expected.
+    violation: Option<String>,
     pub(super) first_fault: &'a SweepPoint,
     /// The first run of the group. Its `outcome` field is cleared to save memory.
     pub(super) trial: SweepTrial,
@@ -40,12 +46,59 @@ impl Group<'_> {
         *self.trial.run.outcome() == SweepOutcome::Unacknowledged
     }
 
-    pub(super) fn description(&self) -> &str {
-        if self.has_failed() || self.is_unacknowledged() {
-            &self.trial.run.text
-        } else {
-            "passed"
+    pub(super) fn result(&self) -> RunResult {
+        self.results.keys().copied().max().unwrap_or_default()
+    }
+
+    /// The result, and its reason.
+    pub(super) fn description(&self) -> String {
+        let (result, text) = (self.result(), &self.trial.run.text);
+        match &self.violation {
+            _ if self.has_failed() && result == RunResult::Failed => text.clone(),
+            _ if self.has_failed() => format!("{result}: {text}"),
+            Some(violation) if self.is_unacknowledged() => {
+                format!("{result}, and {text}: {violation}")
+            }
+            Some(violation) => format!("{result}: {violation}"),
+            None if self.is_unacknowledged() => text.clone(),
+            None => result.to_string(),
         }
+    }
+}
+
+/// Groups of runs with the same outcome, the same known causes, and the same `Detail`.
+struct Groups<'a, Detail>(BTreeMap<(SweepOutcome, Vec<&'static str>, bool, Detail), Group<'a>>);
+
+impl<'a, Detail: Ord> Groups<'a, Detail> {
+    fn add(&mut self, detail: Detail, run: &Group<'a>) {
+        let outcome = run.trial.run.outcome().clone();
+        let key = (outcome, run.causes.clone(), run.has_exit_warning, detail);
+        let merge = |group: &mut Group<'a>| {
+            group.count += 1;
+            *group.results.entry(run.result()).or_default() += 1;
+            group.known_bugs.merge(&run.known_bugs);
+            group.lost_requests.extend(&run.lost_requests);
+            for line in run.unjudged_lines.keys() {
+                *group.unjudged_lines.entry(*line).or_default() += 1;
+            }
+        };
+        self.0
+            .entry(key)
+            .and_modify(merge)
+            .or_insert_with(|| run.clone());
+    }
+
+    /// The passing groups and then the failing groups, each in descending order of size.
+    fn into_sorted(self) -> Vec<Group<'a>> {
+        let mut groups: Vec<_> = self.0.into_values().collect();
+        groups.sort_by_key(|group| {
+            (
+                group.has_failed(),
+                group.is_unacknowledged(),
+                std::cmp::Reverse(group.count),
+            )
+        });
+        groups
     }
 }
 
@@ -56,6 +109,12 @@ pub(super) struct Results<'a> {
     pub(super) sweep: &'a Sweep<'a>,
     /// The passing groups and then the failing groups, each in descending order of size.
     pub(super) groups: Vec<Group<'a>>,
+    /// The rows of the JSON key `endings`. Unless the user says what is accepted, they keep together the runs that do not fail.
+    pub(super) endings: Vec<Group<'a>>,
+    /// The known bugs of all runs, including the one without a fault.
+    pub(super) known_bugs: KnownBugsHit,
+    /// `--accept` as printed commands repeat it.
+    pub(super) accept_flag: String,
     pub(super) outcomes: Tally<SweepTrial>,
     /// The first warning that each scenario command produced in any run, keyed by the command's byte offset.
     pub(super) warnings: BTreeMap<usize, Problem>,
@@ -82,6 +141,9 @@ impl<'a> Results<'a> {
             jar_releases,
             sweep,
             groups: Vec::new(),
+            endings: Vec::new(),
+            known_bugs: sweep.judgement.known_bugs(),
+            accept_flag: String::new(),
             outcomes: Tally::default(),
             warnings: BTreeMap::new(),
             waiting_runs: 0,
@@ -91,50 +153,35 @@ impl<'a> Results<'a> {
         results.outcomes.checks = sweep.judgement.checks();
         let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
         let progress = progress_bar(points.len() as u64, template);
-        let mut groups = BTreeMap::new();
+        let (mut groups, mut endings) = (Groups(BTreeMap::new()), Groups(BTreeMap::new()));
         for chunk in points.chunks(RUNS_PER_JOB * jobs.count()) {
             let trials = jobs.map(chunk.to_vec(), |point| sweep.judge(point));
             for (point, trial) in chunk.iter().zip(trials) {
                 let Some(trial) = trial else { continue };
                 let group = results.record_trial(point, trial);
-                let key = (
-                    group.trial.run.outcome().clone(),
-                    group.causes.clone(),
-                    group.has_exit_warning,
-                );
                 let added = &group.trial.insertions;
                 if !added.is_empty() && !group.has_failed() {
                     results.waiting_runs += 1;
                     results.retrying_runs +=
                         usize::from(added.iter().any(|(_, command)| command.is_request()));
                 }
-                let lost = &group.trial.lost;
-                let [requests, unjudged] =
-                    [&lost.requests, &lost.unjudged].map(|spans| results.line_numbers(spans));
-                let group = groups.entry(key).or_insert(group);
-                group.count += 1;
-                group.lost_requests.extend(requests);
-                for line in unjudged {
-                    *group.unjudged_lines.entry(line).or_default() += 1;
-                }
+                let bugs = group.known_bugs.iter().map(|(name, _)| name.to_owned());
+                let detail = (group.result(), bugs.collect::<Vec<_>>());
+                endings.add(sweep.judges_by_cause().then(|| detail.clone()), &group);
+                groups.add(detail, &group);
             }
             progress.inc(chunk.len() as u64);
         }
         progress.finish_and_clear();
-        results.groups = groups.into_values().collect();
-        results.groups.sort_by_key(|group| {
-            (
-                group.has_failed(),
-                group.is_unacknowledged(),
-                std::cmp::Reverse(group.count),
-            )
-        });
+        (results.groups, results.endings) = (groups.into_sorted(), endings.into_sorted());
         results
     }
 
-    /// Records a run's outcome and warnings. Returns its group with a count of 0, for the caller to insert if it is new.
+    /// Records a run's outcome and warnings. Returns a group that has only this run.
     fn record_trial(&mut self, point: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
         let (mut causes, mut has_exit_warning) = (Vec::new(), false);
+        let (mut result, mut known_bugs, mut violation) =
+            (RunResult::Failed, KnownBugsHit::default(), None);
         if let Some(outcome) = trial.outcome.take() {
             self.outcomes.add(&outcome, trial.clone());
             let judgement = outcome.judgement;
@@ -146,15 +193,28 @@ impl<'a> Results<'a> {
             causes.extend(judgement.causes());
             has_exit_warning =
                 judgement.passed() && judgement.with_status(Status::Warning).next().is_some();
+            (result, known_bugs) = (judgement.result(), judgement.known_bugs());
+            let mut entries = judgement
+                .violations()
+                .chain(judgement.with_status(Status::Warning));
+            violation = entries
+                .find(|entry| result != RunResult::Passed && judgement.result_of(entry) == result)
+                .map(|entry| entry.violation.to_string());
         }
+        self.known_bugs.merge(&known_bugs);
+        let [lost_requests, unjudged] =
+            [&trial.lost.requests, &trial.lost.unjudged].map(|spans| self.line_numbers(spans));
         Group {
-            count: 0,
+            count: 1,
+            results: [(result, 1)].into(),
+            known_bugs,
+            violation,
             first_fault: point,
             trial,
             causes,
             has_exit_warning,
-            lost_requests: BTreeSet::new(),
-            unjudged_lines: BTreeMap::new(),
+            lost_requests,
+            unjudged_lines: unjudged.into_iter().map(|line| (line, 1)).collect(),
         }
     }
 
@@ -165,6 +225,23 @@ impl<'a> Results<'a> {
 
     pub(super) fn outcome_rows(&self) -> Vec<outcomes::Row> {
         self.outcomes.rows(|trial| self.repeat_command(trial))
+    }
+
+    /// The number of runs with a fault that have this result.
+    pub(super) fn count(&self, result: RunResult) -> u64 {
+        self.groups
+            .iter()
+            .filter_map(|group| group.results.get(&result))
+            .sum()
+    }
+
+    /// The worst result of any run, including the one without a fault.
+    pub(super) fn result(&self) -> RunResult {
+        let results = self.groups.iter().map(Group::result);
+        let untested = (self.planned == 0).then_some(RunResult::Failed);
+        results
+            .chain(untested)
+            .fold(self.sweep.judgement.result(), Ord::max)
     }
 
     pub(super) fn run_count(&self) -> usize {
@@ -185,7 +262,8 @@ impl<'a> Results<'a> {
             (self.source, self.scenario),
             self.sweep.options(),
             &insertions,
-        ) + &crate::jars_args::binding_flags(self.jar_releases)
+        ) + &self.accept_flag
+            + &crate::jars_args::binding_flags(self.jar_releases)
     }
 
     pub(super) fn failure_without_fault(&self) -> Option<String> {

@@ -1,0 +1,120 @@
+//! Finds the line at which a search begins, and explains why it cannot.
+
+use engine::judge::AcceptedBugs;
+use engine::playback::Options;
+use files::problems::LocatedProblem;
+use files::scenarios::ScenarioText;
+use scenario::verbs::time::Timing;
+use scenario::{Command, LineColumn, Scenario, ScenarioLine, Statement};
+use search::exhaust::{Start, StartError};
+use terminal::{CommandError, Console, Diagnosis, Exit};
+
+use crate::accept::known_bug_lines;
+use crate::command::run::report::with_text;
+use crate::command::run::run_scenario;
+use crate::output::reject;
+
+pub(super) fn parse_line_number(text: &str) -> Result<usize, String> {
+    let number = text.parse().ok().filter(|number| *number > 0);
+    number.ok_or_else(|| "expected the number of a line of the scenario; the first is 1".to_owned())
+}
+
+fn line_of(source: &ScenarioText, statement: &Statement) -> usize {
+    LineColumn::from_offset(&source.text, statement.command.span.start).line
+}
+
+/// The line number of the statement at which the faults begin; `None` for the end of the scenario.
+pub(super) fn line_number(
+    source: &ScenarioText,
+    scenario: &Scenario,
+    start: Start,
+) -> Option<usize> {
+    let Start::Line(index) = start else {
+        return None;
+    };
+    let first = scenario::document::statements(&scenario.lines[index..]).next();
+    first.map(|statement| line_of(source, statement))
+}
+
+/// The start for `--from-line`.
+pub(super) fn at_line(
+    source: &ScenarioText,
+    scenario: &Scenario,
+    number: usize,
+) -> Result<Start, Diagnosis> {
+    let statements = scenario
+        .lines
+        .iter()
+        .enumerate()
+        .filter_map(|(index, line)| match line {
+            ScenarioLine::Statement(statement) => {
+                Some((index, line_of(source, statement), statement))
+            }
+            _ => None,
+        });
+    let previous = statements.clone().rfind(|(_, line, _)| *line <= number);
+    let next = statements.clone().find(|(_, line, _)| *line > number);
+    let is_in_repeat = |statement: &Statement| match &statement.command.value {
+        Command::Timing(Timing::Repeat(_, body)) => {
+            let lines = body.clone();
+            Scenario { lines }
+                .all_statements()
+                .iter()
+                .any(|inner| line_of(source, inner) >= number)
+        }
+        _ => false,
+    };
+    let line_count = source.text.lines().count();
+    let (problem, nearest) = match previous {
+        Some((index, line, _)) if line == number => return Ok(Start::Line(index)),
+        Some((.., statement)) if is_in_repeat(statement) => {
+            ("is inside a `repeat`".to_owned(), previous)
+        }
+        _ if number > line_count => (
+            format!("is after the last line, which is {line_count}"),
+            previous,
+        ),
+        _ => ("has no command".to_owned(), next.or(previous)),
+    };
+    let example = nearest.map_or(String::new(), |(_, line, _)| format!(", such as {line}"));
+    Err(
+        Diagnosis::new(format!("--from-line: line {number} {problem}"))
+            .at(source.name.clone())
+            .advice(format!("give the number of a line with a command{example}")),
+    )
+}
+
+/// Reports why the search cannot start.
+pub(super) fn refuse(
+    console: &mut Console,
+    (source, options): (&ScenarioText, &Options),
+    accepted: Option<AcceptedBugs>,
+    reason: StartError,
+) -> Result<Exit, CommandError> {
+    let advice = match reason {
+        StartError::Scenario(problem) => {
+            let exit = reject(console, &LocatedProblem::new(source, problem))?;
+            if let Ok(report) = run_scenario(with_text(source, &source.text), options) {
+                let mut judgement = report.outcome.judgement;
+                judgement.policy = judgement.policy.accepting(accepted);
+                for line in known_bug_lines(&judgement.known_bugs()) {
+                    writeln!(console.err, "{line}")?;
+                }
+            }
+            return Ok(exit);
+        }
+        StartError::NoMajority => {
+            "add `heal` or `resume` at the end; --from-line and `kraftsim sweep` also accept a cluster that does not recover"
+        }
+        StartError::TooLong => {
+            "begin later, with --from-line, or end the scenario just after what you want to test"
+        }
+        _ => {
+            "give an earlier line to --from-line; in a cluster at rest, --window 600ms covers one idle write"
+        }
+    };
+    Err(Diagnosis::new(reason.to_string())
+        .at(source.name.clone())
+        .advice(advice)
+        .into())
+}

@@ -1,0 +1,116 @@
+//! [`Inputs`]: what all paths of a search share, and [`Causes`]: the known bugs behind their violations.
+
+use engine::judge::{AcceptedBugs, Judgement, Policy, Status};
+use engine::playback::Options;
+use invariants::Violation;
+use scenario::action::Declaration;
+use scenario::{Command, ExpectedOutcome, Scenario, ScenarioLine, Statement};
+
+use crate::InputFiles;
+use crate::judge::ScenarioInputs;
+
+#[derive(Clone, Debug)]
+pub(super) struct Inputs {
+    pub(super) scenario: Scenario,
+    pub(super) options: Options,
+    pub(super) files: InputFiles,
+    /// The policy of the run without faults.
+    pub(super) policy: Policy,
+}
+
+impl Inputs {
+    /// Whether the user has accepted a known bug. Only a rerun of a whole path can then tell whether its violation is a failure.
+    pub(super) fn accepts_bugs(&self) -> bool {
+        match &self.policy.accepted {
+            AcceptedBugs::Exactly(names) => !names.is_empty(),
+            accepted => *accepted == AcceptedBugs::All,
+        }
+    }
+
+    /// A line that the search adds to the scenario. Its command need not have an effect.
+    pub(super) fn added_line(&self, command: Command) -> Statement {
+        let mut statement = Statement::new(command);
+        if self.scenario.is_version_2_or_later() && statement.command.value.allows_try() {
+            statement.demand.value = ExpectedOutcome::Any;
+        }
+        statement
+    }
+
+    /// The scenario, followed by these commands.
+    pub(super) fn scenario_with(&self, commands: Vec<Command>) -> Scenario {
+        let added = commands.into_iter().map(|command| self.added_line(command));
+        let mut scenario = self.scenario.clone();
+        scenario.lines.extend(added.map(ScenarioLine::Statement));
+        scenario
+    }
+
+    fn injected_bugs(&self) -> Vec<String> {
+        let statements = self.scenario.all_statements().into_iter();
+        let declared = statements.filter_map(|statement| match &statement.command.value {
+            Command::Declaration(Declaration::With(bug)) => Some(&bug.value),
+            _ => None,
+        });
+        let overrides = &self.options.bug_overrides().with;
+        declared.chain(overrides).cloned().collect()
+    }
+}
+
+type Attributed = Vec<(Violation, Vec<&'static str>)>;
+
+/// Attributes the violations of paths as `kraftsim run` does. That takes many reruns, so one path stands for the others of its task that
+/// have the same violation on the same node.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Causes {
+    /// The violations of the path without faults. They stand only for violations at the same time.
+    fault_free: Attributed,
+    of_task: Attributed,
+}
+
+impl Causes {
+    /// Makes the violations so far those of the path without faults.
+    pub(super) fn into_fault_free(self) -> Self {
+        Causes {
+            fault_free: [self.fault_free, self.of_task].concat(),
+            of_task: Vec::new(),
+        }
+    }
+
+    fn known(&self, violation: &Violation) -> Option<&Vec<&'static str>> {
+        let identity = |other: &Violation| (other.id, other.node, other.breach.clone());
+        let mut similar = self.of_task.iter();
+        let same = self.fault_free.iter().find(|(other, _)| other == violation);
+        same.or_else(|| similar.find(|(other, _)| identity(other) == identity(violation)))
+            .map(|(_, causes)| causes)
+    }
+
+    /// Finds the causes in the `judgement` of a path with this number of events. `scenario` repeats the path.
+    pub(super) fn attribute(
+        &mut self,
+        inputs: &Inputs,
+        (judgement, events): (&mut Judgement, u64),
+        scenario: impl FnOnce() -> Scenario,
+    ) {
+        let are_all_known = (judgement.failures())
+            .chain(judgement.with_status(Status::Warning))
+            .all(|entry| self.known(&entry.violation).is_some());
+        if are_all_known {
+            for status in [Status::Failed, Status::Warning] {
+                judgement.attribute(status, &inputs.injected_bugs(), |violations| {
+                    let causes = violations
+                        .iter()
+                        .filter_map(|violation| self.known(violation));
+                    causes.cloned().collect()
+                });
+            }
+            return;
+        }
+        ScenarioInputs::new(&scenario(), &inputs.options, &inputs.files)
+            .attribute(judgement, events);
+        let entries = judgement
+            .violations()
+            .chain(judgement.with_status(Status::Warning));
+        self.of_task.extend(
+            entries.filter_map(|entry| Some((entry.violation.clone(), entry.causes.clone()?))),
+        );
+    }
+}

@@ -1,0 +1,65 @@
+//! [`Recording`]: what the nodes have written and sent on a path, which is where one more fault can hit.
+
+use engine::observer::JournalEntry;
+use engine::{InstantActivity, PausedRun};
+use records::NodeId;
+
+use super::deviation::{SentMessage, sent_messages};
+use super::inputs::Inputs;
+use super::playthrough::Playthrough;
+use crate::shrink::file_loader;
+
+/// A path up to the point at which the cluster has settled.
+#[derive(Clone, Debug)]
+pub(super) struct Recording {
+    pub(super) end: PausedRun,
+    pub(super) instants: Vec<InstantActivity>,
+}
+
+impl Recording {
+    pub(super) fn of(start: &PausedRun, inputs: &Inputs, path: &mut Playthrough<'_>) -> Self {
+        let (end, instants) = start
+            .clone()
+            .resume(&mut file_loader(&inputs.files), |cluster| {
+                cluster.record_activity();
+                path.play(cluster);
+                cluster.take_activity()
+            });
+        Recording { end, instants }
+    }
+
+    pub(super) fn entries(&self, instant: &InstantActivity) -> &[JournalEntry] {
+        &self.end.run().observer().journal()[instant.journal.clone()]
+    }
+
+    pub(super) fn messages(&self, instant: &InstantActivity) -> Vec<SentMessage> {
+        sent_messages(self.end.run(), self.entries(instant))
+    }
+
+    /// The running nodes that have written or sent in the instant that ends with this index; none if it has more parts. In the first
+    /// instant, all nodes count.
+    pub(super) fn active_nodes(&self, index: usize) -> Vec<NodeId> {
+        let last = &self.instants[index];
+        let next = self.instants.get(index + 1);
+        if next.map_or(self.end.run().now(), |next| next.at) == last.at {
+            return Vec::new();
+        }
+        let first = self.instants.partition_point(|part| part.at < last.at);
+        let is_active = |node: &NodeId| {
+            self.instants[first..=index].iter().any(|part| {
+                part.nodes
+                    .get(node)
+                    .is_some_and(|node| node.disk_operations > 0)
+                    || self
+                        .messages(part)
+                        .iter()
+                        .any(|message| message.from == *node)
+            })
+        };
+        let running = last.nodes.iter().filter(|(_, node)| node.is_up);
+        running
+            .map(|(id, _)| *id)
+            .filter(|id| first == 0 || is_active(id))
+            .collect()
+    }
+}

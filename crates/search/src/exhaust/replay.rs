@@ -1,0 +1,451 @@
+//! [`Replays`]: searches from a line of a scenario. Each path is replayed from that line, and its recording shows where one more fault
+//! can hit.
+
+use determinism::{Fingerprint, Time};
+use engine::PausedRun;
+use engine::judge::{AddedFaults, Judgement, Policy, UnacknowledgedRequest};
+use engine::playback::ScenarioOutcome;
+use records::NodeId;
+use scenario::document::statements;
+use scenario::verbs::assertion::Assertion;
+use scenario::{Command, Condition, Problem, Scenario, Spanned};
+
+use super::bounds::{Bounds, Budget, Kind};
+use super::deviation::{
+    Deviation, Overtakers, SentMessage, crashes, early_timeout, is_arrival, message_faults,
+};
+use super::goal::{Goal, has_exit};
+use super::inputs::{Causes, Inputs};
+use super::playthrough::{Fault, Plan, Playthrough};
+use super::recording::Recording;
+use super::result::{Counterexample, PathEnd, SearchResult};
+use super::start::{MAX_TASKS, StartError, header_length, trailing_expectations_start};
+use super::steps::Step;
+use super::walk::Reductions;
+use crate::shrink::file_loader;
+use crate::sweep::{LostRequests, Recovery};
+use crate::timeouts::ALL_TIMEOUTS;
+
+/// The smallest step of simulated time. A fault between two instants keeps its place among the commands of both.
+const TICK: Time = Time::from_micros(1);
+
+#[derive(Clone, Debug)]
+pub(super) struct Replays {
+    /// The run before the first line of the search.
+    start: PausedRun,
+    plan: Plan,
+    bounds: Bounds,
+    fault_free: FaultFreePath,
+    pub(super) warnings: Vec<Problem>,
+    /// The `expect` lines that are moved to the end of every path.
+    pub(super) expectations: Vec<Spanned<Condition>>,
+    pub(super) started: Vec<NodeId>,
+    pub(super) is_partitioned: bool,
+}
+
+#[derive(Clone, Debug)]
+struct FaultFreePath {
+    recording: Recording,
+    scenario: Scenario,
+    judgement: Judgement,
+    causes: Causes,
+}
+
+impl Replays {
+    pub(super) fn from_line(
+        inputs: &Inputs,
+        line: usize,
+        bounds: Bounds,
+    ) -> Result<Self, StartError> {
+        let (scenario, load) = (&inputs.scenario, &mut file_loader(&inputs.files));
+        let (before, later) = scenario
+            .lines
+            .split_at(line.max(header_length(scenario)).min(scenario.lines.len()));
+        let settings = (&inputs.options, &inputs.policy);
+        let start = PausedRun::after(scenario, settings, load, statements(before).count())
+            .map_err(StartError::Scenario)?;
+        let steps = Step::all_of(later)?;
+        let mut plan = Plan {
+            first_line: before.len(),
+            steps_in_place: steps.len(),
+            steps,
+            settles: true,
+            window_end: start.run().now() + bounds.window,
+            restart_after: bounds.restart_after,
+            recovery: Recovery::complete(),
+        };
+        let trailing_count = statements(&later[trailing_expectations_start(later)..]).count();
+        let (recording, started) = fit_plan(&mut plan, (inputs, &start), trailing_count)?;
+        if recording.instants.len() > MAX_TASKS {
+            return Err(StartError::TooLong);
+        }
+        let moved = plan.steps[plan.steps_in_place..].iter();
+        let expectations = moved.filter_map(|step| match step.command().as_assertion()? {
+            Assertion::Expect(condition, _) => Some(Spanned::new(
+                condition.clone(),
+                step.statement.command.span.clone(),
+            )),
+            _ => None,
+        });
+        let (mut path, mut causes) = (Playthrough::new(inputs, &plan, &[]), Causes::default());
+        let (mut outcome, _) = run_path(start.clone(), inputs, &mut path, &mut |_| {});
+        let whole = path.script().scenario;
+        causes.attribute(inputs, (&mut outcome.judgement, outcome.events), || {
+            whole.clone()
+        });
+        let replays = Replays {
+            expectations: expectations.collect(),
+            is_partitioned: !Goal::of(recording.end.run()).impaired.is_empty(),
+            start,
+            plan,
+            bounds,
+            warnings: outcome.warnings,
+            started,
+            fault_free: FaultFreePath {
+                recording,
+                scenario: whole,
+                judgement: outcome.judgement,
+                causes: causes.into_fault_free(),
+            },
+        };
+        let recording = &replays.fault_free.recording;
+        let is_idle = recording.instants.iter().all(|instant| {
+            instant
+                .nodes
+                .values()
+                .all(|node| !node.has_event && node.disk_operations == 0)
+        });
+        if is_idle && !replays.fails_without_faults() {
+            return Err(StartError::Idle);
+        }
+        Ok(replays)
+    }
+
+    pub(super) fn unmet_liveness_property(&self) -> Option<&'static str> {
+        self.plan.recovery.unmet_property()
+    }
+
+    pub(super) fn fails_without_faults(&self) -> bool {
+        !self.fault_free.judgement.passed()
+    }
+
+    pub(super) fn task_count(&self) -> usize {
+        self.fault_free.recording.instants.len()
+    }
+
+    /// Searches the paths with `depth` faults, of which the first belongs to the instant `task`.
+    pub(super) fn search(
+        &self,
+        inputs: &Inputs,
+        (depth, task): (u32, usize),
+        (reductions, keeps_ends): (Reductions, bool),
+        should_stop: &dyn Fn() -> bool,
+    ) -> SearchResult {
+        let fault_free = &self.fault_free.judgement;
+        let mut search = Task {
+            replays: self,
+            inputs,
+            policy: match depth {
+                0 => fault_free.policy.clone(),
+                _ => fault_free.policy_with(AddedFaults::RequestsMustSucceed),
+            },
+            reductions,
+            keeps_ends,
+            should_stop,
+            causes: self.fault_free.causes.clone(),
+            faults: Vec::new(),
+            result: SearchResult::default(),
+        };
+        if depth == 0 {
+            search.finish_path();
+        } else if !self.fails_without_faults() {
+            search.branch(
+                &self.fault_free.recording,
+                task,
+                Budget::new(self.bounds, depth),
+            );
+        }
+        search.result
+    }
+}
+
+/// Fits the plan to what happens without faults. Returns the recording of that path, and the nodes that it starts at its end.
+fn fit_plan(
+    plan: &mut Plan,
+    (inputs, start): (&Inputs, &PausedRun),
+    trailing_count: usize,
+) -> Result<(Recording, Vec<NodeId>), StartError> {
+    let record = |plan: &Plan| {
+        let mut path = Playthrough::new(inputs, plan, &[]);
+        let recording = Recording::of(start, inputs, &mut path);
+        match path.stuck {
+            Some(problem) => Err(StartError::Scenario(problem)),
+            None => Ok((recording, path.met, path.started, path.has_settled)),
+        }
+    };
+    // A scenario may end with a command that needs time, as it does for a search from its end.
+    let last = plan.steps.len() - trailing_count;
+    if matches!(
+        plan.steps[..last].last().map(Step::command),
+        Some(Command::Action(_))
+    ) {
+        let outcome = record(plan)?
+            .0
+            .end
+            .finish(&inputs.scenario, &inputs.options);
+        let is_trailing = |failure: &Problem| {
+            plan.steps[last..]
+                .iter()
+                .any(|step| step.statement.command.span == failure.span)
+        };
+        if outcome.failures.iter().any(is_trailing) {
+            plan.steps_in_place = last;
+        }
+    }
+    (.., plan.settles) = record(plan)?;
+    let (recording, met, started, _) = record(plan)?;
+    for (step, fault_free) in plan.steps.iter_mut().zip(met) {
+        step.fault_free = fault_free;
+    }
+    let run = recording.end.run();
+    if has_exit(run) || !Goal::of(run).is_reachable(run) || !plan.settles && has_stopped_node(run) {
+        let load = &mut file_loader(&inputs.files);
+        let (_, recovery) = recording.end.clone().resume(load, Recovery::observe);
+        plan.recovery = recovery.map_err(StartError::Scenario)?;
+    }
+    Ok((recording, started))
+}
+
+fn has_stopped_node(run: &engine::run::Run) -> bool {
+    run.world()
+        .machines()
+        .any(|machine| !run.is_up(machine.id()))
+}
+
+/// Runs a whole path. Also returns its number of instants. `inspect` gets its last state.
+fn run_path(
+    start: PausedRun,
+    inputs: &Inputs,
+    path: &mut Playthrough<'_>,
+    inspect: &mut dyn FnMut(&PausedRun),
+) -> (ScenarioOutcome, u64) {
+    let (end, instant_count) = start.resume(&mut file_loader(&inputs.files), |cluster| {
+        path.play(cluster);
+        let instant_count = cluster.instant_count();
+        path.finish(cluster);
+        instant_count
+    });
+    inspect(&end);
+    (end.finish(&inputs.scenario, &inputs.options), instant_count)
+}
+
+/// The depth-first search of one task.
+struct Task<'a> {
+    replays: &'a Replays,
+    inputs: &'a Inputs,
+    policy: Policy,
+    reductions: Reductions,
+    keeps_ends: bool,
+    should_stop: &'a dyn Fn() -> bool,
+    causes: Causes,
+    /// The faults of the current path, in the order of time.
+    faults: Vec<Fault>,
+    result: SearchResult,
+}
+
+impl Task<'_> {
+    fn record(&self, faults: &[Fault]) -> Recording {
+        let mut path = Playthrough::new(self.inputs, &self.replays.plan, faults);
+        Recording::of(&self.replays.start, self.inputs, &mut path)
+    }
+
+    fn must_stop(&mut self) -> bool {
+        self.result.is_incomplete |= (self.should_stop)();
+        self.result.is_incomplete
+    }
+
+    /// Adds each fault that is possible at one instant of the current path, and searches the paths that spend the rest of the budget.
+    fn branch(&mut self, recording: &Recording, index: usize, budget: Budget) {
+        for fault in self.faults_at(recording, index, budget) {
+            if self.must_stop() {
+                return;
+            }
+            if !self.is_next(&fault) {
+                continue;
+            }
+            let budget = budget.spend(fault.deviation.kind, fault.deviation.cost);
+            let at = fault.at;
+            self.faults.push(fault);
+            if budget.total == 0 {
+                self.finish_path();
+            } else {
+                let recording = self.record(&self.faults);
+                let instants = &recording.instants;
+                let first = instants.partition_point(|instant| instant.at < at);
+                self.result.states += (instants.len() - first) as u64;
+                for index in first.saturating_sub(1)..instants.len() {
+                    self.branch(&recording, index, budget);
+                }
+            }
+            self.faults.pop();
+        }
+    }
+
+    /// Whether a fault can follow those of the current path. Faults that wait for the same instant on different nodes commute, so only
+    /// one order is explored.
+    fn is_next(&mut self, fault: &Fault) -> bool {
+        let Some(last) = self.faults.last() else {
+            return true;
+        };
+        let is_pruned = self.reductions == Reductions::On
+            && fault.target.is_some()
+            && (fault.moment(), fault.target) == (last.moment(), last.target)
+            && fault.deviation.node < last.deviation.node;
+        self.result.pruned += u64::from(is_pruned);
+        !is_pruned && fault.moment() >= last.moment() && !self.faults.contains(fault)
+    }
+
+    /// The faults that hit a disk operation or a message of an instant, or a node just after it has written or sent in it.
+    fn faults_at(&self, recording: &Recording, index: usize, budget: Budget) -> Vec<Fault> {
+        let (instant, mut faults) = (&recording.instants[index], Vec::new());
+        let before = |deviation| Fault {
+            at: if instant.mark.is_some() {
+                instant.at
+            } else {
+                instant.at.since(TICK)
+            },
+            step: instant.mark,
+            target: Some(instant.at),
+            deviation,
+        };
+        for (&node, activity) in instant.nodes.iter().filter(|(_, node)| !node.is_edited) {
+            let points = 1..=activity.disk_operations;
+            faults.extend(points.flat_map(|nth| crashes(node, Some(nth))).map(before));
+        }
+        for message in recording.messages(instant) {
+            let delays =
+                self.reordering_delays(message, before, budget.remaining(Kind::Reordering));
+            faults.extend(message_faults(message, delays).map(before));
+        }
+        for node in recording.active_nodes(index) {
+            let timeout = recording.end.run().world().machine(node).map(early_timeout);
+            faults.extend(
+                crashes(node, None)
+                    .into_iter()
+                    .chain(timeout)
+                    .map(|deviation| Fault {
+                        at: instant.at + TICK,
+                        step: None,
+                        target: None,
+                        deviation,
+                    }),
+            );
+        }
+        faults.retain(|fault| budget.remaining(fault.deviation.kind) >= fault.deviation.cost);
+        faults
+    }
+
+    /// Returns up to `count` delays, each of which lets one more message or timeout at the receiver overtake `message`.
+    fn reordering_delays(
+        &self,
+        message: SentMessage,
+        plan: impl Fn(Deviation) -> Fault,
+        count: u32,
+    ) -> Vec<Time> {
+        if count == 0 {
+            return Vec::new();
+        }
+        let held_back = plan(Deviation {
+            node: message.from,
+            kind: Kind::Reordering,
+            cost: 0,
+            action: message.hold_back(),
+        });
+        let recording = self.record(&[&self.faults[..], &[held_back]].concat());
+        let mut overtakers = Overtakers::of(message);
+        for instant in &recording.instants {
+            if instant
+                .nodes
+                .get(&message.to)
+                .is_some_and(|node| node.has_event)
+            {
+                overtakers.add_event(
+                    instant.at,
+                    recording.entries(instant).iter().any(is_arrival),
+                );
+            }
+        }
+        overtakers.delays.truncate(count as usize);
+        overtakers.delays
+    }
+
+    /// Runs and judges the current path.
+    fn finish_path(&mut self) {
+        let (replays, inputs, faults) = (self.replays, self.inputs, self.faults.clone());
+        let mut start = replays.start.clone();
+        start.set_policy(self.policy.clone());
+        let (mut path, mut last_state) = (Playthrough::new(inputs, &replays.plan, &faults), None);
+        let (mut outcome, instant_count) = run_path(start, inputs, &mut path, &mut |end| {
+            if self.keeps_ends {
+                end.run()
+                    .fingerprint(last_state.insert(Fingerprint::default()));
+            }
+        });
+        let judgement = &mut outcome.judgement;
+        self.causes
+            .attribute(inputs, (judgement, outcome.events), || {
+                path.script().scenario
+            });
+        let last_fault = faults.iter().map(Fault::hits_at).max();
+        let recovered_at = last_fault.map(|at| at + replays.plan.restart_after + ALL_TIMEOUTS);
+        // A crash closes the connection, and a leader that resigns responds. So a request that is still pending is owed a response.
+        let can_cost = |request: &UnacknowledgedRequest| {
+            !request.is_pending && !request.span.is_empty() && Some(request.at) <= recovered_at
+        };
+        let fault_free = (&replays.fault_free.scenario, &replays.fault_free.judgement);
+        let lost = LostRequests::excuse(
+            judgement,
+            can_cost,
+            fault_free,
+            (&inputs.options, &inputs.files),
+        );
+        // A signal interrupts the path and its reruns, which then mean nothing.
+        if self.must_stop() {
+            return;
+        }
+        let (result, end) = (
+            &mut self.result,
+            PathEnd::of(judgement, &outcome.bootstrap, &replays.expectations),
+        );
+        result.states += instant_count.max(1);
+        result.ends.extend(last_state.map(|state| state.value()));
+        if judgement.passed() {
+            result
+                .unacknowledged
+                .add_path(&lost.requests, &lost.unjudged);
+            result.waiting_paths += u64::from(path.has_waited);
+        }
+        if end.violated.is_none() {
+            path.forget_final_checks();
+        }
+        result
+            .scripts
+            .entry(end.clone())
+            .or_insert_with(|| path.script());
+        result.add_path(
+            (judgement, judgement.result()),
+            (end, outcome.hash_with_files),
+            || path.commands(),
+        );
+        if let Some(failure) = judgement.first_failure() {
+            result.add_counterexample(Counterexample {
+                violation: failure.violation.clone(),
+                causes: failure.causes.clone().unwrap_or_default(),
+                commands: path.commands(),
+                deviations: faults.iter().map(Fault::timed_command).collect(),
+                hash: outcome.hash,
+                script: Some(path.script()),
+            });
+        }
+    }
+}

@@ -1,0 +1,205 @@
+//! [`SearchResult`]: what the paths of a search have shown.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use engine::judge::{Checks, Judgement, KnownBugsHit, RunResult};
+use engine::observer::BootstrapOutcome;
+use invariants::Violation;
+use scenario::{Command, Condition, Problem, Scenario, Span, Spanned};
+
+/// A path of a search that begins before the end of its scenario.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PathScript {
+    /// The scenario that repeats the path.
+    pub scenario: Scenario,
+    /// The added commands, each with the source position before which it is inserted, or `None` for the end. The whole value is `None`
+    /// if a command belongs into a single round of a `repeat`.
+    pub insertions: Option<Vec<(Option<usize>, Command)>>,
+    /// Whether the last line of [`Self::scenario`] cannot be executed on this path.
+    pub is_stuck: bool,
+}
+
+/// The paths on which a fault has cost a request without `admin` its response.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LostResponses {
+    pub paths: u64,
+    /// The source positions of the requests.
+    pub requests: BTreeSet<usize>,
+    /// The source positions of the lines that depend on the requests, and are not judged.
+    pub unjudged: BTreeSet<usize>,
+}
+
+impl LostResponses {
+    pub(super) fn add_path(&mut self, requests: &[Span], unjudged: &[Span]) {
+        self.paths += u64::from(!requests.is_empty());
+        self.requests.extend(requests.iter().map(|span| span.start));
+        self.unjudged.extend(unjudged.iter().map(|span| span.start));
+    }
+
+    fn merge(&mut self, other: LostResponses) {
+        self.paths += other.paths;
+        self.requests.extend(other.requests);
+        self.unjudged.extend(other.unjudged);
+    }
+}
+
+/// A path that violates an invariant.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Counterexample {
+    pub violation: Violation,
+    /// The known bugs that cause the violation.
+    pub causes: Vec<&'static str>,
+    /// The commands that the path adds to the input scenario. Unless there is a [`Self::script`], they follow its last command.
+    pub commands: Vec<Command>,
+    /// The commands that inject the deviations, each with its time.
+    pub deviations: Vec<Command>,
+    pub hash: u64,
+    /// The whole path, if the search begins before the end of the scenario.
+    pub script: Option<PathScript>,
+}
+
+/// How a path ended. [`SearchResult::outcomes`] groups paths by this value.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct PathEnd {
+    pub outcome: BootstrapOutcome,
+    /// The [expectations](super::ExhaustiveSearch::expectations) that are not true at the end, by index.
+    pub unmet: Vec<usize>,
+    /// The source range of each failed scenario line: an unmet expectation, a `never`, or a refused request.
+    pub failed_lines: BTreeSet<(usize, usize)>,
+    /// The first invariant that the path violates.
+    pub violated: Option<&'static str>,
+}
+
+/// The result of a part of a search.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SearchResult {
+    /// Number of visited states. A state lies between two instants of simulated time.
+    pub states: u64,
+    /// Number of paths that ran to their end.
+    pub paths: u64,
+    /// Number of paths that a reduction pruned.
+    pub pruned: u64,
+    /// The counterexample with the earliest violation.
+    pub counterexample: Option<Counterexample>,
+    /// Whether a limit ended the search.
+    pub is_incomplete: bool,
+    /// The fingerprints of the states in which paths ended, if they were requested.
+    pub ends: BTreeSet<u128>,
+    /// For each outcome: the number of its paths, and the commands of the first.
+    pub outcomes: BTreeMap<PathEnd, (u64, Vec<Command>)>,
+    /// The result of each invariant on all paths.
+    pub checks: Checks,
+    /// The first warning of each scenario line on any path, by its source offset.
+    pub warnings: BTreeMap<usize, Problem>,
+    /// The sum of the hashes of all paths.
+    pub hash: u64,
+    /// The number of paths with each result.
+    pub results: BTreeMap<RunResult, u64>,
+    /// The known bugs that any path has hit.
+    pub known_bugs: KnownBugsHit,
+    /// The first path of each outcome, if the search begins before the end of the scenario.
+    pub scripts: BTreeMap<PathEnd, PathScript>,
+    /// The lost responses on paths that do not fail.
+    pub unacknowledged: LostResponses,
+    /// The lost responses on paths that fail an expectation.
+    pub failed_unacknowledged: LostResponses,
+    /// Number of paths on which a line of the scenario has waited for the recovery from a fault.
+    pub waiting_paths: u64,
+}
+
+impl SearchResult {
+    /// Merges the result of a later part of the search.
+    pub fn merge(&mut self, other: SearchResult) {
+        self.states += other.states;
+        self.paths += other.paths;
+        self.pruned += other.pruned;
+        self.is_incomplete |= other.is_incomplete;
+        self.checks.merge(other.checks);
+        for (position, warning) in other.warnings {
+            self.warnings.entry(position).or_insert(warning);
+        }
+        self.ends.extend(other.ends);
+        self.hash = self.hash.wrapping_add(other.hash);
+        for (end, (count, commands)) in other.outcomes {
+            self.outcomes.entry(end).or_insert((0, commands)).0 += count;
+        }
+        for (result, count) in other.results {
+            *self.results.entry(result).or_default() += count;
+        }
+        for (end, script) in other.scripts {
+            self.scripts.entry(end).or_insert(script);
+        }
+        self.known_bugs.merge(&other.known_bugs);
+        self.unacknowledged.merge(other.unacknowledged);
+        self.failed_unacknowledged
+            .merge(other.failed_unacknowledged);
+        self.waiting_paths += other.waiting_paths;
+        if let Some(example) = other.counterexample {
+            self.add_counterexample(example);
+        }
+    }
+
+    /// The worst result of any path.
+    pub fn result(&self) -> RunResult {
+        self.results.keys().copied().max().unwrap_or_default()
+    }
+
+    pub(super) fn add_counterexample(&mut self, example: Counterexample) {
+        let candidates = self.counterexample.take().into_iter().chain([example]);
+        self.counterexample = candidates.min_by_key(|example| example.violation.at);
+    }
+
+    /// Adds a finished path. `commands` is called only for the first path with this `end`.
+    pub(super) fn add_path(
+        &mut self,
+        (judgement, result): (&Judgement, RunResult),
+        (end, hash): (PathEnd, u64),
+        commands: impl FnOnce() -> Vec<Command>,
+    ) {
+        self.checks.merge(judgement.checks());
+        for warning in judgement.warnings() {
+            self.warnings
+                .entry(warning.span.start)
+                .or_insert_with(|| warning.clone());
+        }
+        *self.results.entry(result).or_default() += 1;
+        self.known_bugs.merge(&judgement.known_bugs());
+        self.outcomes
+            .entry(end)
+            .or_insert_with(|| (0, commands()))
+            .0 += 1;
+        self.hash = self.hash.wrapping_add(hash);
+        self.paths += 1;
+    }
+}
+
+impl PathEnd {
+    pub(super) fn of(
+        judgement: &Judgement,
+        outcome: &BootstrapOutcome,
+        expectations: &[Spanned<Condition>],
+    ) -> Self {
+        let violated = judgement.first_failure().map(|entry| entry.violation.id);
+        // A violation ends the path before its expectations are due.
+        let failed_lines: BTreeSet<_> = judgement
+            .failed_lines()
+            .filter(|_| violated.is_none())
+            .map(|line| (line.span.start, line.span.end))
+            .collect();
+        let is_unmet = |index: &usize| {
+            let span = &expectations[*index].span;
+            failed_lines.contains(&(span.start, span.end))
+        };
+        PathEnd {
+            outcome: outcome.clone(),
+            unmet: (0..expectations.len()).filter(is_unmet).collect(),
+            failed_lines,
+            violated,
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! [`Start`]: where in its scenario a search begins, and why it may not.
+
+use scenario::action::ClientAction;
+use scenario::verbs::assertion::Assertion;
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, Problem, Scenario, ScenarioLine};
+
+/// The maximum number of states on the path without deviations. Each of them branches, so a larger search would never finish.
+pub(super) const MAX_TASKS: usize = 20_000;
+
+/// Where the faults of a search begin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Start {
+    /// After the last line, except for the `expect` lines that end the scenario.
+    End,
+    /// Before the line with this index in [`Scenario::lines`]. It and the later lines run on every path.
+    Line(usize),
+}
+
+impl Start {
+    /// The last line that changes something; `None` if all lines only declare, wait, print or check.
+    pub fn at_last_change(scenario: &Scenario) -> Option<Self> {
+        scenario.lines.iter().rposition(is_change).map(Start::Line)
+    }
+}
+
+fn is_change(line: &ScenarioLine) -> bool {
+    let ScenarioLine::Statement(statement) = line else {
+        return false;
+    };
+    let command = &statement.command.value;
+    match command.deferred().unwrap_or(command) {
+        Command::Action(Action::Client(request)) | Command::Timing(Timing::Admin(request)) => {
+            !matches!(
+                request,
+                ClientAction::DescribeFeatures(_) | ClientAction::DescribeQuorum
+            )
+        }
+        Command::Timing(Timing::Repeat(_, body)) => body.iter().any(is_change),
+        Command::Timing(
+            Timing::RunFor(_) | Timing::RunUntil(..) | Timing::RunWhile(..) | Timing::MarkLeader,
+        )
+        | Command::Declaration(_)
+        | Command::Looking(_)
+        | Command::Judging(_) => false,
+        Command::Action(_) | Command::Timing(_) => true,
+    }
+}
+
+/// The number of lines before the first one that is no declaration. No fault can precede these.
+pub(super) fn header_length(scenario: &Scenario) -> usize {
+    let is_header = |line: &&ScenarioLine| match line {
+        ScenarioLine::Statement(statement) => {
+            matches!(statement.command.value, Command::Declaration(_))
+        }
+        _ => true,
+    };
+    scenario.lines.iter().take_while(is_header).count()
+}
+
+/// The index from which all lines are `expect` lines, or only print.
+pub(super) fn trailing_expectations_start(lines: &[ScenarioLine]) -> usize {
+    let is_trailing = |line: &&ScenarioLine| match line {
+        ScenarioLine::Statement(statement) => matches!(
+            statement.command.value,
+            Command::Judging(Assertion::Expect(_, None)) | Command::Looking(_)
+        ),
+        _ => true,
+    };
+    lines.len() - lines.iter().rev().take_while(is_trailing).count()
+}
+
+/// Why a search cannot begin.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum StartError {
+    /// The scenario cannot run, fails, or leaves a pending command that the search would not execute.
+    #[error("{}", .0.message)]
+    Scenario(Problem),
+    #[error("the cluster has settled at the end of the scenario, so there is nothing to search")]
+    Settled,
+    #[error("without any fault, the cluster neither settles nor fails within {MAX_TASKS} steps")]
+    TooLong,
+    #[error(
+        "the scenario leaves no majority of the voters connected, so no path can end with a leader"
+    )]
+    NoMajority,
+    #[error("no node writes or sends anything from this line on, so there is nothing to search")]
+    Idle,
+}

@@ -1,0 +1,246 @@
+//! Tests the results of `exhaust` from a line, and the known bugs in `sweep` and `exhaust`.
+
+use serde_json::{Value, json};
+
+use super::entry_points::{ScenarioFile, run_json_command};
+
+const ONE_VOTER: &str = "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable\n";
+#[cfg(feature = "full-tests")]
+const THREE_VOTERS: &str =
+    "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+const ADD_USER: &str = "set-credential alice SCRAM-SHA-256";
+const CHECK_USER: &str = "run until stable\nexpect scram-user alice\n";
+/// 4.3.1 ignores the records that 4.4.0 has formatted.
+const LOSES_USER: &str = "version 3\ncontrollers 1\nformat all with 4.4.0 metadata-version 4.0-IV3 scram alice\nstart all on 4.3.1\n";
+const BUG: &str = "formatted-by-4.4-for-an-older-server";
+
+fn exhaust(text: &str, options: &str) -> (u8, Value) {
+    ScenarioFile::new(text).run_json(&format!("exhaust --drops 0 {options}"))
+}
+
+/// Checks that the command of each outcome fails exactly if the outcome does.
+fn assert_outcomes_repeat(report: &Value) {
+    for outcome in report["outcomes"].as_array().unwrap() {
+        let (status, _) = run_json_command(outcome["again"].as_str().unwrap());
+        assert_eq!(
+            status,
+            u8::from(!outcome["failures"][0].is_null()),
+            "{outcome}"
+        );
+    }
+}
+
+#[test]
+fn a_settled_scenario_is_searched_from_its_last_change() {
+    let file = ScenarioFile::new(&format!(
+        "{ONE_VOTER}admin {ADD_USER}\ndescribe-quorum\n{CHECK_USER}"
+    ));
+    let (status, report) = file.run_json("exhaust --drops 0");
+    assert_eq!(
+        (
+            status,
+            json!([
+                report["from_line"],
+                report["verdict"],
+                report["unacknowledged_paths"]
+            ])
+        ),
+        (0, json!([6, "passed", 0]))
+    );
+    assert!(report["paths"].as_u64() > Some(3), "{report}");
+    assert_outcomes_repeat(&report);
+}
+
+#[test]
+fn what_depends_on_a_lost_response_is_not_judged() {
+    let (status, report) = exhaust(&format!("{ONE_VOTER}{ADD_USER}\n{CHECK_USER}"), "");
+    assert_eq!(
+        (
+            status,
+            json!([report["unacknowledged_lines"], report["unjudged_lines"]])
+        ),
+        (0, json!([[6], [8]]))
+    );
+    // This line does not depend on the request.
+    let text = format!("{ONE_VOTER}{ADD_USER}\n{CHECK_USER}expect epoch at-most 1\n");
+    assert_eq!(exhaust(&text, "").0, 1);
+}
+
+#[test]
+fn a_line_that_fails_after_a_fault_is_written_as_a_scenario() {
+    let file = ScenarioFile::new(&format!(
+        "{ONE_VOTER}admin {ADD_USER}\nexpect epoch at-most 1\n{CHECK_USER}"
+    ));
+    let written = file.folder.arg("found.scenario");
+    let (status, report) = file.run_json(&format!(
+        "exhaust --drops 0 --from-line 6 --write '{written}'"
+    ));
+    assert_eq!(
+        (file.run_json("run").0, status, &report["verdict"]),
+        (0, 1, &json!("failed"))
+    );
+    assert_eq!(run_json_command(&format!("kraftsim run '{written}'")).0, 1);
+    assert_outcomes_repeat(&report);
+}
+
+#[test]
+fn a_scenario_that_fails_by_itself_fails_the_search() {
+    for lines in [
+        "expect scram-user bob\n",
+        "admin delete-topic unknown\n",
+        "start 1\n",
+    ] {
+        let (status, report) = exhaust(
+            &format!("{ONE_VOTER}admin {ADD_USER}\n{lines}"),
+            "--from-line 6",
+        );
+        assert_eq!((status, &report["paths"]), (1, &json!(1)), "{lines}");
+    }
+}
+
+#[test]
+fn a_line_without_a_command_is_bad_usage() {
+    let text = format!("{ONE_VOTER}\n# A comment.\nrepeat 2\n  restart 1\nend\nrun until stable\n");
+    assert_eq!(exhaust(&text, "--crashes 0 --from-line 8").0, 0);
+    for line in ["0", "x", "6", "7", "9", "12", "99999999999999999999"] {
+        assert_eq!(
+            exhaust(&text, &format!("--from-line {line}")).0,
+            2,
+            "{line}"
+        );
+    }
+}
+
+#[test]
+fn a_known_bug_has_one_result_whatever_is_accepted() {
+    let whole = format!("{LOSES_USER}run until stable\n");
+    let declared = whole.replace("controllers 1\n", &format!("controllers 1\naccept {BUG}\n"));
+    let named = format!("--accept {}", BUG.to_uppercase());
+    let cases = [
+        (LOSES_USER, "exhaust --crashes 0", "", 0, "by-default"),
+        (
+            LOSES_USER,
+            "exhaust --crashes 0",
+            "--accept none",
+            1,
+            "not-accepted",
+        ),
+        (
+            LOSES_USER,
+            "exhaust --crashes 0",
+            "--accept KAFKA-17333",
+            1,
+            "not-accepted",
+        ),
+        (
+            LOSES_USER,
+            "exhaust --crashes 0",
+            "--accept all",
+            0,
+            "explicitly",
+        ),
+        (
+            &whole,
+            "exhaust --crashes 0 --from-line 4",
+            "",
+            1,
+            "not-accepted",
+        ),
+        (&whole, "exhaust --crashes 0", &named, 0, "explicitly"),
+        (&declared, "exhaust --crashes 0", "", 0, "explicitly"),
+        (&whole, "sweep --only crashes", "", 1, "not-accepted"),
+        (&declared, "sweep --only crashes", "", 0, "explicitly"),
+    ];
+    for (text, command, option, expected_status, acceptance) in cases {
+        let (status, report) = ScenarioFile::new(text).run_json(&format!("{command} {option}"));
+        let key = if command.starts_with("sweep") {
+            "result"
+        } else {
+            "verdict"
+        };
+        let bug = &report["known_bugs_hit"][0];
+        assert_eq!(
+            (
+                status,
+                json!([
+                    report[key],
+                    report["results"]["passed"],
+                    bug["name"],
+                    bug["acceptance"]
+                ])
+            ),
+            (expected_status, json!(["known-bug", null, BUG, acceptance])),
+            "{command} {option}\n{text}"
+        );
+    }
+    assert_eq!(exhaust(&whole, "").0, 2);
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_search_goes_on_past_an_accepted_bug() {
+    for (lines, options) in [("", ""), ("run until stable\n", "--from-line 4")] {
+        let text = format!("{LOSES_USER}{lines}");
+        let (status, report) = exhaust(&text, &format!("--accept all {options}"));
+        assert_eq!(
+            (status, &report["results"]["known-bug"]),
+            (0, &report["paths"])
+        );
+        assert_eq!(
+            exhaust(
+                &format!("{text}expect epoch at-most 1\n"),
+                &format!("--accept all {options}")
+            )
+            .0,
+            1
+        );
+        // A sole voter that loses power violates LOG-1.
+        let options = format!("--accept {BUG} --crashes 0 --power-losses 1 {options}");
+        let (status, report) = exhaust(&text, &options);
+        assert_eq!(
+            (status, &report["counterexample"]["violation"]["id"]),
+            (1, &json!("LOG-1"))
+        );
+    }
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn later_lines_do_not_fail_because_of_the_killed_node() {
+    for lines in [
+        format!("admin {ADD_USER}\nexpect scram-user alice\n"),
+        format!(
+            "admin {ADD_USER}\ncrash leader\nrun until stable\nstart old-leader\n{CHECK_USER}expect running all\n"
+        ),
+        "stop 3\nrun until stable\nexpect down 3\nexpect running 1 2\n".to_owned(),
+        "repeat 2\n  restart leader\n  run until stable\n  expect running all\nend\n".to_owned(),
+    ] {
+        let (status, report) = exhaust(&format!("{THREE_VOTERS}{lines}"), "--from-line 6");
+        assert_eq!(
+            (status, &report["verdict"]),
+            (0, &json!("passed")),
+            "{lines}{report}"
+        );
+    }
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_search_from_a_line_finds_the_loss_of_an_acknowledged_change() {
+    // The strict checks of version 3 would find this mutant without any fault.
+    let text = format!("{THREE_VOTERS}admin {ADD_USER}\n{CHECK_USER}");
+    let file = ScenarioFile::new(&text.replace("version 3", "version 2"));
+    let (written, mutant) = (
+        file.folder.arg("found.scenario"),
+        "--with MUTANT-ANSWER-BEFORE-COMMIT",
+    );
+    let (status, report) = file.run_json(&format!(
+        "exhaust --drops 0 --from-line 6 --accept all {mutant} --write '{written}'"
+    ));
+    assert_eq!((status, &report["verdict"]), (1, &json!("failed")));
+    assert!(report["results"]["passed"].as_u64() > Some(1), "{report}");
+    assert_eq!(
+        run_json_command(&format!("kraftsim run '{written}' {mutant}")).0,
+        1
+    );
+}
