@@ -1,7 +1,7 @@
 //! The table of Kafka's known failures. A failure that matches no row is new.
 //!
 //! The row of a known bug matches a failure only if the failure disappears when the model runs with the bug fixed. Any other row matches
-//! if its preconditions held. A finding is a failure that kraftsim has discovered in Kafka.
+//! if its preconditions held, one of which observes the mechanism of the failure itself. A finding is a failure that kraftsim has discovered in Kafka.
 
 mod bugs;
 mod findings;
@@ -23,6 +23,7 @@ pub(crate) use self::row::SignaturePattern;
 pub use self::row::{KnownFailure, Precondition};
 #[doc(hidden)]
 pub use crate::compat::Circumstance;
+use crate::breach::Symptom;
 use crate::content::{CommittedBatch, sets_metadata_version};
 
 /// All known failures: the findings, and then the known bugs.
@@ -38,6 +39,20 @@ impl KnownFailure {
     /// The row of a known bug.
     pub fn of(bug: &KnownBug) -> Option<&'static KnownFailure> {
         KNOWN_FAILURES.iter().find(|row| row.bug == Some(bug))
+    }
+
+    /// The finding without a fix that has this symptom or exit, and all of whose preconditions are among those that `held`.
+    #[doc(hidden)]
+    pub fn observed(
+        symptom: Symptom,
+        exit: Option<ExitReason>,
+        held: &BTreeSet<Precondition>,
+    ) -> Option<&'static KnownFailure> {
+        KNOWN_FAILURES.iter().find(|row| {
+            row.bug.is_none()
+                && row.matches(symptom, exit)
+                && row.needs.iter().all(|needed| held.contains(needed))
+        })
     }
 
     /// The row of a known bug, or of the finding with this name.

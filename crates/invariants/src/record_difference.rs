@@ -17,7 +17,7 @@ pub(crate) struct DifferingRecord {
     pub(crate) key: Key,
     record: VersionedRecord,
     /// Whether the expected image has it, and not the actual one.
-    is_missing: bool,
+    pub(crate) is_missing: bool,
 }
 
 /// The records that only one image would write to a snapshot. `dialect` holds the release-specific rules for writing snapshots.

@@ -4,160 +4,62 @@
 //! Known bugs are the cause only if all of this holds:
 //!
 //! 1. The run has them, and their preconditions in the [table](invariants::known_failures) hold.
-//! 2. The invariant holds in a rerun that differs only in that they are fixed. If fixing them uncovers a failure that other known
-//!    bugs explain, those must be fixed too.
-//! 3. The fix did not help by coincidence: the failure also occurs without the injected mutants. If the fix changes the schedule of
-//!    most runs, the failure must also be absent under other schedules once all known bugs are fixed.
+//! 2. The failure is gone in a rerun that differs only in that they are fixed. If fixing them uncovers another known bug, by which
+//!    the same wait fails or the same symptom returns, that one is named too.
+//! 3. The fix did not help by coincidence. If it has changed the schedule, the failure must also occur without the injected mutants.
+//!    If it changes most schedules, or many bugs have this symptom, other schedules must lack the failure once all known bugs are fixed.
 //!
 //! Bugs whose table rows list the symptom are tried first. Blaming any other bug needs stronger evidence from the reruns.
 //!
-//! A finding is the cause if its row matches, its preconditions held at the failure, and the failure needs no injected bug.
+//! A finding is the cause if its mechanism was observed at this failure, and the failure needs no injected bug.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use determinism::Time;
-use invariants::StrictProperty;
+use invariants::LIVENESS_PROPERTIES;
 use invariants::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
 use releases::{KNOWN_BUGS, KnownBug};
 
 use super::failure::Failure;
+use super::rerunnable::{Evidence, Rerun, Rerunnable};
 
 /// The number of control runs, which use other schedules (delays and faults) to show that a fix did not help by coincidence.
 const CONTROL_SCHEDULES: u64 = 4;
 
-/// The failures of one run with their times, and what is needed to compare the run with a rerun.
-#[derive(Clone, Debug)]
-#[doc(hidden)]
-pub struct Evidence {
-    pub failures: Vec<(Failure, Time)>,
-    /// The event count, if known. Runs with equal counts are assumed to have had the same schedule.
-    pub events: Option<u64>,
-    /// The time at which a command could not be executed, which aborted the run; `None` if the run completed.
-    pub stuck_at: Option<Time>,
-}
-
-impl Evidence {
-    /// Whether the run has an equal failure, at any time.
-    pub fn has(&self, failure: &Failure) -> bool {
-        self.failures.iter().any(|(other, _)| other == failure)
-    }
-}
-
-/// A run that can be repeated with bugs fixed, in order to attribute its failures.
-pub trait Rerunnable {
-    /// Whether any node runs real Kafka jars. Their bugs cannot be disabled, and a symptom alone must not excuse a failure.
-    fn has_jars(&self) -> bool {
-        false
-    }
-
-    /// Whether the run may contain this bug, so that a rerun without it is worthwhile.
-    fn may_reach(&self, bug: &KnownBug) -> bool;
-    /// Whether a power loss discarded records that a process had found unsynced in its log.
-    fn loses_unsynced_tail(&self) -> bool;
-    fn mutants(&self) -> Vec<&'static str>;
-    /// Reruns without these bugs. `schedule` numbers an alternative schedule (`None`: the original). Returns `None` if it cannot run.
-    fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence>;
-
-    /// The preconditions of known failures that held at any time in the run.
-    #[doc(hidden)]
-    fn circumstances(&self) -> BTreeSet<Precondition> {
-        let tail = self
-            .loses_unsynced_tail()
-            .then_some(Precondition::LostUnsyncedTail);
-        tail.into_iter().collect()
-    }
-
-    /// The preconditions of known failures that held when this failure occurred.
-    #[doc(hidden)]
-    fn preconditions_of(&self, _failure: &Failure, _at: Time) -> BTreeSet<Precondition> {
-        self.circumstances()
-    }
-
-    /// The ids of all changes to the published Kafka releases: mutants, injected known bugs and changed rules.
-    #[doc(hidden)]
-    fn additions(&self) -> Vec<&'static str> {
-        self.mutants()
-    }
-
-    /// Reruns without the injected bugs; `None` if there are none.
-    #[doc(hidden)]
-    fn as_released(&self) -> Option<Evidence> {
-        None
-    }
-
-    /// Whether fixing `bug` gives a result that differs from `run`, the original result.
-    #[doc(hidden)]
-    fn is_changed_by(&self, bug: &KnownBug, run: &Evidence) -> bool {
-        self.rerun(&[bug.id], None).is_some_and(|fixed| {
-            let events = fixed.events.zip(run.events);
-            events.is_some_and(|(fixed, original)| fixed != original)
-                || run
-                    .failures
-                    .iter()
-                    .any(|entry| entry.0.exit.is_some() && !fixed.failures.contains(entry))
-        })
-    }
-}
+/// A symptom that this many known bugs have says little about its cause, and a new bug is likely to have it too.
+const BUGS_OF_A_COMMON_SYMPTOM: usize = 5;
 
 /// For each failure of a run, the known bugs that cause it. [`causes`] also reports findings.
 pub fn attribute(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static KnownBug>> {
-    if simulation.has_jars() {
-        return vec![Vec::new(); run.failures.len()];
-    }
-    let mut search = Attribution::new(simulation, run);
-    let causes = run.failures.iter().map(|(failure, at)| {
-        let bugs = search.causes_of_listed_symptom(failure, *at);
-        if bugs.is_empty() && search.finding_for(failure, *at).is_none() {
-            return search.causes_of_unlisted_symptom(failure, *at);
-        }
-        bugs
-    });
-    causes.collect()
+    let causes = find_causes(simulation, run);
+    causes.into_iter().map(|causes| causes.bugs).collect()
 }
 
-/// Returns the causes of each failure: known bugs, or a finding plus the [`bugs_that_exit_first`]. A failure without causes is new.
+/// Returns the causes of each failure: known bugs, or a finding. A failure without causes is new.
 pub fn causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static str>> {
-    if simulation.has_jars() {
-        return vec![Vec::new(); run.failures.len()];
-    }
-    let mut search = Attribution::new(simulation, run);
-    let causes = run.failures.iter().map(|(failure, at)| {
-        if let Some(finding) = search.named_case_of_a_bug(failure, *at) {
-            return vec![finding];
-        }
-        let mut bugs = search.causes_of_listed_symptom(failure, *at);
-        if bugs.is_empty() {
-            if let Some(finding) = search.finding_for(failure, *at) {
-                return [
-                    vec![finding],
-                    bugs_that_exit_first(simulation, run, failure),
-                ]
-                .concat();
-            }
-            bugs = search.causes_of_unlisted_symptom(failure, *at);
-        }
-        bugs.iter().map(|bug| bug.id).collect()
-    });
-    causes.collect()
+    let names = |causes: Causes| {
+        let general_bug = causes.finding.and_then(|name| KnownFailure::named(name)?.case_of);
+        let bugs = causes.bugs.iter().filter(|bug| Some(**bug) != general_bug);
+        causes.finding.into_iter().chain(bugs.map(|bug| bug.id)).collect()
+    };
+    find_causes(simulation, run).into_iter().map(names).collect()
 }
 
-/// Returns the bugs that affected `run` and cause an exit with the same reason as `failure`. If a finding causes that exit too, fixing
-/// such a bug does not remove the exit, so the usual attribution misses the bug.
-#[doc(hidden)]
-pub fn bugs_that_exit_first(
-    simulation: &dyn Rerunnable,
-    run: &Evidence,
-    failure: &Failure,
-) -> Vec<&'static str> {
-    let rows = KNOWN_FAILURES
-        .iter()
-        .filter(|row| failure.exit.is_some() && failure.matches_known(row));
-    rows.filter_map(|row| row.bug)
-        .filter(|bug| KNOWN_FAILURES.iter().all(|row| row.case_of != Some(bug)))
-        .filter(|bug| simulation.may_reach(bug) && simulation.is_changed_by(bug, run))
-        .map(|bug| bug.id)
-        .collect()
+#[derive(Default)]
+struct Causes {
+    /// It stands for the bug of which it is a case, if there is one.
+    finding: Option<&'static str>,
+    bugs: Bugs,
+}
+
+fn find_causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Causes> {
+    let failures = run.failures.iter();
+    if run.failures.is_empty() || simulation.has_jars() {
+        return failures.map(|_| Causes::default()).collect();
+    }
+    let mut search = Attribution::new(simulation, run);
+    failures.map(|(failure, at)| search.causes_of(failure, *at)).collect()
 }
 
 type Bugs = Vec<&'static KnownBug>;
@@ -166,9 +68,11 @@ struct Attribution<'a> {
     simulation: &'a dyn Rerunnable,
     run: &'a Evidence,
     present_bugs: Bugs,
-    reruns: BTreeMap<Vec<&'static str>, Option<Evidence>>,
+    reruns: BTreeMap<Vec<&'static str>, Option<Rerun>>,
     /// The failures of the control runs: other schedules with all known bugs fixed. Computed on first use.
     controls: Option<Vec<Failure>>,
+    /// Whether a failure counts as gone if it returns in a rerun by the mechanism of a finding.
+    discounts_findings: bool,
 }
 
 impl<'a> Attribution<'a> {
@@ -184,7 +88,55 @@ impl<'a> Attribution<'a> {
                 .collect(),
             reruns: BTreeMap::new(),
             controls: None,
+            discounts_findings: false,
         }
+    }
+
+    fn causes_of(&mut self, failure: &Failure, at: Time) -> Causes {
+        let held = self.simulation.preconditions_of(failure, at);
+        let observed = KnownFailure::observed(failure.symptom, failure.exit, &held);
+        if let Some((row, bug)) = observed.and_then(|row| Some((row, row.case_of?)))
+            && self.simulation.may_reach(bug)
+            && !self.simulation.additions().contains(&bug.id)
+            && let finding @ Some(_) = self.confirm_finding(row, failure)
+        {
+            let bugs = vec![bug];
+            return Causes { finding, bugs };
+        }
+        let (mut finding, mut bugs) = (None, self.causes_of_listed_symptom(failure, at));
+        if bugs.is_empty() {
+            match observed {
+                Some(row) if row.case_of.is_none() => finding = self.confirm_finding(row, failure),
+                _ => (finding, bugs) = self.causes_that_hide_a_finding(failure, at),
+            }
+        }
+        if bugs.is_empty() && finding.is_none() {
+            bugs = self.causes_of_unlisted_symptom(failure, at);
+        }
+        Causes { finding, bugs }
+    }
+
+    /// The name of a finding whose mechanism was observed, unless an injected bug has set it off.
+    fn confirm_finding(&self, row: &KnownFailure, failure: &Failure) -> Option<&'static str> {
+        let released = self.simulation.as_released();
+        let (name, _) = row.finding?;
+        released.is_none_or(|run| run.has(failure)).then_some(name)
+    }
+
+    /// The bugs after whose fix the run gets far enough to fail in the same way for a finding, and that finding.
+    fn causes_that_hide_a_finding(
+        &mut self,
+        failure: &Failure,
+        at: Time,
+    ) -> (Option<&'static str>, Bugs) {
+        self.discounts_findings = true;
+        let bugs = self.causes_of_listed_symptom(failure, at);
+        self.discounts_findings = false;
+        if bugs.is_empty() {
+            return (None, bugs);
+        }
+        let finding = self.observed_rerun(&bugs).and_then(|run| run.finding_of(failure));
+        (finding, bugs)
     }
 
     fn matches_row(&self, row: &KnownFailure, failure: &Failure, at: Time) -> bool {
@@ -241,9 +193,7 @@ impl<'a> Attribution<'a> {
         }
         if culprits.is_empty() && self.rerun(&latent).is_some_and(|fixed| !fixed.has(failure)) {
             culprits = self.minimal_set(latent, failure, at);
-            if culprits.is_empty()
-                || !self.rules_out_coincidence(&culprits, failure, original.events)
-            {
+            if culprits.is_empty() || !self.rules_out_coincidence(&culprits, failure) {
                 return Vec::new();
             }
         }
@@ -256,7 +206,7 @@ impl<'a> Attribution<'a> {
         if !others.is_empty()
             && !self
                 .rerun_without(others)
-                .is_some_and(|run| run.has(failure))
+                .is_some_and(|run| run.evidence.has(failure))
         {
             return Vec::new();
         }
@@ -271,9 +221,8 @@ impl<'a> Attribution<'a> {
         &mut self,
         bugs: &[&'static KnownBug],
         failure: &Failure,
-        events: Option<u64>,
     ) -> bool {
-        if events.is_some() && self.rerun(bugs).is_some_and(|fixed| fixed.events == events) {
+        if self.keeps_schedule(bugs) {
             return true;
         }
         let ids: Vec<&str> = bugs.iter().map(|bug| bug.id).collect();
@@ -294,25 +243,6 @@ impl<'a> Attribution<'a> {
             KnownFailure::of(bug).is_some_and(|row| self.matches_row(row, failure, at))
         });
         bugs
-    }
-
-    fn finding_for(&self, failure: &Failure, at: Time) -> Option<&'static str> {
-        let mut rows = KNOWN_FAILURES.iter().filter(|row| row.bug.is_none());
-        let (name, _) = rows
-            .find(|row| self.matches_row(row, failure, at))?
-            .finding?;
-        let released = self.simulation.as_released();
-        released.is_none_or(|run| run.has(failure)).then_some(name)
-    }
-
-    /// The finding that is reported in place of its bug, unless that was injected. Its preconditions make a rerun unnecessary.
-    fn named_case_of_a_bug(&self, failure: &Failure, at: Time) -> Option<&'static str> {
-        let mut rows = KNOWN_FAILURES
-            .iter()
-            .filter(|row| row.case_of.is_some() && self.matches_row(row, failure, at));
-        let bug = rows.find_map(|row| row.case_of)?;
-        self.finding_for(failure, at)
-            .filter(|_| !self.simulation.additions().contains(&bug.id))
     }
 
     fn causes_of_listed_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
@@ -377,7 +307,7 @@ impl<'a> Attribution<'a> {
 
     /// Extends `bugs` with the bugs that they mask, until fixing all of them makes the invariant hold; `None` if that is impossible.
     fn sufficient_fixes(&mut self, mut bugs: Bugs, failure: &Failure, at: Time) -> Option<Bugs> {
-        // An invariant reports only the first violation with each symptom, which can hide an unknown one.
+        // A wait that fails is reported with only one symptom, which can hide an unknown one.
         loop {
             let mut remaining = self.remaining_failures(&bugs, failure, at)?;
             if remaining.contains(failure) {
@@ -402,59 +332,65 @@ impl<'a> Attribution<'a> {
         }
     }
 
-    /// Reruns with `bugs` fixed, and returns the failures of the same invariant; `None` if the rerun is inconclusive.
+    /// Reruns with `bugs` fixed, and returns `failure` if it remains, and those that it has hidden; `None` if the rerun is inconclusive.
     fn remaining_failures(
         &mut self,
         bugs: &[&'static KnownBug],
         failure: &Failure,
         at: Time,
     ) -> Option<Vec<Failure>> {
-        let run = self.run;
-        let fixed = self.rerun(bugs)?;
-        if fixed.stuck_at.is_some_and(|stuck| stuck < at) {
+        let discounts_findings = self.discounts_findings;
+        let fixed = self.observed_rerun(bugs)?;
+        if fixed.evidence.stuck_at.is_some_and(|stuck| stuck < at) {
             return None;
         }
-        // Exits do not mask each other, so ignore those of the original run (attributed separately) and those that match a finding.
-        // Nothing masks an unhashed symptom.
-        let is_unrelated = |other: &Failure| {
-            !other.symptom.is_hashed()
-                || (other.id == StrictProperty::NoExit.definition().0 && run.has(other))
-                || other.exit.is_some()
-                    && KNOWN_FAILURES
-                        .iter()
-                        .any(|row| row.finding.is_some() && other.matches_known(row))
-        };
-        let others = fixed.failures.iter().map(|(other, _)| other);
-        let remaining = others
-            .filter(|other| other.id == failure.id && (*other == failure || !is_unrelated(other)));
+        if !discounts_findings && fixed.evidence.has(failure) {
+            return Some(vec![failure.clone()]);
+        }
+        // A run reports every symptom of a safety property, so none of them hides another.
+        let is_wait = LIVENESS_PROPERTIES.iter().any(|property| property.id == failure.id)
+            || failure.id == Failure::UNEXPECTED_OUTCOME;
+        let remaining = fixed
+            .unexplained()
+            .filter(|other| *other == failure || is_wait && other.id == failure.id);
         Some(remaining.cloned().collect())
     }
 
     fn rerun(&mut self, bugs: &[&'static KnownBug]) -> Option<&Evidence> {
+        self.observed_rerun(bugs).map(|run| &run.evidence)
+    }
+
+    fn observed_rerun(&mut self, bugs: &[&'static KnownBug]) -> Option<&Rerun> {
         self.rerun_without(bugs.iter().map(|bug| bug.id).collect())
     }
 
-    fn rerun_without(&mut self, mut ids: Vec<&'static str>) -> Option<&Evidence> {
+    fn rerun_without(&mut self, mut ids: Vec<&'static str>) -> Option<&Rerun> {
         ids.sort_unstable();
         let entry = self.reruns.entry(ids);
         entry
-            .or_insert_with_key(|ids| self.simulation.rerun(ids, None))
+            .or_insert_with_key(|ids| self.simulation.observed_rerun(ids, None))
             .as_ref()
     }
 
     /// Whether `bugs` may be blamed wrongly: `failure` needs a mutant, or it recurs in a control run although they are fixed.
     fn is_coincidence(&mut self, bugs: &[&'static KnownBug], failure: &Failure) -> bool {
-        let may_be_coincidence = bugs.iter().any(|bug| bug.changes_most_runs());
-        if !may_be_coincidence && self.simulation.mutants().is_empty() {
-            return false;
-        }
-        let events = self.run.events;
-        if events.is_some() && self.rerun(bugs).is_some_and(|fixed| fixed.events == events) {
+        let rows = KNOWN_FAILURES.iter().filter(|row| row.bug.is_some());
+        let needs_controls = bugs.iter().any(|bug| bug.changes_most_runs())
+            || rows.filter(|row| failure.matches_known(row)).count() >= BUGS_OF_A_COMMON_SYMPTOM;
+        if !needs_controls && self.simulation.mutants().is_empty() || self.keeps_schedule(bugs) {
             return false;
         }
         let controls = || control_failures(self.simulation, &self.present_bugs);
         !is_independent_of_mutants(self.simulation, failure)
-            || (may_be_coincidence && self.controls.get_or_insert_with(controls).contains(failure))
+            || (needs_controls && self.controls.get_or_insert_with(controls).contains(failure))
+    }
+
+    /// Whether fixing `bugs` leaves the schedule as it is, so that luck has no part in the result.
+    fn keeps_schedule(&mut self, bugs: &[&'static KnownBug]) -> bool {
+        let events = self.rerun(bugs).and_then(|fixed| fixed.events);
+        // A rerun can end early, and is then comparable only with another one.
+        events.is_some()
+            && (events == self.run.events || events == self.rerun(&[]).and_then(|run| run.events))
     }
 }
 
@@ -467,16 +403,15 @@ pub fn is_independent_of_mutants(simulation: &dyn Rerunnable, failure: &Failure)
             .is_some_and(|run| run.has(failure))
 }
 
-/// Runs the control schedules with all known bugs fixed, and returns their failures.
+/// Runs the control schedules with all known bugs fixed, and returns their failures that no finding explains.
 fn control_failures(
     simulation: &dyn Rerunnable,
     present_bugs: &[&'static KnownBug],
 ) -> Vec<Failure> {
     let ids: Vec<&str> = present_bugs.iter().map(|bug| bug.id).collect();
     let runs =
-        (1..=CONTROL_SCHEDULES).filter_map(|schedule| simulation.rerun(&ids, Some(schedule)));
-    runs.flat_map(|run| run.failures)
-        .map(|(failure, _)| failure)
+        (1..=CONTROL_SCHEDULES).filter_map(|schedule| simulation.observed_rerun(&ids, Some(schedule)));
+    runs.flat_map(|run| Vec::from_iter(run.unexplained().cloned()))
         .collect()
 }
 

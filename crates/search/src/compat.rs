@@ -2,11 +2,11 @@
 
 use crate::explore::{Comparison, Exploration, SeedOutcome, Situation};
 use crate::explore::{CoverageEvent, ImpossibleSelection, Recipe, RecipeError, Selection};
-use crate::{Failure, Sweep, SweepPoint, SweepRun};
+use crate::{Evidence, Failure, Rerunnable, Sweep, SweepPoint, SweepRun};
 use determinism::deprecated_aliases;
 use engine::playback::{InputFiles, Options, ScenarioOutcome};
 use engine::run::BugOverrides;
-use invariants::known_failures::KnownFailure;
+use invariants::known_failures::{KNOWN_FAILURES, KnownFailure};
 use releases::{ActiveRule, Release};
 use scenario::Scenario;
 use std::collections::BTreeSet;
@@ -24,6 +24,23 @@ pub use crate::{
     Rerunnable as Subject, ScenarioInputs as Repeatable, ShrunkScenario as Shrunk,
     SweepOutcome as SweepEnding, find_sequentially as one_by_one,
 };
+
+/// The bugs that affected `run`, and that cause an exit with the same reason as `failure`. They need not be its cause.
+#[doc(hidden)]
+pub fn bugs_that_exit_first(
+    simulation: &dyn Rerunnable,
+    run: &Evidence,
+    failure: &Failure,
+) -> Vec<&'static str> {
+    let rows = KNOWN_FAILURES
+        .iter()
+        .filter(|row| failure.exit.is_some() && failure.matches_known(row));
+    rows.filter_map(|row| row.bug)
+        .filter(|bug| KNOWN_FAILURES.iter().all(|row| row.case_of != Some(bug)))
+        .filter(|bug| simulation.may_reach(bug) && simulation.is_changed_by(bug, run))
+        .map(|bug| bug.id)
+        .collect()
+}
 
 fn failures(outcome: &SeedOutcome) -> BTreeSet<Failure> {
     outcome.all_violations().map(Failure::of).collect()

@@ -18,6 +18,10 @@ pub struct Failure {
 }
 
 impl Failure {
+    /// The id of an upgrade path that ends in an unexpected state, without a violation or an exit.
+    #[doc(hidden)]
+    pub const UNEXPECTED_OUTCOME: &'static str = "ending";
+
     /// A failure that no violation describes, and that therefore has no label.
     pub fn unlabelled(id: &'static str, symptom: Symptom, exit: Option<ExitReason>) -> Self {
         Failure {

@@ -7,15 +7,16 @@ use determinism::Time;
 use engine::observer::JournalEvent;
 use engine::playback::{Options, attempt};
 use engine::run::Run;
-use invariants::known_failures::Precondition;
+use invariants::known_failures::{KNOWN_FAILURES, Precondition};
 use invariants::{CheckSummary, Violation};
 use releases::{KnownBug, Mutant, Release, Rules};
 use scenario::action::Declaration;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario};
 
-use super::attribution::{Evidence, Rerunnable, attribute, causes};
+use super::attribution::{attribute, causes};
 use super::failure::Failure;
+use super::rerunnable::{Evidence, Rerun, Rerunnable};
 use super::shrink::file_loader;
 use crate::InputFiles;
 
@@ -23,10 +24,17 @@ struct RerunnableScenario<'a> {
     scenario: &'a Scenario,
     options: &'a Options,
     files: &'a InputFiles,
-    /// The process exits and other observations of the original run, computed lazily by repeating it.
-    check_summary: OnceCell<CheckSummary>,
+    /// Computed on first use, by repeating the run.
+    original: OnceCell<OriginalRun>,
     /// The justified process exits (after a disk fault, for example) whose causes the caller wants. Reruns ignore other justified exits.
     justified_exits: Vec<Failure>,
+}
+
+#[derive(Default)]
+struct OriginalRun {
+    summary: CheckSummary,
+    /// The releases on which processes have started.
+    releases: BTreeSet<Release>,
 }
 
 /// For each violation of a run, the known bugs that cause it. A violation without a cause is new.
@@ -65,16 +73,18 @@ pub fn named_causes(
     rerun.justified_exits = justified.iter().copied().map(Failure::of).collect();
     let mut justified_causes = causes(&rerun, &evidence(justified, events)).into_iter();
     let causes = violations.iter().filter_map(|violation| {
-        if rerun.is_justified_exit(violation) {
-            justified_causes.next()
+        let causes = if rerun.is_justified_exit(violation) {
+            justified_causes.next()?
         } else {
-            let causes = other_causes.next()?;
-            Some(if causes.is_empty() {
-                rerun.recorded_bug(violation).into_iter().collect()
-            } else {
-                causes
-            })
-        }
+            other_causes.next()?
+        };
+        Some(if !rerun.reproduces(violation) {
+            Vec::new()
+        } else if causes.is_empty() {
+            rerun.recorded_bug(violation).into_iter().collect()
+        } else {
+            causes
+        })
     });
     causes.collect()
 }
@@ -148,8 +158,8 @@ impl Rerunnable for RerunnableScenario<'_> {
     }
 
     fn loses_unsynced_tail(&self) -> bool {
-        self.run_without(&[], None)
-            .is_some_and(|(run, _)| run.world().has_lost_unsynced_tail())
+        let preconditions = self.check_summary().preconditions();
+        preconditions.contains(&Precondition::LostUnsyncedTail)
     }
 
     fn mutants(&self) -> Vec<&'static str> {
@@ -159,19 +169,22 @@ impl Rerunnable for RerunnableScenario<'_> {
     }
 
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
+        Some(self.observed_rerun(without, schedule)?.evidence)
+    }
+
+    fn observed_rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Rerun> {
         let (run, is_complete) = self.run_without(without, schedule)?;
-        let invariants = run.observer().invariants();
-        let exits = invariants.process_exits().iter().filter(|exit| {
+        let summary = run.check_summary();
+        let exits = summary.process_exits.iter().filter(|exit| {
             exit.justification.is_none()
                 || self.justified_exits.contains(&Failure::of(&exit.violation))
         });
-        let violations = invariants
-            .all_violations()
-            .chain(exits.map(|exit| &exit.violation));
-        Some(Evidence {
+        let exits = exits.map(|exit| &exit.violation);
+        let evidence = Evidence {
             stuck_at: (!is_complete).then(|| run.now()),
-            ..evidence(violations, run.world().events())
-        })
+            ..evidence(summary.violations().iter().chain(exits), run.world().events())
+        };
+        Some(Rerun::new(evidence, &summary))
     }
 
     fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {
@@ -179,13 +192,8 @@ impl Rerunnable for RerunnableScenario<'_> {
     }
 
     fn additions(&self) -> Vec<&'static str> {
-        let run = self.run_without(&[], None);
-        let journal = run.iter().flat_map(|(run, _)| run.observer().journal());
-        let releases = journal.filter_map(|entry| match &entry.what {
-            JournalEvent::Started(release) => release.parse().ok(),
-            _ => None,
-        });
-        let changes = releases.flat_map(Release::changes);
+        let releases = self.original().releases.iter();
+        let changes = releases.flat_map(|release| release.changes());
         let change_ids = changes.map(|change| change.id());
         self.injected_bugs().chain(change_ids).collect()
     }
@@ -205,30 +213,60 @@ impl<'a> RerunnableScenario<'a> {
             scenario,
             options,
             files,
-            check_summary: OnceCell::new(),
+            original: OnceCell::new(),
             justified_exits: Vec::new(),
         }
     }
 
-    fn check_summary(&self) -> &CheckSummary {
-        self.check_summary.get_or_init(|| {
-            self.run_without(&[], None)
-                .map(|(run, _)| run.check_summary())
-                .unwrap_or_default()
+    fn original(&self) -> &OriginalRun {
+        self.original.get_or_init(|| {
+            let Some((run, _)) = self.run_without(&[], None) else {
+                return OriginalRun::default();
+            };
+            let journal = run.observer().journal().iter();
+            let releases = journal.filter_map(|entry| match &entry.what {
+                JournalEvent::Started(release) => release.parse().ok(),
+                _ => None,
+            });
+            OriginalRun {
+                releases: releases.collect(),
+                summary: run.check_summary(),
+            }
         })
     }
 
-    /// The bug behind a violation in records that the scenario copies from real Kafka. No rerun can change those.
+    fn check_summary(&self) -> &CheckSummary {
+        &self.original().summary
+    }
+
+    /// Whether a rerun without any fix has this violation. If not, every fix would seem to remove it.
+    fn reproduces(&self, violation: &Violation) -> bool {
+        let summary = self.check_summary();
+        let exits = summary.process_exits.iter().map(|exit| &exit.violation);
+        let mut all = summary.violations().iter().chain(exits);
+        all.any(|other| Failure::of(other) == Failure::of(violation))
+    }
+
+    /// The bug behind a violation in records that the scenario copies from real Kafka. No rerun can change those, so they must show it.
     fn recorded_bug(&self, violation: &Violation) -> Option<&'static str> {
         let mut commands = self
             .scenario
             .statements()
             .map(|statement| &statement.command.value);
-        let writes_records =
-            commands.any(|command| matches!(command, Command::Timing(Timing::Write { .. })));
-        writes_records
-            .then(|| self.check_summary().overlooked_bug(violation))?
-            .map(|bug| bug.id)
+        if !commands.any(|command| matches!(command, Command::Timing(Timing::Write { .. }))) {
+            return None;
+        }
+        let failure = Failure::of(violation);
+        let rows = KNOWN_FAILURES
+            .iter()
+            .filter(|row| row.is_shown_by_records && failure.matches_known(row));
+        let releases = &self.original().releases;
+        let bug = rows.filter_map(|row| row.bug).find(|bug| {
+            self.may_reach(bug) && releases.iter().any(|release| bug.is_in(*release))
+        })?;
+        self.as_released()
+            .is_none_or(|run| run.has(&failure))
+            .then_some(bug.id)
     }
 
     fn is_justified_exit(&self, violation: &Violation) -> bool {

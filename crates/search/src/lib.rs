@@ -37,6 +37,7 @@ mod judge;
 mod known_bugs;
 mod metadata_delta_bugs;
 mod removable;
+mod rerunnable;
 mod script;
 mod shrink;
 mod signature;
@@ -45,9 +46,7 @@ mod sweep;
 mod tests;
 mod timeouts;
 
-pub use attribution::{
-    Evidence, Rerunnable, attribute, bugs_that_exit_first, causes, is_independent_of_mutants,
-};
+pub use attribution::{attribute, causes, is_independent_of_mutants};
 pub use cause::cause_of_violation;
 pub use engine::playback::InputFiles;
 pub use expectation::{ShrunkExpectation, shrink_expectation};
@@ -56,6 +55,7 @@ pub use known_bugs::{
     causes_of_violation, evidence, known_bugs, known_causes, named_causes, triage,
 };
 pub use metadata_delta_bugs::METADATA_DELTA_BUGS;
+pub use rerunnable::{Evidence, Rerun, Rerunnable};
 pub use shrink::{
     DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, find_sequentially, shrink, shrink_violation,
 };
@@ -66,5 +66,5 @@ pub use {judge::ScenarioInputs, shrink::shrink_until, sweep::LostRequests, sweep
 
 #[doc(hidden)]
 pub use crate::compat::{
-    EFFORT, FirstOf, Given, Repeatable, Shrunk, Subject, SweepEnding, one_by_one,
+    EFFORT, FirstOf, Given, Repeatable, Shrunk, Subject, SweepEnding, bugs_that_exit_first, one_by_one,
 };

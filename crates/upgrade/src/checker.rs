@@ -9,6 +9,7 @@ use invariants::{CustomInvariant, Symptom};
 use node::ExitReason;
 use releases::Rules;
 
+use crate::compat;
 use crate::error::Error;
 use crate::execution::Execution;
 use crate::hazard::Hazard;
@@ -64,7 +65,7 @@ impl Checker {
     /// Also accepts the known bug of this name, such as `first-level-too-old`.
     pub fn accept(mut self, hazard: &str) -> Self {
         match (Hazard::named(hazard), &mut self.accepted) {
-            (Some(known), AcceptedBugs::Only(names)) => names.extend([known.name.to_owned()]),
+            (Some(known), AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names)) => names.extend([known.name.to_owned()]),
             (Some(_), _) => {}
             (None, _) => self.record_error(format!(
                 "`{hazard}` is no known bug; `kraftsim explain` lists them"
@@ -76,7 +77,7 @@ impl Checker {
     /// Also accepts the violations with this [`invariants::signature`] if a node runs real Kafka jars, where causes are unknown.
     pub fn accept_signature(mut self, signature: &str) -> Self {
         self.accepted_signatures.push(signature.to_owned());
-        if let AcceptedBugs::Only(names) = &mut self.accepted {
+        if let AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names) = &mut self.accepted {
             names.insert(ACCEPTED_SIGNATURE.to_owned());
         }
         self
@@ -205,9 +206,8 @@ impl Checker {
         judgement.attribute(Status::Failed, &self.bugs.with, |violations| {
             let mut all_causes = causes(&execution, &evidence(violations, execution.events()));
             for (causes, violation) in all_causes.iter_mut().zip(violations) {
-                // No rerun can confirm a cause on real jars, but the symptom of an overlooked bug is specific enough.
                 if execution.path.has_jars() {
-                    causes.extend(execution.overlooked_bug(violation).map(|bug| bug.id));
+                    causes.extend(compat::bug_on_jars(&execution.summary, violation));
                 }
                 if is_harmless_epoch_loss(&execution, violation, causes) {
                     *causes = vec![FORGOTTEN_OLD_EPOCHS];

@@ -18,7 +18,7 @@ use crate::preamble;
 use crate::step::{Fault, Step};
 use search::Failure;
 use search::evidence;
-use search::{Evidence, Rerunnable};
+use search::{Evidence, Rerun, Rerunnable};
 use workload::Cluster;
 
 /// A finished run. It ends with the first step that cannot be completed.
@@ -30,7 +30,7 @@ pub(crate) struct Execution<'a> {
     /// The end time and the fault of each step that was begun.
     pub(crate) executed: Vec<(Time, Option<InjectedFault>)>,
     pub(crate) cluster: Cluster,
-    summary: CheckSummary,
+    pub(crate) summary: CheckSummary,
 }
 
 impl<'a> Execution<'a> {
@@ -84,18 +84,11 @@ impl<'a> Execution<'a> {
 
     /// Evaluates the run, without attributing its violations to known bugs.
     pub(crate) fn judge(&self, policy: Policy) -> Judgement {
-        Judgement::of(self.cluster.violations(), self.summary.clone(), policy)
+        Judgement::new(self.summary.clone(), policy)
     }
 
     pub(crate) fn events(&self) -> u64 {
         self.cluster.run.world().events()
-    }
-
-    pub(crate) fn overlooked_bug(
-        &self,
-        violation: &invariants::Violation,
-    ) -> Option<&'static KnownBug> {
-        self.summary.overlooked_bug(violation)
     }
 
     /// Whether every process that ended was stopped cleanly.
@@ -197,11 +190,16 @@ impl Rerunnable for Execution<'_> {
     }
 
     fn rerun(&self, without: &[&str], seed_offset: Option<u64>) -> Option<Evidence> {
+        Some(self.observed_rerun(without, seed_offset)?.evidence)
+    }
+
+    fn observed_rerun(&self, without: &[&str], seed_offset: Option<u64>) -> Option<Rerun> {
         let (mut path, mut bugs) = (self.path.clone(), self.bugs.clone());
         path.seed = path.seed.wrapping_add(seed_offset.unwrap_or(0));
         bugs.without
             .extend(without.iter().map(|id| (*id).to_owned()));
-        Some(Execution::run_steps(self.executed.len(), &path, &bugs, &[]).evidence())
+        let rerun = Execution::run_steps(self.executed.len(), &path, &bugs, &[]);
+        Some(Rerun::new(rerun.evidence(), &rerun.summary))
     }
 
     fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {

@@ -2,7 +2,7 @@
 
 use determinism::Time;
 use node::{Payload, RequestId};
-use raft::message::Request;
+use raft::message::{Request, Response};
 
 /// What the current process of a machine has sent. It has no effect on a run.
 #[derive(Clone, Copy, Debug, Default)]
@@ -12,6 +12,8 @@ pub struct SentRequests {
     pub voter_updates: u32,
     /// The longest time from a failure of `FETCH_SNAPSHOT` to raft's next request.
     pub longest_snapshot_retry: Time,
+    /// The epoch of the last response to `UPDATE_RAFT_VOTER` that had the leader's address.
+    pub epoch_with_leader_address: Option<i32>,
     /// Raft's last request, if it is a `FETCH_SNAPSHOT`.
     snapshot_request: Option<RequestId>,
     failed_at: Option<Time>,
@@ -38,15 +40,21 @@ impl SentRequests {
         }
     }
 
-    /// An election can end the download, and leave the replica without a leader to send a request to.
     #[inline]
     pub(super) fn on_arrival(&mut self, payload: &Payload) {
-        if let Payload::RaftRequest {
-            request: Request::Vote(_),
-            ..
-        } = payload
-        {
-            self.excuse_retry();
+        match payload {
+            // An election can end the download, and leave the replica without a leader to send a request to.
+            Payload::RaftRequest {
+                request: Request::Vote(_),
+                ..
+            } => self.excuse_retry(),
+            Payload::RaftResponse {
+                response: Response::UpdateRaftVoter(response),
+                ..
+            } if response.leader_address.is_some() => {
+                self.epoch_with_leader_address = Some(response.leader_epoch);
+            }
+            _ => {}
         }
     }
 

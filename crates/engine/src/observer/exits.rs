@@ -9,17 +9,14 @@ use invariants::logs::Logs;
 use node::{ExitReason, NodeView};
 use raft::Role;
 use raft_log::batch::{Batch, MAX_BATCH_SIZE_BYTES};
-use records::feature::{METADATA_VERSION, UnstableFeatureVersions};
-use records::metadata::{MetadataRecord, VersionedRecord};
+use records::feature::METADATA_VERSION;
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
 use releases::admin::{AdminRules, TWO_PHASE_COMMIT};
 use releases::raft::PreVote;
 use world::{DownReason, FaultEffect};
 
-use super::activation::{data_records, snapshot_file};
-use super::expected_bootstrap::latest_snapshot;
-use super::log_reader;
+use super::feature_levels::{Levels, committed_levels, has_unsupported_level, stored_levels};
 use super::machine_observer::MachineObserver;
 use super::machine_state::MachineState;
 use super::results::Results;
@@ -31,39 +28,12 @@ const MAX_RECOVERY_TIME: Time = Time::from_secs(20);
 /// How long a process may need from the arrival of a fatal response to its exit, also on a slow disk.
 const MAX_EXIT_DELAY: Time = Time::from_secs(5);
 
-type Levels = Vec<(String, i16)>; // Feature levels, oldest first.
-
 /// A real node does not show its batches, but its leader epochs.
 fn last_batch_epoch(node: NodeView<'_>) -> Option<i32> {
     match node.model() {
         Some(model) => Some(model.replica().log().batches().next_back()?.leader_epoch()),
         None => node.log_end().map(|end| end.epoch),
     }
-}
-
-fn level_in(record: &VersionedRecord) -> Option<(String, i16)> {
-    match &record.record {
-        MetadataRecord::FeatureLevel(level) => Some((level.name.clone(), level.feature_level)),
-        _ => None,
-    }
-}
-
-fn committed_levels(logs: &Logs) -> Levels {
-    let records = logs
-        .committed()
-        .iter()
-        .flat_map(invariants::CommittedBatch::metadata);
-    records.filter_map(level_in).collect()
-}
-
-fn has_unsupported_level(levels: &Levels, rules: &Rules) -> bool {
-    let supported = rules
-        .features
-        .supported_features(UnstableFeatureVersions::Disabled);
-    levels.iter().any(|(feature, level)| {
-        let known = supported.iter().find(|(name, _)| name == feature);
-        known.map_or(0, |(_, range)| range.max) < *level
-    })
 }
 
 /// Whether a level was once too new for the release, but all final levels are supported.
@@ -131,7 +101,7 @@ impl MachineObserver<'_> {
             ExitReason::LevelTooOld | ExitReason::LevelTooNew | ExitReason::BrokerRegistration => {
                 vec![
                     committed_levels(self.results.invariants.logs()),
-                    self.stored_levels(),
+                    stored_levels(machine, 0),
                 ]
             }
             _ => Vec::new(),
@@ -151,32 +121,21 @@ impl MachineObserver<'_> {
         {
             damage.extend([Damage::Election, Damage::Content]);
         }
+        let is_refused_start = matches!(down, DownReason::Refused(_));
+        let mut preconditions = self.preconditions(state, &levels);
+        preconditions.extend(self.mechanisms_of_exit(state, reason, is_refused_start));
         let exit = Exit {
             reason,
             description: down.to_string(),
-            is_refused_start: matches!(down, DownReason::Refused(_)),
+            is_refused_start,
             damage,
             has_too_new_level: levels
                 .iter()
                 .any(|levels| has_unsupported_level(levels, rules)),
             had_recent_outage: self.results.had_recent_outage(self.now, self.id),
-            preconditions: self.preconditions(state, &levels),
+            preconditions,
         };
         self.results.record_exit(self.now, self.id, &exit);
-    }
-
-    /// The feature levels at the start of the latest snapshot, followed by the feature levels in the log.
-    fn stored_levels(&self) -> Levels {
-        let snapshot = latest_snapshot(self.machine).filter(|id| id.offset > 0);
-        let file = snapshot
-            .map(|id| snapshot_file(self.machine, id))
-            .unwrap_or_default();
-        let log = log_reader::log(self.machine);
-        let records = log.quorum_changes().flat_map(invariants::records);
-        data_records(&file)
-            .map_while(|record| level_in(&record))
-            .chain(records.filter_map(|record| level_in(&record)))
-            .collect()
     }
 
     /// The preconditions of known Kafka process-exit bugs that currently hold for this process.

@@ -2,6 +2,17 @@ use releases::{BugProperty, KNOWN_BUGS, KnownBug, Release, Rules, UnknownBug};
 use scenario::Spanned;
 use scenario::action::Declaration;
 
+/// Marks an entry of [`BugOverrides::without`] that undoes a fix. No name of a bug has this form, so no judge understands it.
+const UNANNOUNCED: &str = "unannounced:";
+
+/// Applies an entry of [`BugOverrides::without`].
+pub(super) fn remove_bug(rules: &Rules, name: &str) -> Result<Rules, UnknownBug> {
+    match name.strip_prefix(UNANNOUNCED) {
+        Some(id) => rules.with(id),
+        None => rules.without(name),
+    }
+}
+
 /// Known bugs that are added to every release, and known bugs that are removed from every release.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BugOverrides {
@@ -14,6 +25,15 @@ pub struct BugOverrides {
 impl BugOverrides {
     pub fn is_empty(&self) -> bool {
         self.with.is_empty() && self.without.is_empty()
+    }
+
+    /// Gives every release this bug while declaring it fixed, like a regression in Kafka. It tests the attribution of failures.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_unannounced(mut self, bug: &KnownBug) -> Self {
+        self.without
+            .extend([bug.id.to_owned(), format!("{UNANNOUNCED}{bug}")]);
+        self
     }
 
     /// Also removes every known bug of these releases that was not added, so that only new failures remain. Two kinds stay: those that
@@ -78,7 +98,7 @@ impl BugOverrides {
     /// Applies these changes to rules that may already have other changes.
     pub(super) fn apply_to(&self, rules: Rules) -> Result<Rules, UnknownBug> {
         let with = |rules: Rules, bug: &String| rules.with(bug);
-        let without = |rules: Rules, bug: &String| rules.without(bug);
+        let without = |rules: Rules, bug: &String| remove_bug(&rules, bug);
         let injected = self.with.iter().try_fold(rules, with)?;
         self.without.iter().try_fold(injected, without)
     }

@@ -5,8 +5,8 @@ use invariants::Breach;
 use invariants::known_failures::Precondition;
 use node::{ExitReason, NodeView};
 use raft::Role;
-use records::NodeId;
 use records::metadata::MetadataRecord;
+use records::{NodeId, ReplicaKey};
 use releases::raft::{ElectionBackoff, ObserverFetchTimeout, PreVote, ZeroCheckpointOffer};
 use scenario::condition::{Clause, Condition, Fact, Polarity};
 use scenario::{Problem, duration};
@@ -191,14 +191,6 @@ impl Run {
             .filter(|node| node.has_controller())
             .filter_map(|node| {
                 let id = node.id();
-                // Such a leader sends every empty replica back to the zero checkpoint, so nothing is committed and no listener loads it.
-                if node.rules().raft.zero_checkpoint_offer == ZeroCheckpointOffer::Offered
-                    && node
-                        .latest_snapshot()
-                        .is_some_and(|snapshot| snapshot.offset == 0)
-                {
-                    return Some(Precondition::OlderThanTool);
-                }
                 if node.leader()? == id && node.voters().voter_keys().all(|voter| voter.id != id) {
                     return Some(Precondition::RemovedLeader);
                 }
@@ -215,11 +207,50 @@ impl Run {
         let download = self
             .has_stuck_download()
             .then_some(Precondition::PartialDownload);
+        let zero_checkpoint = self.offers_zero_checkpoint().then_some([
+            Precondition::OlderThanTool,
+            Precondition::MisreadZeroCheckpoint,
+        ]);
+        let held = self.check_summary().preconditions_at(self.now(), None);
+        let lost_voter = (held.contains(&Precondition::KRaftVersionUpgrade)
+            && (self.active_process().is_some() || self.lacks_majority_of_directories()))
+        .then_some(Precondition::LostVoterBlocks);
         preconditions
             .chain(candidate)
             .chain(split_vote)
             .chain(download)
+            .chain(zero_checkpoint.into_iter().flatten())
+            .chain(lost_voter)
             .collect()
+    }
+
+    /// Such a leader sends every empty replica back to the zero checkpoint, so nothing is committed and no listener loads it.
+    fn offers_zero_checkpoint(&self) -> bool {
+        self.processes().any(|node| {
+            node.has_controller()
+                && node.rules().raft.zero_checkpoint_offer == ZeroCheckpointOffer::Offered
+                && node
+                    .latest_snapshot()
+                    .is_some_and(|snapshot| snapshot.offset == 0)
+        })
+    }
+
+    /// Whether a controller has a voter set of which no majority can vote with the listed directory.
+    fn lacks_majority_of_directories(&self) -> bool {
+        let can_vote = |key: &ReplicaKey| {
+            let machine = self.machine(key.id).filter(|machine| !machine.is_paused());
+            machine
+                .and_then(Machine::process)
+                .is_some_and(|node| key.directory_id.is_none_or(|id| id == node.directory_id()))
+        };
+        // A fault of the network can take any voter away.
+        !self.world.network().is_healthy()
+            || self.processes().any(|node| {
+                let voters = node.voters();
+                node.has_controller()
+                    && voters.voter_keys().next().is_some()
+                    && voters.voter_keys().filter(can_vote).count() <= voters.len() / 2
+            })
     }
 
     /// See [`Precondition::PartialDownload`].

@@ -12,7 +12,7 @@ use scenario::action::{Declaration, QuorumKind};
 use scenario::{Problem, Span, Spanned, VersionDefault};
 use world::{EPOCH_MS, Wire};
 
-use super::bug_overrides::BugOverrides;
+use super::bug_overrides::{BugOverrides, remove_bug};
 
 #[doc(hidden)]
 pub use crate::compat::Setting;
@@ -293,7 +293,7 @@ impl ClusterSpec {
                 .iter()
                 .fold(release.rules(), |rules, (change, bug)| match change {
                     BugChange::With => rules.with(bug).unwrap_or(rules),
-                    BugChange::Without => rules.without(bug).unwrap_or(rules),
+                    BugChange::Without => remove_bug(&rules, bug).unwrap_or(rules),
                 });
             Ok::<_, Infallible>(self.forced_bugs.apply_to(rules.clone()).unwrap_or(rules))
         };

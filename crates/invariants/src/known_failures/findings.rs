@@ -20,34 +20,35 @@ const RESTART: &str = "Start the process again.";
 pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("first-level-too-old", "A cluster that was created below metadata.version 3.3-IV3 and raised later cannot be \
                    upgraded to 4.x until a snapshot replaces the record of its first level.")
-        .exits(&[Exit::LevelTooOld]).needs(&[OldFirstLevel]).with_page()
+        .exits(&[Exit::LevelTooOld]).needs(&[OldFirstLevel, ReplayedOldLevel]).with_page()
         .workaround("Before the roll, let every node write a snapshot. By default that takes an hour."),
     finding("lowered-level-in-the-log", "After metadata.version was lowered, an older release does not start until a snapshot \
                    replaces the record of the higher level.")
-        .exits(&[Exit::LevelTooNew]).needs(&[Downgrade]).with_page()
+        .exits(&[Exit::LevelTooNew]).needs(&[Downgrade, ReplayedNewLevel]).with_page()
         .workaround("Between the downgrade and the rollback, let every node write a snapshot."),
     finding("new-controller-killed-early", "A new controller that is killed after it learns of the leader, and before it has \
                    the voter set, exits at its next start if it contacts the leader first.")
         .exits(&[Exit::Assertion(Assertion::IsFollower)]).fixed_by(Bug::LEADER_WITHOUT_ADDRESS).unhashed_if(&[&[Restart]]).with_page(),
     finding("sole-voter-killed-while-voting", "On 3.9, the next start of the only voter fails if it was killed between voting \
                    for itself and becoming leader.")
-        .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote]).unhashed_if(&[&[Restart, NoPreVote]]).with_page()
+        .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote, OnlyVoter]).unhashed_if(&[&[Restart, NoPreVote]]).with_page()
         .case_of(Bug::SOLE_CANDIDATE_RESTART)
         .workaround(RESTART),
     finding("removed-voter-voted-for-itself", "A removed voter whose quorum-state holds a vote for itself does not start again.")
         .exits(&[Exit::Assertion(Assertion::IsVoter)]).fixed_by(Bug::OWN_VOTE_OF_NO_VOTER).with_page(),
     finding("leader-with-an-empty-disk", "A leader that restarts immediately with an empty disk exits when the other nodes \
                    report it as the leader.")
-        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]).needs(&[Reformat]).unhashed_if(&[&[Restart]]).with_page()
+        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]).needs(&[Reformat, ForgottenLeadership]).unhashed_if(&[&[Restart]]).with_page()
         .workaround("Start the process again after the others have elected a leader."),
     finding("voter-of-a-lost-directory", "If a node was reformatted, an upgrade to kraft.version 1 can record it under its old \
                    directory id. The quorum then has one voter fewer than its voter set lists.")
-        .symptoms(&[&[NoActiveController, VoterChangePending]]).needs(&[KRaftVersionUpgrade]).with_page()
+        .symptoms(&[&[NoActiveController, VoterChangePending]]).needs(&[KRaftVersionUpgrade, LostVoterBlocks]).with_page()
         .workaround("Wait a minute between the start of a reformatted controller and the upgrade of kraft.version."),
     finding("removed-voter-answers", "A leader exits when a voter that was just removed responds to its BeginQuorumEpoch request.")
         .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).unhashed_if(&[&[VoterSetInLog]]).with_page()
         .workaround(RESTART),
-    finding("vote-left-by-4.x", "After a rollback from 4.x to 3.9, a controller that voted for itself in the epoch of the last leader exits.")
+    finding("vote-left-by-4.x", "A controller that voted for itself on 4.x in the epoch of the last leader can exit at its next \
+                   start, on 4.x or after a rollback to 3.9.")
         .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).unhashed_if(&[&[OldVote], &[Restart, NoPreVote]])
         .with_page()
         .workaround("Start the process again after the others have elected a leader."),
@@ -55,16 +56,16 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    treats them as committed; 4.3 ignores them and uses its own defaults.")
         .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers,
             FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController]])
-        .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool]).with_page(),
+        .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool, MisreadZeroCheckpoint]).with_page(),
     finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
                    differently.")
-        .symptoms(&[&[ImageDiffers, BrokerImageDiffers]]).exits(&[Exit::LevelTooNew]).needs(&[KRaftVersionTooEarly, MixedReleases])
-        .with_page()
+        .symptoms(&[&[ImageDiffers, BrokerImageDiffers]]).exits(&[Exit::LevelTooNew])
+        .needs(&[KRaftVersionTooEarly, MixedReleases, MisreadKRaftVersion]).with_page()
         .in_upgrades("`upgrade --release-version` reaches a controller before 4.1, which records kraft.version 1 without using it. 3.9 \
             then reads other metadata than 4.x, and an older release does not start.")
         .workaround("Until every controller runs 4.1 or later, upgrade features one by one, and leave out kraft.version."),
     finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
-        .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters])
+        .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters, NoLeaderAddress])
         .unhashed_if(&[&[DynamicVoters]])
         .workaround(RESTART),
     finding("batch-larger-than-a-segment", "With the small segments of some random runs, a process exits on a batch that does not fit.")
@@ -87,16 +88,16 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .workaround("None is needed: the quorum recovers by itself."),
     finding("elr-disabled-while-in-use", "Disabling ELR leaves the ELRs of partitions in place, and stops maintaining them. A replica \
                    that has lost messages can then be elected, and an offline partition can stay without a leader.")
-        .symptoms(&[&[StaleElrWhileDisabled, CandidatesLostWhileDisabled, IneligibleReplicaInElr]]).needs(&[DisabledElr])
+        .symptoms(&[&[StaleElrWhileDisabled, CandidatesLostWhileDisabled, IneligibleReplicaInElr]]).needs(&[DisabledElr, StaleElr])
         .workaround("Disable ELR only while every partition has a leader and an empty ELR."),
     finding("stored-config-rejected", "A topic has a config value that the old release accepted and the new one does not. No broker \
                    starts on the new release.")
-        .exits(&[Exit::TopicConfig]).needs(&[MixedReleases])
+        .exits(&[Exit::TopicConfig]).needs(&[MixedReleases, ConfigOfOtherRelease])
         .workaround("Before the roll, delete the config or give it a value that the new release accepts."),
     finding("acl-operation-unknown", "No metadata.version guards an ACL for TWO_PHASE_COMMIT. A release before 4.1 replaces the \
                    operation with UNKNOWN, also in its snapshots, and reports an error when it deletes the ACL.")
         .symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers, OtherResponse, RefusedWithEffect]])
-        .needs(&[TwoPhaseCommitAcl, NoTwoPhaseCommit])
+        .needs(&[TwoPhaseCommitAcl, NoTwoPhaseCommit, MisreadAcl])
         .workaround("Create such an ACL only after the upgrade is final, and delete it before a rollback."),
     finding("repeated-quota-entity", "A quota request that names an entity twice is refused for that entity, but its first entry is \
                    written.")
@@ -108,7 +109,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .workaround("Restart the broker."),
     finding("unclean-election-ends-recovery", "If a leader reports the end of its recovery from an offline directory, and an unclean \
                    election replaces it, the new leader counts as recovered.")
-        .symptoms(&[&[PartitionState]]).needs(&[ElectionEndsRecovery])
+        .symptoms(&[&[PartitionState]]).needs(&[ElectionEndsRecovery, ElectedAsRecovered])
         .workaround("Leave unclean.leader.election.enable off."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \

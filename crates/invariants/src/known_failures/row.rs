@@ -67,6 +67,32 @@ pub enum Precondition {
     PartialDownload,
     /// A committed record both elects a leader and ends the recovery of its partition.
     ElectionEndsRecovery,
+
+    // The remaining ones are mechanisms: each is observed on the node that fails, for that failure.
+    /// The process has exited while it had to replay a record with a metadata.version that is too old for it.
+    ReplayedOldLevel,
+    /// The process has exited while it had to replay a record with a feature level that is too new for it.
+    ReplayedNewLevel,
+    /// The process that exits is the only voter.
+    OnlyVoter,
+    /// The process that exits has led an epoch, and no longer knows that.
+    ForgottenLeadership,
+    /// No response has given the process that exits the address of a leader that it does not follow.
+    NoLeaderAddress,
+    /// Another release accepts each topic config that the release of the exiting broker rejects.
+    ConfigOfOtherRelease,
+    /// The failure consists in bootstrap records that a server before 4.4 has taken for committed, or has not written to the log.
+    MisreadZeroCheckpoint,
+    /// The process has exited on a feature record for kraft.version, or its metadata differ from the log in nothing else.
+    MisreadKRaftVersion,
+    /// The metadata differ from the log only in ACLs for `TWO_PHASE_COMMIT`, or the failing request deletes ACLs.
+    MisreadAcl,
+    /// The partition has kept an ELR while the feature was disabled.
+    StaleElr,
+    /// The last change of the partition both elects a leader and ends the recovery.
+    ElectedAsRecovered,
+    /// A wait has ended under an active controller, or while the voters that run with their listed directories were no majority.
+    LostVoterBlocks,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. On real nodes, where no rerun can confirm a cause, the
@@ -103,6 +129,9 @@ pub struct KnownFailure {
     pub workaround: Option<&'static str>,
     /// The bug of which this finding is a case with a name of its own. To accept the bug is to accept the finding too.
     pub case_of: Option<&'static KnownBug>,
+    /// Whether the symptoms are faults of the records that the bug writes, so that a recorded log shows the bug without a rerun.
+    #[doc(hidden)]
+    pub is_shown_by_records: bool,
     symptoms: &'static [&'static [Symptom]],
     pub(super) exits: &'static [ExitReason],
     pub(crate) signatures: &'static [SignaturePattern],
@@ -119,6 +148,7 @@ const EMPTY: KnownFailure = KnownFailure {
     upgrade_trigger: None,
     workaround: None,
     case_of: None,
+    is_shown_by_records: false,
     symptoms: &[],
     exits: &[],
     signatures: &[],
@@ -171,6 +201,13 @@ impl KnownFailure {
     pub(super) const fn case_of(self, bug: &'static KnownBug) -> Self {
         KnownFailure {
             case_of: Some(bug),
+            ..self
+        }
+    }
+
+    pub(super) const fn shown_by_records(self) -> Self {
+        KnownFailure {
+            is_shown_by_records: true,
             ..self
         }
     }

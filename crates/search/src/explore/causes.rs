@@ -4,14 +4,16 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
+use invariants::Violation;
 use invariants::known_failures::Precondition;
 use releases::{KnownBug, Mutant, Rules};
 
 use super::exploration::Exploration;
 use super::outcome::SeedOutcome;
-use crate::attribution::{Evidence, Rerunnable, attribute, causes};
+use crate::attribution::{attribute, causes};
 use crate::failure::Failure;
 use crate::known_bugs::evidence;
+use crate::rerunnable::{Evidence, Rerun, Rerunnable};
 
 /// How long a rerun continues past the last sign of a failure in the original run.
 const RERUN_MARGIN: Time = Time::from_secs(3);
@@ -35,13 +37,17 @@ impl Exploration {
 
     /// For each of [`SeedOutcome::all_violations`], the known bugs or the finding that cause it. A violation without a cause is new.
     pub fn causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static str>> {
-        if outcome.all_violations().next().is_none() {
-            return Vec::new();
-        }
-        causes(
-            &self.seed_run(outcome),
-            &evidence(outcome.all_violations(), outcome.events),
-        )
+        self.causes_of(outcome, outcome.all_violations())
+    }
+
+    /// Like [`Self::causes`], for these violations of the seed.
+    #[doc(hidden)]
+    pub fn causes_of<'a>(
+        &self,
+        outcome: &SeedOutcome,
+        violations: impl IntoIterator<Item = &'a Violation>,
+    ) -> Vec<Vec<&'static str>> {
+        causes(&self.seed_run(outcome), &evidence(violations, outcome.events))
     }
 }
 
@@ -63,7 +69,7 @@ impl SeedRun<'_> {
     /// injected bug, or a fix that changes the schedule.
     fn horizon(&self, without: &[&str]) -> Time {
         let is_disruptive = |id: &&str| KnownBug::named(id).is_ok_and(KnownBug::changes_most_runs);
-        let violations = &self.outcome.violations;
+        let violations = self.outcome.check_summary().violations();
         let timed_out = violations.iter().any(|violation| violation.node.is_none());
         if timed_out || self.injected_bugs().next().is_some() || without.iter().any(is_disruptive) {
             return Time::MAX;
@@ -98,18 +104,19 @@ impl Rerunnable for SeedRun<'_> {
     }
 
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
+        Some(self.observed_rerun(without, schedule)?.evidence)
+    }
+
+    fn observed_rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Rerun> {
         let horizon = schedule.map_or(self.horizon(without), |_| Time::MAX);
         let run = self
             .exploration
             .variant(without, horizon, schedule)
             .run_seed(self.outcome.seed);
-        let mut result = evidence(
-            run.all_violations()
-                .filter(|violation| violation.at < horizon),
-            run.events,
-        );
-        result.events = result.events.filter(|_| horizon == Time::MAX);
-        Some(result)
+        let violations = run.check_summary().violations().iter();
+        let before_horizon = violations.filter(|violation| violation.at < horizon);
+        let evidence = evidence(before_horizon, run.events);
+        Some(Rerun::new(evidence, run.check_summary()))
     }
 
     fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {

@@ -1,5 +1,6 @@
 //! Checks whether the outcome of a path is expected, and if not, which known bugs or findings (`docs/findings`) explain it.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::iter::zip;
 
@@ -9,15 +10,13 @@ use invariants::known_failures::{FORMATTED_IN_OUTAGE, Precondition};
 use invariants::{Symptom, Violation};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::{KnownBug, Mutant, Rules};
-use search::{Evidence, Failure, Rerunnable, bugs_that_exit_first, causes};
+use search::{Evidence, Failure, Rerun, Rerunnable, causes};
 
 use super::finding::{failures_of, timed};
 use super::outcome::{Outcome, OutcomeKind, run_in};
 use super::unsupported::UnsupportedOperation;
 use rehearse::{PhaseVerdict, Step};
 
-/// The failure id for a path that ends in an unexpected state, without an invariant violation or a process exit.
-const UNEXPECTED_OUTCOME: &str = "ending";
 /// The maximum number of reruns in a chain, each of which fixes a known bug to reveal a failure that the bug was hiding.
 const MAX_DEPTH: usize = 3;
 
@@ -96,7 +95,7 @@ impl Outcome {
                 Some(_) => Symptom::FeatureChangePending,
                 None => Symptom::NoProgress,
             };
-            let failure = Failure::unlabelled(UNEXPECTED_OUTCOME, symptom, None);
+            let failure = Failure::unlabelled(Failure::UNEXPECTED_OUTCOME, symptom, None);
             failures.push((failure, Time::MAX));
         }
         failures
@@ -130,7 +129,8 @@ impl Outcome {
     }
 
     /// Attributes `failure` to a node that was reformatted during an outage, and adds the causes of that outage. `None` if there is no
-    /// such step, if the outage has no known cause, or if a rerun without injected bugs (`as_released`) lacks the failure.
+    /// such step, if the outage has no known cause, if the failure has no known cause on the path without that step, or if a rerun
+    /// without injected bugs (`as_released`) lacks the failure.
     fn causes_before_reformat_during_outage(
         &self,
         failure: &Failure,
@@ -144,10 +144,18 @@ impl Outcome {
             matches!(entry.step, Step::Reformat(_))
                 && (erases_majority || !self.is_healthy_before(phase))
         })?;
+        let remaining_depth = remaining_depth.checked_sub(1)?;
         let mut path = self.path.clone();
+        path.steps_mut().remove(reformat_index);
+        if path.check().is_ok() {
+            let without_step = self.rerun_in(&path, self.topology);
+            if evidence_of(without_step.failures()).has(failure) {
+                without_step.find_causes(remaining_depth)?;
+            }
+        }
         path.steps_mut().truncate(reformat_index);
         let prefix_run = self.rerun_in(&path, self.topology);
-        let mut causes = prefix_run.find_causes(remaining_depth.checked_sub(1)?)?;
+        let mut causes = prefix_run.find_causes(remaining_depth)?;
         causes.push(FORMATTED_IN_OUTAGE);
         self.as_released()
             .is_none_or(|run| run.has(failure))
@@ -165,8 +173,8 @@ impl Outcome {
     /// or the outcome has no known cause.
     ///
     /// A bug counts if its [`Signature`](search::Signature) matches, and the failure disappears when only this bug is fixed. The path
-    /// must then have an expected outcome, or fail for known causes. A finding counts if its exit reason or symptom matches, its
-    /// preconditions held at that failure, and the releases fail in the same way without the injected bugs.
+    /// must then have an expected outcome, or fail for known causes. A finding counts if its mechanism was observed at that
+    /// failure, and the releases fail in the same way without the injected bugs.
     ///
     /// A bug that the caller has injected is listed too, so a known cause does not mean that the path passes. For a verdict, use
     /// [`Path::verify`](super::Path::verify).
@@ -191,14 +199,12 @@ impl Outcome {
                         .find_causes(remaining_depth - 1)
                         .is_some()
             };
-            if ids.first().is_some_and(|id| is_known_bug(id)) && !is_rest_explained(&ids) {
+            let bugs: Vec<_> = ids.iter().copied().filter(|id| is_known_bug(id)).collect();
+            if !bugs.is_empty() && !is_rest_explained(&bugs) {
                 ids.clear();
             }
             if ids.is_empty() {
                 ids = self.causes_before_reformat_during_outage(failure, remaining_depth)?;
-                if !ids.iter().any(|id| is_known_bug(id)) {
-                    ids.extend(bugs_that_exit_first(self, &evidence, failure));
-                }
             }
             ids.retain(|cause| !all.contains(cause));
             all.extend(ids);
@@ -206,23 +212,29 @@ impl Outcome {
         Some(all)
     }
 
-    /// The violations of the checks that do not end a path, and are not part of its hash.
-    pub(super) fn unhashed_violations(&self) -> impl Iterator<Item = &Violation> {
-        let violations = self.rehearsal.check_summary.exits.iter();
-        violations.filter(|violation| !violation.breach.is_hashed())
-    }
-
-    /// The known causes of one of [`Self::unhashed_violations`]. Only a rerun can tell whether it follows from an earlier one.
-    pub(super) fn causes_of_unhashed(&self, violation: &Violation) -> Vec<&'static str> {
-        match violation.former_rule().filter(|bug| self.may_reach(bug)) {
-            Some(bug) => vec![bug.id],
-            None => causes(self, &evidence_of(vec![timed(violation)])).concat(),
-        }
+    /// The causes of `violations`, some of which may have ended the path.
+    pub(super) fn causes_of(
+        &self,
+        violations: &[Violation],
+        has_ended_path: impl Fn(&Violation) -> bool,
+    ) -> Vec<Vec<&'static str>> {
+        let others = violations.iter().filter(|violation| !has_ended_path(violation));
+        let mut of_others = causes(self, &evidence_of(others.map(timed).collect())).into_iter();
+        let of_outcome = LazyCell::new(|| self.causes());
+        let causes = violations.iter().map(|violation| {
+            if has_ended_path(violation) {
+                of_outcome.clone()
+            } else {
+                of_others.next().unwrap_or_default()
+            }
+        });
+        causes.collect()
     }
 
     fn evidence(&self) -> Evidence {
+        let violations = self.rehearsal.check_summary.violations().iter();
         let mut failures = self.failures();
-        failures.extend(self.unhashed_violations().map(timed));
+        failures.extend(violations.map(timed));
         evidence_of(failures)
     }
 
@@ -259,8 +271,13 @@ impl Rerunnable for Outcome {
     }
 
     fn rerun(&self, fixed_bugs: &[&str], schedule: Option<u64>) -> Option<Evidence> {
+        Some(self.observed_rerun(fixed_bugs, schedule)?.evidence)
+    }
+
+    fn observed_rerun(&self, fixed_bugs: &[&str], schedule: Option<u64>) -> Option<Rerun> {
         let seed = self.rehearsal.seed.wrapping_add(schedule.unwrap_or(0));
-        Some(self.rerun_without(fixed_bugs, seed).evidence())
+        let rerun = self.rerun_without(fixed_bugs, seed);
+        Some(Rerun::new(rerun.evidence(), &rerun.rehearsal.check_summary))
     }
 
     fn circumstances(&self) -> BTreeSet<Precondition> {
@@ -269,7 +286,12 @@ impl Rerunnable for Outcome {
 
     fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {
         let summary = &self.rehearsal.check_summary;
-        summary.preconditions_at(at, failure.exit)
+        let mut held = summary.preconditions_at(at, failure.exit);
+        // The end of a path is no wait of the engine, which observes this otherwise.
+        if failure.id == Failure::UNEXPECTED_OUTCOME {
+            held.insert(Precondition::LostVoterBlocks);
+        }
+        held
     }
 
     /// The ids of the injected bugs and of the rules that the path's releases override.

@@ -2,8 +2,7 @@
 
 use crate::{Checker, Error};
 use determinism::Time;
-use engine::judge::{Checks, Judgement, Status};
-use invariants::{Breach, LIVENESS_PROPERTIES, Violation};
+use engine::judge::{Checks, Exits, Judgement, Status};
 
 use super::broker_path::BrokerPath;
 use super::outcome::{Outcome, run_with_invariants};
@@ -23,50 +22,32 @@ pub struct JudgedOutcome {
 impl JudgedOutcome {
     /// Judges `outcome`: reruns it with the audit, and looks for the known bugs and findings that explain a failure.
     pub fn of(outcome: Outcome, checker: &Checker) -> Self {
-        let mut result = JudgedOutcome {
-            audited: outcome.audited(),
-            outcome,
-            causes: Vec::new(),
-            judgement: Judgement::default(),
-        };
-        let decisive = result.deciding_outcome();
-        let mut violations = decisive.violations().to_vec();
-        if !decisive.is_expected() {
-            violations.extend(violations.is_empty().then(|| unexpected_outcome(decisive)));
-            result.causes = decisive.causes();
-        }
-        let last_run = result.audited.as_ref().unwrap_or(&result.outcome);
-        let mut summary = last_run.rehearsal.check_summary.clone();
-        // An unsupported step can excuse process exits. `is_expected` has judged them already, so they must not count again.
-        summary.exits = last_run.unhashed_violations().cloned().collect();
-        summary.process_exits.clear();
-        let unhashed: Vec<_> = last_run
-            .unhashed_violations()
-            .map(|violation| (violation, last_run.causes_of_unhashed(violation)))
-            .collect();
-        let hashed_causes = result.causes.clone();
-        let is_explained = (violations.is_empty() || !hashed_causes.is_empty())
-            && unhashed.iter().all(|(_, causes)| !causes.is_empty());
-        if is_explained {
-            let causes = unhashed.iter().flat_map(|(_, causes)| causes);
-            for cause in causes {
-                if !result.causes.contains(cause) {
-                    result.causes.push(cause);
+        let audited = outcome.audited();
+        // The two runs have different schedules, so each can have violations that the other lacks.
+        let judgements = [Some(&outcome), audited.as_ref()].into_iter().flatten();
+        let judgements: Vec<_> = judgements.map(|run| judge(run, checker)).collect();
+        let mut causes = Vec::new();
+        for entry in judgements.iter().flat_map(Judgement::violations) {
+            let own = entry.causes.as_deref().unwrap_or_default();
+            if own.is_empty() {
+                causes.clear();
+                break;
+            }
+            for cause in own {
+                if !causes.contains(cause) {
+                    causes.push(*cause);
                 }
             }
-        } else {
-            result.causes.clear();
         }
-        result.judgement = Judgement::of(&violations, summary, checker.policy());
-        let bugs = &result.outcome.bug_overrides().with;
-        result.judgement.attribute(Status::Failed, bugs, |failed| {
-            let causes = failed.iter().map(|violation| {
-                let entry = unhashed.iter().find(|(other, _)| *other == violation);
-                entry.map_or(&hashed_causes, |(_, causes)| causes).clone()
-            });
-            causes.collect()
-        });
-        result
+        let worst = judgements
+            .into_iter()
+            .max_by_key(|judgement| (judgement.result(), !judgement.passed()));
+        JudgedOutcome {
+            outcome,
+            audited,
+            causes,
+            judgement: worst.unwrap_or_default(),
+        }
     }
 
     /// The audited run if it has failed, and otherwise the normal run.
@@ -88,27 +69,24 @@ impl JudgedOutcome {
     }
 }
 
-fn unexpected_outcome(outcome: &Outcome) -> Violation {
-    let property = LIVENESS_PROPERTIES
-        .iter()
-        .find(|property| property.id == "LIVE-1")
-        .expect("it is built in");
-    let what = format!(
-        "the path ends with the outcome `{}`",
-        outcome.kind().label()
-    );
-    let phases = outcome.rehearsal.phases.iter();
-    Violation {
-        id: property.id,
-        at: phases.fold(Time::ZERO, |sum, phase| sum + phase.took),
-        node: None,
-        breach: Breach::NoProgress {
-            unmet: what.clone(),
-        },
-        what,
-        sentence: property.sentence,
-        source: property.source,
+/// Judges the violations of one run, and its outcome.
+fn judge(outcome: &Outcome, checker: &Checker) -> Judgement {
+    let mut summary = outcome.rehearsal.check_summary.clone();
+    let mut at_end = outcome.violations().to_vec();
+    if at_end.is_empty() && !outcome.is_expected() {
+        let phases = outcome.rehearsal.phases.iter();
+        let end = phases.fold(Time::ZERO, |sum, phase| sum + phase.took);
+        let unmet = format!("the path ends with the outcome `{}`", outcome.kind().label());
+        at_end.extend(summary.report_no_progress(end, "LIVE-1", unmet).cloned());
     }
+    let mut policy = checker.policy();
+    // An exit that is no violation counts through the outcome, for which an unsupported step can excuse it.
+    policy.exits = Exits::Violations;
+    let mut judgement = Judgement::new(summary, policy);
+    judgement.attribute(Status::Failed, &outcome.bug_overrides().with, |violations| {
+        outcome.causes_of(violations, |violation| at_end.contains(violation))
+    });
+    judgement
 }
 
 impl Path {

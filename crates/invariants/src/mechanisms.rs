@@ -1,0 +1,299 @@
+//! Observes how a violation came about. A finding has no fix to rerun with, so only its mechanism tells it from another bug with the
+//! same symptom. The engine observes the mechanisms of exits.
+
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use image::{Dialect, MetadataImage};
+use protocol::controller::ControllerRequest;
+use records::NodeId;
+use records::build::Schemas;
+use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
+use records::metadata::{MetadataRecord, VersionedRecord};
+use releases::admin::TWO_PHASE_COMMIT;
+use releases::{Release, SupportedConfigs};
+
+use crate::breach::{Breach, Symptom};
+use crate::content::{CommittedBatch, sets_metadata_version};
+use crate::image_replay::ImageReplay;
+use crate::inspection::Inspection;
+use crate::known_failures::Precondition;
+use crate::logs::Logs;
+use crate::metadata_facts::{MIN_ISR, elr};
+use crate::observation::{Observation, Observed, ObservedImage};
+use crate::plain_entries::Key;
+use crate::record_difference::{DifferingRecord, differing_records};
+use crate::violation::Violation;
+
+/// What a check has compared.
+#[derive(Clone, Copy)]
+pub(crate) enum Compared<'a> {
+    Image(ObservedImage<'a>),
+    Snapshot(i64, &'a [VersionedRecord]),
+    EncodedSnapshot(i64, &'a [Vec<u8>]),
+    Other,
+}
+
+/// The earlier steps of the mechanisms that take several.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Mechanisms {
+    /// The time of each violation that has been examined.
+    examined: Vec<Time>,
+    /// The servers before 4.4 that have found bootstrap records in their zero checkpoint.
+    pub(crate) older_servers: BTreeSet<NodeId>,
+    /// Whether one of them has become active on a log without metadata.version, and has written none.
+    pub(crate) is_bootstrap_skipped: bool,
+    /// Whether one of them has written other bootstrap records than those of its zero checkpoint.
+    pub(crate) is_bootstrap_replaced: bool,
+    /// Whether a feature level of a zero checkpoint has got into a node's metadata, from where snapshots spread it.
+    has_unlogged_levels: bool,
+    /// The numbers of the requests that delete ACLs, and have no response yet.
+    acl_deletions: BTreeSet<u32>,
+}
+
+impl Mechanisms {
+    /// Follows an observation, and returns what it has given the checks to compare.
+    #[inline]
+    pub(crate) fn observe<'a>(&mut self, logs: &Logs, observation: &Observation<'a>) -> Compared<'a> {
+        match observation.what {
+            Observed::Image(view) | Observed::Stable(view) | Observed::BrokerImage(view) => {
+                return Compared::Image(view);
+            }
+            Observed::CheckpointContent { id, records, .. } => {
+                return Compared::Snapshot(id.offset, records);
+            }
+            Observed::DiskReplaced => _ = self.older_servers.remove(&observation.node),
+            Observed::Activated(activation)
+                if self.older_servers.contains(&observation.node)
+                    && !committed(logs).any(|(_, record)| sets_metadata_version(record)) =>
+            {
+                if activation.written.iter().any(sets_metadata_version) {
+                    self.is_bootstrap_replaced = true;
+                } else {
+                    self.is_bootstrap_skipped = true;
+                }
+            }
+            _ => {}
+        }
+        Compared::Other
+    }
+
+    /// Like [`Self::observe`], for an inspection.
+    #[inline]
+    pub(crate) fn inspect<'a>(&mut self, event: &Inspection<'a>) -> Compared<'a> {
+        match *event {
+            Inspection::AuditedImage(view) => return Compared::Image(view),
+            Inspection::AuditedSnapshot { end, values, .. } => {
+                return Compared::EncodedSnapshot(end, values);
+            }
+            Inspection::Sent {
+                number,
+                request: Some(ControllerRequest::DeleteAcls(_)),
+                ..
+            } => _ = self.acl_deletions.insert(number),
+            _ => {}
+        }
+        Compared::Other
+    }
+
+    /// Forgets a request, after the checks of its response.
+    #[inline]
+    pub(crate) fn end_inspection(&mut self, event: &Inspection<'_>) {
+        if let Inspection::Received { number, .. } = event {
+            self.acl_deletions.remove(number);
+        }
+    }
+
+    /// The mechanisms of those `violations` that are new since the last call, each with the time of its violation.
+    #[inline]
+    pub(crate) fn examine(
+        &mut self,
+        violations: &[Violation],
+        logs: &Logs,
+        compared: Compared<'_>,
+    ) -> Vec<(Time, Precondition)> {
+        let mut mechanisms = Vec::new();
+        for (index, violation) in violations.iter().enumerate() {
+            // A later violation can take the place of an equal one.
+            if self.examined.get(index) != Some(&violation.at) {
+                let place = index..self.examined.len().min(index + 1);
+                self.examined.splice(place, [violation.at]);
+                let mechanism = self.mechanism_of(violation, logs, compared);
+                mechanisms.extend(mechanism.map(|mechanism| (violation.at, mechanism)));
+            }
+        }
+        mechanisms
+    }
+
+    fn mechanism_of(
+        &mut self,
+        violation: &Violation,
+        logs: &Logs,
+        compared: Compared<'_>,
+    ) -> Option<Precondition> {
+        let is_older_server = violation
+            .node
+            .is_some_and(|node| self.older_servers.contains(&node));
+        let (mechanism, holds) = match (violation.breach.symptom(), &violation.breach) {
+            (
+                Symptom::ImageDiffers
+                | Symptom::ReplayDiffers
+                | Symptom::SnapshotDiffers
+                | Symptom::BrokerImageDiffers,
+                _,
+            ) => return self.mechanism_of_difference(logs, compared),
+            (
+                Symptom::ActiveWithoutVersion
+                | Symptom::RecordBeforeVersion
+                | Symptom::NoVersionCommitted,
+                _,
+            ) => (Precondition::MisreadZeroCheckpoint, self.is_bootstrap_skipped),
+            (Symptom::FormattedRecordLost, _) => {
+                (Precondition::MisreadZeroCheckpoint, is_older_server)
+            }
+            (Symptom::FeaturesDiffer, _) => (
+                Precondition::MisreadZeroCheckpoint,
+                self.has_unlogged_levels || is_older_server && logs.replays().has_local_records,
+            ),
+            (Symptom::OtherResponse | Symptom::RefusedWithEffect, _) => {
+                (Precondition::MisreadAcl, !self.acl_deletions.is_empty())
+            }
+            // These two checks look at nothing but the ELRs that are left while the feature is disabled.
+            (Symptom::StaleElrWhileDisabled | Symptom::CandidatesLostWhileDisabled, _) => {
+                (Precondition::StaleElr, true)
+            }
+            (_, Breach::IneligibleReplicaInElr { offset, .. }) => {
+                (Precondition::StaleElr, has_stale_elr(logs, *offset)?)
+            }
+            (_, Breach::PartitionState { partition, offset, .. }) => (
+                Precondition::ElectedAsRecovered,
+                is_elected_as_recovered(logs, partition, *offset)?,
+            ),
+            _ => return None,
+        };
+        holds.then_some(mechanism)
+    }
+
+    /// The mechanism that accounts for every record in which an image or a snapshot differs from the log.
+    fn mechanism_of_difference(
+        &mut self,
+        logs: &Logs,
+        compared: Compared<'_>,
+    ) -> Option<Precondition> {
+        let records = differences(logs, compared).filter(|records| !records.is_empty())?;
+        let is_kraft_version = |record: &DifferingRecord| {
+            matches!(&record.key, Key::Feature(name) if &**name == KRAFT_VERSION)
+        };
+        let is_unknown_acl = |record: &DifferingRecord| {
+            committed(logs).any(|(_, entry)| {
+                matches!(&entry.record, MetadataRecord::AccessControlEntry(acl)
+                    if acl.operation == TWO_PHASE_COMMIT && record.key == Key::Acl(acl.id))
+            })
+        };
+        let is_unlogged_bootstrap_record = |record: &DifferingRecord| {
+            !record.is_missing
+                && match &record.key {
+                    Key::Feature(_) | Key::Credential(..) => true,
+                    Key::Config(_, _, name) => &**name == MIN_ISR,
+                    _ => false,
+                }
+        };
+        if records.iter().all(is_kraft_version) && has_kraft_version_record(logs) {
+            Some(Precondition::MisreadKRaftVersion)
+        } else if records.iter().all(is_unknown_acl) {
+            Some(Precondition::MisreadAcl)
+        } else if !self.older_servers.is_empty() && records.iter().all(is_unlogged_bootstrap_record)
+        {
+            self.has_unlogged_levels |= records
+                .iter()
+                .any(|record| matches!(record.key, Key::Feature(_)));
+            Some(Precondition::MisreadZeroCheckpoint)
+        } else {
+            None
+        }
+    }
+}
+
+fn committed(logs: &Logs) -> impl Iterator<Item = (i64, &VersionedRecord)> {
+    logs.committed()
+        .iter()
+        .flat_map(CommittedBatch::with_offsets)
+}
+
+fn has_kraft_version_record(logs: &Logs) -> bool {
+    committed(logs).any(|(_, entry)| {
+        matches!(&entry.record, MetadataRecord::FeatureLevel(level) if level.name == KRAFT_VERSION)
+    })
+}
+
+/// The dialect in which to read records whose reader is not known.
+fn newest_dialect() -> Dialect {
+    let [.., newest] = Release::ALL;
+    Dialect::from_rules(&newest.published().rules())
+}
+
+/// The metadata after the committed record at `offset`; `None` if the beginning of the log is unknown.
+fn replay(logs: &Logs, offset: i64, dialect: &Dialect) -> Option<MetadataImage> {
+    let (end, records) = logs.replays().initial_records()?;
+    let start = ImageReplay::from_snapshot(end, records, dialect);
+    (logs.has_all_batches()).then(|| start.image_at(offset, logs.committed(), &[], dialect))
+}
+
+/// The records in which an image or a snapshot differs from the log, except those that some releases leave out by design.
+fn differences(logs: &Logs, compared: Compared<'_>) -> Option<Vec<DifferingRecord>> {
+    let load = |end: i64, records: &[VersionedRecord]| {
+        let dialect = newest_dialect();
+        let image = ImageReplay::from_snapshot(end, records, &dialect).initial_image;
+        (end - 1, image, dialect)
+    };
+    let (offset, actual, dialect) = match compared {
+        Compared::Image(view) => (
+            view.offset,
+            view.image.clone(),
+            Dialect::from_rules(view.rules),
+        ),
+        Compared::Snapshot(end, records) => load(end, records),
+        Compared::EncodedSnapshot(end, values) => {
+            let records = values.iter().map(|value| Schemas::Declared.decode(value));
+            load(end, &records.collect::<Result<Vec<_>, _>>().ok()?)
+        }
+        Compared::Other => return None,
+    };
+    let mut records = differing_records(&replay(logs, offset, &dialect)?, &actual, &dialect);
+    records.retain(|record| match &record.key {
+        Key::Config(kind, _, name) => SupportedConfigs::in_every_release(*kind, name),
+        Key::Other(_) => false,
+        _ => true,
+    });
+    Some(records)
+}
+
+/// Whether the partition that the record at `offset` changes had an ELR already when the feature was last enabled.
+fn has_stale_elr(logs: &Logs, offset: i64) -> Option<bool> {
+    let enables_elr = |(at, entry): &(i64, &VersionedRecord)| {
+        matches!(&entry.record, MetadataRecord::FeatureLevel(level)
+            if *at < offset && level.name == ELIGIBLE_LEADER_REPLICAS_VERSION && level.feature_level > 0)
+    };
+    let (_, entry) = committed(logs).find(|(at, _)| *at == offset)?;
+    let MetadataRecord::PartitionChange(change) = &entry.record else {
+        return None;
+    };
+    let (enabled_at, _) = committed(logs).filter(enables_elr).last()?;
+    let image = replay(logs, enabled_at, &newest_dialect())?;
+    let topic = image.topics().by_id(change.topic_id)?;
+    Some(!elr(topic.partition(change.partition_id)?).is_empty())
+}
+
+/// See [`Precondition::ElectedAsRecovered`]. A record has only the fields that change.
+fn is_elected_as_recovered(logs: &Logs, partition: &str, offset: i64) -> Option<bool> {
+    let image = replay(logs, offset, &newest_dialect())?;
+    let changes = committed(logs).filter_map(|(at, entry)| match &entry.record {
+        MetadataRecord::PartitionChange(change) if at <= offset => {
+            let topic = image.topics().by_id(change.topic_id)?.name();
+            (format!("{topic}-{}", change.partition_id) == partition).then_some(change)
+        }
+        _ => None,
+    });
+    let last = changes.last()?;
+    Some(last.leader >= 0 && last.leader_recovery_state == 0)
+}
