@@ -2,6 +2,7 @@
 //! same symptom. The engine observes the mechanisms of exits.
 
 use std::collections::BTreeSet;
+use std::fmt;
 
 use determinism::Time;
 use image::{Dialect, MetadataImage};
@@ -35,7 +36,7 @@ pub(crate) enum Compared<'a> {
 }
 
 /// The earlier steps of the mechanisms that take several.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Mechanisms {
     /// The time of each violation that has been examined.
     examined: Vec<Time>,
@@ -51,10 +52,21 @@ pub(crate) struct Mechanisms {
     acl_deletions: BTreeSet<u32>,
 }
 
+/// This output is hashed to detect equal simulation states, and no field affects the rest of a run.
+impl fmt::Debug for Mechanisms {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Mechanisms").finish_non_exhaustive()
+    }
+}
+
 impl Mechanisms {
     /// Follows an observation, and returns what it has given the checks to compare.
     #[inline]
-    pub(crate) fn observe<'a>(&mut self, logs: &Logs, observation: &Observation<'a>) -> Compared<'a> {
+    pub(crate) fn observe<'a>(
+        &mut self,
+        logs: &Logs,
+        observation: &Observation<'a>,
+    ) -> Compared<'a> {
         match observation.what {
             Observed::Image(view) | Observed::Stable(view) | Observed::BrokerImage(view) => {
                 return Compared::Image(view);
@@ -147,7 +159,10 @@ impl Mechanisms {
                 | Symptom::RecordBeforeVersion
                 | Symptom::NoVersionCommitted,
                 _,
-            ) => (Precondition::MisreadZeroCheckpoint, self.is_bootstrap_skipped),
+            ) => (
+                Precondition::MisreadZeroCheckpoint,
+                self.is_bootstrap_skipped,
+            ),
             (Symptom::FormattedRecordLost, _) => {
                 (Precondition::MisreadZeroCheckpoint, is_older_server)
             }
@@ -165,7 +180,12 @@ impl Mechanisms {
             (_, Breach::IneligibleReplicaInElr { offset, .. }) => {
                 (Precondition::StaleElr, has_stale_elr(logs, *offset)?)
             }
-            (_, Breach::PartitionState { partition, offset, .. }) => (
+            (
+                _,
+                Breach::PartitionState {
+                    partition, offset, ..
+                },
+            ) => (
                 Precondition::ElectedAsRecovered,
                 is_elected_as_recovered(logs, partition, *offset)?,
             ),
@@ -181,9 +201,7 @@ impl Mechanisms {
         compared: Compared<'_>,
     ) -> Option<Precondition> {
         let records = differences(logs, compared).filter(|records| !records.is_empty())?;
-        let is_kraft_version = |record: &DifferingRecord| {
-            matches!(&record.key, Key::Feature(name) if &**name == KRAFT_VERSION)
-        };
+        let is_kraft_version = |record: &DifferingRecord| matches!(&record.key, Key::Feature(name) if &**name == KRAFT_VERSION);
         let is_unknown_acl = |record: &DifferingRecord| {
             committed(logs).any(|(_, entry)| {
                 matches!(&entry.record, MetadataRecord::AccessControlEntry(acl)

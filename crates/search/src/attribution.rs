@@ -39,11 +39,20 @@ pub fn attribute(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'stati
 /// Returns the causes of each failure: known bugs, or a finding. A failure without causes is new.
 pub fn causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static str>> {
     let names = |causes: Causes| {
-        let general_bug = causes.finding.and_then(|name| KnownFailure::named(name)?.case_of);
+        let general_bug = causes
+            .finding
+            .and_then(|name| KnownFailure::named(name)?.case_of);
         let bugs = causes.bugs.iter().filter(|bug| Some(**bug) != general_bug);
-        causes.finding.into_iter().chain(bugs.map(|bug| bug.id)).collect()
+        causes
+            .finding
+            .into_iter()
+            .chain(bugs.map(|bug| bug.id))
+            .collect()
     };
-    find_causes(simulation, run).into_iter().map(names).collect()
+    find_causes(simulation, run)
+        .into_iter()
+        .map(names)
+        .collect()
 }
 
 #[derive(Default)]
@@ -59,7 +68,9 @@ fn find_causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Causes> {
         return failures.map(|_| Causes::default()).collect();
     }
     let mut search = Attribution::new(simulation, run);
-    failures.map(|(failure, at)| search.causes_of(failure, *at)).collect()
+    failures
+        .map(|(failure, at)| search.causes_of(failure, *at))
+        .collect()
 }
 
 type Bugs = Vec<&'static KnownBug>;
@@ -135,7 +146,9 @@ impl<'a> Attribution<'a> {
         if bugs.is_empty() {
             return (None, bugs);
         }
-        let finding = self.observed_rerun(&bugs).and_then(|run| run.finding_of(failure));
+        let finding = self
+            .observed_rerun(&bugs)
+            .and_then(|run| run.finding_of(failure));
         (finding, bugs)
     }
 
@@ -217,11 +230,7 @@ impl<'a> Attribution<'a> {
     }
 
     /// Whether fixing `bugs` leaves the schedule unchanged, or other schedules reproduce `failure` only while `bugs` are present.
-    fn rules_out_coincidence(
-        &mut self,
-        bugs: &[&'static KnownBug],
-        failure: &Failure,
-    ) -> bool {
+    fn rules_out_coincidence(&mut self, bugs: &[&'static KnownBug], failure: &Failure) -> bool {
         if self.keeps_schedule(bugs) {
             return true;
         }
@@ -348,7 +357,9 @@ impl<'a> Attribution<'a> {
             return Some(vec![failure.clone()]);
         }
         // A run reports every symptom of a safety property, so none of them hides another.
-        let is_wait = LIVENESS_PROPERTIES.iter().any(|property| property.id == failure.id)
+        let is_wait = LIVENESS_PROPERTIES
+            .iter()
+            .any(|property| property.id == failure.id)
             || failure.id == Failure::UNEXPECTED_OUTCOME;
         let remaining = fixed
             .unexplained()
@@ -409,8 +420,8 @@ fn control_failures(
     present_bugs: &[&'static KnownBug],
 ) -> Vec<Failure> {
     let ids: Vec<&str> = present_bugs.iter().map(|bug| bug.id).collect();
-    let runs =
-        (1..=CONTROL_SCHEDULES).filter_map(|schedule| simulation.observed_rerun(&ids, Some(schedule)));
+    let runs = (1..=CONTROL_SCHEDULES)
+        .filter_map(|schedule| simulation.observed_rerun(&ids, Some(schedule)));
     runs.flat_map(|run| Vec::from_iter(run.unexplained().cloned()))
         .collect()
 }

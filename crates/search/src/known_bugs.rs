@@ -182,7 +182,10 @@ impl Rerunnable for RerunnableScenario<'_> {
         let exits = exits.map(|exit| &exit.violation);
         let evidence = Evidence {
             stuck_at: (!is_complete).then(|| run.now()),
-            ..evidence(summary.violations().iter().chain(exits), run.world().events())
+            ..evidence(
+                summary.violations().iter().chain(exits),
+                run.world().events(),
+            )
         };
         Some(Rerun::new(evidence, &summary))
     }

@@ -66,5 +66,6 @@ pub use {judge::ScenarioInputs, shrink::shrink_until, sweep::LostRequests, sweep
 
 #[doc(hidden)]
 pub use crate::compat::{
-    EFFORT, FirstOf, Given, Repeatable, Shrunk, Subject, SweepEnding, bugs_that_exit_first, one_by_one,
+    EFFORT, FirstOf, Given, Repeatable, Shrunk, Subject, SweepEnding, bugs_that_exit_first,
+    one_by_one,
 };

@@ -40,7 +40,11 @@ impl Rerun {
     pub fn new(evidence: Evidence, summary: &CheckSummary) -> Self {
         let findings = evidence.failures.iter().map(|(failure, at)| {
             let held = summary.preconditions_at(*at, failure.exit);
-            Some(KnownFailure::observed(failure.symptom, failure.exit, &held)?.finding?.0)
+            Some(
+                KnownFailure::observed(failure.symptom, failure.exit, &held)?
+                    .finding?
+                    .0,
+            )
         });
         Rerun {
             findings: findings.collect(),

@@ -65,7 +65,9 @@ impl Checker {
     /// Also accepts the known bug of this name, such as `first-level-too-old`.
     pub fn accept(mut self, hazard: &str) -> Self {
         match (Hazard::named(hazard), &mut self.accepted) {
-            (Some(known), AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names)) => names.extend([known.name.to_owned()]),
+            (Some(known), AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names)) => {
+                names.extend([known.name.to_owned()])
+            }
             (Some(_), _) => {}
             (None, _) => self.record_error(format!(
                 "`{hazard}` is no known bug; `kraftsim explain` lists them"

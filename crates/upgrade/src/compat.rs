@@ -1,6 +1,7 @@
-//! Aliases that keep the public names of earlier kraftsim releases compiling. This crate does not use them itself.
+//! Aliases that keep the public names of earlier kraftsim releases compiling. It also has what they accepted on jars.
 
 use determinism::deprecated_aliases;
+use invariants::{CheckSummary, Violation};
 use rehearse::Rehearsal;
 use releases::Release;
 
@@ -9,6 +10,11 @@ pub use crate::profile::{
     ExpectedState as Standing, OutcomeKind as Ending, PathStep as Leg, Transition as Passage,
     UnsupportedOperation as Beyond, fault_names as troubles,
 };
+
+/// The bug for which a path on jars accepts a violation that kraftsim 0.1.3 did not report, although no rerun can confirm it.
+pub(crate) fn bug_on_jars(summary: &CheckSummary, violation: &Violation) -> Option<&'static str> {
+    summary.overlooked_bug(violation).map(|bug| bug.id)
+}
 
 #[doc(hidden)]
 impl Path {

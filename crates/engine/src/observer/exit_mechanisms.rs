@@ -24,8 +24,7 @@ impl MachineObserver<'_> {
         is_refused_start: bool,
     ) -> Vec<Precondition> {
         // Of a real node, only the throwing method is known.
-        let may_be =
-            |other: ExitReason| reason == other || matches!(reason, ExitReason::Thrown(_));
+        let may_be = |other: ExitReason| reason == other || matches!(reason, ExitReason::Thrown(_));
         let may_violate = |assertion| may_be(ExitReason::Assertion(assertion));
         let mechanisms = [
             (
@@ -56,7 +55,8 @@ impl MachineObserver<'_> {
             .filter_map(|(mechanism, holds)| holds.then_some(mechanism))
             .collect();
         // A process replays nothing before it has started, so a refused start is about another file.
-        if matches!(reason, ExitReason::LevelTooOld | ExitReason::LevelTooNew) && !is_refused_start {
+        if matches!(reason, ExitReason::LevelTooOld | ExitReason::LevelTooNew) && !is_refused_start
+        {
             observed.extend(self.mechanisms_of_replay());
         }
         observed
@@ -79,7 +79,10 @@ impl MachineObserver<'_> {
         let is_of_zero_checkpoint = first_unsupported(&uncommitted, rules).is_some()
             || too_new.is_some() && invariants.is_bootstrap_replaced();
         [
-            (Precondition::ReplayedOldLevel, levels.iter().any(is_too_old)),
+            (
+                Precondition::ReplayedOldLevel,
+                levels.iter().any(is_too_old),
+            ),
             (Precondition::ReplayedNewLevel, too_new.is_some()),
             (
                 Precondition::MisreadKRaftVersion,

@@ -1,9 +1,9 @@
 //! The feature levels that the committed log and the files of a node contain, to explain why a process exits.
 
 use invariants::logs::Logs;
+use records::OffsetAndEpoch;
 use records::feature::UnstableFeatureVersions;
 use records::metadata::{MetadataRecord, VersionedRecord};
-use records::OffsetAndEpoch;
 use releases::Rules;
 use world::Machine;
 
@@ -50,7 +50,10 @@ pub(super) fn stored_levels(machine: &Machine, from: i64) -> Levels {
 }
 
 /// The first level that is too new for a release.
-pub(super) fn first_unsupported<'a>(levels: &'a Levels, rules: &Rules) -> Option<&'a (String, i16)> {
+pub(super) fn first_unsupported<'a>(
+    levels: &'a Levels,
+    rules: &Rules,
+) -> Option<&'a (String, i16)> {
     let supported = rules
         .features
         .supported_features(UnstableFeatureVersions::Disabled);

@@ -2,7 +2,6 @@
 
 use determinism::Time;
 use disk::path;
-use invariants::known_failures::Precondition;
 use invariants::{Comparison, Observed, Skip, Subject};
 use node::{Callback, Listener, NodeView, Thread};
 use raft_log::quorum_state::{self, QuorumStateFile};
@@ -224,7 +223,7 @@ impl MachineObserver<'_> {
             {
                 self.results
                     .invariants
-                    .begin_precondition(self.now, Precondition::OlderThanTool);
+                    .record_older_server(self.now, self.id);
             }
             let orders = &mut self.results.callback_orders;
             orders.record(&mut state.last_callbacks, *listener, *callback);

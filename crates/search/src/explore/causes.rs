@@ -47,7 +47,10 @@ impl Exploration {
         outcome: &SeedOutcome,
         violations: impl IntoIterator<Item = &'a Violation>,
     ) -> Vec<Vec<&'static str>> {
-        causes(&self.seed_run(outcome), &evidence(violations, outcome.events))
+        causes(
+            &self.seed_run(outcome),
+            &evidence(violations, outcome.events),
+        )
     }
 }
 

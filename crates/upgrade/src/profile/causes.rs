@@ -218,7 +218,9 @@ impl Outcome {
         violations: &[Violation],
         has_ended_path: impl Fn(&Violation) -> bool,
     ) -> Vec<Vec<&'static str>> {
-        let others = violations.iter().filter(|violation| !has_ended_path(violation));
+        let others = violations
+            .iter()
+            .filter(|violation| !has_ended_path(violation));
         let mut of_others = causes(self, &evidence_of(others.map(timed).collect())).into_iter();
         let of_outcome = LazyCell::new(|| self.causes());
         let causes = violations.iter().map(|violation| {

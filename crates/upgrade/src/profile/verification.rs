@@ -76,16 +76,21 @@ fn judge(outcome: &Outcome, checker: &Checker) -> Judgement {
     if at_end.is_empty() && !outcome.is_expected() {
         let phases = outcome.rehearsal.phases.iter();
         let end = phases.fold(Time::ZERO, |sum, phase| sum + phase.took);
-        let unmet = format!("the path ends with the outcome `{}`", outcome.kind().label());
-        at_end.extend(summary.report_no_progress(end, "LIVE-1", unmet).cloned());
+        let unmet = format!(
+            "the path ends with the outcome `{}`",
+            outcome.kind().label()
+        );
+        at_end.extend(summary.report_unexpected_outcome(end, unmet));
     }
     let mut policy = checker.policy();
     // An exit that is no violation counts through the outcome, for which an unsupported step can excuse it.
     policy.exits = Exits::Violations;
     let mut judgement = Judgement::new(summary, policy);
-    judgement.attribute(Status::Failed, &outcome.bug_overrides().with, |violations| {
-        outcome.causes_of(violations, |violation| at_end.contains(violation))
-    });
+    judgement.attribute(
+        Status::Failed,
+        &outcome.bug_overrides().with,
+        |violations| outcome.causes_of(violations, |violation| at_end.contains(violation)),
+    );
     judgement
 }
 

@@ -1,0 +1,103 @@
+//! Records the preconditions of known failures, and the mechanisms of violations.
+
+use determinism::Time;
+use records::NodeId;
+
+use super::Invariants;
+use crate::inspection::Inspection;
+use crate::known_failures::{
+    BATCH_PRECONDITIONS, Precondition, clears_elr_after_deletion, is_ineffective_kraft_upgrade,
+    repeats_quota_entity,
+};
+use crate::mechanisms::Compared;
+use crate::observation::Observation;
+
+#[doc(hidden)]
+impl Invariants {
+    /// Records that a cluster-wide precondition of a known failure holds from `now` on.
+    pub fn begin_precondition(&mut self, now: Time, precondition: Precondition) {
+        self.reports.summary.begin_period(now, precondition);
+    }
+
+    /// Records that a cluster-wide precondition of a known failure no longer holds.
+    pub fn end_precondition(&mut self, now: Time, precondition: Precondition) {
+        self.reports.summary.end_period(now, precondition);
+    }
+
+    /// Records that a server before 4.4 has found bootstrap records in its zero checkpoint.
+    pub fn record_older_server(&mut self, now: Time, node: NodeId) {
+        self.begin_precondition(now, Precondition::OlderThanTool);
+        self.mechanisms.older_servers.insert(node);
+    }
+
+    /// Whether such a server has become active on a log without metadata.version, and has written none.
+    pub fn is_bootstrap_skipped(&self) -> bool {
+        self.mechanisms.is_bootstrap_skipped
+    }
+
+    /// Whether such a server has written other bootstrap records than those of its zero checkpoint.
+    pub fn is_bootstrap_replaced(&self) -> bool {
+        self.mechanisms.is_bootstrap_replaced
+    }
+
+    /// Runs after the checks of an observation, which has committed the batches from index `first_new_batch` on.
+    #[inline]
+    pub(super) fn observe_preconditions(
+        &mut self,
+        now: Time,
+        observation: &Observation<'_>,
+        first_new_batch: usize,
+    ) {
+        let compared = self.mechanisms.observe(&self.logs, observation);
+        self.record_mechanisms(compared);
+        let log = self.logs.committed();
+        let (old_batches, new_batches) = log.split_at(first_new_batch);
+        if new_batches.is_empty() {
+            return;
+        }
+        let of_batches = BATCH_PRECONDITIONS
+            .map(|(precondition, holds)| (precondition, new_batches.iter().any(holds)));
+        let is_ineffective = |batch| is_ineffective_kraft_upgrade(batch, old_batches);
+        let of_log = [
+            (
+                Precondition::ClearedElrAfterDeletion,
+                clears_elr_after_deletion(log, first_new_batch),
+            ),
+            (
+                Precondition::KRaftVersionTooEarly,
+                new_batches.iter().any(is_ineffective),
+            ),
+        ];
+        for (precondition, holds) in of_batches.into_iter().chain(of_log) {
+            if holds {
+                self.begin_precondition(now, precondition);
+            }
+        }
+    }
+
+    /// Runs after the checks of an inspection.
+    #[inline]
+    pub(super) fn inspect_preconditions(&mut self, now: Time, event: &Inspection<'_>) {
+        if let Inspection::RequestArrived { request, .. } = *event
+            && repeats_quota_entity(request)
+        {
+            self.begin_precondition(now, Precondition::RepeatedQuotaEntity);
+        }
+        let compared = self.mechanisms.inspect(event);
+        self.record_mechanisms(compared);
+        self.mechanisms.end_inspection(event);
+    }
+
+    /// Records the mechanism of each new violation, for its moment only.
+    #[inline]
+    pub(super) fn record_mechanisms(&mut self, compared: Compared<'_>) {
+        let violations = self.reports.summary.violations();
+        if violations.is_empty() {
+            return;
+        }
+        for (at, mechanism) in self.mechanisms.examine(violations, &self.logs, compared) {
+            self.begin_precondition(at, mechanism);
+            self.end_precondition(at, mechanism);
+        }
+    }
+}
