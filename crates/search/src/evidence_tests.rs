@@ -139,10 +139,8 @@ fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter
             "controllers 1 2 3; quorum static; format all; start all; run 12s; {}",
             steps.join("; ")
         );
-        preconditions_hold(
-            "voter-of-a-lost-directory",
-            &summary_of(&commands).preconditions_at(at, None),
-        )
+        let held = summary_of(&commands).preconditions_at(at, None);
+        held.contains(&Precondition::KRaftVersionUpgrade)
     };
     assert!(explains(&[reformat, upgrade], Time::MAX));
     assert!(!explains(&[reformat, upgrade], Time::from_secs(12)));

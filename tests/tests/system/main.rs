@@ -87,6 +87,7 @@ mod terms;
 mod timing_races;
 mod tool_tables;
 mod typos;
+mod unannounced_bugs;
 mod unreadable_files;
 mod unsupported_configs;
 mod upgrade_docs;

@@ -129,8 +129,8 @@ impl Outcome {
     }
 
     /// Attributes `failure` to a node that was reformatted during an outage, and adds the causes of that outage. `None` if there is no
-    /// such step, if the outage has no known cause, if the failure has no known cause on the path without that step, or if a rerun
-    /// without injected bugs (`as_released`) lacks the failure.
+    /// such step, if the outage has no known cause, or if a rerun without injected bugs (`as_released`) lacks the failure. If the path
+    /// fails in the same way without reformatting, the causes are those of that path.
     fn causes_before_reformat_during_outage(
         &self,
         failure: &Failure,
@@ -146,11 +146,13 @@ impl Outcome {
         })?;
         let remaining_depth = remaining_depth.checked_sub(1)?;
         let mut path = self.path.clone();
-        path.steps_mut().remove(reformat_index);
+        let later_steps = path.steps_mut().split_off(reformat_index).into_iter();
+        path.steps_mut()
+            .extend(later_steps.filter(|entry| !matches!(entry.step, Step::Reformat(_))));
         if path.check().is_ok() {
-            let without_step = self.rerun_in(&path, self.topology);
-            if evidence_of(without_step.failures()).has(failure) {
-                without_step.find_causes(remaining_depth)?;
+            let without_reformats = self.rerun_in(&path, self.topology);
+            if evidence_of(without_reformats.failures()).has(failure) {
+                return without_reformats.find_causes(remaining_depth);
             }
         }
         path.steps_mut().truncate(reformat_index);

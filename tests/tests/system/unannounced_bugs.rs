@@ -1,0 +1,263 @@
+//! Tests that a known bug excuses only itself. Each is put into a release that is said to lack it, as by a regression in Kafka, and
+//! no other known bug or finding may then be named for what it causes.
+
+use invariants::Symptom;
+use invariants::known_failures::KnownFailure;
+use kraftsim::property::{Checker, Generator, UpgradePath};
+use kraftsim_tests::bug_search::read_searches;
+use kraftsim_tests::museum::{RESULTS, search_target};
+use kraftsim_tests::tier;
+use rayon::prelude::*;
+use releases::{KNOWN_BUGS, KnownBug, Release};
+use simulator::explore::{Exploration, Profile};
+use simulator::judge::{AcceptedBugs, Judgement, RunResult, Status};
+use simulator::run::BugOverrides;
+use simulator::scenario::run::Options;
+use simulator::scenario::{Scenario, parse};
+use simulator::search::{Failure, InputFiles, ScenarioInputs, Signature};
+
+use crate::stored::without_lines;
+use crate::support::read_repo_file;
+
+/// Each failure of a run with its causes.
+type Attributed = Vec<(Failure, Vec<&'static str>)>;
+
+fn unannounced(bug: &KnownBug) -> BugOverrides {
+    BugOverrides::default().with_unannounced(bug)
+}
+
+fn announced(bug: &KnownBug) -> BugOverrides {
+    BugOverrides {
+        with: vec![bug.id.to_owned()],
+        without: Vec::new(),
+    }
+}
+
+fn fixed(bug: &KnownBug) -> BugOverrides {
+    BugOverrides {
+        with: Vec::new(),
+        without: vec![bug.id.to_owned()],
+    }
+}
+
+fn attributed(judgement: &Judgement) -> Attributed {
+    let statuses = [
+        Status::Failed,
+        Status::Accepted,
+        Status::Expected,
+        Status::Warning,
+    ];
+    let entries = statuses
+        .into_iter()
+        .flat_map(|status| judgement.with_status(status));
+    entries
+        .map(|entry| (Failure::of(&entry.violation), entry.causes.clone().unwrap()))
+        .collect()
+}
+
+fn judge_scenario(scenario: &Scenario, release: Option<Release>, bugs: BugOverrides) -> Attributed {
+    let mut options = Options::default().with_bug_overrides(bugs);
+    options.release = release;
+    let judgement = ScenarioInputs::new(scenario, &options, &InputFiles::new()).judge_up_to_error();
+    judgement.map_or_else(|_| Vec::new(), |judgement| attributed(&judgement))
+}
+
+fn judge_path(path: &UpgradePath, bugs: BugOverrides) -> Judgement {
+    let verdict = Checker::of(AcceptedBugs::All, bugs).verdict(path);
+    verdict.map(|verdict| verdict.judgement).unwrap_or_default()
+}
+
+/// The results of several runs with one bug.
+#[derive(Default)]
+struct Tally {
+    /// The number of failures that the bug has caused.
+    caused: usize,
+    misnamed: Vec<String>,
+}
+
+impl Tally {
+    /// Checks those failures of a run that `is_caused` by the unannounced bug.
+    fn of(run: &str, failures: Attributed, is_caused: impl Fn(&Failure) -> bool) -> Self {
+        let caused: Attributed = failures
+            .into_iter()
+            .filter(|(failure, _)| is_caused(failure))
+            .collect();
+        let named = caused.iter().filter(|(_, causes)| !causes.is_empty());
+        Tally {
+            misnamed: named
+                .map(|(failure, causes)| format!("{run}: {failure:?} is {causes:?}"))
+                .collect(),
+            caused: caused.len(),
+        }
+    }
+
+    /// Other known bugs are at work in a random run too, so a judge that knows about `bug` says which failures are its own.
+    fn of_random_run(
+        run: &str,
+        bug: &KnownBug,
+        judge: impl Fn(BugOverrides) -> Attributed,
+    ) -> Self {
+        let failures = judge(unannounced(bug));
+        if failures.is_empty() {
+            return Tally::default();
+        }
+        let informed = judge(announced(bug));
+        Tally::of(&format!("{bug}, {run}"), failures, |failure| {
+            let mut equal = informed
+                .iter()
+                .filter(|(other, _)| other == failure)
+                .peekable();
+            equal.peek().is_some() && equal.all(|(_, causes)| *causes == [bug.id])
+        })
+    }
+
+    fn add(mut self, other: Tally) -> Self {
+        self.caused += other.caused;
+        self.misnamed.extend(other.misnamed);
+        self
+    }
+
+    #[track_caller]
+    fn assert_all_unnamed(&self, at_least: usize) {
+        assert!(self.misnamed.is_empty(), "{}", self.misnamed.join("\n"));
+        assert!(self.caused >= at_least, "{} failures", self.caused);
+    }
+}
+
+fn bugs_with_symptoms() -> impl Iterator<Item = &'static KnownBug> {
+    KNOWN_BUGS
+        .iter()
+        .filter(|bug| KnownFailure::of(bug).is_some())
+}
+
+#[test]
+fn no_bug_of_the_museum_is_named_as_another() {
+    let with_scenario = bugs_with_symptoms().filter_map(|bug| Some((bug, bug.scenario?)));
+    let tallies = tier::sample(4, with_scenario)
+        .into_par_iter()
+        .map(|(bug, path)| {
+            let text = without_lines(&read_repo_file(path), &format!("with {bug}"));
+            let by_newer_tool = text.replace("\nformat all\n", "\nformat all with 4.4.0\n");
+            // The scenario's own releases reach the bug for certain. The newest has other known bugs, and the last run has a finding.
+            let runs = [
+                (&text, None),
+                (&text, Some(Release::V4_4_0)),
+                (&by_newer_tool, Some(Release::V4_3_1)),
+            ];
+            let runs = runs.map(|(text, release)| {
+                let scenario = parse(text).unwrap();
+                let reference = judge_scenario(&scenario, release, fixed(bug));
+                let failures = judge_scenario(&scenario, release, unannounced(bug));
+                Tally::of(&format!("{bug} on {release:?}"), failures, |failure| {
+                    Signature::of(bug).matches(failure)
+                        && reference.iter().all(|(other, _)| other != failure)
+                })
+            });
+            runs.into_iter().fold(Tally::default(), Tally::add)
+        });
+    tallies
+        .reduce(Tally::default, Tally::add)
+        .assert_all_unnamed(tier::by_tier(4, 150, 150));
+}
+
+/// A snapshot has replaced the record of the first level, which is the finding's workaround, or it has not.
+#[test]
+fn a_stale_bootstrap_file_is_not_taken_for_an_old_record_in_the_log() {
+    for (history, without_regression) in [
+        ("Snapshots", RunResult::Passed),
+        ("None", RunResult::KnownBug),
+    ] {
+        let text = format!(
+            "on 3.9.2; level 3.3-IV0; voters 1; history {history}; no-clients; upgrade metadata.version=3.9-IV0; roll 4.4.0"
+        );
+        let path = UpgradePath::parse(1, &text).unwrap();
+        assert_eq!(
+            judge_path(&path, BugOverrides::default()).result(),
+            without_regression,
+            "{text}"
+        );
+        let judgement = judge_path(&path, unannounced(KnownBug::KAFKA_19192));
+        assert_eq!(judgement.result(), RunResult::Failed, "{judgement}");
+        assert!(judgement.known_bugs().is_empty(), "{judgement}");
+    }
+}
+
+#[test]
+fn a_bug_that_exits_before_a_finding_can_is_named_with_it() {
+    let text = "on 3.9.2; level 3.3-IV0; voters 1; history None; no-clients; upgrade metadata.version=3.9-IV0; roll 4.0.0";
+    let judgement = judge_path(
+        &UpgradePath::parse(1, text).unwrap(),
+        BugOverrides::default(),
+    );
+    assert_eq!(
+        attributed(&judgement)[0].1,
+        ["first-level-too-old", "KAFKA-19192"]
+    );
+}
+
+#[test]
+fn a_lost_voter_explains_an_outage_only_if_the_others_are_no_majority() {
+    let causes = |outage: &str| {
+        let text = format!(
+            "version 3\ncontrollers 1 2 3\nquorum static\nformat all\nstart all\nrun 12s\nstop 3\nformat 3 again\nstart 3\nrun 1s\n\
+             upgrade-feature kraft.version 1\nrun 2s\n{outage} else LIVE-1\n"
+        );
+        let mut failures = judge_scenario(&parse(&text).unwrap(), None, BugOverrides::default());
+        let (failure, causes) = failures.remove(0);
+        assert_eq!(failure.symptom, Symptom::NoActiveController);
+        causes
+    };
+    assert_eq!(
+        causes("stop 2\nrun 10s\nrun until active within 10s"),
+        ["voter-of-a-lost-directory"]
+    );
+    assert!(causes("crash all\nstart all\nrun until active within 1ms").is_empty());
+}
+
+/// The recorded seed of each bug, and in the long tier those after it, run with all known bugs of their release.
+#[test]
+#[cfg(feature = "full-tests")]
+fn no_bug_is_named_as_another_in_random_runs() {
+    let searches = read_searches(RESULTS).unwrap();
+    let hits: Vec<_> = bugs_with_symptoms()
+        .filter_map(|bug| Some((bug, searches.get(bug.id)?.median.as_ref()?)))
+        .filter_map(|(bug, hit)| Some((bug, hit, hit.profile.parse::<Profile>().ok()?)))
+        .collect();
+    let tallies = hits.into_par_iter().flat_map(|(bug, hit, profile)| {
+        let releases = search_target(bug).releases(&hit.profile);
+        let seeds = hit.seed..hit.seed + tier::by_tier(1, 1, 40);
+        seeds.into_par_iter().map(move |seed| {
+            Tally::of_random_run(&format!("{} {seed}", hit.profile), bug, |bugs| {
+                let exploration = Exploration::new(profile, &releases, bugs).unwrap();
+                let outcome = exploration.run_seed(seed);
+                let violations = outcome.check_summary().violations();
+                let failures = violations.iter().map(Failure::of);
+                failures
+                    .zip(exploration.causes_of(&outcome, violations))
+                    .collect()
+            })
+        })
+    });
+    tallies
+        .reduce(Tally::default, Tally::add)
+        .assert_all_unnamed(30);
+}
+
+#[test]
+#[cfg(feature = "long-tests")]
+fn no_bug_is_named_as_another_on_upgrade_paths() {
+    let generator = Generator::new([Release::V3_9_2], [Release::V4_4_0]).latest();
+    let bugs: Vec<_> = bugs_with_symptoms()
+        .filter(|bug| !bug.is_in(Release::V4_4_0))
+        .collect();
+    let tallies = (0..30 * bugs.len()).into_par_iter().map(|index| {
+        let (bug, seed) = (bugs[index % bugs.len()], index as u64);
+        let path = generator.generate(seed).unwrap();
+        Tally::of_random_run(&path.to_text(), bug, |bugs| {
+            attributed(&judge_path(&path, bugs))
+        })
+    });
+    tallies
+        .reduce(Tally::default, Tally::add)
+        .assert_all_unnamed(50);
+}
