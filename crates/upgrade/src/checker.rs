@@ -9,7 +9,6 @@ use invariants::{CustomInvariant, Symptom};
 use node::ExitReason;
 use releases::Rules;
 
-use crate::compat;
 use crate::error::Error;
 use crate::execution::Execution;
 use crate::hazard::Hazard;
@@ -206,11 +205,12 @@ impl Checker {
     pub(crate) fn judge(&self, execution: Execution<'_>) -> Verdict {
         let mut judgement = execution.judge(self.policy());
         judgement.attribute(Status::Failed, &self.bugs.with, |violations| {
-            let mut all_causes = causes(&execution, &evidence(violations, execution.events()));
+            let mut all_causes = if execution.path.has_jars() {
+                execution.causes_on_jars(violations)
+            } else {
+                causes(&execution, &evidence(violations, execution.events()))
+            };
             for (causes, violation) in all_causes.iter_mut().zip(violations) {
-                if execution.path.has_jars() {
-                    causes.extend(compat::bug_on_jars(&execution.summary, violation));
-                }
                 if is_harmless_epoch_loss(&execution, violation, causes) {
                     *causes = vec![FORGOTTEN_OLD_EPOCHS];
                 }

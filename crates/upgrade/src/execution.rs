@@ -30,7 +30,7 @@ pub(crate) struct Execution<'a> {
     /// The end time and the fault of each step that was begun.
     pub(crate) executed: Vec<(Time, Option<InjectedFault>)>,
     pub(crate) cluster: Cluster,
-    pub(crate) summary: CheckSummary,
+    summary: CheckSummary,
 }
 
 impl<'a> Execution<'a> {
@@ -89,6 +89,16 @@ impl<'a> Execution<'a> {
 
     pub(crate) fn events(&self) -> u64 {
         self.cluster.run.world().events()
+    }
+
+    /// The causes of violations of a path on Kafka's jars: those that `kraftsim run` finds for its scenario.
+    pub(crate) fn causes_on_jars(
+        &self,
+        violations: &[invariants::Violation],
+    ) -> Vec<Vec<&'static str>> {
+        let (script, _) = self.cluster.clone().into_script();
+        let scenario = scenario::Scenario::from_commands("", &script).in_version(scenario::VERSION);
+        search::RunOnJars::causes_in(&scenario, &self.summary, violations)
     }
 
     /// Whether every process that ended was stopped cleanly.

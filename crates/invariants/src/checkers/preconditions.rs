@@ -4,12 +4,12 @@ use determinism::Time;
 use records::NodeId;
 
 use super::Invariants;
+use crate::finding_mechanisms::Compared;
 use crate::inspection::Inspection;
 use crate::known_failures::{
     BATCH_PRECONDITIONS, Precondition, clears_elr_after_deletion, is_ineffective_kraft_upgrade,
     repeats_quota_entity,
 };
-use crate::mechanisms::Compared;
 use crate::observation::Observation;
 
 #[doc(hidden)]
@@ -27,17 +27,17 @@ impl Invariants {
     /// Records that a server before 4.4 has found bootstrap records in its zero checkpoint.
     pub fn record_older_server(&mut self, now: Time, node: NodeId) {
         self.begin_precondition(now, Precondition::OlderThanTool);
-        self.mechanisms.older_servers.insert(node);
+        self.findings.older_servers.insert(node);
     }
 
     /// Whether such a server has become active on a log without metadata.version, and has written none.
     pub fn is_bootstrap_skipped(&self) -> bool {
-        self.mechanisms.is_bootstrap_skipped
+        self.findings.is_bootstrap_skipped
     }
 
     /// Whether such a server has written other bootstrap records than those of its zero checkpoint.
     pub fn is_bootstrap_replaced(&self) -> bool {
-        self.mechanisms.is_bootstrap_replaced
+        self.findings.is_bootstrap_replaced
     }
 
     /// Runs after the checks of an observation, which has committed the batches from index `first_new_batch` on.
@@ -48,7 +48,7 @@ impl Invariants {
         observation: &Observation<'_>,
         first_new_batch: usize,
     ) {
-        let compared = self.mechanisms.observe(&self.logs, observation);
+        let compared = self.findings.observe(&self.logs, observation);
         self.record_mechanisms(compared);
         let log = self.logs.committed();
         let (old_batches, new_batches) = log.split_at(first_new_batch);
@@ -83,9 +83,9 @@ impl Invariants {
         {
             self.begin_precondition(now, Precondition::RepeatedQuotaEntity);
         }
-        let compared = self.mechanisms.inspect(event);
+        let compared = self.findings.inspect(event);
         self.record_mechanisms(compared);
-        self.mechanisms.end_inspection(event);
+        self.findings.end_inspection(event);
     }
 
     /// Records the mechanism of each new violation, for its moment only.
@@ -95,7 +95,7 @@ impl Invariants {
         if violations.is_empty() {
             return;
         }
-        for (at, mechanism) in self.mechanisms.examine(violations, &self.logs, compared) {
+        for (at, mechanism) in self.findings.examine(violations, &self.logs, compared) {
             self.begin_precondition(at, mechanism);
             self.end_precondition(at, mechanism);
         }

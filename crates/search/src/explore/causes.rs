@@ -13,6 +13,7 @@ use super::outcome::SeedOutcome;
 use crate::attribution::{attribute, causes};
 use crate::failure::Failure;
 use crate::known_bugs::evidence;
+use crate::real_nodes::RunOnJars;
 use crate::rerunnable::{Evidence, Rerun, Rerunnable};
 
 /// How long a rerun continues past the last sign of a failure in the original run.
@@ -47,9 +48,14 @@ impl Exploration {
         outcome: &SeedOutcome,
         violations: impl IntoIterator<Item = &'a Violation>,
     ) -> Vec<Vec<&'static str>> {
+        let violations: Vec<_> = violations.into_iter().cloned().collect();
+        if !violations.is_empty() && self.releases().any(releases::Release::runs_on_jars) {
+            let scenario = outcome.scenario_with_all_violations();
+            return RunOnJars::causes_in(&scenario, outcome.check_summary(), &violations);
+        }
         causes(
             &self.seed_run(outcome),
-            &evidence(violations, outcome.events),
+            &evidence(&violations, outcome.events),
         )
     }
 }

@@ -37,7 +37,7 @@ pub(crate) enum Compared<'a> {
 
 /// The earlier steps of the mechanisms that take several.
 #[derive(Clone, Default)]
-pub(crate) struct Mechanisms {
+pub(crate) struct FindingMechanisms {
     /// The time of each violation that has been examined.
     examined: Vec<Time>,
     /// The servers before 4.4 that have found bootstrap records in their zero checkpoint.
@@ -53,13 +53,13 @@ pub(crate) struct Mechanisms {
 }
 
 /// This output is hashed to detect equal simulation states, and no field affects the rest of a run.
-impl fmt::Debug for Mechanisms {
+impl fmt::Debug for FindingMechanisms {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Mechanisms").finish_non_exhaustive()
+        f.debug_struct("FindingMechanisms").finish_non_exhaustive()
     }
 }
 
-impl Mechanisms {
+impl FindingMechanisms {
     /// Follows an observation, and returns what it has given the checks to compare.
     #[inline]
     pub(crate) fn observe<'a>(
