@@ -1,6 +1,8 @@
 //! Tests that a known bug excuses only itself. Each is put into a release that is said to lack it, as by a regression in Kafka, and
 //! no other known bug or finding may then be named for what it causes.
 
+use std::collections::BTreeSet;
+
 use invariants::Symptom;
 use invariants::known_failures::KnownFailure;
 use kraftsim::property::{Checker, Generator, UpgradePath};
@@ -12,9 +14,9 @@ use releases::{KNOWN_BUGS, KnownBug, Release};
 use simulator::explore::{Exploration, Profile};
 use simulator::judge::{AcceptedBugs, Judgement, RunResult, Status};
 use simulator::run::BugOverrides;
-use simulator::scenario::run::Options;
+use simulator::scenario::run::{Options, attempt};
 use simulator::scenario::{Scenario, parse};
-use simulator::search::{Failure, InputFiles, ScenarioInputs, Signature};
+use simulator::search::{Failure, InputFiles, Signature, named_causes};
 
 use crate::stored::without_lines;
 use crate::support::read_repo_file;
@@ -55,11 +57,32 @@ fn attributed(judgement: &Judgement) -> Attributed {
         .collect()
 }
 
-fn judge_scenario(scenario: &Scenario, release: Option<Release>, bugs: BugOverrides) -> Attributed {
-    let mut options = Options::default().with_bug_overrides(bugs);
-    options.release = release;
-    let judgement = ScenarioInputs::new(scenario, &options, &InputFiles::new()).judge_up_to_error();
-    judgement.map_or_else(|_| Vec::new(), |judgement| attributed(&judgement))
+/// The failures that a scenario has only with the unannounced `bug`, and that it is known to cause.
+fn failures_of_bug(scenario: &Scenario, release: Option<Release>, bug: &KnownBug) -> Attributed {
+    let run = |bugs| {
+        let mut options = Options::default().with_bug_overrides(bugs);
+        options.release = release;
+        let (run, _) = attempt(scenario, &options, &mut |_| Err(String::new()))?;
+        let summary = run.check_summary();
+        let exits = summary.process_exits.iter().map(|exit| &exit.violation);
+        let all = summary.violations().iter().chain(exits);
+        let listed = all.filter(|violation| Signature::of(bug).matches(&Failure::of(violation)));
+        let violations: Vec<_> = listed.cloned().collect();
+        (!violations.is_empty()).then(|| (violations, options, run.world().events()))
+    };
+    let Some((mut violations, options, events)) = run(unannounced(bug)) else {
+        return Vec::new();
+    };
+    let (reference, ..) = run(fixed(bug)).unwrap_or_default();
+    let mut seen: BTreeSet<_> = reference.iter().map(Failure::of).collect();
+    violations.retain(|violation| seen.insert(Failure::of(violation)));
+    let causes = named_causes(
+        scenario,
+        &options,
+        &InputFiles::new(),
+        (&violations, events),
+    );
+    violations.iter().map(Failure::of).zip(causes).collect()
 }
 
 fn judge_path(path: &UpgradePath, bugs: BugOverrides) -> Judgement {
@@ -132,32 +155,32 @@ fn bugs_with_symptoms() -> impl Iterator<Item = &'static KnownBug> {
 
 #[test]
 fn no_bug_of_the_museum_is_named_as_another() {
-    let with_scenario = bugs_with_symptoms().filter_map(|bug| Some((bug, bug.scenario?)));
+    let long_scenarios = read_repo_file("tests/long-scenarios.txt");
+    let is_long = |path: &str| long_scenarios.lines().any(|long| path.ends_with(long));
+    let with_scenario = bugs_with_symptoms()
+        .filter_map(|bug| Some((bug, bug.scenario?)))
+        .filter(|(_, path)| !(tier::IS_DEFAULT && is_long(path)));
     let tallies = tier::sample(4, with_scenario)
         .into_par_iter()
         .map(|(bug, path)| {
             let text = without_lines(&read_repo_file(path), &format!("with {bug}"));
+            // The scenario's own releases reach the bug for certain, and the newest has other known bugs.
+            let mut runs = vec![(text.clone(), None)];
+            if !text.contains("\nrelease 4.4.0\n") && text.contains("\nrelease ") {
+                runs.push((text.clone(), Some(Release::V4_4_0)));
+            }
+            // This meets the precondition of the finding that has the most symptoms.
             let by_newer_tool = text.replace("\nformat all\n", "\nformat all with 4.4.0\n");
-            // The scenario's own releases reach the bug for certain. The newest has other known bugs, and the last run has a finding.
-            let runs = [
-                (&text, None),
-                (&text, Some(Release::V4_4_0)),
-                (&by_newer_tool, Some(Release::V4_3_1)),
-            ];
-            let runs = runs.map(|(text, release)| {
-                let scenario = parse(text).unwrap();
-                let reference = judge_scenario(&scenario, release, fixed(bug));
-                let failures = judge_scenario(&scenario, release, unannounced(bug));
-                Tally::of(&format!("{bug} on {release:?}"), failures, |failure| {
-                    Signature::of(bug).matches(failure)
-                        && reference.iter().all(|(other, _)| other != failure)
-                })
+            runs.extend((by_newer_tool != text).then_some((by_newer_tool, Some(Release::V4_3_1))));
+            let tallies = runs.into_iter().map(|(text, release)| {
+                let failures = failures_of_bug(&parse(&text).unwrap(), release, bug);
+                Tally::of(&format!("{bug} on {release:?}"), failures, |_| true)
             });
-            runs.into_iter().fold(Tally::default(), Tally::add)
+            tallies.fold(Tally::default(), Tally::add)
         });
     tallies
         .reduce(Tally::default, Tally::add)
-        .assert_all_unnamed(tier::by_tier(4, 150, 150));
+        .assert_all_unnamed(tier::by_tier(2, 80, 80));
 }
 
 /// A snapshot has replaced the record of the first level, which is the finding's workaround, or it has not.
@@ -168,7 +191,7 @@ fn a_stale_bootstrap_file_is_not_taken_for_an_old_record_in_the_log() {
         ("None", RunResult::KnownBug),
     ] {
         let text = format!(
-            "on 3.9.2; level 3.3-IV0; voters 1; history {history}; no-clients; upgrade metadata.version=3.9-IV0; roll 4.4.0"
+            "on 3.9.2; level 4; voters 1; history {history}; no-clients; upgrade metadata.version=3.9-IV0; roll 4.4.0"
         );
         let path = UpgradePath::parse(1, &text).unwrap();
         assert_eq!(
@@ -184,7 +207,7 @@ fn a_stale_bootstrap_file_is_not_taken_for_an_old_record_in_the_log() {
 
 #[test]
 fn a_bug_that_exits_before_a_finding_can_is_named_with_it() {
-    let text = "on 3.9.2; level 3.3-IV0; voters 1; history None; no-clients; upgrade metadata.version=3.9-IV0; roll 4.0.0";
+    let text = "on 3.9.2; level 4; voters 1; history None; no-clients; upgrade metadata.version=3.9-IV0; roll 4.0.0";
     let judgement = judge_path(
         &UpgradePath::parse(1, text).unwrap(),
         BugOverrides::default(),
@@ -202,7 +225,7 @@ fn a_lost_voter_explains_an_outage_only_if_the_others_are_no_majority() {
             "version 3\ncontrollers 1 2 3\nquorum static\nformat all\nstart all\nrun 12s\nstop 3\nformat 3 again\nstart 3\nrun 1s\n\
              upgrade-feature kraft.version 1\nrun 2s\n{outage} else LIVE-1\n"
         );
-        let mut failures = judge_scenario(&parse(&text).unwrap(), None, BugOverrides::default());
+        let mut failures = attributed(&kraftsim::judge(&text).unwrap());
         let (failure, causes) = failures.remove(0);
         assert_eq!(failure.symptom, Symptom::NoActiveController);
         causes
