@@ -2,7 +2,6 @@
 
 use determinism::Time;
 use disk::path;
-use invariants::known_failures::Precondition;
 use invariants::{Comparison, Observed, Skip, Subject};
 use node::{Callback, Listener, NodeView, Thread};
 use raft_log::quorum_state::{self, QuorumStateFile};
@@ -226,7 +225,7 @@ impl MachineObserver<'_> {
             {
                 self.results
                     .invariants
-                    .begin_precondition(self.now, Precondition::OlderThanTool);
+                    .record_older_server(self.now, self.id);
             }
             let invariants = &mut self.results.invariants;
             invariants.record_callback(self.id, *listener, *callback);

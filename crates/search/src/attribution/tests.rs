@@ -1,3 +1,5 @@
+use std::collections::BTreeSet;
+
 use invariants::Symptom::{self, *};
 use node::ExitReason;
 
@@ -6,7 +8,7 @@ use super::*;
 fn run(symptoms: &[Symptom], events: u64) -> Evidence {
     let failure = |symptom: &Symptom| {
         let exit = (*symptom == ProcessExits).then_some(ExitReason::BatchTooLarge);
-        Failure::unlabelled("X-1", *symptom, exit)
+        Failure::unlabelled("LIVE-3", *symptom, exit)
     };
     Evidence {
         failures: symptoms
@@ -178,44 +180,18 @@ fn a_finding_is_the_cause_only_if_its_preconditions_hold_without_injected_bugs()
     assert!(simulation.causes().is_empty());
 }
 
-/// A run whose process exits at the given time. With KAFKA-19192 fixed, the same exit occurs at 5 s, caused by a finding.
-struct ExitingRun(Time);
-
-impl Rerunnable for ExitingRun {
-    fn may_reach(&self, bug: &KnownBug) -> bool {
-        bug.id == "KAFKA-19192"
-    }
-
-    fn loses_unsynced_tail(&self) -> bool {
-        false
-    }
-
-    fn mutants(&self) -> Vec<&'static str> {
-        Vec::new()
-    }
-
-    fn rerun(&self, without: &[&str], _: Option<u64>) -> Option<Evidence> {
-        let mut run = run(&[ProcessExits], 9);
-        run.failures[0].0.exit = Some(ExitReason::LevelTooOld);
-        if without.is_empty() {
-            run.failures[0].1 = self.0;
-        }
-        Some(run)
-    }
-
-    fn circumstances(&self) -> BTreeSet<Precondition> {
-        [Precondition::OldFirstLevel].into()
-    }
-}
-
 #[test]
-fn a_finding_does_not_hide_a_bug_with_the_same_exit() {
-    let causes = |seconds| {
-        let simulation = ExitingRun(Time::from_secs(seconds));
-        causes(&simulation, &simulation.rerun(&[], None).unwrap()).remove(0)
+fn a_common_symptom_is_new_if_other_schedules_have_it_without_known_bugs() {
+    let causes = |symptom_of: SymptomFn, other_schedule_symptom| {
+        let simulation = MockRun {
+            other_schedule_symptom,
+            ..MockRun::new(&[B], symptom_of)
+        };
+        simulation.causes()
     };
-    assert_eq!(causes(1), ["first-level-too-old", "KAFKA-19192"]);
-    assert_eq!(causes(5), ["first-level-too-old"]);
+    let lucky: SymptomFn = |has| has(B).then_some(NodeBehind);
+    assert_eq!(causes(lucky, None), [B].into());
+    assert_eq!(causes(lucky, Some(NodeBehind)), [].into());
 }
 
 #[test]
