@@ -64,7 +64,9 @@ impl Checker {
     /// Also accepts the known bug of this name, such as `first-level-too-old`.
     pub fn accept(mut self, hazard: &str) -> Self {
         match (Hazard::named(hazard), &mut self.accepted) {
-            (Some(known), AcceptedBugs::Only(names)) => names.extend([known.name.to_owned()]),
+            (Some(known), AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names)) => {
+                names.extend([known.name.to_owned()])
+            }
             (Some(_), _) => {}
             (None, _) => self.record_error(format!(
                 "`{hazard}` is no known bug; `kraftsim explain` lists them"
@@ -76,7 +78,7 @@ impl Checker {
     /// Also accepts the violations with this [`invariants::signature`] if a node runs real Kafka jars, where causes are unknown.
     pub fn accept_signature(mut self, signature: &str) -> Self {
         self.accepted_signatures.push(signature.to_owned());
-        if let AcceptedBugs::Only(names) = &mut self.accepted {
+        if let AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names) = &mut self.accepted {
             names.insert(ACCEPTED_SIGNATURE.to_owned());
         }
         self
