@@ -146,10 +146,6 @@ impl Campaign {
         }
     }
 
-    pub(crate) fn accepted(&self) -> &AcceptedBugs {
-        &self.accepted
-    }
-
     /// The generator of the seed's fault-injection run; `None` if the campaign runs upgrade paths.
     pub(crate) fn exploration(&self, seed: u64) -> Option<&Exploration> {
         match &self.kind {
