@@ -436,6 +436,7 @@ impl Invariants {
 
 mod explanations;
 mod preconditions;
+pub(crate) mod recheck;
 mod skips;
 #[cfg(test)]
 mod tests;

@@ -12,6 +12,7 @@ use records::metadata::VersionedRecord;
 use super::breach::Breach;
 use super::content::CommittedBatch;
 use super::image_replay::ImageReplay;
+use super::model_history::ModelHistory;
 use super::observation::{Observed, ObservedImage};
 use super::plain_entries::Key;
 use super::plain_state::{PlainHistory, PlainState};
@@ -60,6 +61,7 @@ pub(super) struct ReplayInput<'a> {
 pub(super) struct ImageReplays {
     by_release: BTreeMap<&'static str, ImageReplay>,
     plain_history: PlainHistory,
+    pub(super) model: ModelHistory,
     /// The offset from which all committed records are known.
     start: i64,
     /// The snapshot at which the replays begin if `start` is above 0. Without it, each begins at the first image of its release.
@@ -82,7 +84,7 @@ pub(super) struct ImageReplays {
     pub(super) skipped: Vec<(Skip, Subject)>,
     /// Whether a node has loaded records that are in no log.
     pub(super) has_local_records: bool,
-    /// Whether some node may have other metadata than the log's records describe. Violations are unhashed from then on.
+    /// Whether some node may have other metadata than the log's records describe.
     pub(super) is_inexact: bool,
     has_real_nodes: bool,
     /// The end offset of the snapshot that is being observed, if its records are known to be correct.
@@ -96,6 +98,7 @@ impl ImageReplays {
         self.initial_snapshot = snapshot.filter(|snapshot| snapshot.end >= start);
         self.initial_levels = None;
         self.by_release.clear();
+        self.model = ModelHistory::default();
         self.verified_images.clear();
         if let Some(snapshot) = &self.initial_snapshot {
             self.plain_history = PlainHistory::after(snapshot.end, &snapshot.records);
@@ -116,6 +119,12 @@ impl ImageReplays {
                 .by_release
                 .values()
                 .any(|replay| replay.has_token_records)
+    }
+
+    /// Whether the replay of the image's release has reached its offset, and has its hash there.
+    pub(super) fn has_same_hash(&self, view: &ObservedImage<'_>) -> bool {
+        let replay = self.by_release.get(view.rules.release.name());
+        replay.and_then(|replay| replay.hash_at(view.offset)) == Some(view.hash)
     }
 
     /// Whether the encoded records of a snapshot match the plain state at its end offset. `false` can also mean undecided.

@@ -58,6 +58,7 @@ mod mechanisms;
 mod metadata_checks;
 mod metadata_facts;
 mod metadata_history;
+mod model_history;
 pub mod observation;
 mod occasion;
 mod offset_map;
@@ -88,6 +89,8 @@ mod violation;
 pub use breach::{Breach, Symptom};
 pub use check_summary::CheckSummary;
 pub use checkers::Invariants;
+#[doc(hidden)]
+pub use checkers::recheck::Recheck;
 pub use compat::checkpoints;
 #[doc(hidden)]
 pub use compat::{

@@ -93,7 +93,7 @@ impl Reports {
         false
     }
 
-    /// Appends a violation, or puts it at `index`. Returns whether the run's journal has it.
+    /// Appends a violation, which replaces the one at `index`. Returns whether the run's journal has it.
     fn insert(&mut self, index: Option<usize>, violation: Violation, age: Age) -> bool {
         let CheckSummary {
             violations,
@@ -103,10 +103,10 @@ impl Reports {
         } = &mut self.summary;
         last_symptom.insert(violation.id, violation.at);
         let is_journaled = frozen.insert(index.unwrap_or(violations.len()), &violation, age);
-        match index {
-            Some(index) => violations[index] = violation,
-            None => violations.push(violation),
+        if let Some(index) = index {
+            violations.remove(index);
         }
+        violations.push(violation);
         is_journaled
     }
 

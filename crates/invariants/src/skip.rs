@@ -175,6 +175,14 @@ skips! {
         "A key that a record of an unknown type has changed is not compared, and no audit runs, until a known record sets it again.";
     DroppedConfig, "SNAP-3/dropped-config", Omitted, ["SNAP-3", "BOOT-2", "BRK-1"],
         "Some releases leave this config out of their snapshots, so a node that has loaded one may lack it until it is set again.";
+    IncompleteImage, "SNAP-3/incomplete-image", Omitted, ["SNAP-3"],
+        "A node's loader has skipped a record that its release cannot apply, or a real node could not report all of its image.";
+    ForeignSnapshot, "SNAP-3/foreign-snapshot", NotApplicable, ["SNAP-3"],
+        "A snapshot that was imported or damaged from outside differs from the log. That counts only for a node that loads it, or in an `audit`.";
+    ReportedDifference, "SNAP-3/reported-difference", NotApplicable, ["SNAP-3"],
+        "A node's image differs from the log, which is reported. That its snapshots and the reference model differ too is not.";
+    ForgottenVote, "DUR-2/forgotten-vote", NotApplicable, ["DUR-2"],
+        "Before Kafka 4.0, quorum-state has no vote once the leader of the epoch is known, even if the process remembers one.";
     RealTokens, "BOOT-2/delegation-tokens", Omitted, ["BOOT-2"],
         "Kafka's controller keeps delegation tokens in a cache that a publisher fills, and not in its own state.";
     CorrectedImage, "SNAP-3/corrected-image", NotApplicable, ["SNAP-3", "BOOT-2", "BRK-1"],

@@ -135,7 +135,16 @@ impl<'a> NodeView<'a> {
     pub fn reported_stable_state(self) -> Option<(i64, &'a MetadataImage)> {
         match self {
             NodeView::Model(_) => None,
-            NodeView::External(node) => node.stable.offset.zip(node.stable.image.as_ref()),
+            NodeView::External(node) => node.stable.state_if(false),
+        }
+    }
+
+    /// Replaces [`Self::reported_stable_state`] while the offset is the end of a loaded snapshot, so that the state lacks its record.
+    #[doc(hidden)]
+    pub fn reported_state_at_snapshot_end(self) -> Option<(i64, &'a MetadataImage)> {
+        match self {
+            NodeView::Model(_) => None,
+            NodeView::External(node) => node.stable.state_if(true),
         }
     }
 

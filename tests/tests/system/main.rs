@@ -90,6 +90,7 @@ mod tool_tables;
 mod typos;
 mod unannounced_bugs;
 mod unreadable_files;
+mod unseen_states;
 mod unsupported_configs;
 mod upgrade_docs;
 mod upgrade_properties;

@@ -2,7 +2,7 @@
 
 use determinism::Time;
 use disk::path;
-use invariants::{Comparison, Observed, Skip, Subject};
+use invariants::{Comparison, Observed, Occasion, Skip, Subject};
 use node::{Callback, Listener, NodeView, Thread};
 use raft_log::quorum_state::{self, QuorumStateFile};
 use records::NodeId;
@@ -18,6 +18,7 @@ use super::journal::JournalEvent;
 use super::log_batches::LogPart;
 use super::log_reader::LogChange;
 use super::machine_state::MachineState;
+use super::rechecks::Rechecks;
 use super::results::Results;
 
 /// Compares one machine with its last observed state, and reports the changes to the journal and the invariants.
@@ -62,11 +63,21 @@ impl MachineObserver<'_> {
         self.results.check(self.now, self.id, event);
     }
 
-    /// Makes a comparison that earlier releases of kraftsim left out, so that its violations do not change the run hash.
-    pub(super) fn unhashed(&mut self, compare: impl FnOnce(&mut Self)) {
-        self.results.invariants.set_unhashed(true);
+    /// Makes a comparison, and says why.
+    pub(super) fn on_occasion(&mut self, occasion: Occasion, compare: impl FnOnce(&mut Self)) {
+        self.results.invariants.set_occasion(occasion);
         compare(self);
-        self.results.invariants.set_unhashed(false);
+        self.results.invariants.set_occasion(Occasion::Event);
+    }
+
+    pub(super) fn rechecks<'b>(&'b mut self, node: NodeView<'b>) -> Rechecks<'b> {
+        Rechecks {
+            invariants: &mut self.results.invariants,
+            now: self.now,
+            machine: self.machine,
+            node,
+            is_strict: self.results.is_strict,
+        }
     }
 
     pub(super) fn record_comparison(&mut self, comparison: Comparison) {
@@ -83,9 +94,7 @@ impl MachineObserver<'_> {
             self.track_start();
             let release = self.machine.started_rules().release;
             self.results.invariants.record_release(self.id, release);
-            self.results
-                .invariants
-                .record_former_rules(self.machine.started_rules());
+            self.results.record_rules(self.machine.started_rules());
             state.is_real = node::external::ExternalNode::is_needed(
                 self.machine.started_config(),
                 self.machine.started_rules(),
@@ -118,6 +127,10 @@ impl MachineObserver<'_> {
             && let Some(node) = self.machine.last_process()
         {
             self.observe_node(state, node);
+            if self.machine.process().is_none() {
+                let faults = self.results.disk_faults(self.machine);
+                self.rechecks(node).check_ended(state, faults);
+            }
         }
         let up = self.machine.process().is_some();
         if state.up
@@ -205,9 +218,10 @@ impl MachineObserver<'_> {
         for (listener, callback) in node.callbacks() {
             let found = self.check_listener(state, *listener, *callback);
             match (found, node.rules().listener.leader_promise) {
-                // The rule only keeps the stored hashes of these releases valid.
                 (Some(found), LeaderPromise::UnlessResigned) => {
-                    self.unhashed(|observer| observer.check(Observed::Contract(found)));
+                    self.on_occasion(Occasion::ResignedLeader, |observer| {
+                        observer.check(Observed::Contract(found))
+                    });
                 }
                 _ => violation = violation.or(found),
             }
@@ -311,6 +325,7 @@ impl MachineObserver<'_> {
         changes: Vec<LogChange>,
     ) {
         for change in changes {
+            state.compared.on_log_change(&change);
             match &change {
                 LogChange::Start(offset) => {
                     state.voters.reset();

@@ -2,13 +2,15 @@
 
 use bytes::Bytes;
 use determinism::Time;
+use image::FeaturesImage;
 use invariants::observation::{ElectionState, LogStartState};
 use raft_log::quorum_state::QuorumStateFile;
 use records::OffsetAndEpoch;
 
 use super::callback_orders::LastCallbacks;
 use super::listing::Listing;
-use super::log_reader::LogReader;
+use super::log_batches::LogPart;
+use super::log_reader::{LogChange, LogReader};
 use super::stored_voters::StoredVoters;
 
 /// The last observed state of one machine.
@@ -35,6 +37,7 @@ pub(super) struct MachineState {
     pub(super) listed_at: Option<u64>,
     pub(super) log: LogReader,
     pub(super) checked: CheckedState,
+    pub(super) compared: ComparedState,
     /// The time of the next periodic inspection in strict mode.
     pub(super) next_inspection: Time,
     pub(super) broker_state: Option<node::BrokerState>,
@@ -76,6 +79,81 @@ pub(super) struct CheckedState {
     /// The last checked stable offset of the controller.
     pub(super) stable_offset: i64,
     pub(super) loaded_snapshot: Option<OffsetAndEpoch>,
+}
+
+/// What the `rechecks` module needs to tell whether a state has changed since its last comparison.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ComparedState {
+    /// The offset of the voter set in memory, and the log start offset.
+    pub(super) replica: LastValue<(Option<i64>, i64)>,
+    /// The epoch of the last appended batch.
+    pub(super) appended_epoch: LastValue<i32>,
+    /// The offset and the hash of the loader's image.
+    pub(super) image: LastValue<(i64, u64)>,
+    /// The offset and the hash of the controller's stable state.
+    pub(super) stable: LastValue<(i64, u64)>,
+    /// The hashes of the loader's and the controller's images, and whether the controller is active.
+    pub(super) images: LastValue<(u64, u64, bool)>,
+    /// The same with only the features of these images, and the epoch of the advertised features.
+    pub(super) features: LastValue<([FeaturesImage; 2], bool, Option<i64>)>,
+    pub(super) reverts: Reverts,
+}
+
+impl ComparedState {
+    /// Notes a change of the log. Metadata records in the epoch of the previous batch change neither the voters nor the epochs.
+    pub(super) fn on_log_change(&mut self, change: &LogChange) {
+        let is_relevant = if let LogChange::Appended(LogPart::Single(batch)) = change {
+            self.appended_epoch.update(batch.leader_epoch()) || batch.is_control()
+        } else {
+            self.appended_epoch.forget();
+            true
+        };
+        if is_relevant {
+            self.replica.forget();
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct LastValue<T>(Option<T>);
+
+impl<T: PartialEq> LastValue<T> {
+    pub(super) fn differs(&self, value: &T) -> bool {
+        self.0.as_ref() != Some(value)
+    }
+
+    /// Stores `value`, and returns whether it is new.
+    pub(super) fn update(&mut self, value: T) -> bool {
+        let is_new = self.differs(&value);
+        self.0 = Some(value);
+        is_new
+    }
+
+    pub(super) fn forget(&mut self) {
+        self.0 = None;
+    }
+}
+
+/// Follows to which stable offset a controller has reverted by renouncing.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Reverts {
+    /// The stable offset when the controller was last seen active.
+    while_active: Option<i64>,
+    reverted_to: Option<i64>,
+}
+
+impl Reverts {
+    pub(super) fn observe(&mut self, is_active: bool, stable: Option<i64>) {
+        if is_active {
+            self.while_active = stable;
+        } else {
+            self.reverted_to = self.while_active;
+        }
+    }
+
+    pub(super) fn has_reverted_to(self, offset: i64) -> bool {
+        self.reverted_to == Some(offset)
+    }
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -4,13 +4,14 @@
 //! differences to the [invariants], and writes them to the journal. Its work is proportional to the changes. It never changes the world.
 //!
 //! Reading order: [`Observer`], [`JournalEntry`] and [`JournalEvent`] (the journal), `state_checks` (durability,
-//! snapshots, metadata), `listing` and `log_reader` (follow the files and the log), [`LogBatches`] (a log at one
+//! snapshots, metadata), `rechecks` (changed, lost and final states), `listing` and `log_reader` (follow the files and the log), [`LogBatches`] (a log at one
 //! moment), [`ActivationRow`] (an activation).
 
 mod activation;
 mod audit;
 mod bootstraps;
 mod callback_orders;
+mod compat;
 mod disk_changes;
 mod event_data;
 mod exit_mechanisms;
@@ -28,7 +29,9 @@ mod machine_state;
     reason = "the main type's file bears its name"
 )]
 mod observer;
+mod process_views;
 mod quorum_history;
+mod rechecks;
 mod results;
 mod state_checks;
 mod stored_voters;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use config::ProcessRole;
 use determinism::{Fingerprint, Time};
 use invariants::inspection::Inspection;
-use invariants::{Breach, CustomInvariant, Invariants, Observed, Skip, Violation};
+use invariants::{Breach, CheckSummary, CustomInvariant, Invariants, Observed, Skip};
 use node::Listener;
 use records::{NodeId, Uuid};
 use releases::Rules;
@@ -18,14 +18,14 @@ use super::journal::{JournalEntry, JournalEvent};
 use super::listing::Listing;
 use super::log_reader::{self, LogChecksum};
 use super::machine_observer::MachineObserver;
-use super::machine_state::MachineState;
+use super::machine_state::{ComparedState, MachineState};
 use super::results::Results;
 
 /// The last observed state of every machine, the journal and the invariants.
 #[derive(Clone, Debug, Default)]
 pub struct Observer {
     machines: BTreeMap<NodeId, MachineState>,
-    results: Results,
+    pub(super) results: Results,
 }
 
 impl Observer {
@@ -103,25 +103,9 @@ impl Observer {
         let exit = self.results.broker_exit(now, broker, fault);
         self.results
             .invariants
-            .unhashed_nodes_mut()
+            .disk_changed_nodes_mut()
             .insert(broker.id());
         self.results.record_exit(now, broker.id(), &exit);
-    }
-
-    /// Makes [`Self::reported_violations`] and the journal include the exits that version 1 scenarios do not report.
-    pub(crate) fn report_all_exits(&mut self) {
-        self.results.reports_all_exits = true;
-    }
-
-    /// The violations that decide the verdict of a scenario.
-    pub fn reported_violations(&self) -> impl Iterator<Item = &Violation> {
-        let invariants = &self.results.invariants;
-        let count = if self.results.reports_all_exits {
-            usize::MAX
-        } else {
-            invariants.violations().len()
-        };
-        invariants.all_violations().take(count)
     }
 
     /// Adds all state that determines future violations and the outcome to a fingerprint. The journal is not part of that state.
@@ -139,6 +123,8 @@ impl Observer {
             history: _,
             crashes_at_disk: _,
             audited_digests: _,
+            new_snapshots: _,
+            seen_snapshots: _,
             reports_all_exits: _,
             journal: _,
             keeps_progress: _,
@@ -152,7 +138,7 @@ impl Observer {
             is_strict.then_some(faults),
             bootstraps,
         ));
-        // A stopped node's state is discarded at its next start. The operation counts and the listing are only caches.
+        // A stopped node's state is discarded at its next start. The operation counts, the listing and `compared` only save work.
         for (id, state) in self.machines.iter().filter(|(_, state)| state.up) {
             into.add(&(
                 id,
@@ -160,6 +146,7 @@ impl Observer {
                     operations: None,
                     listed_at: None,
                     listing: Listing::default(),
+                    compared: ComparedState::default(),
                     ..state.clone()
                 },
             ));
@@ -265,14 +252,13 @@ impl Observer {
         if is_formatted {
             results.invariants.on_format(node);
         }
-        // The run hash, the digest that identifies a run, omits the exit, disk and snapshot violations of a node with altered files.
         if is_formatted
             && machine.has_role(ProcessRole::Controller)
             && !results.disks.has_foreign_cluster_id(node)
         {
-            results.invariants.unhashed_nodes_mut().remove(&node);
+            results.invariants.disk_changed_nodes_mut().remove(&node);
         } else if !is_unchanged {
-            results.invariants.unhashed_nodes_mut().insert(node);
+            results.invariants.disk_changed_nodes_mut().insert(node);
         }
         let data = match change {
             DiskChange::Formatted => EventData::Format,
@@ -310,6 +296,41 @@ impl Observer {
     /// Compares the metadata and the snapshots of all machines with the reference model (SNAP-3).
     pub(crate) fn audit(&mut self, world: &world::World, readers: &[Rules]) {
         self.results.audit(world, readers);
+    }
+
+    /// Compares the snapshots that the last observation has found with the reference model (SNAP-3).
+    #[inline]
+    pub(crate) fn audit_new_snapshots<'r>(&mut self, now: Time, readers: impl Fn() -> &'r [Rules]) {
+        if !self.results.new_snapshots.is_empty() {
+            for (node, end, values) in std::mem::take(&mut self.results.new_snapshots) {
+                let mut recheck = self.results.invariants.recheck(now, node);
+                recheck.audit_snapshot(end, &values, &readers);
+            }
+        }
+    }
+
+    /// Compares the whole state of every running process.
+    pub(crate) fn check_state<'r>(
+        &mut self,
+        world: &world::World,
+        readers: impl Fn() -> &'r [Rules],
+    ) {
+        let mut invariants = std::mem::take(&mut self.results.invariants);
+        self.results
+            .check_state(&mut invariants, &self.machines, world, readers);
+        self.results.invariants = invariants;
+    }
+
+    /// The results that the checks would have after [`Self::check_state`].
+    pub(crate) fn final_summary<'r>(
+        &self,
+        world: &world::World,
+        readers: impl Fn() -> &'r [Rules],
+    ) -> CheckSummary {
+        let mut invariants = self.results.invariants.clone();
+        self.results
+            .check_state(&mut invariants, &self.machines, world, readers);
+        invariants.check_summary()
     }
 
     /// Adds an event to the journal. This is for events that [`Self::observe`] cannot derive from the machine's state.
@@ -358,6 +379,7 @@ impl Observer {
         let id = machine.id();
         let state = self.machines.entry(id).or_default();
         let results = &mut self.results;
+        results.new_snapshots.clear();
         let mut observer = MachineObserver {
             results,
             now,

@@ -1,7 +1,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
-use invariants::inspection::{Exit, Inspection};
 use invariants::{Breach, Invariants, Observation, Observed, SharedBatches, Violation};
 use records::{NodeId, Uuid};
 
@@ -9,7 +8,7 @@ use super::activation::ActivationRow;
 use super::callback_orders::CallbackOrders;
 use super::event_data::EventData;
 use super::journal::{JournalEntry, JournalEvent};
-use crate::compat::verdicts::{journal_mark, journaled_beside_hash};
+use super::rechecks::DiskFaults;
 
 /// The journal contains only this many batches from the end of a long segment that a scenario loads.
 const MAX_JOURNALED_BATCHES: usize = 50;
@@ -46,11 +45,23 @@ pub(super) struct Results {
     pub(super) crashes_at_disk: u64,
     /// The digests of the snapshots that were already checked, so that each is checked once.
     pub(super) audited_digests: BTreeSet<u64>,
+    /// The snapshots that the last observation has found, each with its node, its end offset and its encoded records.
+    pub(super) new_snapshots: Vec<(NodeId, i64, Vec<bytes::Bytes>)>,
+    /// The digests of the snapshot files that running processes have added.
+    pub(super) seen_snapshots: BTreeSet<u64>,
     /// Whether the journal includes the exits that version 1 scenarios do not report.
     pub(super) reports_all_exits: bool,
 }
 
 impl Results {
+    pub(super) fn disk_faults(&self, machine: &world::Machine) -> DiskFaults {
+        let faults = self.faults.get(&machine.id()).copied().unwrap_or_default();
+        DiskFaults {
+            has_io_error: faults.earlier_errors != machine.disk().errors(),
+            is_edited: self.disks.has_edited_content(machine.id()),
+        }
+    }
+
     pub(super) fn record(&mut self, at: Time, node: Option<NodeId>, event: JournalEvent) {
         self.record_with_data(at, node, event, EventData::None);
     }
@@ -91,37 +102,7 @@ impl Results {
         self.record_last_violations(now, new_count);
     }
 
-    #[inline]
-    pub(super) fn inspect(&mut self, now: Time, node: NodeId, inspection: &Inspection<'_>) {
-        let mark = journal_mark(&self.invariants);
-        let new_count = self.invariants.inspect(now, node, inspection);
-        self.record_last_violations(now, new_count);
-        if self.reports_all_exits
-            && new_count == 0
-            && let Some(violation) = journaled_beside_hash(&self.invariants, mark)
-        {
-            self.record_violation(now, &violation);
-        }
-    }
-
-    pub(super) fn record_exit(&mut self, now: Time, node: NodeId, exit: &Exit) {
-        let previous_count = self.invariants.violations().len();
-        if let Some(violation) = self.invariants.on_exit(now, node, exit)
-            && (self.reports_all_exits || self.invariants.violations().len() > previous_count)
-        {
-            self.record_violation(now, &violation);
-        }
-    }
-
-    #[inline]
-    fn record_last_violations(&mut self, now: Time, new_count: usize) {
-        let count = self.invariants.violations().len();
-        for index in count - new_count..count {
-            self.record_violation(now, &self.invariants.violations()[index].clone());
-        }
-    }
-
-    fn record_violation(&mut self, now: Time, violation: &Violation) {
+    pub(super) fn record_violation(&mut self, now: Time, violation: &Violation) {
         let event = JournalEvent::Violation(format!("of {}: {}", violation.id, violation.breach));
         let data = EventData::Violation(violation.id, violation.breach.symptom());
         self.record_with_data(now, violation.node, event, data);

@@ -6,17 +6,17 @@ use image::MetadataImage;
 use invariants::check_quorum::CHECK_INTERVAL_MS;
 use invariants::inspection::Inspection;
 use invariants::observation::{ElectionState, Leadership, LogStartState, ObservedImage, Voters};
-use invariants::{Comparison, Observed};
+use invariants::{Comparison, Observed, Occasion, Skip};
 use listener::ContractViolation;
 use node::{Callback, Listener, NodeView};
 use records::{NodeId, OffsetAndEpoch};
-use releases::controller::CheckpointState;
 use releases::raft::{CommitEpoch, VoteMemory};
 
 use super::activation;
 use super::journal::JournalEvent;
 use super::machine_observer::MachineObserver;
 use super::machine_state::{LeaderState, MachineState};
+use super::process_views::is_stable_at_snapshot_end;
 
 /// Every run replays the initial snapshot once for each release, so a larger one would slow down rehearsals.
 const MAX_REPLAYED_SNAPSHOT_BYTES: usize = 1 << 20;
@@ -36,14 +36,18 @@ impl MachineObserver<'_> {
         if !self.is_healthy() {
             return;
         }
-        let remembers_vote = match self.machine.started_rules().raft.vote_memory {
-            VoteMemory::KeptForEpoch => true,
-            VoteMemory::ForgottenWithLeader => node.leader().is_none(),
-        };
+        let mut voted = node.voted_key();
+        if voted.is_some()
+            && node.leader().is_some()
+            && self.machine.started_rules().raft.vote_memory == VoteMemory::ForgottenWithLeader
+        {
+            voted = None;
+            self.rechecks(node).skip(Skip::ForgottenVote);
+        }
         let memory = ElectionState {
             epoch: node.epoch(),
             leader: node.leader(),
-            voted: node.voted_key().filter(|_| remembers_vote),
+            voted,
             log_end: node.log_end_offset(),
         };
         let last_states = state.checked.election_states.as_ref();
@@ -128,6 +132,7 @@ impl MachineObserver<'_> {
         if is_healthy && !log_is_durable && state.log.end_offset() > initial_end {
             self.check(Observed::NotDurable("a batch"));
         }
+        state.compared.replica.forget();
         state.checked.is_durable = log_is_durable && state_file_is_durable;
         state.checked.durable_snapshot = state.listing.latest_durable_snapshot();
         if state.checked.log_start.is_none() {
@@ -212,11 +217,12 @@ impl MachineObserver<'_> {
     }
 
     fn check_snapshot(&mut self, id: OffsetAndEpoch) {
-        let values = activation::data_values(&activation::snapshot_file(self.machine, id));
+        let file = activation::snapshot_file(self.machine, id);
+        let values: Vec<_> = activation::data_values(&file).collect();
         let (voters, records) = if self
             .results
             .invariants
-            .needs_records_of_checkpoint(id.offset, values)
+            .needs_records_of_checkpoint(id.offset, values.iter())
         {
             activation::checkpoint_content(self.machine, id)
         } else {
@@ -227,6 +233,14 @@ impl MachineObserver<'_> {
             voters: voters.as_ref(),
             records: &records,
         });
+        if id.offset > 0 && !file.is_empty() {
+            self.results
+                .new_snapshots
+                .push((self.id, id.offset, values));
+            self.results
+                .seen_snapshots
+                .insert(super::rechecks::digest(&file));
+        }
     }
 
     /// If a leader's high watermark moved, reports it with the voters that count toward the majority.
@@ -260,12 +274,14 @@ impl MachineObserver<'_> {
         });
         if self.results.is_strict {
             let epoch = node.epoch();
-            // The rule only keeps the stored hashes of runs with KAFKA-12619 valid.
-            let is_unhashed = self.machine.rules().raft.commit_epoch != CommitEpoch::OwnEpochFirst;
-            self.results.invariants.set_unhashed(is_unhashed);
-            self.results
-                .inspect(self.now, self.id, &Inspection::Committed { offset, epoch });
-            self.results.invariants.set_unhashed(false);
+            let occasion = if self.machine.rules().raft.commit_epoch == CommitEpoch::OwnEpochFirst {
+                Occasion::Event
+            } else {
+                Occasion::CommitOfEarlierEpoch
+            };
+            self.on_occasion(occasion, |observer| {
+                observer.inspect(&Inspection::Committed { offset, epoch })
+            });
         }
     }
 
@@ -276,31 +292,47 @@ impl MachineObserver<'_> {
             let offset = loader.offset;
             if offset != state.checked.image_offset {
                 state.checked.image_offset = offset;
+                state.compared.image.update((offset, loader.image.hash()));
                 self.report_image(Observed::Image, offset, loader.image, node);
             }
         }
-        if let Some((stable_offset, image)) = node.reported_stable_state()
-            && std::mem::replace(&mut state.checked.stable_offset, stable_offset) != stable_offset
+        let stable = self.check_stable_state(state, node);
+        state.compared.reverts.observe(node.is_active(), stable);
+        if self.is_healthy() {
+            self.rechecks(node).check_changed_metadata(state);
+        }
+    }
+
+    /// Reports the controller's state if its stable offset has moved, and returns that offset.
+    fn check_stable_state(&mut self, state: &mut MachineState, node: NodeView<'_>) -> Option<i64> {
+        let (stable, image) =
+            if let Some(controller) = node.model().and_then(node::Node::controller) {
+                let offsets = controller.offsets();
+                let stable = offsets.last_stable_offset();
+                if stable == state.checked.stable_offset
+                    || is_stable_at_snapshot_end(state, node, stable)
+                {
+                    return Some(stable);
+                }
+                (
+                    stable,
+                    offsets
+                        .timeline()
+                        .state_at(stable)
+                        .map(|saved| saved.image()),
+                )
+            } else if let Some((stable, image)) = node.reported_stable_state() {
+                (stable, Some(image))
+            } else {
+                return node.reported_state_at_snapshot_end().map(|(end, _)| end);
+            };
+        if std::mem::replace(&mut state.checked.stable_offset, stable) != stable
+            && let Some(image) = image
         {
-            self.report_image(Observed::Stable, stable_offset, image, node);
+            state.compared.stable.update((stable, image.hash()));
+            self.report_image(Observed::Stable, stable, image, node);
         }
-        let Some(controller) = node.model().and_then(node::Node::controller) else {
-            return;
-        };
-        let offsets = controller.offsets();
-        let stable = offsets.last_stable_offset();
-        // Kafka treats a snapshot's exclusive end offset as its last offset, so the image lacks the record at `stable`.
-        let off_by_one = node.rules().controller.checkpoint_state == CheckpointState::AtNextRecord
-            && state
-                .checked
-                .loaded_snapshot
-                .is_some_and(|id| id.offset == stable);
-        if stable != state.checked.stable_offset && !off_by_one {
-            state.checked.stable_offset = stable;
-            if let Some(snapshot) = offsets.timeline().state_at(stable) {
-                self.report_image(Observed::Stable, stable, snapshot.image(), node);
-            }
-        }
+        Some(stable)
     }
 
     /// Reports a broker's start, state changes, warnings and metadata image.

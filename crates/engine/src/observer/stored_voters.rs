@@ -40,13 +40,28 @@ impl StoredVoters {
         if let Some((_, voters)) = self.in_log.last() {
             return voters;
         }
-        self.fallback.get_or_insert_with(|| {
-            let stored = latest_snapshot(machine).and_then(|id| snapshot_voters(machine, id));
-            let configured = machine.started_config().server().quorum_voters.iter();
-            let configured = configured.map(|(id, _)| ReplicaKey::of_node(*id));
-            stored.map_or_else(|| configured.collect(), |record| keys(&record))
-        })
+        self.fallback.get_or_insert_with(|| fallback(machine))
     }
+
+    /// The ids of [`Self::current`], sorted. This does not fill the cache.
+    pub(super) fn sorted_ids(&self, machine: &Machine) -> Vec<i32> {
+        let ids = |keys: &Vec<ReplicaKey>| keys.iter().map(|key| key.id.0).collect::<Vec<_>>();
+        let known = self
+            .in_log
+            .last()
+            .map(|(_, voters)| voters)
+            .or(self.fallback.as_ref());
+        let mut ids = known.map_or_else(|| ids(&fallback(machine)), ids);
+        ids.sort_unstable();
+        ids
+    }
+}
+
+fn fallback(machine: &Machine) -> Vec<ReplicaKey> {
+    let stored = latest_snapshot(machine).and_then(|id| snapshot_voters(machine, id));
+    let configured = machine.started_config().server().quorum_voters.iter();
+    let configured = configured.map(|(id, _)| ReplicaKey::of_node(*id));
+    stored.map_or_else(|| configured.collect(), |record| keys(&record))
 }
 
 /// The last voter set in a batch.

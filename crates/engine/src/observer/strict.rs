@@ -1,22 +1,20 @@
 //! Reports node state to the additional invariants that only strict mode checks.
 
-use std::collections::BTreeMap;
-
-use invariants::inspection::{Bootstrap, Inspection, LeaderSettings, LogFiles, PERIOD};
-use invariants::{Comparison, Observed, ObservedActivation, Skip, SourceKind, Subject};
+use invariants::inspection::{Bootstrap, Inspection, LeaderSettings, PERIOD};
+use invariants::{Comparison, Observed, ObservedActivation, Occasion, Skip, SourceKind, Subject};
 use node::NodeView;
 use raft::Role;
-use records::feature::METADATA_VERSION;
 
 use super::activation::{bootstrap_files, data_records};
 use super::disk_changes::FileState;
-use super::listing::Listing;
 use super::machine_observer::MachineObserver;
 use super::machine_state::MachineState;
+use super::process_views::{advertised_features, log_files};
+use super::rechecks::disk_excuse;
 use super::results::InjectedFaults;
 
 impl MachineObserver<'_> {
-    fn inspect(&mut self, inspection: &Inspection<'_>) {
+    pub(super) fn inspect(&mut self, inspection: &Inspection<'_>) {
         self.results.inspect(self.now, self.id, inspection);
     }
 
@@ -96,37 +94,43 @@ impl MachineObserver<'_> {
             state.next_inspection = self.now + PERIOD;
             self.check_periodically(state, node);
         }
+        if state
+            .compared
+            .replica
+            .update((node.voters_offset(), node.log_start_offset()))
+        {
+            let faults = self.results.disk_faults(self.machine);
+            self.rechecks(node).check_replica(state, faults);
+        }
     }
 
     fn check_periodically(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         self.forget_overwritten_damage(node);
-        let voters = state.voters.current(self.machine).iter();
-        let mut stored: Vec<i32> = voters.map(|key| key.id.0).collect();
-        stored.sort_unstable();
+        // The voters of a log without a voter set are read once, and kept until the log changes.
+        state.voters.current(self.machine);
         let inspection = Inspection::Periodic {
             node,
-            stored_voters: &stored,
-            files: self.log_files(node),
+            stored_voters: &state.voters.sorted_ids(self.machine),
+            files: log_files(self.machine, node),
         };
-        let (has_io_error, is_edited) = (
-            self.has_io_error(),
-            self.results.disks.has_edited_content(self.id),
-        );
-        self.results
-            .invariants
-            .set_unhashed(has_io_error || is_edited);
-        self.check_advertised_features(node);
-        // Edited files excuse a process only until its memory has matched them once.
-        if has_io_error || (is_edited && !state.checked.has_matched_edited_files) {
-            state.checked.has_matched_edited_files =
-                self.results
-                    .invariants
-                    .inspect_damaged(self.now, self.id, &inspection);
+        let faults = self.results.disk_faults(self.machine);
+        let is_intact = !faults.has_io_error && !faults.is_edited;
+        let occasion = if is_intact {
+            Occasion::Event
         } else {
-            self.inspect(&inspection);
-        }
-        self.results.invariants.set_unhashed(false);
-        if !has_io_error && !is_edited {
+            Occasion::ChangedDisk
+        };
+        self.on_occasion(occasion, |observer| {
+            observer.check_advertised_features(node);
+            if disk_excuse(state, faults).is_some() {
+                let invariants = &mut observer.results.invariants;
+                state.checked.has_matched_edited_files =
+                    invariants.inspect_damaged(observer.now, observer.id, &inspection);
+            } else {
+                observer.inspect(&inspection);
+            }
+        });
+        if is_intact {
             let sent = self.machine.sent_requests();
             self.inspect(&Inspection::RequestsSent {
                 node,
@@ -138,14 +142,13 @@ impl MachineObserver<'_> {
 
     /// Ends the excuse that changed files give a node, once it is part of the quorum again and has overwritten them.
     fn forget_overwritten_damage(&mut self, node: NodeView<'_>) {
-        // Only the violations of unhashed nodes can appear without changing a stored run hash.
         if self.results.disks.has_damage(self.id)
             && node.leader().is_some()
             && node.high_watermark() >= Some(self.results.invariants.logs().committed_end())
             && self
                 .results
                 .invariants
-                .unhashed_nodes_mut()
+                .disk_changed_nodes_mut()
                 .contains(&self.id)
         {
             let (epoch, log_end) = (node.epoch(), node.log_end_offset());
@@ -157,44 +160,17 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Summarizes the log files. For a simulated node (not Kafka's jars), querying the log is faster than listing the directory.
-    fn log_files(&self, node: NodeView<'_>) -> LogFiles {
-        let Some(log) = node.model().map(|node| node.replica().log()) else {
-            return Listing::of(self.machine).files();
-        };
-        LogFiles {
-            bytes: log.size(),
-            earliest_snapshot: log.earliest_snapshot_id(),
-            latest_snapshot: log.latest_snapshot_id(),
-        }
-    }
-
     /// Checks that the finalized features that the node advertises to clients match its loader's image.
     fn check_advertised_features(&mut self, node: NodeView<'_>) {
-        // For a node on Kafka's jars, only the features in its responses are checked.
-        let Some(node) = node.model() else { return };
-        let Some(loader) = node.loader().filter(|loader| {
-            !loader.is_catching_up()
-                && loader.faults().is_empty()
-                && loader.next_event_at().is_none()
-        }) else {
+        let Some(features) = advertised_features(node) else {
             return;
         };
-        let (features, levels) = (loader.image().features(), &node.finalized_features().levels);
-        let Some(version) = features.metadata_version() else {
-            return;
-        };
-        let mut expected: BTreeMap<&str, i16> = features.levels().collect();
-        expected.insert(METADATA_VERSION, version.0);
         self.record_comparison(Comparison::AdvertisedFeatures);
-        // The image itself is checked against a reference model (invariant SNAP-3), so report only levels that differ from the image.
-        if !levels
-            .iter()
-            .map(|(name, level)| (name.as_str(), *level))
-            .eq(expected)
-        {
-            let features_epoch = Some(loader.provenance().last_contained_offset);
-            self.check(Observed::features_reported(features_epoch, levels));
+        if !features.match_image {
+            self.check(Observed::features_reported(
+                Some(features.offset),
+                &features.levels,
+            ));
         }
     }
 }

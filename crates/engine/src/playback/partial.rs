@@ -46,6 +46,7 @@ pub fn run_partially(
         result?;
         executor.agent.take_printed();
     }
+    executor.run.check_state();
     let statements = scenario.all_statements();
     let is_admin = |span: &Span| {
         let mut commands = statements.iter().map(|statement| &statement.command);

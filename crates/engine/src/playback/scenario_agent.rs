@@ -426,7 +426,10 @@ impl ScenarioAgent {
                 }
             }
             Assertion::Audit => run.audit(),
-            Assertion::Violation(id) => self.expect_violation(run, &id.value, span),
+            Assertion::Violation(id) => {
+                run.check_state();
+                self.expect_violation(run, &id.value, span);
+            }
         }
     }
 

@@ -42,6 +42,7 @@ pub fn attempt(
     check(scenario).ok()?;
     let mut executor = Executor::new(scenario, options, load).ok()?;
     let is_complete = executor.execute_lines(&scenario.lines).is_ok();
+    executor.run.check_state();
     Some((executor.run, is_complete))
 }
 

@@ -10,6 +10,7 @@ mod action_output;
 mod admin_changes;
 mod admin_model;
 mod agent;
+mod audits;
 mod awaited_request;
 mod broker_processes;
 mod bug_overrides;

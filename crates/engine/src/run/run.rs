@@ -2,8 +2,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use determinism::{Digest, Fingerprint, Time};
-use invariants::known_failures::Precondition;
-use invariants::{CheckSummary, CustomInvariant};
+use invariants::CustomInvariant;
 use records::NodeId;
 use releases::{Release, Rules};
 use scenario::action::{Action, ClientAction, Declaration, ProcessAction};
@@ -11,6 +10,7 @@ use scenario::{Problem, Span};
 use world::{AdminRequest, AdminResponse, Machine, SimDisk, TraceOptions, World};
 
 use super::action_output::ActionOutput;
+use super::audits::SnapshotReaders;
 use super::effects::{Effect, Effects};
 use super::event_stats::EventStats;
 use super::phrase::{Phrase, Wording};
@@ -44,6 +44,7 @@ pub struct Run {
     pub(super) world: World,
     pub(super) observer: Observer,
     pub(super) spec: ClusterSpec,
+    pub(super) readers: SnapshotReaders,
     /// The nodes whose declared properties are not valid yet. Their machines keep the last valid configuration.
     pub(super) unconfigured: BTreeSet<NodeId>,
     pub(super) placeholders: IdPlaceholders,
@@ -123,6 +124,7 @@ impl Run {
                 Observer::new()
             },
             spec,
+            readers: SnapshotReaders::default(),
             unconfigured: BTreeSet::new(),
             placeholders,
             copies: BTreeMap::new(),
@@ -214,6 +216,7 @@ impl Run {
     /// Fails if the configuration of a node is not valid.
     pub fn declare(&mut self, declaration: &Declaration, span: &Span) -> Result<(), Problem> {
         self.spec.apply(declaration, span);
+        self.readers = SnapshotReaders::default();
         match declaration {
             Declaration::Set { .. } | Declaration::Unset { .. } => self.configure_all(),
             _ => Ok(()),
@@ -224,6 +227,7 @@ impl Run {
     /// resulting run cannot be saved as one.
     pub fn change_rules(&mut self, change: fn(&mut Rules)) {
         self.spec.change_rules(change);
+        self.readers = SnapshotReaders::default();
     }
 
     /// Adds a custom invariant, which is checked from now on.
@@ -242,17 +246,6 @@ impl Run {
         std::mem::take(&mut self.unrecorded_responses)
     }
 
-    /// Compares the metadata and the snapshots of every process with the reference model (SNAP-3). Each release that supports
-    /// the feature levels of a snapshot must load the same metadata from that snapshot.
-    pub fn audit(&mut self) {
-        let mut readers: Vec<Rules> = Release::ALL
-            .iter()
-            .map(|release| self.spec.rules(*release))
-            .collect();
-        readers.dedup_by_key(|rules| (rules.features.line, image::Dialect::from_rules(rules)));
-        self.observer.audit(&self.world, &readers);
-    }
-
     /// Provides the files that a `load` or `write` command with this `path` reads.
     pub fn add_input_files(&mut self, path: &str, files: Files) {
         self.input_files.insert(path.to_owned(), files);
@@ -266,6 +259,7 @@ impl Run {
         if let Some(machine) = self.world.machine(id) {
             self.effects.overlaps.on_event(machine, self.world.now());
             self.observer.observe(self.world.now(), machine);
+            self.audit_new_snapshots();
         }
     }
 
@@ -299,6 +293,7 @@ impl Run {
                 .observe_after(self.world.now(), machine, self.world.touched_thread());
             self.effects.overlaps.on_event(machine, self.world.now());
             self.machineless_brokers.publish(self.world.now(), machine);
+            self.audit_new_snapshots();
             if self.spec.is_strict {
                 self.report_controller_request();
             }
@@ -347,16 +342,6 @@ impl Run {
 
     pub fn observer(&self) -> &Observer {
         &self.observer
-    }
-
-    /// What the invariant checks recorded besides violations, such as process exits and skipped checks.
-    pub fn check_summary(&self) -> CheckSummary {
-        let mut summary = self.observer.invariants().check_summary();
-        let has_lost_tail = self.world.has_lost_unsynced_tail();
-        let lost_tail = has_lost_tail.then_some(Precondition::LostUnsyncedTail);
-        summary.preconditions_mut().extend(lost_tail);
-        summary.driver_failure = self.driver_failure().map(|error| error.to_string());
-        summary
     }
 
     pub fn into_journal(self) -> Vec<JournalEntry> {
@@ -451,6 +436,7 @@ impl Run {
     /// Adds a declaration to the specification without reconfiguring any machine.
     pub fn record_declaration(&mut self, declaration: &Declaration) {
         self.spec.apply(declaration, &(0..0));
+        self.readers = SnapshotReaders::default();
     }
 
     pub fn observer_mut(&mut self) -> &mut Observer {

@@ -122,8 +122,8 @@ impl FrozenView {
 
     /// Records the age of the violation at `index`, which is new or replaces one that no release saw. Returns whether it is hashed.
     pub(crate) fn insert(&mut self, index: usize, violation: &Violation, age: Age) -> bool {
-        self.ages
-            .splice(index..self.ages.len().min(index + 1), [age]);
+        self.ages.drain(index..self.ages.len().min(index + 1));
+        self.ages.push(age);
         self.hashed
             .extend((age == Age::Hashed).then(|| violation.clone()));
         age == Age::Hashed

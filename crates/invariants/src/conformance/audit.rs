@@ -1,57 +1,73 @@
-//! Audits: the expensive, on-demand part of the invariant SNAP-3 (images and snapshots match the log). An audit compares all metadata
+//! Audits: the expensive part of the invariant SNAP-3 (images and snapshots match the log). An audit compares all metadata
 //! with the reference model, and loads snapshots with other releases.
 
 use image::{Delta, Dialect, MetadataImage};
 use records::build::{Build, Schemas};
 use records::feature::{METADATA_VERSION, MetadataVersion, UnstableFeatureVersions};
-use records::metadata::{ConfigRecord, MetadataRecord, VersionedRecord, record_version_for};
+use records::metadata::{ConfigRecord, VersionedRecord, record_version_for};
 use releases::{Rules, SupportedConfigs};
 
-use crate::content::{CommittedBatch, custom_builds_for_version};
-use crate::controller_model::{Difference, Replay, State};
+use crate::content::custom_builds_for_version;
+use crate::controller_model::{Difference, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
+use crate::model_history::{KnownLog, is_droppable};
 use crate::observation::ObservedImage;
 use crate::{Breach, Context, Skip};
 
+/// Handles an audit that a scenario or a search asks for.
 pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+    let offset = match *event {
+        Inspection::AuditedImage(view) => view.offset,
+        Inspection::AuditedSnapshot { end, .. } => end - 1,
+        _ => return Ok(()),
+    };
+    let is_known = offset < cx.logs.committed_end() && obstacle(cx.logs, offset).is_none();
+    let Some(log) = known_log(cx.logs).filter(|_| is_known) else {
+        return Ok(());
+    };
+    cx.coverage.mark();
+    let mut model = cx.logs.replays().model.clone();
+    let state = model.replay_to(log, offset).stable();
     match *event {
-        Inspection::AuditedImage(view) => {
-            let (offset, state) = (view.offset, state_at(cx.logs, view.offset));
-            cx.coverage.mark_if(state.is_some());
-            let difference =
-                state.and_then(|state| state.difference(&without_droppable_configs(&view)));
-            difference.map_or(Ok(()), |Difference { text, key }| {
-                Err(with_key(
-                    Breach::ReplayDiffers {
-                        offset,
-                        difference: text,
-                    },
-                    key,
-                ))
-            })
-        }
+        Inspection::AuditedImage(view) => of_image(state, &view),
         Inspection::AuditedSnapshot {
             end,
             values,
             readers,
-        } => {
-            let state = state_at(cx.logs, end - 1);
-            cx.coverage.mark_if(state.is_some());
-            let difference =
-                state.and_then(|state| find_snapshot_difference(&state, values, readers));
-            difference.map_or(Ok(()), |Difference { text, key }| {
-                Err(with_key(
-                    Breach::SnapshotDiffers {
-                        end,
-                        difference: text,
-                    },
-                    key,
-                ))
-            })
-        }
+        } => of_snapshot(state, end, values, readers),
         _ => Ok(()),
     }
+}
+
+/// Compares an image with the model's `state` at its offset.
+pub(crate) fn of_image(state: &State, view: &ObservedImage<'_>) -> Result<(), Breach> {
+    let Some(Difference {
+        text: difference,
+        key,
+    }) = state.difference(&without_droppable_configs(view))
+    else {
+        return Ok(());
+    };
+    let offset = view.offset;
+    Err(with_key(Breach::ReplayDiffers { offset, difference }, key))
+}
+
+/// Compares the encoded records of a snapshot with the model's `state` before `end`.
+pub(crate) fn of_snapshot(
+    state: &State,
+    end: i64,
+    values: &[impl AsRef<[u8]>],
+    readers: &[Rules],
+) -> Result<(), Breach> {
+    let Some(Difference {
+        text: difference,
+        key,
+    }) = find_snapshot_difference(state, values, readers)
+    else {
+        return Ok(());
+    };
+    Err(with_key(Breach::SnapshotDiffers { end, difference }, key))
 }
 
 fn with_key(breach: Breach, key: Option<String>) -> Breach {
@@ -74,32 +90,10 @@ pub(crate) fn obstacle(logs: &Logs, offset: i64) -> Option<Skip> {
     }
 }
 
-/// The state of the model after the record at `offset`; `None` unless all records up to `offset` are committed and known.
-fn state_at(logs: &Logs, offset: i64) -> Option<State> {
-    if offset >= logs.committed_end() || obstacle(logs, offset).is_some() {
-        return None;
-    }
+/// What the model replays; `None` if the metadata before the log are not known as records.
+pub(crate) fn known_log(logs: &Logs) -> Option<KnownLog<'_>> {
     let (first_offset, initial_records) = logs.replays().initial_records()?;
-    let mut replay = Replay::default();
-    let committed = logs
-        .committed()
-        .iter()
-        .flat_map(CommittedBatch::with_offsets);
-    let committed = committed
-        .filter_map(|(at, record)| (first_offset..=offset).contains(&at).then_some(record));
-    for record in initial_records
-        .iter()
-        .chain(committed)
-        .filter(|record| !is_droppable(record))
-    {
-        replay.apply(&record.record);
-    }
-    Some(replay.stable().clone())
-}
-
-/// Whether some release drops this record. The model knows no releases, so only the replay of each release checks such configs.
-fn is_droppable(record: &VersionedRecord) -> bool {
-    matches!(&record.record, MetadataRecord::Config(config) if !SupportedConfigs::in_every_release(config.resource_type, &config.name))
+    Some((first_offset, initial_records, logs.committed()))
 }
 
 fn without_droppable_configs(view: &ObservedImage<'_>) -> MetadataImage {
@@ -132,12 +126,12 @@ fn without_droppable_configs(view: &ObservedImage<'_>) -> MetadataImage {
 /// Loads a snapshot with each of `readers` that supports its feature levels. Returns the first error or difference from `state`.
 fn find_snapshot_difference(
     state: &State,
-    encoded_records: &[Vec<u8>],
+    encoded_records: &[impl AsRef<[u8]>],
     readers: &[Rules],
 ) -> Option<Difference> {
     let records: Result<Vec<_>, _> = encoded_records
         .iter()
-        .map(|value| Schemas::Declared.decode(value))
+        .map(|value| Schemas::Declared.decode(value.as_ref()))
         .collect();
     let mut records = match records {
         Ok(records) => records,
@@ -154,9 +148,14 @@ fn find_snapshot_difference(
     {
         return difference_in_custom_build(state, &records, &rules);
     }
+    // Most readers load the same image, which needs only one comparison.
+    let mut equal_hash = None;
     capable_readers.find_map(|rules| {
-        let mut difference = load(state, &records, rules)
-            .map_or_else(|error| Some(error.into()), |image| state.difference(&image))?;
+        let mut difference = match load(state, &records, rules) {
+            Ok(image) if equal_hash.replace(image.hash()) == Some(image.hash()) => return None,
+            Ok(image) => state.difference(&image)?,
+            Err(error) => error.into(),
+        };
         difference.text = format!("as {} reads it, {}", rules.release, difference.text);
         Some(difference)
     })

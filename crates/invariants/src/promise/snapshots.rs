@@ -114,6 +114,20 @@ impl Promise for SnapshotsContinue {
     }
 }
 
+impl SnapshotsContinue {
+    /// A copy for a check between two periods, which must not count as one. It finds only that too many bytes lack a snapshot.
+    pub(crate) fn without_elapsed_time(&self) -> Self {
+        let mut copy = self.clone();
+        for writer in copy.0.values_mut() {
+            writer.pending_deletion = None;
+            if let Some((_, _, periods)) = &mut writer.since_snapshot {
+                *periods = 0;
+            }
+        }
+        copy
+    }
+}
+
 impl WriterState {
     fn check_snapshotting(
         &mut self,

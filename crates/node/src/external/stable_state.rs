@@ -8,10 +8,10 @@ use super::reported_state::decode_image;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct StableState {
-    /// The last stable offset; `None` if none was reported, or if `image` may lack the record at that offset.
-    pub(crate) offset: Option<i64>,
+    /// The last stable offset; `None` if none was reported.
+    offset: Option<i64>,
     /// The metadata at `offset`; `None` if the controller could not report all of it as snapshot records.
-    pub(crate) image: Option<MetadataImage>,
+    image: Option<MetadataImage>,
     /// The end offsets of the snapshots that raft has delivered to the controller.
     pub(super) snapshot_ends: Vec<i64>,
 }
@@ -27,8 +27,14 @@ impl StableState {
             let image = decode_image(metadata, rules)?;
             self.image = metadata.is_complete.then_some(image);
         }
-        // Kafka counts the exclusive end offset of a snapshot as stable, although the state lacks that record.
-        self.offset = (!self.snapshot_ends.contains(&offset)).then_some(offset);
+        self.offset = Some(offset);
         Ok(())
+    }
+
+    /// The stable offset and the image, if it is as `is_snapshot_end` says. Kafka counts the exclusive end offset of a snapshot as
+    /// stable, although the state lacks that record.
+    pub(crate) fn state_if(&self, is_snapshot_end: bool) -> Option<(i64, &MetadataImage)> {
+        let is_wanted = |offset: &i64| self.snapshot_ends.contains(offset) == is_snapshot_end;
+        self.offset.filter(is_wanted).zip(self.image.as_ref())
     }
 }

@@ -1,0 +1,60 @@
+//! Audits a run's metadata, and gives the results of all checks.
+
+use std::sync::{Arc, OnceLock};
+
+use invariants::CheckSummary;
+use invariants::known_failures::Precondition;
+use releases::{Release, Rules};
+
+use super::run::Run;
+use super::setting::ClusterSpec;
+
+/// The rules of the releases that must be able to load a snapshot. They are built at the first audit, and clones of a run share them.
+#[derive(Clone, Debug, Default)]
+pub(super) struct SnapshotReaders(Arc<OnceLock<Vec<Rules>>>);
+
+impl SnapshotReaders {
+    fn get(&self, spec: &ClusterSpec) -> &[Rules] {
+        self.0.get_or_init(|| {
+            let all = Release::ALL.iter().map(|release| spec.rules(*release));
+            let mut readers: Vec<Rules> = all.collect();
+            readers.dedup_by_key(|rules| (rules.features.line, image::Dialect::from_rules(rules)));
+            readers
+        })
+    }
+}
+
+impl Run {
+    /// Compares the metadata and the snapshots of every process with the reference model (SNAP-3). Each release that supports
+    /// the feature levels of a snapshot must load the same metadata from that snapshot.
+    pub fn audit(&mut self) {
+        self.observer
+            .audit(&self.world, self.readers.get(&self.spec));
+    }
+
+    /// Audits the snapshots that the last observation has found.
+    #[inline]
+    pub(super) fn audit_new_snapshots(&mut self) {
+        self.observer
+            .audit_new_snapshots(self.world.now(), || self.readers.get(&self.spec));
+    }
+
+    /// Compares the state of every process as the end of the run would, and adds the violations to those of the run.
+    pub(crate) fn check_state(&mut self) {
+        self.observer
+            .check_state(&self.world, || self.readers.get(&self.spec));
+    }
+
+    /// The results of the checks if the run ended now: violations, process exits and skipped checks. This compares the state of every
+    /// process once more. The run can continue, and is the same as without the call.
+    pub fn check_summary(&self) -> CheckSummary {
+        let mut summary = self
+            .observer
+            .final_summary(&self.world, || self.readers.get(&self.spec));
+        let has_lost_tail = self.world.has_lost_unsynced_tail();
+        let lost_tail = has_lost_tail.then_some(Precondition::LostUnsyncedTail);
+        summary.preconditions_mut().extend(lost_tail);
+        summary.driver_failure = self.driver_failure().map(|error| error.to_string());
+        summary
+    }
+}

@@ -1,0 +1,232 @@
+//! Compares a state of a node at a moment when no event presents it to the checkers: when it has changed, before it is lost, and at
+//! the end of a run. A recheck leaves the checkers and the replays as they were, so it cannot alter a later comparison.
+
+use std::collections::BTreeMap;
+
+use determinism::{Digest, Time};
+use node::NodeView;
+use records::NodeId;
+use releases::Rules;
+
+use super::Invariants;
+use crate::breach::{Breach, Symptom};
+use crate::checker_groups::definition;
+use crate::conformance::audit;
+use crate::conformance::image_ladder::{
+    ImagesMatchLog, StableStateIsCommitted, TransactionsAreHidden,
+};
+use crate::controller_model::State;
+use crate::coverage::Coverage;
+use crate::fact::Fact;
+use crate::inspection::{Inspection, LogFiles};
+use crate::invariant::{Checker, Context};
+use crate::observation::{Observation, Observed, ObservedImage};
+use crate::occasion::Occasion;
+use crate::skip::{Skip, Subject};
+use crate::violation::Definition;
+
+/// Every run begins with the initial snapshot, so auditing a larger one unasked would slow down rehearsals.
+const MAX_AUDITED_INITIAL_RECORDS: usize = 2_000;
+
+/// The rechecks of one node at one moment.
+#[derive(Debug)]
+pub struct Recheck<'a> {
+    invariants: &'a mut Invariants,
+    now: Time,
+    node: NodeId,
+    excuse: Option<Skip>,
+}
+
+impl Invariants {
+    /// Begins to compare states of `node`.
+    #[doc(hidden)]
+    pub fn recheck(&mut self, now: Time, node: NodeId) -> Recheck<'_> {
+        Recheck {
+            invariants: self,
+            now,
+            node,
+            excuse: None,
+        }
+    }
+}
+
+impl Recheck<'_> {
+    /// Records `excuse` instead of a violation, if there is one.
+    #[must_use]
+    pub fn excused_by(self, excuse: Option<Skip>) -> Self {
+        Recheck { excuse, ..self }
+    }
+
+    /// DUR-3: the voters and the epochs in memory. `stored_voters` are the sorted ids of the voters in the node's files.
+    pub fn replica(&mut self, node: NodeView<'_>, stored_voters: &[i32]) {
+        let files = LogFiles {
+            bytes: 0,
+            earliest_snapshot: None,
+            latest_snapshot: None,
+        };
+        let inspection = Inspection::Periodic {
+            node,
+            stored_voters,
+            files,
+        };
+        if let Some(strict) = &self.invariants.strict
+            && let Some(fact) = Fact::from_inspection(&inspection)
+        {
+            let checker = strict.memory_matches_log.checker.clone();
+            self.check(checker, |checker, cx| checker.check_fact(cx, &fact));
+        }
+    }
+
+    /// SNAP-6: the bytes since the last snapshot.
+    pub fn snapshot_backlog(&mut self, node: NodeView<'_>, files: LogFiles) {
+        let inspection = Inspection::Periodic {
+            node,
+            stored_voters: &[],
+            files,
+        };
+        if let Some(strict) = &self.invariants.strict
+            && let Some(fact) = Fact::from_inspection(&inspection)
+        {
+            let checker = strict.snapshots_continue.checker.without_elapsed_time();
+            self.check(checker, |checker, cx| checker.check_fact(cx, &fact));
+        }
+    }
+
+    /// FEAT-1: the levels that a client would get. `offset` is that of the node's image.
+    pub fn features(&mut self, offset: i64, levels: &BTreeMap<String, i16>) {
+        let checker = self.invariants.checkers.reported_features.checker.clone();
+        self.observe(checker, Observed::features_reported(Some(offset), levels));
+    }
+
+    /// SNAP-3, TXN-1, BOOT-2 or BRK-1: compares an image with the replays. `variant` says whose it is.
+    pub fn image<'b>(
+        &mut self,
+        variant: fn(ObservedImage<'b>) -> Observed<'b>,
+        view: ObservedImage<'b>,
+    ) {
+        let (logs, what) = (&mut self.invariants.logs, variant(view));
+        if view.offset < 0 || logs.replays.has_same_hash(&view) {
+            return;
+        }
+        // The comparison advances the replays and fills their caches.
+        let (replays, node) = (logs.replays.clone(), self.node);
+        logs.observe(&Observation { node, what });
+        self.observe(StableStateIsCommitted::default(), what);
+        self.observe(ImagesMatchLog::default(), what);
+        self.observe(TransactionsAreHidden::default(), what);
+        self.observe(self.invariants.checkers.broker_image.checker.clone(), what);
+        let used = std::mem::replace(&mut self.invariants.logs.replays, replays);
+        for (skip, subject) in used.skipped {
+            self.invariants.skip_once(self.now, skip, subject);
+        }
+    }
+
+    /// SNAP-3: compares the loader's image with the reference model.
+    pub fn audit_image(&mut self, view: &ObservedImage<'_>) {
+        self.audit(view.offset, view.hash, |state| audit::of_image(state, view));
+    }
+
+    /// SNAP-3: compares the snapshot that ends at `end` with the reference model, as each of `readers` loads its encoded records.
+    pub fn audit_snapshot<'r>(
+        &mut self,
+        end: i64,
+        values: &[impl AsRef<[u8]>],
+        readers: impl FnOnce() -> &'r [Rules],
+    ) {
+        let mut digest = Digest::new();
+        for value in values {
+            digest.write_bytes(value.as_ref());
+        }
+        self.audit(end - 1, digest.value(), |state| {
+            audit::of_snapshot(state, end, values, readers())
+        });
+    }
+
+    /// Passes the model's state at `offset` to `compare`, unless content with this `hash` was compared with that state before.
+    fn audit(
+        &mut self,
+        offset: i64,
+        hash: u64,
+        compare: impl FnOnce(&State) -> Result<(), Breach>,
+    ) {
+        let logs = &mut self.invariants.logs;
+        if !(0..logs.committed_end()).contains(&offset) {
+            return;
+        }
+        let initial_records = logs.replays.initial_records();
+        let obstacle = if offset < logs.replays.first_checked_image {
+            Some(Skip::CorrectedImage)
+        } else if initial_records.is_some_and(|(_, all)| all.len() > MAX_AUDITED_INITIAL_RECORDS) {
+            Some(Skip::LargeInput)
+        } else {
+            audit::obstacle(logs, offset)
+        };
+        if let Some(skip) = obstacle {
+            return self.skip(skip);
+        }
+        let mut model = std::mem::take(&mut logs.replays.model);
+        let log = audit::known_log(logs).filter(|log| model.is_first_audit(*log, offset, hash));
+        let result = log.map(|log| {
+            let replay = model.replay_to(log, offset);
+            (compare(replay.stable()), replay.is_in_transaction())
+        });
+        logs.replays.model = model;
+        let Some((Err(breach), is_in_transaction)) = result else {
+            return;
+        };
+        let (definition, symptom) = (definition(&ImagesMatchLog::default()), breach.symptom());
+        let reports = &self.invariants.reports;
+        let has_symptom = |symptom| {
+            let mut earlier = reports.summary.violations().iter();
+            earlier.any(|other| other.id == definition.0 && other.breach.symptom() == symptom)
+        };
+        // A wrong image that is reported already would only be reported again, with a second symptom.
+        let is_reported = if is_in_transaction {
+            let mut earlier = reports.summary.violations().iter();
+            earlier.any(|other| other.breach.symptom() == Symptom::TransactionVisible)
+        } else {
+            reports.diverged_nodes.contains(&self.node) && has_symptom(Symptom::ImageDiffers)
+        };
+        if is_reported && !has_symptom(symptom) {
+            self.skip(Skip::ReportedDifference);
+        } else {
+            self.report(definition, breach);
+        }
+    }
+
+    /// Records that a check leaves out the node.
+    pub fn skip(&mut self, skip: Skip) {
+        self.invariants
+            .skip_once(self.now, skip, Subject::Node(self.node));
+    }
+
+    fn observe(&mut self, checker: impl Checker, event: Observed<'_>) {
+        let fact = Fact::from_observed(&event);
+        self.check(checker, |checker, cx| {
+            checker.on_observed(cx, &event, fact.as_ref())
+        });
+    }
+
+    /// Runs a comparison of `checker`, which is a copy.
+    fn check<C: Checker>(
+        &mut self,
+        mut checker: C,
+        compare: impl FnOnce(&mut C, &mut Context<'_>) -> Result<(), Breach>,
+    ) {
+        let coverage = &mut Coverage::default();
+        let cx = &mut Context::new(&self.invariants.logs, self.node, coverage);
+        if let Err(breach) = compare(&mut checker, cx) {
+            self.report(definition(&checker), breach);
+        }
+    }
+
+    fn report(&mut self, definition: Definition, breach: Breach) {
+        if let Some(skip) = self.excuse {
+            return self.skip(skip);
+        }
+        self.invariants.set_occasion(Occasion::Recheck);
+        let Invariants { reports, logs, .. } = &mut *self.invariants;
+        reports.add(self.now, Some(self.node), definition, breach, Some(logs));
+        self.invariants.set_occasion(Occasion::Event);
+    }
+}
