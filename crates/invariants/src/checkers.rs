@@ -13,14 +13,11 @@ use super::checker_groups::{Checkers, StrictCheckers, TrackedChecker, definition
 use super::coverage::{Comparison, Coverage};
 use super::custom_checker::CustomChecker;
 use super::fact::Fact;
+use super::finding_mechanisms::{Compared, FindingMechanisms};
 use super::history::History;
 use super::image_replays::InitialSnapshot;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
-use super::known_failures::{
-    BATCH_PRECONDITIONS, Precondition, clears_elr_after_deletion, is_ineffective_kraft_upgrade,
-    repeats_quota_entity,
-};
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
 use super::mechanisms::Mechanisms;
@@ -49,6 +46,7 @@ pub struct Invariants {
     metadata: Option<Box<MetadataChecks>>,
     pub(crate) reports: Reports,
     mechanisms: Mechanisms,
+    findings: FindingMechanisms,
     started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
     /// The nodes that were formatted and have not started since.
@@ -96,11 +94,6 @@ impl Invariants {
     /// Like [`Self::observe`], for an inspection, which only the built-in invariants receive.
     #[doc(hidden)]
     pub fn inspect(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) -> usize {
-        if let Inspection::RequestArrived { request, .. } = *event
-            && repeats_quota_entity(request)
-        {
-            self.begin_precondition(now, Precondition::RepeatedQuotaEntity);
-        }
         let initial_count = self.violations().len();
         let mut report = |invariant, breach| {
             self.reports
@@ -130,6 +123,7 @@ impl Invariants {
             self.skip_once(now, Skip::Spin, Subject::Node(node));
         }
         self.record_audit_skip(now, node, event);
+        self.inspect_preconditions(now, event);
         self.explain_inspection(now, event);
         self.violations().len() - initial_count
     }
@@ -157,18 +151,6 @@ impl Invariants {
     #[doc(hidden)]
     pub fn set_occasion(&mut self, occasion: Occasion) {
         self.reports.context.occasion = occasion;
-    }
-
-    /// Records that a cluster-wide precondition of a known failure holds from `now` on.
-    #[doc(hidden)]
-    pub fn begin_precondition(&mut self, now: Time, precondition: Precondition) {
-        self.reports.summary.begin_period(now, precondition);
-    }
-
-    /// Records that a cluster-wide precondition of a known failure no longer holds.
-    #[doc(hidden)]
-    pub fn end_precondition(&mut self, now: Time, precondition: Precondition) {
-        self.reports.summary.end_period(now, precondition);
     }
 
     /// Exempts the metadata images before `offset` from the comparison with a replay of the log (SNAP-3 and BOOT-2).
@@ -287,7 +269,7 @@ impl Invariants {
             matches!(observation.what, Observed::BrokerStarted { .. });
         self.mechanisms.observe(&self.logs, observation);
         let first_new_batch = self.logs.observe(observation);
-        let (old_batches, new_batches) = self.logs.committed().split_at(first_new_batch);
+        let new_batches = &self.logs.committed()[first_new_batch..];
         let node = observation.node;
         let mut report = |invariant, breach| {
             self.reports
@@ -313,28 +295,11 @@ impl Invariants {
             }
         };
         notify(observation);
-        let mut has_ineffective_upgrade = false;
         for batch in new_batches {
-            has_ineffective_upgrade |= is_ineffective_kraft_upgrade(batch, old_batches);
             let what = Observed::Committed(batch);
             notify(&Observation { node, what });
         }
-        let of_batches = BATCH_PRECONDITIONS
-            .map(|(precondition, holds)| (precondition, new_batches.iter().any(holds)));
-        let of_log = [
-            (
-                Precondition::ClearedElrAfterDeletion,
-                clears_elr_after_deletion(self.logs.committed(), first_new_batch),
-            ),
-            (Precondition::KRaftVersionTooEarly, has_ineffective_upgrade),
-        ];
-        for (precondition, _) in of_batches
-            .into_iter()
-            .chain(of_log)
-            .filter(|(_, holds)| *holds)
-        {
-            self.begin_precondition(now, precondition);
-        }
+        self.observe_preconditions(now, observation, first_new_batch);
         self.record_skips(now, observation, first_new_batch);
         self.explain_observation(now, observation);
         self.violations().len() - initial_count
@@ -454,8 +419,11 @@ impl Invariants {
             .iter()
             .find(|property| property.id == id);
         let property = property.expect("the id is that of a liveness property");
-        self.reports
-            .add(now, None, property.definition(), breach, None)
+        let is_new = self
+            .reports
+            .add(now, None, property.definition(), breach, None);
+        self.record_mechanisms(Compared::Other);
+        is_new
     }
 
     /// The replica logs, as reconstructed from the observations.
@@ -465,6 +433,8 @@ impl Invariants {
 }
 
 mod explanations;
+mod preconditions;
+pub(crate) mod recheck;
 mod skips;
 #[cfg(test)]
 mod tests;

@@ -41,6 +41,7 @@ mod documented_configs;
 mod exit_justification;
 mod explanation;
 mod fact;
+mod finding_mechanisms;
 pub mod format_model;
 mod history;
 mod image_replay;
@@ -57,11 +58,13 @@ mod mechanisms;
 mod metadata_checks;
 mod metadata_facts;
 mod metadata_history;
+mod model_history;
 pub mod observation;
 mod occasion;
 mod offset_map;
 #[doc(hidden)]
 pub mod one_line;
+mod outcome_check;
 mod plain_entries;
 mod plain_state;
 mod process_exit;
@@ -86,6 +89,8 @@ mod violation;
 pub use breach::{Breach, Symptom};
 pub use check_summary::CheckSummary;
 pub use checkers::Invariants;
+#[doc(hidden)]
+pub use checkers::recheck::Recheck;
 pub use compat::checkpoints;
 #[doc(hidden)]
 pub use compat::{

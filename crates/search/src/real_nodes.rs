@@ -14,14 +14,15 @@ use determinism::Time;
 use engine::judge::Status;
 use engine::judge_until_error;
 use engine::playback::{InputFiles, Options};
-use invariants::known_failures::Precondition;
+use invariants::known_failures::{KNOWN_FAILURES, Precondition};
 use invariants::{CheckSummary, Explanation, Symptom, Violation};
 use releases::{KnownBug, Release};
 use scenario::Scenario;
 
-use crate::attribution::{Evidence, Rerunnable, causes};
+use crate::attribution::causes;
 use crate::failure::Failure;
 use crate::known_bugs::{evidence, named_causes};
+use crate::rerunnable::{Evidence, Rerunnable};
 use crate::shrink::file_loader;
 
 /// Real nodes draw other timeouts than the model, so another node may lead. The model gets this many further schedules to match them.
@@ -184,8 +185,9 @@ enum Likeness {
 struct Observations(BTreeSet<Precondition>);
 
 impl Rerunnable for Observations {
-    fn may_reach(&self, _: &KnownBug) -> bool {
-        false
+    /// A finding that is a case of a bug is named only if the run can have that bug.
+    fn may_reach(&self, bug: &KnownBug) -> bool {
+        KNOWN_FAILURES.iter().any(|row| row.case_of == Some(bug))
     }
 
     fn loses_unsynced_tail(&self) -> bool {
