@@ -219,6 +219,7 @@ fn a_bug_that_exits_before_a_finding_can_is_named_with_it() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_lost_voter_explains_an_outage_only_if_the_others_are_no_majority() {
     let causes = |outage: &str| {
         let text = format!(
