@@ -4,6 +4,7 @@ mod acceptance;
 mod cases;
 mod entry_points;
 mod generator;
+mod one_answer;
 mod properties;
 mod searches;
 mod skips;
