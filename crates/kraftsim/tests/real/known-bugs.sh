@@ -1,5 +1,39 @@
 #!/usr/bin/env bash
-# The checks object to Kafka's own classes where they object to the model.
+# The checks object to Kafka's own classes where they object to the model, and name the same causes. The argument is the program.
 set -euo pipefail
 "$1" run --jobs 1 --jars "4.4.0=$JARS_4_4_0" tests/fixtures/standby-refuses-deletion.scenario \
     simulations/museum/{CONFIG-OF-A-DELETED-TOPIC,KAFKA-20895,KAFKA-21252,KAFKA-21657}.scenario
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+kraftsim=$1
+
+# Runs a scenario with `--accept $1`, and checks the exit status, the result and the causes of each violated invariant.
+expect() {
+    local status=0
+    "$kraftsim" run --jobs 1 --json --accept "$1" --jars "4.4.0+jars=$JARS_4_4_0" --jars "4.4.0=$JARS_4_4_0" "$2" >"$work/out" || status=$?
+    [ "$status" = "$3" ] || { cat "$work/out"; echo "error: status $status, not $3: $2"; exit 1; } >&2
+    python3 -c '
+import json, sys
+run = json.load(open(sys.argv[1]))["scenarios"][0]
+found = {f"{id}={name}" for id, check in run["checks"].items() for causes in check.get("causes", []) for name in causes or [""]}
+assert (run["result"], found) == ("known-bug", set(sys.argv[2:])), (run["result"], found)' "$work/out" "${@:4}"
+}
+
+# The same for a shipped scenario, without the lines that expect its bug.
+expect_bug() {
+    grep -v -e '^|' -e '^expect' "$1.scenario" >"$work/bug.scenario"
+    expect all "$work/bug.scenario" 0 "${@:2}"
+}
+
+causes=$(dirname "$0")/causes
+expect record-after-checkpoint "$causes/reverted-record.scenario" 0 BOOT-2=RECORD-AFTER-CHECKPOINT
+expect none "$causes/stale-config.scenario" 1 {SNAP-3,BRK-1}=CONFIG-OF-A-DELETED-TOPIC
+[ -n "${KRAFTSIM_LONG:-}" ] || exit 0
+
+expect all "$causes/modelled-node.scenario" 0 {SNAP-3,LIVE-3}=LOST-SCRAM-USERS LIN-5=KAFKA-18928
+expect_bug tests/fixtures/standby-refuses-deletion LIN-2=standby-refuses-deletion
+expect_bug simulations/museum/KAFKA-21252 LIN-3=KAFKA-21252
+for bug in MISSING-EPOCHS VOTERS-AFTER-CHECKPOINT VOTERS-AFTER-TRUNCATION; do
+    expect_bug "simulations/museum/$bug" "DUR-3=$bug"
+done
