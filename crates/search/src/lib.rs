@@ -38,6 +38,7 @@ mod known_bugs;
 mod metadata_delta_bugs;
 mod real_nodes;
 mod removable;
+mod rerunnable;
 mod script;
 mod shrink;
 mod signature;
@@ -46,9 +47,7 @@ mod sweep;
 mod tests;
 mod timeouts;
 
-pub use attribution::{
-    Evidence, Rerunnable, attribute, bugs_that_exit_first, causes, is_independent_of_mutants,
-};
+pub use attribution::{attribute, causes, is_independent_of_mutants};
 pub use cause::cause_of_violation;
 pub use engine::playback::InputFiles;
 pub use expectation::{ShrunkExpectation, shrink_expectation};
@@ -58,6 +57,7 @@ pub use known_bugs::{
 };
 pub use metadata_delta_bugs::METADATA_DELTA_BUGS;
 pub use real_nodes::RunOnJars;
+pub use rerunnable::{Evidence, Rerun, Rerunnable};
 pub use shrink::{
     DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, find_sequentially, shrink, shrink_violation,
 };
@@ -68,5 +68,6 @@ pub use {judge::ScenarioInputs, shrink::shrink_until, sweep::LostRequests, sweep
 
 #[doc(hidden)]
 pub use crate::compat::{
-    EFFORT, FirstOf, Given, Repeatable, Shrunk, Subject, SweepEnding, one_by_one,
+    EFFORT, FirstOf, Given, Repeatable, Shrunk, Subject, SweepEnding, bugs_that_exit_first,
+    one_by_one,
 };
