@@ -124,7 +124,7 @@ impl Invariants {
         }
         self.record_audit_skip(now, node, event);
         self.inspect_preconditions(now, event);
-        self.explain_inspection(now, event);
+        self.explain_inspection(now, node, event);
         self.violations().len() - initial_count
     }
 

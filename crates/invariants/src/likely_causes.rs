@@ -109,7 +109,6 @@ pub fn bugs_with_signature(
         SignaturePattern::PrefixIf(prefix, precondition) => {
             actual.starts_with(prefix) && preconditions.contains(precondition)
         }
-        SignaturePattern::Entity { .. } => false,
     };
     let rows = KNOWN_FAILURES.iter();
     let matching = rows.filter(|row| row.signatures.iter().any(is_match));

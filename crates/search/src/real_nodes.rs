@@ -4,25 +4,19 @@
 //!
 //! 1. The run has observed the bug's mechanism, and that accounts for all that the check has found.
 //! 2. The same scenario shows the same violation on the model of the same releases, where fixing the bug removes it.
-//! 3. The violation is a finding whose preconditions this run has observed, as on the model.
+//! 3. The violation is a finding whose mechanism this run has observed, as on the model.
 //!
 //! A similar symptom is never enough, because a new bug in a patched build can have it too.
 
-use std::collections::BTreeSet;
-
-use determinism::Time;
 use engine::judge::Status;
 use engine::judge_until_error;
 use engine::playback::{InputFiles, Options};
-use invariants::known_failures::{KNOWN_FAILURES, Precondition};
+use invariants::known_failures::KnownFailure;
 use invariants::{CheckSummary, Explanation, Symptom, Violation};
-use releases::{KnownBug, Release};
+use releases::Release;
 use scenario::Scenario;
 
-use crate::attribution::causes;
-use crate::failure::Failure;
-use crate::known_bugs::{evidence, named_causes};
-use crate::rerunnable::{Evidence, Rerunnable};
+use crate::known_bugs::named_causes;
 use crate::shrink::file_loader;
 
 /// Real nodes draw other timeouts than the model, so another node may lead. The model gets this many further schedules to match them.
@@ -164,14 +158,11 @@ impl<'a> RunOnJars<'a> {
     }
 
     fn finding(self, violation: &Violation) -> Causes {
-        let mut run = evidence([violation], 0);
-        run.events = None;
-        for (failure, _) in &mut run.failures {
-            failure.exit = invariants::modelled_exit(violation, self.summary);
-        }
-        let exit = violation.breach.exit_reason();
-        let observations = Observations(self.summary.preconditions_at(violation.at, exit));
-        causes(&observations, &run).concat()
+        let (breach, summary) = (&violation.breach, self.summary);
+        let held = summary.preconditions_at(violation.at, breach.exit_reason());
+        let exit = invariants::modelled_exit(violation, summary);
+        let row = KnownFailure::observed(breach.symptom(), exit, &held);
+        Vec::from_iter(row.and_then(|row| Some(row.finding?.0)))
     }
 }
 
@@ -179,32 +170,6 @@ enum Likeness {
     Same,
     /// Kafka describes an exception in other words than the model. It was thrown where these bugs throw.
     IfCausedBy(Causes),
-}
-
-/// The preconditions that held at a violation, as a run that has no bug to fix.
-struct Observations(BTreeSet<Precondition>);
-
-impl Rerunnable for Observations {
-    /// A finding that is a case of a bug is named only if the run can have that bug.
-    fn may_reach(&self, bug: &KnownBug) -> bool {
-        KNOWN_FAILURES.iter().any(|row| row.case_of == Some(bug))
-    }
-
-    fn loses_unsynced_tail(&self) -> bool {
-        self.0.contains(&Precondition::LostUnsyncedTail)
-    }
-
-    fn mutants(&self) -> Vec<&'static str> {
-        Vec::new()
-    }
-
-    fn rerun(&self, _: &[&str], _: Option<u64>) -> Option<Evidence> {
-        None
-    }
-
-    fn preconditions_of(&self, _: &Failure, _: Time) -> BTreeSet<Precondition> {
-        self.0.clone()
-    }
 }
 
 /// The scenario with the base release in place of each build. Its text has the names of builds, but not their jars.

@@ -27,20 +27,23 @@ impl Invariants {
             .on_callback(&self.logs, node, listener, callback);
     }
 
-    /// The violations of this moment that have not been looked at. A run without real nodes needs no explanations.
-    fn unexplained(&self, now: Time) -> impl Iterator<Item = &Violation> {
-        let explanations = &self.reports.summary.explanations;
-        self.all_violations().filter(move |violation| {
-            violation.at == now
+    /// The violations of `node` at this moment that have not been looked at. A run without real nodes needs no explanations.
+    fn unexplained(&self, now: Time, node: NodeId) -> impl Iterator<Item = &Violation> {
+        let summary = &self.reports.summary;
+        summary.violations().iter().filter(move |violation| {
+            (violation.at, violation.node) == (now, Some(node))
                 && self.has_skipped(Skip::RealNode)
-                && explanations.iter().all(|(other, _)| other != *violation)
+                && summary
+                    .explanations
+                    .iter()
+                    .all(|(old, _)| old != *violation)
         })
     }
 
     /// Explains the violations that `observation` has caused.
     #[inline]
     pub(super) fn explain_observation(&mut self, now: Time, observation: &Observation<'_>) {
-        if self.unexplained(now).next().is_none() {
+        if self.unexplained(now, observation.node).next().is_none() {
             return;
         }
         let checked = match observation.what {
@@ -54,41 +57,60 @@ impl Invariants {
             Observed::Responded { number, .. } => Checked::Response(number),
             _ => Checked::Other,
         };
-        self.explain(now, checked);
+        self.explain(now, observation.node, checked);
     }
 
     /// Like [`Self::explain_observation`], for an inspection.
     #[inline]
-    pub(super) fn explain_inspection(&mut self, now: Time, event: &Inspection<'_>) {
-        if self.unexplained(now).next().is_none() {
+    pub(super) fn explain_inspection(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) {
+        if self.unexplained(now, node).next().is_none() {
             return;
         }
         match *event {
             Inspection::AuditedImage(view) => {
                 let compared = Compared::Image(view.offset, view.image);
-                self.explain(now, Checked::Metadata(compared));
+                self.explain(now, node, Checked::Metadata(compared));
             }
             Inspection::AuditedSnapshot { end, values, .. } => {
-                let records = values.iter().map(|value| Schemas::Declared.decode(value));
-                if let Ok(records) = records.collect::<Result<Vec<_>, _>>() {
-                    self.explain(now, Checked::Metadata(Compared::Snapshot(end, &records)));
-                }
+                self.explain_snapshot(now, node, end, values);
             }
-            Inspection::Periodic { node, .. } => {
-                let cached_epoch_at = |offset| node.cached_epoch_at(offset);
-                self.explain(now, Checked::Epochs(&cached_epoch_at));
+            Inspection::Periodic { node: process, .. } => {
+                let cached_epoch_at = |offset| process.cached_epoch_at(offset);
+                self.explain(now, node, Checked::Epochs(&cached_epoch_at));
             }
-            _ => self.explain(now, Checked::Other),
+            _ => self.explain(now, node, Checked::Other),
         }
     }
 
-    fn explain(&mut self, now: Time, checked: Checked<'_>) {
-        let explained = self.unexplained(now).map(|violation| {
-            let explain = |node| {
-                self.mechanisms
-                    .explain(&self.logs, node, &violation.breach, checked)
-            };
-            (violation.clone(), violation.node.and_then(explain))
+    /// Like [`Self::explain_observation`], for the audit of a snapshot with these encoded records.
+    pub(super) fn explain_snapshot(
+        &mut self,
+        now: Time,
+        node: NodeId,
+        end: i64,
+        values: &[impl AsRef<[u8]>],
+    ) {
+        if self.unexplained(now, node).next().is_none() {
+            return;
+        }
+        let records = values
+            .iter()
+            .map(|value| Schemas::Declared.decode(value.as_ref()));
+        match records.collect::<Result<Vec<_>, _>>() {
+            Ok(records) => self.explain(
+                now,
+                node,
+                Checked::Metadata(Compared::Snapshot(end, &records)),
+            ),
+            Err(_) => self.explain(now, node, Checked::Other),
+        }
+    }
+
+    fn explain(&mut self, now: Time, node: NodeId, checked: Checked<'_>) {
+        let explained = self.unexplained(now, node).map(|violation| {
+            let breach = &violation.breach;
+            let explanation = self.mechanisms.explain(&self.logs, node, breach, checked);
+            (violation.clone(), explanation)
         });
         let explained: Vec<_> = explained.collect();
         self.reports.summary.explanations.extend(explained);

@@ -6,7 +6,7 @@ use releases::KnownBug as Bug;
 #[allow(clippy::enum_glob_use, reason = "the table names most of them")]
 use {super::row::Precondition::*, crate::breach::Symptom::*};
 
-use super::row::SignaturePattern::{Entity, Prefix, PrefixIf};
+use super::row::SignaturePattern::{Prefix, PrefixIf};
 use super::row::{KnownFailure, bug};
 use crate::breach::Symptom;
 
@@ -51,28 +51,15 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_14894).symptoms(&[DIVERGED_METADATA, &[NodeBehind]]).exits(&[Exit::Replay]),
     bug(Bug::CLOCK_GOES_BACK).symptoms(&[&[ClockBehind, SlowRetry]]),
     bug(Bug::FORGOTTEN_TRANSACTION).exits(&[Exit::Transaction]),
-    bug(Bug::MISSING_EPOCHS).symptoms(&[WRONG_EPOCHS, DIVERGED_METADATA, &[RequestNotRefused]])
-        .signatures(&[Prefix("DUR-3/epochs-incomplete")]),
+    bug(Bug::MISSING_EPOCHS).symptoms(&[WRONG_EPOCHS, DIVERGED_METADATA, &[RequestNotRefused]]),
     bug(Bug::PARTIAL_BOOTSTRAP).symptoms(&[MISSING_VERSION]).exits(&[Exit::NoMetadataVersion, Exit::Controller]),
     bug(Bug::KAFKA_13966).symptoms(&[MISSING_VERSION]).exits(&[Exit::NoMetadataVersion]),
     bug(Bug::KAFKA_20839).symptoms(&[MISSING_VERSION]).exits(&[Exit::NoMetadataVersion]),
     // A controller whose memory differs from its log fails the check that it has caught up.
     bug(Bug::RECORD_AFTER_CHECKPOINT).symptoms(&[&[ImageDiffers, NodeBehind]]).exits(&[Exit::Transaction]),
-    bug(Bug::ELR_NOT_IN_SNAPSHOT).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]])
-        .signatures(&[
-            PrefixIf("SNAP-3/snapshot-differs/Partition-Partition", DisabledElr),
-            PrefixIf("SNAP-3/image-differs/PartitionRecord-PartitionRecord", DisabledElr),
-        ]),
-    bug(Bug::CONFIG_OF_A_DELETED_TOPIC).symptoms(&[&[ImageDiffers, SnapshotDiffers, BrokerImageDiffers]])
-        .signatures(&[
-            Prefix("SNAP-3/image-differs/UserScramCredentialRecord-ConfigRecord"),
-            Entity { first: "SNAP-3/image-differs/ConfigRecord-not-exist", later: "/config" },
-        ]),
-    bug(Bug::LOST_SCRAM_USERS).symptoms(&[&[ImageDiffers, SnapshotDiffers, BrokerImageDiffers]])
-        .signatures(&[
-            Prefix("SNAP-3/image-differs/UserScramCredentialRecord-ConfigRecord"),
-            Entity { first: "SNAP-3/image-differs/UserScramCredentialRecord-missing", later: "credential" },
-        ]),
+    bug(Bug::ELR_NOT_IN_SNAPSHOT).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
+    bug(Bug::CONFIG_OF_A_DELETED_TOPIC).symptoms(&[&[ImageDiffers, SnapshotDiffers, BrokerImageDiffers]]),
+    bug(Bug::LOST_SCRAM_USERS).symptoms(&[&[ImageDiffers, SnapshotDiffers, BrokerImageDiffers]]),
     // A broker whose replay fails before its own registration stays fenced.
     bug(Bug::KAFKA_19497).symptoms(&[&[BrokerImageDiffers, NoProgress]]).exits(&[Exit::Replay])
         .signatures(&[Prefix("EXIT-1/process-exits/TopicDelta.replay"), PrefixIf("EXIT-1/process-exits/replay", ClearedElrAfterDeletion)]),
@@ -89,9 +76,8 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     // A node registers only with a leader that is among its voters. A majority of the wrong voters can elect a leader that lacks
     // committed records, and its followers exit when they must truncate them.
     bug(Bug::VOTERS_AFTER_TRUNCATION).symptoms(&[WRONG_VOTERS, LOST_RECORDS, &[NodeBehind, NoActiveController]])
-        .exits(&[Exit::Raft]).signatures(&[Prefix("DUR-3/voters-not-stored"), Prefix("SNAP-4/snapshot-voters")]),
-    bug(Bug::VOTERS_AFTER_CHECKPOINT).symptoms(&[WRONG_VOTERS, &[NoActiveController]])
-        .signatures(&[Prefix("DUR-3/voters-not-stored"), Prefix("SNAP-4/snapshot-voters"), Prefix("SNAP-4/snapshot-without-voters")]),
+        .exits(&[Exit::Raft]),
+    bug(Bug::VOTERS_AFTER_CHECKPOINT).symptoms(&[WRONG_VOTERS, &[NoActiveController]]),
     bug(Bug::KAFKA_17973).symptoms(&[WRONG_VOTERS]).exits(&[Exit::Raft]),
     bug(Bug::KAFKA_3968).symptoms(&[&[NotDurable], LOST_RECORDS, DIVERGED_METADATA]),
     bug(Bug::KAFKA_17332).symptoms(&[&[NotDurable], LOST_RECORDS, DIVERGED_METADATA]),
@@ -130,13 +116,10 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_17304).symptoms(&[&[UnexpectedError]]),
     bug(Bug::STALE_DIRECTORY_INDEX).symptoms(&[&[UnexpectedError]])
         .signatures(&[Prefix("EXIT-2/unexpected-error/RuntimeException-in-ReplicationControlManager.generateLeaderAndIsrUpdates")]),
-    bug(Bug::UNMARKED_UNCLEAN_CANCEL).symptoms(&[&[CancelledOutOfSync]]).shown_by_records()
-        .signatures(&[Prefix("PART-3/cancelled-out-of-sync")]),
-    bug(Bug::PARTIAL_NEW_PARTITIONS).symptoms(&[&[PartitionsPartlyPlaced]]).signatures(&[Prefix("LIN-4/partitions-partly-placed")]),
-    bug(Bug::OFFLINE_REPLICA_ELECTED).symptoms(&[&[ElectedWhileGoingOffline]]).shown_by_records()
-        .signatures(&[Prefix("DIR-1/elected-while-going-offline")]),
-    bug(Bug::REMOVED_REPLICA_IN_ELR).symptoms(&[&[RemovedReplicaIsEligible]]).shown_by_records()
-        .signatures(&[Prefix("ELR-1/removed-replica-is-eligible")]),
+    bug(Bug::UNMARKED_UNCLEAN_CANCEL).symptoms(&[&[CancelledOutOfSync]]).shown_by_records(),
+    bug(Bug::PARTIAL_NEW_PARTITIONS).symptoms(&[&[PartitionsPartlyPlaced]]),
+    bug(Bug::OFFLINE_REPLICA_ELECTED).symptoms(&[&[ElectedWhileGoingOffline]]).shown_by_records(),
+    bug(Bug::REMOVED_REPLICA_IN_ELR).symptoms(&[&[RemovedReplicaIsEligible]]).shown_by_records(),
     bug(Bug::KAFKA_13503).symptoms(&[&[UnexpectedError]])
         .signatures(&[Prefix("EXIT-2/unexpected-error/NumberFormatException-in-ReplicationControlManager.getTopicEffectiveMinIsr")]),
     bug(Bug::KAFKA_18907).symptoms(&[&[UnexpectedError]])

@@ -95,18 +95,13 @@ pub enum Precondition {
     LostVoterBlocks,
 }
 
-/// The [signature](crate::signature()) of the first violation that a bug causes. On real nodes, where no rerun can confirm a cause, the
-/// symptoms are too broad: they include follow-up symptoms, which most new bugs have too.
+/// The [signature](crate::signature()) of the first violation that a bug causes. It says what a failure on real nodes resembles,
+/// and where Kafka throws. It confirms no cause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SignaturePattern {
     Prefix(&'static str),
     /// A prefix that points to the bug only while the precondition holds.
     PrefixIf(&'static str, Precondition),
-    /// For a bug that affects one kind of metadata: the suffix of its first signature, and a substring of the later ones.
-    Entity {
-        first: &'static str,
-        later: &'static str,
-    },
 }
 
 /// A row of [`KNOWN_FAILURES`](super::KNOWN_FAILURES).

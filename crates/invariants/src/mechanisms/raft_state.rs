@@ -107,10 +107,15 @@ impl RaftHistory {
 
     /// The bug that gives exactly the wrong voters of `breach`, or hides the voter set that `breach` disregards.
     pub(super) fn cause_of_wrong_voters(&self, breach: &Breach) -> Option<&'static KnownBug> {
-        let if_unread = |set: Option<&VoterSet>| set?.is_unread.then_some(KnownBug::VOTERS_AFTER_TRUNCATION);
+        let if_unread =
+            |set: Option<&VoterSet>| set?.is_unread.then_some(KnownBug::VOTERS_AFTER_TRUNCATION);
         let (found, last_offset) = match breach {
-            Breach::NoMajority { .. } | Breach::RemovedLeaderStays { .. } | Breach::UnheardLeaderStays { .. } => return if_unread(self.voter_sets.last()),
-            Breach::SeveralVoterChanges { before, .. } => return if_unread(self.voter_sets.iter().find(|set| set.offset == *before)),
+            Breach::NoMajority { .. }
+            | Breach::RemovedLeaderStays { .. }
+            | Breach::UnheardLeaderStays { .. } => return if_unread(self.voter_sets.last()),
+            Breach::SeveralVoterChanges { before, .. } => {
+                return if_unread(self.voter_sets.iter().find(|set| set.offset == *before));
+            }
             Breach::VotersNotStored { known, .. } => (&known[..], i64::MAX),
             Breach::SnapshotVoters { found, end, .. } => (&found[..], end - 1),
             Breach::SnapshotWithoutVoters { end, .. } => (&[][..], end - 1),

@@ -4,6 +4,7 @@ use engine::judge::Judgement;
 use engine::playback::Session;
 use invariants::{Breach, Skip};
 use records::NodeId;
+use releases::KnownBug;
 
 use super::*;
 
