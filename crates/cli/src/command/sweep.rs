@@ -169,7 +169,11 @@ fn output_results(
         let mut html_options = html::HtmlOptions {
             command_line: Some(&console.typed),
             secrets,
-            ..html::HtmlOptions::for_search(exit, details, &results.outcomes.checks)
+            ..html::HtmlOptions::for_search(
+                (exit, results.result()),
+                details,
+                &results.outcomes.checks,
+            )
         };
         html_options
             .notes

@@ -78,7 +78,11 @@ pub(super) fn conclude(
             let remarks = comparison::remarks(args, summary, &folders);
             let runs = failures::runs_to_show(args, campaign, summary, folders, runner)?;
             let options = match banner(args, summary, stop_reason) {
-                None => HtmlOptions::for_search(exit, Vec::new(), &summary.checks()),
+                None => HtmlOptions::for_search(
+                    (exit, RunResult::Failed),
+                    Vec::new(),
+                    &summary.checks(),
+                ),
                 banner => HtmlOptions::with_verdict(banner),
             };
             (options.with_remarks(remarks), runs)

@@ -96,7 +96,7 @@ pub(super) fn run(
     };
     let result = match args.baseline {
         Some(_) => "which `kraftsim merge` compares with the baseline".to_owned(),
-        None => format!("{failed} failed, {} with no known cause", file.summary.new),
+        None => render::describe_counts(file.summary.results, failed),
     };
     let (seed_count, path) = (file.summary.seed_count(), path.display().to_string());
     writeln!(

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 use std::path::Path;
 
-use engine::judge::{Checks, describe_causes, skip_notes};
+use engine::judge::{Checks, RunResult, describe_causes, skip_notes};
 use files::json::Secrets;
 use files::new_folder::Access;
 use scenario::Problem;
@@ -15,12 +15,16 @@ use super::report::{RunReport, RunStatus};
 pub(crate) const REPORT_FILE: &str = "report.html";
 
 /// The banner for a command that did not succeed, else `None`. It is needed because the report may contain only runs that passed.
-fn banner(exit: Exit, failure: &str) -> Option<Verdict> {
+fn banner(exit: Exit, result: RunResult, failure: &str) -> Option<Verdict> {
     match exit {
         Exit::SUCCESS => None,
         Exit::Interrupted => Some(Verdict::new(
             Status::Warning,
             "interrupted before the last run",
+        )),
+        Exit::Failed if result == RunResult::KnownBug => Some(Verdict::new(
+            Status::KnownBug,
+            format!("{failure}; not accepted"),
         )),
         _ => Some(Verdict::new(Status::Failed, failure)),
     }
@@ -88,8 +92,12 @@ impl HtmlOptions<'_> {
     }
 
     /// The options for a search, whose report shows only some runs. `checks` covers all of them. A banner shows `details` unless `exit` is a success.
-    pub(crate) fn for_search(exit: Exit, details: Vec<String>, checks: &Checks) -> Self {
-        let banner = banner(exit, "some runs failed");
+    pub(crate) fn for_search(
+        (exit, result): (Exit, RunResult),
+        details: Vec<String>,
+        checks: &Checks,
+    ) -> Self {
+        let banner = banner(exit, result, "in some runs");
         Self::with_banner(
             banner.map(|banner| banner.details(details)),
             Vec::new(),
@@ -99,7 +107,7 @@ impl HtmlOptions<'_> {
 
     /// The options for a report that has the only run of its command.
     pub(crate) fn for_run(exit: Exit, details: Vec<String>, report: &RunReport) -> Self {
-        let banner = banner(exit, &report.source.name).map(Verdict::of_only_run);
+        let banner = banner(exit, report.result(), &report.source.name).map(Verdict::of_only_run);
         Self::with_banner(banner, details, &report.checks())
     }
 
@@ -124,7 +132,12 @@ impl HtmlOptions<'_> {
         for report in reports {
             checks.merge(report.checks());
         }
-        Self::with_banner(banner(exit, &headline), remarks, &checks)
+        let result = reports
+            .iter()
+            .map(RunReport::result)
+            .max()
+            .unwrap_or_default();
+        Self::with_banner(banner(exit, result, &headline), remarks, &checks)
     }
 
     fn with_banner(banner: Option<Verdict>, remarks: Vec<String>, checks: &Checks) -> Self {
