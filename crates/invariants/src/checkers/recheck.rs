@@ -74,6 +74,8 @@ impl Recheck<'_> {
         {
             let checker = strict.memory_matches_log.checker.clone();
             self.check(checker, |checker, cx| checker.check_fact(cx, &fact));
+            self.invariants
+                .explain_inspection(self.now, self.node, &inspection);
         }
     }
 
@@ -116,6 +118,8 @@ impl Recheck<'_> {
         self.observe(TransactionsAreHidden::default(), what);
         self.observe(self.invariants.checkers.broker_image.checker.clone(), what);
         let used = std::mem::replace(&mut self.invariants.logs.replays, replays);
+        self.invariants
+            .explain_observation(self.now, &Observation { node, what });
         for (skip, subject) in used.skipped {
             self.invariants.skip_once(self.now, skip, subject);
         }
@@ -124,6 +128,8 @@ impl Recheck<'_> {
     /// SNAP-3: compares the loader's image with the reference model.
     pub fn audit_image(&mut self, view: &ObservedImage<'_>) {
         self.audit(view.offset, view.hash, |state| audit::of_image(state, view));
+        self.invariants
+            .explain_inspection(self.now, self.node, &Inspection::AuditedImage(*view));
     }
 
     /// SNAP-3: compares the snapshot that ends at `end` with the reference model, as each of `readers` loads its encoded records.
@@ -140,6 +146,8 @@ impl Recheck<'_> {
         self.audit(end - 1, digest.value(), |state| {
             audit::of_snapshot(state, end, values, readers())
         });
+        self.invariants
+            .explain_snapshot(self.now, self.node, end, values);
     }
 
     /// Passes the model's state at `offset` to `compare`, unless content with this `hash` was compared with that state before.
