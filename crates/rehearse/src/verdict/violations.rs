@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::judge::{Acceptance, KnownBugsHit, RunResult};
-use invariants::Violation;
 use invariants::known_failures::KNOWN_FAILURES;
+use invariants::{Explanation, Violation};
 use releases::{KnownBug, Release, Rules};
 
 use super::problem::{Problem, ProblemKind};
@@ -61,19 +61,21 @@ fn acceptance(plan: &Plan, cause: &str) -> Acceptance {
     }
 }
 
-/// The known bugs whose fix removes the violation from the run, or else the findings whose preconditions held.
+/// The known bugs whose mechanism the run shows or whose fix removes the violation, or else the findings whose preconditions held.
 fn causes(
     inventory: &Inventory,
     plan: &Plan,
     run: &Rehearsal,
     violation: &Violation,
 ) -> Vec<&'static str> {
+    if let Some(Explanation::Complete(causes)) = run.check_summary.explanation(violation) {
+        return causes.clone();
+    }
     let nodes = run.phases.iter().flat_map(|phase| phase.nodes.values());
     let releases: BTreeSet<Release> = nodes.map(|node| node.release).collect();
-    // No bug can be removed from jars.
+    // No bug can be removed from jars, and a similar symptom confirms no cause.
     if releases.iter().any(|release| release.runs_on_jars()) {
-        let releases = Vec::from_iter(releases);
-        return invariants::likely_causes(violation, &run.check_summary, &releases);
+        return Vec::new();
     }
     let is_cause = |bug: &&KnownBug| {
         // A fix that changes most runs could remove the violation by chance.
