@@ -41,6 +41,7 @@ mod documented_configs;
 mod exit_justification;
 mod explanation;
 mod fact;
+mod finding_mechanisms;
 pub mod format_model;
 mod history;
 mod image_replay;
@@ -62,6 +63,7 @@ mod occasion;
 mod offset_map;
 #[doc(hidden)]
 pub mod one_line;
+mod outcome_check;
 mod plain_entries;
 mod plain_state;
 mod process_exit;
