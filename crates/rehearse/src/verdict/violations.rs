@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::judge::{Acceptance, KnownBugsHit, RunResult};
-use invariants::known_failures::KNOWN_FAILURES;
+use invariants::known_failures::{KNOWN_FAILURES, KnownFailure};
 use invariants::{Explanation, Violation};
 use releases::{KnownBug, Release, Rules};
 
@@ -61,7 +61,7 @@ fn acceptance(plan: &Plan, cause: &str) -> Acceptance {
     }
 }
 
-/// The known bugs whose mechanism the run shows or whose fix removes the violation, or else the findings whose preconditions held.
+/// The known bugs whose mechanism the run shows or whose fix removes the violation, or else the finding that was observed.
 fn causes(
     inventory: &Inventory,
     plan: &Plan,
@@ -94,15 +94,15 @@ fn causes(
     let rows = KNOWN_FAILURES
         .iter()
         .filter(|row| row.matches(violation.breach.symptom(), exit));
-    let bugs = rows.clone().filter_map(|row| row.bug).filter(is_cause);
+    let bugs = rows.filter_map(|row| row.bug).filter(is_cause);
     let bugs: Vec<_> = bugs.map(|bug| bug.id).collect();
-    if !bugs.is_empty() {
+    // An injected bug can imitate a finding.
+    if !bugs.is_empty() || !plan.bug_overrides().with.is_empty() {
         return bugs;
     }
     let held = run.check_summary.preconditions_at(violation.at, exit);
-    let findings =
-        rows.filter(|row| row.bug.is_none() && row.needs.iter().all(|need| held.contains(need)));
-    findings.filter_map(|row| Some(row.finding?.0)).collect()
+    let observed = KnownFailure::observed(violation.breach.symptom(), exit, &held);
+    Vec::from_iter(observed.and_then(|row| Some(row.finding?.0)))
 }
 
 /// One problem for each violated invariant, and one more for each of its bugs that is accepted by default.

@@ -131,7 +131,8 @@ impl Summary {
     }
 
     pub(super) fn for_html(&self) -> viewer::Verdict {
-        let status = match shown_status(self.status, self.result) {
+        let status = match self.status {
+            _ if self.result == Some(RunResult::KnownBug) => viewer::Status::KnownBug,
             Status::Passed => viewer::Status::Passed,
             Status::Warning | Status::Incomplete => viewer::Status::Warning,
             _ => viewer::Status::Failed,

@@ -11,7 +11,7 @@ use config::meta_properties::FILE_NAME as META_FILE;
 use disk::path;
 use records::NodeId;
 
-use super::{Script, Syntax, operand, quoted};
+use super::{HostCheck, HostState, Script, Syntax, operand, quoted};
 use crate::diagnose::UNKNOWN_CLUSTER_ID;
 use crate::edits::NODE_ID;
 use crate::inventory::meta_property_in;
@@ -46,24 +46,6 @@ const ID_IN_VARIABLES: &str = concat!(
 /// Defines a shell function that runs awk on the file `$1`, if that exists.
 fn reader(name: &str, options: &str, program: &str) -> String {
     format!(r#"{name}() {{ [ ! -e "$1" ] || LC_ALL=C awk {options}'{program}' <"$1"; }}; "#)
-}
-
-/// The command that must pass before a command for one node runs.
-#[derive(Clone)]
-pub(super) struct HostCheck {
-    /// It is a subshell, so that it cannot close the operator's shell.
-    pub(super) command: String,
-    pub(super) omits_cluster_id: bool,
-    /// A log directory of the node whose path on the host is relative, if there is one.
-    pub(super) relative_directory: Option<String>,
-}
-
-/// Everything that a check depends on, and that the instructions before it can change.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct HostState {
-    node: NodeId,
-    is_meta_file_changed: bool,
-    written_cluster_ids: BTreeSet<String>,
 }
 
 impl Script<'_> {

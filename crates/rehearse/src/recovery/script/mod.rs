@@ -18,7 +18,6 @@ use releases::Release;
 use serde::Serialize;
 
 pub use self::deployment::{Deployment, Setting, Syntax};
-use self::host_check::{HostCheck, HostState};
 pub use self::tools::Tool;
 use super::step::{Condition, ProcedureStep};
 use crate::diagnose::NodeFacts;
@@ -78,6 +77,24 @@ pub struct Instruction {
     /// The nodes for which `until` must hold.
     #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "serial::ids")]
     pub nodes: Vec<NodeId>,
+}
+
+/// The command that must pass before a command for one node runs.
+#[derive(Clone)]
+struct HostCheck {
+    /// It is a subshell, so that it cannot close the operator's shell.
+    command: String,
+    omits_cluster_id: bool,
+    /// A log directory of the node whose path on the host is relative, if there is one.
+    relative_directory: Option<String>,
+}
+
+/// Everything that a [`HostCheck`] depends on, and that the instructions before it can change.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct HostState {
+    node: NodeId,
+    is_meta_file_changed: bool,
+    written_cluster_ids: BTreeSet<String>,
 }
 
 struct Script<'a> {
