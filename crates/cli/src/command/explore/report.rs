@@ -78,7 +78,11 @@ pub(super) fn conclude(
             let remarks = comparison::remarks(args, summary, &folders);
             let runs = failures::runs_to_show(args, campaign, summary, folders, runner)?;
             let options = match banner(args, summary, stop_reason) {
-                None => HtmlOptions::for_search(exit, Vec::new(), &summary.checks()),
+                None => HtmlOptions::for_search(
+                    (exit, RunResult::Failed),
+                    Vec::new(),
+                    &summary.checks(),
+                ),
                 banner => HtmlOptions::with_verdict(banner),
             };
             (options.with_remarks(remarks), runs)
@@ -136,6 +140,7 @@ struct Document<'a> {
     #[serde(rename = "excused")]
     accepted: BTreeMap<String, verdict::SeedCount>,
     skipped: BTreeMap<String, verdict::SeedCount>,
+    exemptions: BTreeMap<String, verdict::SeedCount>,
     checks: checks::Document,
     #[serde(flatten)]
     jars: Option<jars::Document<'a>>,
@@ -198,7 +203,8 @@ fn print(
             rules_not_consulted: &summary.without_effect,
             accept: &args.accept,
             accepted: verdict::document(&summary.excused),
-            skipped: verdict::document(&summary.skipped),
+            skipped: verdict::skips(&summary.skipped, false),
+            exemptions: verdict::skips(&summary.skipped, true),
             checks: checks::document(&summary.checks()),
             jars: jars::document(args, summary),
             failed_earlier: earlier_failures,
