@@ -24,6 +24,12 @@ use crate::support::read_repo_file;
 /// Each failure of a run with its causes.
 type Attributed = Vec<(Failure, Vec<&'static str>)>;
 
+/// The scenario of the first bug needs the second too. Fixing that one does remove the failures, so it is rightly named.
+const JOINT_CAUSES: [(&KnownBug, &KnownBug); 2] = [
+    (KnownBug::KAFKA_17973, KnownBug::VOTERS_AFTER_TRUNCATION),
+    (KnownBug::KAFKA_19489, KnownBug::KAFKA_19719),
+];
+
 fn unannounced(bug: &KnownBug) -> BugOverrides {
     BugOverrides::default().with_unannounced(bug)
 }
@@ -173,7 +179,12 @@ fn no_bug_of_the_museum_is_named_as_another() {
             let by_newer_tool = text.replace("\nformat all\n", "\nformat all with 4.4.0\n");
             runs.extend((by_newer_tool != text).then_some((by_newer_tool, Some(Release::V4_3_1))));
             let tallies = runs.into_iter().map(|(text, release)| {
-                let failures = failures_of_bug(&parse(&text).unwrap(), release, bug);
+                let mut failures = failures_of_bug(&parse(&text).unwrap(), release, bug);
+                failures.retain(|(_, causes)| {
+                    !JOINT_CAUSES
+                        .iter()
+                        .any(|(own, other)| *own == bug && *causes == [other.id])
+                });
                 Tally::of(&format!("{bug} on {release:?}"), failures, |_| true)
             });
             tallies.fold(Tally::default(), Tally::add)
