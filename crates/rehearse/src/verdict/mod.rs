@@ -156,7 +156,8 @@ impl<'a> Verdict<'a> {
             .filter(|_| self.results().count() > 0 || requirement != Requirement::NoLoss);
         let violates = |problem: &&Problem| match (requirement, &problem.kind) {
             (_, Kind::Unmet(..) | Kind::Interrupted) => false,
-            (Requirement::Passed, kind) => kind.status() > Status::Passed || kind.is_violation(),
+            (Requirement::Passed, kind) => kind.status() > Status::Passed,
+            (Requirement::NoKnownBug, kind) => kind.is_violation(),
             (_, Kind::Assumption(assumption)) => assumption.is_needed_for_quorum(),
             // The runs may not show the effect of a wrong address or a damaged file.
             (_, Kind::Fault(finding))
@@ -237,8 +238,8 @@ impl<'a> Verdict<'a> {
     pub fn result(&self) -> Option<RunResult> {
         let has_warning = self.has(|kind| kind.status() == Status::Warning);
         let has_failed = self.has(|kind| match kind {
-            // A known bug alone fails these two, and the problems that cause this have their own result.
-            ProblemKind::Unmet(Requirement::Healthy, _) => false,
+            // A known bug alone can fail these, and the problems that cause this have their own result.
+            ProblemKind::Unmet(Requirement::Healthy | Requirement::NoKnownBug, _) => false,
             ProblemKind::Unmet(Requirement::Passed, _) => has_warning,
             kind => kind.status() >= Status::Unhealthy && !kind.is_violation(),
         });
@@ -248,10 +249,10 @@ impl<'a> Verdict<'a> {
         (!self.has(|kind| *kind == ProblemKind::Interrupted)).then_some(self.attribution.result)
     }
 
-    /// The known bugs that cause violations, each with whether it fails the command. [`Requirement::Passed`] accepts none.
+    /// The known bugs that cause violations, each with whether it fails the command. [`Requirement::NoKnownBug`] accepts none.
     pub fn known_bugs(&self) -> KnownBugsHit {
         let bugs = &self.attribution.known_bugs;
-        if !self.has(|kind| matches!(kind, ProblemKind::Unmet(Requirement::Passed, _))) {
+        if !self.has(|kind| matches!(kind, ProblemKind::Unmet(Requirement::NoKnownBug, _))) {
             return bugs.clone();
         }
         let rejected = bugs

@@ -45,8 +45,10 @@ pub enum Requirement {
     Metadata,
     /// Like `Active`, and a majority of the voters stays up after the first start.
     Quorum,
-    /// The status is [`Status::Passed`], so there is no warning, and no run hits a known bug.
+    /// The status is [`Status::Passed`], so there is no warning.
     Passed,
+    /// No invariant is violated, not even by a known bug that is accepted by default.
+    NoKnownBug,
 }
 
 impl Requirement {
@@ -62,6 +64,7 @@ impl Requirement {
             Requirement::Metadata => "metadata",
             Requirement::Quorum => "quorum",
             Requirement::Passed => "passed",
+            Requirement::NoKnownBug => "no-known-bug",
         }
     }
 }

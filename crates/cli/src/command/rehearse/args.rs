@@ -189,12 +189,14 @@ pub enum Requirement {
     Available,
     /// The same as active, a majority of the voters stays up after the first start, and no configuration prevents a connection
     Quorum,
-    /// The verdict is passed, without a known bug or any of the warnings that healthy accepts. It accepts the downtime of --then
+    /// The verdict is passed, without any of the warnings that healthy accepts. It accepts the downtime of --then
     Passed,
     /// The same as no-loss, and the messages of every partition were checked
     Messages,
     /// The same as no-loss, every voter and broker is given, and each metadata log is shown to be kept
     Metadata,
+    /// No invariant is violated, not even by a known bug that is accepted by default
+    NoKnownBug,
 }
 
 impl From<Requirement> for verdict::Requirement {
@@ -209,6 +211,7 @@ impl From<Requirement> for verdict::Requirement {
             Requirement::Metadata => Self::Metadata,
             Requirement::Quorum => Self::Quorum,
             Requirement::Passed => Self::Passed,
+            Requirement::NoKnownBug => Self::NoKnownBug,
         }
     }
 }

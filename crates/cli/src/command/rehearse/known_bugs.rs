@@ -5,8 +5,7 @@ use rehearse::verdict::Verdict;
 
 use crate::accept::known_bug_lines;
 
-const HOW_TO_REJECT: &str =
-    "  --require decides what is accepted: with rehearse --require passed, every known bug fails";
+const HOW_TO_REJECT: &str = "  --require decides what is accepted: with rehearse --require no-known-bug, every known bug fails";
 
 /// One line for each bug with its harm, and the option that decides if one was accepted.
 pub(super) fn lines(verdict: &Verdict) -> Vec<String> {

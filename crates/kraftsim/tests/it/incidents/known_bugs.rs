@@ -50,15 +50,15 @@ fn a_run_with_an_accepted_bug_has_not_passed() {
             json!(["known-bug", 0, [[BUG, "by-default"]]]),
         ),
         (
-            "rehearse --on 4.0.2 --require healthy",
+            "rehearse --on 4.0.2 --require passed",
             json!(["known-bug", 0, [[BUG, "by-default"]]]),
         ),
         (
-            "rehearse --on 4.0.2 --require passed",
+            "rehearse --on 4.0.2 --require no-known-bug",
             json!(["known-bug", 1, [[BUG, "not-accepted"]]]),
         ),
         (
-            "rehearse --on 4.1.2 --require passed",
+            "rehearse --on 4.1.2 --require no-known-bug",
             json!(["passed", 0, []]),
         ),
         (
@@ -75,7 +75,7 @@ fn a_run_with_an_accepted_bug_has_not_passed() {
             "; known bug: KAFKA-19522",
             harm,
             "accepted by default",
-            "--require passed",
+            "--require no-known-bug",
         ] {
             assert_contains(&text, part);
         }
