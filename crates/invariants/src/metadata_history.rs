@@ -232,10 +232,7 @@ impl MetadataHistory {
             emit(&Fact::Committed(batch));
         }
         if previous_epoch != epoch {
-            // The new leader does not finish an operation of the old one.
-            self.coverage
-                .excuse_if(self.is_operation_open(), Skip::UnfinishedOperation);
-            (self.operations, self.was_last_batch_full) = (None, false);
+            self.drop_open_operation();
         }
         let leader = self.leaders.get(&epoch).copied();
         let is_no_op = |record: &VersionedRecord| {
@@ -260,9 +257,8 @@ impl MetadataHistory {
             let before = self.current.clone();
             let is_applied = self.apply(record);
             let is_recorded = leader.is_none() && !self.includes_recorded_log;
-            if self
-                .coverage
-                .excuse_if(self.injected.contains(record), Skip::InjectedRecord)
+            let is_injected = self.injected.contains(record);
+            if self.coverage.excuse_if(is_injected, Skip::InjectedRecord)
                 || self.coverage.excuse_if(is_recorded, Skip::RecordedLog)
             {
                 self.operations = None;
@@ -304,6 +300,13 @@ impl MetadataHistory {
             self.end_operations(batch.last_offset(), emit);
         }
         self.boundaries.retain(|boundary| *boundary > end);
+    }
+
+    /// A new leader does not finish an operation of the old one.
+    fn drop_open_operation(&mut self) {
+        self.coverage
+            .excuse_if(self.is_operation_open(), Skip::UnfinishedOperation);
+        (self.operations, self.was_last_batch_full) = (None, false);
     }
 
     /// Passes on the operations up to the record at `offset`, unless a transaction is open.

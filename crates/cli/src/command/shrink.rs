@@ -1,6 +1,7 @@
 //! `kraftsim shrink`: reduces a failing scenario to the shortest one that fails in the same way.
 
 mod folder;
+mod result;
 mod shrinker;
 
 use std::path::PathBuf;
@@ -8,23 +9,20 @@ use std::path::PathBuf;
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use engine::describe::{counted, escape_unprintable};
-use engine::judge::{Judgement, RunResult, Status, describe_causes, describe_causes_of};
+use engine::judge::{Judgement, RunResult, Status};
 use engine::playback::{Options, Refusals};
 use files::json::Secrets;
 use files::new_folder::Access;
-use files::parsed::parse_with_files;
-use files::problems::LocatedProblem;
 use files::scenarios;
 use files::scenarios::{ScenarioText, rebase_paths, write_new};
 use releases::Release;
 use scenario::without_secrets;
-use search::{
-    DEFAULT_EVENT_BUDGET, ScenarioInputs, ShrunkExpectation, ShrunkScenario, shrink_expectation,
-};
+use search::{DEFAULT_EVENT_BUDGET, ShrunkScenario};
 use serde::Serialize;
 use serde_json::Value;
-use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
+use self::result::{ShrinkResult, shrink, with_violation_comment};
 pub(crate) use self::shrinker::{Shrinker, filter_for};
 use super::run;
 use super::run::report::{RunReport, with_text};
@@ -81,91 +79,6 @@ pub struct ShrinkArgs {
     pub output: OutputArgs,
 }
 
-struct ShrinkResult {
-    /// The scenario text, preceded by a comment that describes the failure.
-    text: String,
-    /// The last message printed: the violated invariant or failed expectation, with its known causes.
-    verdict: String,
-    invariant: Option<&'static str>,
-    violation: Value,
-    bugs: Vec<&'static str>,
-    expectation: Option<String>,
-    /// Whether a refused request still fails the result. It must if it is the failure that was shrunk.
-    refusals: Refusals,
-    commands_before: usize,
-    commands: usize,
-    runs: u64,
-    /// Whether nothing shorter was found, so that this is the input scenario.
-    is_unchanged: bool,
-    /// The verdict on the input scenario.
-    judgement: Judgement,
-}
-
-impl ShrinkResult {
-    fn from_violation(
-        shrunk: &ShrunkScenario,
-        bugs: Vec<&'static str>,
-        judgement: Judgement,
-    ) -> Self {
-        let id = shrunk.violation.id;
-        ShrinkResult {
-            judgement,
-            text: with_violation_comment(shrunk),
-            verdict: if shrunk.scenario.has_jars() && bugs.is_empty() {
-                format!("{id}: known bugs are not identified in jars")
-            } else if shrunk.violation.breach.exit_justification().is_some() {
-                format!(
-                    "unexpected exit: {}",
-                    describe_causes_of(&shrunk.violation, &bugs)
-                )
-            } else {
-                format!("{id}: {}", describe_causes_of(&shrunk.violation, &bugs))
-            },
-            invariant: Some(id),
-            violation: files::json::violation_with_bugs(&shrunk.violation, &bugs),
-            bugs,
-            expectation: None,
-            refusals: Refusals::Allowed,
-            commands_before: shrunk.commands_before,
-            commands: shrunk.commands,
-            runs: shrunk.runs,
-            is_unchanged: shrunk.is_given,
-        }
-    }
-
-    fn from_expectation(
-        shrunk: &ShrunkExpectation,
-        bugs: Vec<&'static str>,
-        judgement: Judgement,
-    ) -> Self {
-        let verdict = escape_unprintable(&shrunk.failure).into_owned();
-        ShrinkResult {
-            text: format!("# {verdict}.\n{}", shrunk.scenario),
-            verdict: match &bugs[..] {
-                [] => verdict,
-                bugs => format!(
-                    "{verdict}\na process exits in the given run: {}",
-                    describe_causes(bugs)
-                ),
-            },
-            judgement,
-            invariant: None,
-            violation: Value::Null,
-            bugs,
-            expectation: Some(shrunk.failure.clone()),
-            refusals: if shrunk.is_request {
-                Refusals::OfRequestsFail
-            } else {
-                Refusals::Allowed
-            },
-            commands_before: shrunk.commands_before,
-            commands: shrunk.commands,
-            runs: shrunk.runs,
-            is_unchanged: shrunk.is_given,
-        }
-    }
-}
-
 /// Runs the command.
 pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError> {
     run_with(args, Secrets::Redacted, &RerunArgs::default(), console)
@@ -180,7 +93,8 @@ pub(crate) fn run_with(
     let jar_releases: &[Release] = &[&args.jars.bound, rerun.jars().as_slice()].concat();
     let _jvm_guard = JvmGuard::new(jar_releases.iter().copied());
     if args.scenario.is_dir() && args.write.is_none() && jar_releases.is_empty() {
-        return folder::shrink_folder(args, rerun, console);
+        let search = (&Jobs::new(args.jobs)?, args.effort.effort);
+        return folder::shrink_folder(&args.scenario, rerun, search, args.output.format(), console);
     }
     check_output_file(args.write.as_deref(), "--write")?;
     let source = &rerun.apply(scenarios::find_one(&args.scenario)?)?;
@@ -327,74 +241,6 @@ fn summary(shrunk: &ShrinkResult, interrupted: bool) -> String {
     }
 }
 
-/// Shrinks the scenario's failure. Returns `None` if nothing fails, or if Ctrl-C interrupted the first run.
-fn shrink(
-    source: &ScenarioText,
-    jar_releases: &[Release],
-    jobs: &Jobs,
-    max_events: u64,
-) -> Result<Option<ShrinkResult>, LocatedProblem> {
-    let (scenario, loaded) = parse_with_files(source)?;
-    let scenario = scenario.with_jars(jar_releases);
-    let locate = |problem| LocatedProblem::new(source, problem);
-    let options = Options::default();
-    let inputs = ScenarioInputs::new(&scenario, &options, &loaded);
-    let Some(judgement) = catch_interrupt(|| inputs.judge_up_to_error()) else {
-        return Ok(None);
-    };
-    let judgement = judgement.map_err(locate)?;
-    let message = format!("looking for a shorter {}", escape_unprintable(&source.name));
-    let shrinker = Shrinker {
-        jobs,
-        max_events,
-        deadline: None,
-        message,
-    };
-    // If the scenario passes, shrink a violation that it declares as expected.
-    let status = if judgement.assertions_hold() {
-        Status::Expected
-    } else {
-        Status::Failed
-    };
-    let violations = judgement
-        .violations()
-        .filter(|entry| judgement.status(entry) == status);
-    let Some(target) = violations.min_by_key(|entry| {
-        let is_known = entry.causes.iter().flatten().next().is_some();
-        (is_known, entry.violation.at)
-    }) else {
-        let shrunk = shrinker.with_progress(|find_first| {
-            shrink_expectation(&scenario, &loaded, find_first, max_events)
-        });
-        return match shrunk {
-            // An interrupted initial run returns an error, which is not a problem of the scenario.
-            Err(_) if jobs.interrupted() => Ok(None),
-            shrunk => Ok(shrunk.map_err(locate)?.as_ref().map(|shrunk| {
-                ShrinkResult::from_expectation(
-                    shrunk,
-                    Vec::from_iter(judgement.causes()),
-                    judgement.clone(),
-                )
-            })),
-        };
-    };
-    let bugs = target.causes.clone().unwrap_or_default();
-    let shrunk = shrinker
-        .run(
-            &scenario,
-            &loaded,
-            (
-                filter_for(
-                    &target.violation,
-                    judgement.violations().map(|entry| &entry.violation),
-                ),
-                &bugs,
-            ),
-        )
-        .map_err(locate)?;
-    Ok(shrunk.map(|shrunk| ShrinkResult::from_violation(&shrunk, bugs, judgement.clone())))
-}
-
 /// Prepends a comment about the violation to the shrunk scenario, and runs it. `causes` are the known bugs behind that violation.
 pub(crate) fn run_shrunk_scenario(
     shrunk: &ShrunkScenario,
@@ -421,24 +267,6 @@ pub(crate) fn run_shrunk_scenario(
         files::loader::Loader::for_scenario(&source.path),
     );
     Ok(report)
-}
-
-/// The search puts `try` before every command. The text has none, so that converting it to a file adds only those that it needs.
-fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
-    let (violation, scenario) = (&shrunk.violation, shrunk.scenario.to_string());
-    let lines = scenario.split_inclusive('\n');
-    let scenario: String = lines
-        .map(|line| line.strip_prefix("try ").unwrap_or(line))
-        .collect();
-    let rule = match violation.breach.exit_justification() {
-        Some(justification) => format!("{}.", justification.explanation()),
-        None => format!("{}: {}", violation.id, violation.statement()),
-    };
-    let violation = violation.to_string();
-    format!(
-        "# {}.\n# {rule}\n{scenario}",
-        escape_unprintable(&violation)
-    )
 }
 
 fn run_text(

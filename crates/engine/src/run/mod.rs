@@ -42,6 +42,7 @@ mod run;
 mod select;
 pub mod setting;
 mod sharing;
+mod snapshot_readers;
 mod stopping;
 
 pub use action_output::ActionOutput;

@@ -10,7 +10,6 @@ use scenario::{Problem, Span};
 use world::{AdminRequest, AdminResponse, Machine, SimDisk, TraceOptions, World};
 
 use super::action_output::ActionOutput;
-use super::audits::SnapshotReaders;
 use super::effects::{Effect, Effects};
 use super::event_stats::EventStats;
 use super::phrase::{Phrase, Wording};
@@ -18,6 +17,7 @@ use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{LastRequest, describe, response_code};
 use super::setting::{ClusterSpec, Delays};
+use super::snapshot_readers::SnapshotReaders;
 use crate::observer::{CommandKind, JournalEntry, JournalEvent, Observer, ResponseCode};
 
 /// The files of a directory, with their relative paths.

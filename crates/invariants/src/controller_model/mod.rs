@@ -35,7 +35,8 @@ use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use response::Response;
 pub(crate) use state::{Difference, Replay, State};
 
-use super::{Breach, Coverage, Skip};
+use super::coverage::Coverage;
+use super::{Breach, Skip};
 
 /// The broker state that a controller keeps only in memory. Each activation resets it.
 #[derive(Clone, Debug, Default)]

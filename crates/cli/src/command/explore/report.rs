@@ -178,11 +178,8 @@ fn print(
         .map(|seed| campaign.replay(seed));
     let exit = exit_status(summary, stop_reason, earlier_failures);
     let report = single_run.as_ref().filter(|_| args.needs_one_seed());
-    let outcome = (
-        exit,
-        banner(args, summary, stop_reason),
-        comparison::remarks(args, summary, failures),
-    );
+    let remarks = comparison::remarks(args, summary, failures);
+    let outcome = (exit, banner(args, summary, stop_reason), remarks);
     let report = report
         .map(|replay| as_scenario::run_and_write_outputs(args, replay, outcome, &console.typed))
         .transpose()?;
@@ -209,11 +206,7 @@ fn print(
             jars: jars::document(args, summary),
             failed_earlier: earlier_failures,
             passed: exit == Exit::SUCCESS,
-            // The resume file does not say why a seed has failed.
-            result: (summary
-                .result()
-                .max(earlier_failures.first().map(|_| RunResult::Failed)))
-            .map(RunResult::name),
+            result: result(summary, earlier_failures).map(RunResult::name),
             results: summary.results,
             known_bugs_hit: known_bugs_document(&args.known_bugs(summary)),
             distinct,
@@ -246,6 +239,13 @@ fn print(
     }
     console.out.flush()?;
     Ok(render::note_one_seed(console, args)?)
+}
+
+/// The worst result of any seed. The resume file does not say why an earlier seed has failed.
+fn result(summary: &Summary, earlier_failures: &[Seeds]) -> Option<RunResult> {
+    summary
+        .result()
+        .max(earlier_failures.first().map(|_| RunResult::Failed))
 }
 
 /// What `--verbose` adds, and the run of a single seed.

@@ -1,5 +1,6 @@
 //! `kraftsim shrink FOLDER`: shrinks each failing scenario, and prints a table.
 
+use std::path::Path;
 use std::time::Instant;
 
 use campaign::jobs::Jobs;
@@ -8,7 +9,7 @@ use files::scenarios;
 use serde::Serialize;
 use terminal::{CommandError, Console, Exit};
 
-use super::{ShrinkArgs, shrink};
+use super::result::shrink;
 use crate::command::rerun_args::RerunArgs;
 use crate::output::reject;
 use crate::output_args::OutputFormat;
@@ -26,17 +27,18 @@ struct Row {
 }
 
 pub(super) fn shrink_folder(
-    args: &ShrinkArgs,
+    folder: &Path,
     rerun: &RerunArgs,
+    (jobs, max_events): (&Jobs, u64),
+    format: OutputFormat,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let sources = scenarios::find(std::slice::from_ref(&args.scenario))?;
-    let jobs = Jobs::new(args.jobs)?;
+    let sources = scenarios::find(&[folder.to_owned()])?;
     let mut rows = Vec::new();
     for source in sources {
         let source = &rerun.apply(source)?;
         let started_at = Instant::now();
-        let shrunk = match shrink(source, &[], &jobs, args.effort.effort) {
+        let shrunk = match shrink(source, &[], jobs, max_events) {
             Ok(shrunk) => shrunk,
             Err(problem) => return reject(console, &problem),
         };
@@ -57,7 +59,7 @@ pub(super) fn shrink_folder(
             expectation: shrunk.expectation,
             result: shrunk.judgement.result().name(),
         });
-        if args.output.format() == OutputFormat::Text {
+        if format == OutputFormat::Text {
             let (commands_before, commands) = (shrunk.commands_before, shrunk.commands);
             writeln!(
                 console.out,
@@ -67,7 +69,7 @@ pub(super) fn shrink_folder(
             )?;
         }
     }
-    if args.output.format() == OutputFormat::Json {
+    if format == OutputFormat::Json {
         files::json::print(console, &rows)?;
     }
     Ok(Exit::SUCCESS)
