@@ -279,7 +279,7 @@ impl Campaign {
         let judgement = self.judge(exploration, &outcome);
         // The summary counts each record as one failed seed, so record a failure only once, even if several nodes have it.
         let mut seen_failures = BTreeSet::new();
-        for entry in judgement.violations() {
+        for entry in judgement.distinct_violations() {
             let (violation, causes) = (&entry.violation, entry.causes.iter().flatten().copied());
             if judgement.status(entry) == Status::Accepted {
                 excused.extend(causes);

@@ -44,7 +44,7 @@ impl GeneratedPaths {
             Some(signature) => checker.shrink_to(verdict, signature, event_budget, should_stop),
             None => checker.shrink(verdict, event_budget, should_stop),
         };
-        let violations = verdict.judgement.violations();
+        let violations = verdict.judgement.distinct_violations();
         Replay {
             seed,
             hash: verdict.hash,

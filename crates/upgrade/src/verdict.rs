@@ -278,7 +278,7 @@ impl Verdict {
                 fault.unwrap_or_default()
             )?;
         }
-        for entry in self.judgement.violations() {
+        for entry in self.judgement.distinct_violations() {
             write!(f, "\n  {}", entry.violation)?;
             let causes = entry.causes.as_deref().unwrap_or_default();
             if !self.path.has_jars() || !causes.is_empty() {
