@@ -102,9 +102,11 @@ fn a_known_bug_violates_an_invariant_in_a_schedule() {
             session.line(&ScheduleLine::Whole(line.to_owned()));
         }
         let violations = session.all_violations();
-        violations.map(|violation| violation.id).collect::<Vec<_>>()
+        violations
+            .map(|violation| violation.id)
+            .collect::<std::collections::BTreeSet<_>>()
     };
-    assert_eq!(violated_invariants(Release::V3_9_2), ["BOOT-1"]);
+    assert_eq!(violated_invariants(Release::V3_9_2), ["BOOT-1"].into());
     assert!(violated_invariants(Release::V4_4_0).is_empty());
 }
 

@@ -36,8 +36,12 @@ fn known_bugs_are_not_reported_as_new() {
         "{report}"
     );
     assert!(!causes(&report).contains(&&json!([])), "{report}");
-    let report = json_report("--profile all --seeds 29 --kafka 3.9.2");
-    assert_eq!(causes(&report), [&json!(["KAFKA-18979", "KAFKA-19964"])]);
+    // FEAT-1 has two symptoms here, and fixing either bug removes only its own.
+    let report = json_report("--profile all --seeds 29 --kafka 3.9.2 --accept none");
+    assert_eq!(
+        causes(&report),
+        [&json!(["KAFKA-19964"]), &json!(["KAFKA-18979"])]
+    );
     assert_explore_exit("--profile all --seeds 769 --kafka 3.9.2 --new-only", 0);
 }
 
@@ -136,10 +140,10 @@ fn violated_invariants(text: &str) -> Vec<&'static str> {
 }
 
 #[test]
-fn the_audit_command_checks_snapshots_that_no_node_has_loaded() {
+fn a_snapshot_that_no_node_has_loaded_is_checked() {
     let scenario = include_str!("../../../simulations/findings/elr-not-in-snapshot.scenario");
     let (before_the_restart, _) = scenario.split_once("\nrestart 1").unwrap();
-    assert_eq!(violated_invariants(before_the_restart), [""; 0]);
+    assert_eq!(violated_invariants(before_the_restart), ["SNAP-3"]);
     assert_eq!(
         violated_invariants(&format!("{before_the_restart}\naudit\n")),
         ["SNAP-3"]

@@ -83,11 +83,9 @@ fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
             6 + commands.lines().count() as u64, // `SETUP` sends six requests.
             "{commands}"
         );
-        assert_eq!(
-            symptoms(&run(commands, change)),
-            [("LIN-3", symptom)],
-            "{commands}"
-        );
+        // A promise may be violated too.
+        let found = symptoms(&run(commands, change));
+        assert!(found.contains(&("LIN-3", symptom)), "{commands}: {found:?}");
     }
 }
 

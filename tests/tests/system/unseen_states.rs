@@ -65,7 +65,7 @@ fn a_missing_snapshot_is_reported_at_the_end_and_before_a_kill() {
             .unexpected_violations()
             .map(|violation| violation.breach.symptom());
         assert_eq!(
-            Vec::from_iter(symptoms),
+            symptoms.collect::<Vec<_>>(),
             [Symptom::SnapshotOverdue],
             "{end}"
         );
