@@ -29,7 +29,7 @@ const AFTER_HELP: &str = "\
 Each cell is judged as `kraftsim run` judges its scenario. An exit that Kafka makes by design is as expected.
 
 Exit status: with --accept, 1 if a cell fails or hits a known bug that is not accepted. Without it, only some violations on jars give 1 \
-(docs/compatibility.md). 2 bad usage.";
+(docs/verdicts.md). 2 bad usage.";
 
 /// Arguments of `kraftsim matrix`.
 #[derive(Clone, Debug, Args)]

@@ -10,7 +10,7 @@ use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use engine::describe::{counted, escape_unprintable};
 use engine::judge::{Judgement, RunResult, Status};
-use engine::playback::{Options, Refusals};
+use engine::playback::Options;
 use files::json::Secrets;
 use files::new_folder::Access;
 use files::scenarios;

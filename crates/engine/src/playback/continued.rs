@@ -151,7 +151,7 @@ impl PendingChecks {
             let statement = end_times.into_iter().find(|(end, _)| *end >= violation.at);
             let message = format!("the scenario itself fails: {violation}");
             return Err(Problem::new(statement.map_or(0..0, |(_, span)| span), message)
-                .with_suggestion("`kraftsim run` shows how; if a last line expects an exit, put `run 0s` after it"));
+                .with_suggestion("`kraftsim run` shows how; if a last line expects this, search with --from-line, or put `run 0s` after an expected exit"));
         }
         let untriggered = agent
             .deferred

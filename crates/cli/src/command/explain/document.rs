@@ -215,6 +215,10 @@ pub(super) enum Name {
 }
 
 #[derive(Serialize)]
+#[expect(
+    clippy::struct_field_names,
+    reason = "the field is a released JSON key"
+)]
 pub(super) struct Summary {
     #[serde(flatten)]
     pub(super) name: Name,

@@ -53,7 +53,7 @@ Profiles:
 
 A seed has passed, hit a known bug, or failed. Failures with no known cause are listed first. By default, --profile latest accepts the \
 known bugs behind Kafka's documented exits, and upgrade paths and --new-only accept every known bug. Other profiles, and --for without \
---profile, accept what docs/compatibility.md lists. --accept replaces these defaults.
+--profile, accept what docs/verdicts.md lists. --accept replaces these defaults, but without --profile latest a list of names also accepts the newer known bugs.
 
 Exit status: 0 every seed passed, or hit only accepted known bugs; 1 a seed failed, or hit another known bug; 2 bad usage, or no verdict \
 on jars; 130 interrupted, and 0 for the seeds that ran. Ctrl-C stops with a summary of what ran; a second one exits at once.";
@@ -183,7 +183,7 @@ pub struct ExploreArgs {
     /// Look only for new failures: remove the known bugs of the releases, and accept those that remain
     #[arg(long)]
     pub new_only: bool,
-    /// Exit with 0 although these known bugs occur, and with 1 for any other; or `all`, or `none`. A
+    /// Exit with 0 although these known bugs occur; or `all`, or `none`. A
     /// bug that --with injects is never accepted. With jars, also the signature of an intended change, which the output offers
     #[arg(long, value_name = "NAME,…|all|none", value_delimiter = ',', value_parser = super::signatures::parse_cause)]
     pub accept: Vec<&'static str>,

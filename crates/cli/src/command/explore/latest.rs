@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn the_command_of_a_seed_names_the_defaults_of_a_time_limit() {
         let [frozen, other] = [true, false].map(|is_frozen| {
-            (1..)
+            (1..100)
                 .find(|seed| keeps_frozen_run(*seed) == is_frozen)
                 .unwrap()
         });

@@ -51,7 +51,7 @@ fn notes(seeds: &SeedRuns) -> Vec<String> {
     for (count, note) in [
         (
             seeds.failed.len() as u64 - unmeasured,
-            "failed; the figures include all their lines, also those after the failure",
+            "failed or hit a known bug; the figures include all their lines, also those after the failure",
         ),
         (
             unmeasured,
