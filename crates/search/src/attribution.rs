@@ -422,7 +422,7 @@ fn control_failures(
     let ids: Vec<&str> = present_bugs.iter().map(|bug| bug.id).collect();
     let runs = (1..=CONTROL_SCHEDULES)
         .filter_map(|schedule| simulation.observed_rerun(&ids, Some(schedule)));
-    runs.flat_map(|run| Vec::from_iter(run.unexplained().cloned()))
+    runs.flat_map(|run| run.unexplained().cloned().collect::<Vec<_>>())
         .collect()
 }
 

@@ -65,7 +65,7 @@ impl Checker {
     pub fn accept(mut self, hazard: &str) -> Self {
         match (Hazard::named(hazard), &mut self.accepted) {
             (Some(known), AcceptedBugs::Only(names) | AcceptedBugs::Exactly(names)) => {
-                names.extend([known.name.to_owned()])
+                names.extend([known.name.to_owned()]);
             }
             (Some(_), _) => {}
             (None, _) => self.record_error(format!(

@@ -220,7 +220,7 @@ impl MachineObserver<'_> {
             match (found, node.rules().listener.leader_promise) {
                 (Some(found), LeaderPromise::UnlessResigned) => {
                     self.on_occasion(Occasion::ResignedLeader, |observer| {
-                        observer.check(Observed::Contract(found))
+                        observer.check(Observed::Contract(found));
                     });
                 }
                 _ => violation = violation.or(found),

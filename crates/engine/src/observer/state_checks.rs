@@ -280,7 +280,7 @@ impl MachineObserver<'_> {
                 Occasion::CommitOfEarlierEpoch
             };
             self.on_occasion(occasion, |observer| {
-                observer.inspect(&Inspection::Committed { offset, epoch })
+                observer.inspect(&Inspection::Committed { offset, epoch });
             });
         }
     }
@@ -319,7 +319,7 @@ impl MachineObserver<'_> {
                     offsets
                         .timeline()
                         .state_at(stable)
-                        .map(|saved| saved.image()),
+                        .map(quorum_controller::ControlState::image),
                 )
             } else if let Some((stable, image)) = node.reported_stable_state() {
                 (stable, Some(image))

@@ -190,9 +190,12 @@ impl ClusterSpec {
         ) {
             self.span = span.clone();
         }
+        let bugs = &mut self.declared_bugs;
         match declaration {
-            Declaration::Title(_) | Declaration::Shows(_) => {}
-            Declaration::Version(_) | Declaration::Accept(_) => {}
+            Declaration::Title(_)
+            | Declaration::Shows(_)
+            | Declaration::Version(_)
+            | Declaration::Accept(_) => {}
             Declaration::ConnectionErrors => self.connection_errors = true,
             Declaration::Strict => self.is_strict = true,
             Declaration::Pedantic => (self.is_strict, self.is_pedantic) = (true, true),
@@ -210,12 +213,8 @@ impl ClusterSpec {
             Declaration::RandomDelays => self.delays = Delays::Random,
             Declaration::SmallAppends(records) => self.small_appends = Some(*records),
             Declaration::Wire(wire) => self.wire = *wire,
-            Declaration::With(bug) => self
-                .declared_bugs
-                .push((BugChange::With, bug.value.clone())),
-            Declaration::Without(bug) => self
-                .declared_bugs
-                .push((BugChange::Without, bug.value.clone())),
+            Declaration::With(bug) => bugs.push((BugChange::With, bug.value.clone())),
+            Declaration::Without(bug) => bugs.push((BugChange::Without, bug.value.clone())),
             Declaration::Set { node, key, value } => {
                 self.push_property(node.as_ref(), key, Some(value.clone()), span);
             }

@@ -89,15 +89,19 @@ impl FrozenView {
                 .node
                 .is_some_and(|node| context.disk_changed_nodes.contains(&node));
         let is_first = self.hashed.iter().all(|other| other.id != id);
-        let beside_hash_if = |was_reported| match was_reported {
-            true => Age::beside_hash(id, symptom),
-            false => Age::MissedBesideHash,
+        let beside_hash_if = |was_reported| {
+            if was_reported {
+                Age::beside_hash(id, symptom)
+            } else {
+                Age::MissedBesideHash
+            }
         };
-        if let Some(exit) = new.exit {
-            return match is_first && !is_of_changed_disk && is_hashed_exit(exit) {
-                true => Age::Hashed,
-                false => beside_hash_if(!new.is_repeated_exit),
-            };
+        match new.exit {
+            Some(exit) if is_first && !is_of_changed_disk && is_hashed_exit(exit) => {
+                return Age::Hashed;
+            }
+            Some(_) => return beside_hash_if(!new.is_repeated_exit),
+            None => {}
         }
         let is_hashed_kind = is_hashed_kind(symptom)
             && (context.has_brokers || symptom != Symptom::PartitionState)

@@ -48,14 +48,13 @@ impl Course {
 
     pub(crate) fn add(&mut self, change: &Change<'_>) {
         match change.record {
-            MetadataRecord::Partition(new) => {
+            MetadataRecord::Partition(new)
                 if change
                     .before
                     .partition(new.topic_id, new.partition_id)
-                    .is_none()
-                {
-                    self.created.push((self.states.len() - 1, new.clone()));
-                }
+                    .is_none() =>
+            {
+                self.created.push((self.states.len() - 1, new.clone()));
             }
             MetadataRecord::RegisterBroker(record) => {
                 self.registered.insert(record.broker_id, self.states.len());

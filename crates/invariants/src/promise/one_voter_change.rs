@@ -46,22 +46,15 @@ impl Promise for OneVoterChange {
                 if let Some((_, members)) = voter_sets(batch).into_iter().next() {
                     let is_leader_append =
                         self.leader_epochs.get(&cx.node) == Some(&batch.leader_epoch());
-                    let result = match voter_history.last().filter(|_| is_leader_append) {
-                        Some((offset, before)) => {
-                            cx.coverage.mark();
-                            check_change(
-                                cx.logs,
-                                (*offset, before),
-                                (batch.last_offset(), &members),
-                            )
-                        }
-                        None => {
-                            // The batch that sets kraft.version has the first voter set.
-                            let is_change = is_leader_append && kraft_version(batch).is_none();
-                            cx.excuse_if(is_change, Skip::UnknownVoters);
-                            Ok(())
-                        }
-                    };
+                    let last = voter_history.last().filter(|_| is_leader_append);
+                    // The batch that sets kraft.version has the first voter set.
+                    let is_unknown =
+                        last.is_none() && is_leader_append && kraft_version(batch).is_none();
+                    cx.excuse_if(is_unknown, Skip::UnknownVoters);
+                    let result = last.map_or(Ok(()), |(offset, before)| {
+                        cx.coverage.mark();
+                        check_change(cx.logs, (*offset, before), (batch.last_offset(), &members))
+                    });
                     voter_history.push((batch.last_offset(), members));
                     return result;
                 }

@@ -104,16 +104,14 @@ impl Promise for Partitions {
                 *last_offset = offset;
                 Ok(())
             }
-            last_image => match last_image.replace((offset, image.clone())) {
-                Some((_, before)) => self.compare(&before, image, offset, cx.coverage),
-                None => {
-                    cx.excuse_if(
-                        image.topics().iter().next().is_some(),
-                        Skip::UnknownBeginning,
-                    );
-                    Ok(())
-                }
-            },
+            last_image => {
+                let Some((_, before)) = last_image.replace((offset, image.clone())) else {
+                    let has_topics = image.topics().iter().next().is_some();
+                    cx.excuse_if(has_topics, Skip::UnknownBeginning);
+                    return Ok(());
+                };
+                self.compare(&before, image, offset, cx.coverage)
+            }
         }
     }
 }

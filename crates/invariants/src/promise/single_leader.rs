@@ -50,7 +50,7 @@ impl Promise for SingleLeader {
             Fact::Started => match (self.stored.get_mut(&node), self.votes.get(&node)) {
                 (Some(is_new), _) => *is_new = true,
                 (None, Some((epoch, _))) => {
-                    _ = self.released.insert(node, (*epoch, Skip::DroppedVote))
+                    _ = self.released.insert(node, (*epoch, Skip::DroppedVote));
                 }
                 (None, None) => {}
             },

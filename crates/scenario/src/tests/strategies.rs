@@ -43,7 +43,8 @@ fn declaration() -> Gen<Declaration> {
         (0..4_102_444_800_000_i64).prop_map(Declaration::Clock),
         unspanned(word()).prop_map(Declaration::With), // enables a known bug
         unspanned(word()).prop_map(Declaration::Without),
-        unspanned(Just("KAFKA-17333".to_owned())).prop_map(|name| Declaration::Accept(vec![name])),
+        unspanned(Just("KAFKA-17333".to_owned()).boxed())
+            .prop_map(|name| Declaration::Accept(vec![name])),
         Just(Declaration::RandomDelays),
         Just(Declaration::Strict),
         Just(Declaration::Pedantic),

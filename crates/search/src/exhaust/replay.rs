@@ -418,7 +418,9 @@ impl Task<'_> {
             PathEnd::of(judgement, &outcome.bootstrap, &replays.expectations),
         );
         result.states += instant_count.max(1);
-        result.ends.extend(last_state.map(|state| state.value()));
+        result
+            .ends
+            .extend(last_state.map(determinism::Fingerprint::value));
         if judgement.passed() {
             result
                 .unacknowledged

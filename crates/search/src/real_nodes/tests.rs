@@ -8,6 +8,7 @@ use releases::KnownBug;
 
 use super::*;
 
+#[expect(clippy::disallowed_methods, reason = "a test reads its stored input")]
 fn read(path: &str) -> String {
     let path = format!("{}/../../{path}.scenario", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(&path).expect(&path);

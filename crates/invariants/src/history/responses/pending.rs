@@ -7,6 +7,10 @@ use crate::admin_model::{Request, Server};
 use crate::controller_model::State;
 
 #[derive(Clone, Debug)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is an independent fact about the states that the request has met"
+)]
 pub(super) struct PendingRequest {
     pub(super) request: Request,
     pub(super) server: Server,
