@@ -152,12 +152,17 @@ impl Checker {
         let Some(target) = failure_and_causes(&verdict) else {
             return verdict;
         };
+        // A default can accept the same bug in a shorter path, which would then no longer fail.
+        let outcome = verdict.outcome();
         self.minimize(verdict, event_budget, should_stop, |execution| {
             let verdict = execution
                 .evidence()
                 .has(&target.0)
                 .then(|| self.judge(execution));
-            verdict.filter(|verdict| failure_and_causes(verdict).as_ref() == Some(&target))
+            verdict.filter(|verdict| {
+                verdict.outcome() == outcome
+                    && failure_and_causes(verdict).as_ref() == Some(&target)
+            })
         })
     }
 
