@@ -40,7 +40,7 @@ fn known_bugs_are_not_reported_as_new() {
     let report = json_report("--profile all --seeds 29 --kafka 3.9.2 --accept none");
     assert_eq!(
         causes(&report),
-        [&json!(["KAFKA-19964"]), &json!(["KAFKA-18979"])]
+        [&json!(["KAFKA-18979"]), &json!(["KAFKA-19964"])]
     );
     assert_explore_exit("--profile all --seeds 769 --kafka 3.9.2 --new-only", 0);
 }

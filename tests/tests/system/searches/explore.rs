@@ -117,13 +117,18 @@ fn seeds_replay_as_scenarios() {
             let text = outcome.scenario().to_string();
             let run = outcome_of(&text);
             assert_eq!(
-                (run.events, run.simulated, run.hash, run.violations),
-                (
-                    outcome.events,
-                    outcome.simulated,
-                    outcome.hash,
-                    outcome.violations
-                ),
+                (run.events, run.simulated, run.hash),
+                (outcome.events, outcome.simulated, outcome.hash),
+                "{profile}, seed {seed}:\n{text}"
+            );
+            // The scenario of version 1 fails only for some of the seed's violations.
+            let all: Vec<_> = outcome.all_violations().collect();
+            assert!(
+                run.violations.starts_with(&outcome.violations)
+                    && run
+                        .violations
+                        .iter()
+                        .all(|violation| all.contains(&violation)),
                 "{profile}, seed {seed}:\n{text}"
             );
         }

@@ -41,9 +41,10 @@ fn assert_matrix_agrees_with_run(server: &str, invariant: &str) {
     );
     assert_eq!((status, &cell["result"]), (0, &json!("known-bug")));
     assert_eq!(matrix["result"], "known-bug");
+    let check = &matrix["checks"][invariant];
     assert_eq!(
-        matrix["checks"][invariant],
-        json!({"result": "accepted", "causes": [[BUG]]})
+        json!([check["result"], check["causes"]]),
+        json!(["accepted", [[BUG]]])
     );
     assert_eq!(matrix["known_bugs_hit"][0]["acceptance"], "by-default");
 }

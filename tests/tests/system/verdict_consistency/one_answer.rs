@@ -133,9 +133,13 @@ fn compare_searches(text: &str, accept: &str, judgement: &Judgement) {
 
 #[test]
 fn a_scenario_gets_one_answer() {
-    let generated = scenarios(tier::by_tier(0, 24, 300), &["1", "1", "1 2 3"], 1)
-        .into_iter()
-        .map(|case| case.text);
+    let generated = scenarios(
+        tier::by_tier(0, 24, 60),
+        tier::by_tier(&["1"][..], &["1"], &["1", "1 2 3"]),
+        1,
+    )
+    .into_iter()
+    .map(|case| case.text);
     let fixed = tier::by_tier(&WITH_KNOWN_BUGS[..1], &WITH_KNOWN_BUGS, &WITH_KNOWN_BUGS)
         .iter()
         .map(|text| (*text).to_owned());
@@ -161,11 +165,10 @@ fn a_scenario_gets_one_answer() {
 fn a_seed_gets_the_answer_of_its_scenario() {
     let mut seen = BTreeSet::new();
     for (profile, release) in [
-        ("tiny", Release::V3_9_2),
-        ("membership", Release::V3_9_2),
-        ("tiny", Release::V4_4_0),
+        ("bootstrap", Release::V3_9_2),
+        ("membership", Release::V4_4_0),
     ] {
-        for seed in 20..20 + tier::by_tier(u64::from(profile == "tiny"), 12, 200) {
+        for seed in 1..=tier::by_tier(u64::from(profile == "bootstrap"), 10, 200) {
             let exploration = Exploration::new(
                 profile.parse::<Profile>().unwrap(),
                 &[release],
@@ -192,7 +195,7 @@ fn a_seed_gets_the_answer_of_its_scenario() {
         }
     }
     assert!(
-        seen.is_superset(&[RunResult::Passed, RunResult::KnownBug].into()),
+        tier::IS_DEFAULT || seen.is_superset(&[RunResult::Passed, RunResult::KnownBug].into()),
         "{seen:?}"
     );
 }

@@ -134,13 +134,14 @@ fn all_entry_points_agree_on_random_runs() {
 #[test]
 fn all_entry_points_agree_on_generated_scenarios() {
     let mut causes = BTreeSet::new();
-    for GeneratedScenario {
-        text, is_healthy, ..
-    } in with_mutants(
-        case_count(80),
-        tier::by_tier(&["1"][..], NODE_LISTS, NODE_LISTS),
-        2,
-    ) {
+    let node_lists = tier::by_tier(&["1"][..], NODE_LISTS, NODE_LISTS);
+    let generated = with_mutants(case_count(80), node_lists, 2).into_iter();
+    // The generator formats each disk with the release that starts on it.
+    let older_server = "version 3\nseed 1\nrandom delays\ncontrollers 1\nformat all with 4.4.0 metadata-version 4.0-IV3\nstart all on 4.3.1\nrun 1s\n";
+    for (text, is_healthy) in generated
+        .map(|case| (case.text, case.is_healthy))
+        .chain([(older_server.to_owned(), false)])
+    {
         let file = ScenarioFile::new(&text);
         let judgement = file.cross_checked_verdict();
         assert!(judgement.passed() || !is_healthy, "{text}{judgement}");
