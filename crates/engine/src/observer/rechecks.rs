@@ -149,9 +149,15 @@ impl<'a> Rechecks<'a> {
                     .loader()
                     .is_some_and(|loader| loader.offset < id.offset - 1)
                 && read_batches("", &file, 0).all(|batch| batch.is_ok());
+            // Damage is forgotten once the log has moved on, but the node keeps the old snapshot for a while.
+            let is_leftover = node
+                .latest_snapshot()
+                .is_some_and(|latest| id.offset < latest.offset);
             let values: Vec<Bytes> = data_values(&file).collect();
             self.recheck()
-                .excused_by((was_changed && !will_load).then_some(Skip::ForeignSnapshot))
+                .excused_by(
+                    (was_changed && !will_load || is_leftover).then_some(Skip::ForeignSnapshot),
+                )
                 .audit_snapshot(id.offset, &values, &readers);
         }
     }
