@@ -83,7 +83,7 @@ const REHEARSE: [Section; 4] = [
     },
     Section {
         heading: "Runs and verdict",
-        main: &[("require", "Exit with status 1 unless this holds")],
+        main: &[("require", "Fail unless this holds")],
         advanced: "seed seeds crash-each leader jobs",
     },
     Section {

@@ -85,7 +85,7 @@ fn an_observed_mechanism_names_its_bug() {
 #[test]
 fn a_new_bug_with_the_symptom_of_a_known_one_has_no_cause() {
     for (mutant, id) in [
-        ("MUTANT-EPOCHS-NOT-NOTED", "DUR-3"),
+        ("MUTANT-RENOUNCED-STATE-STAYS", "BOOT-2"),
         ("MUTANT-VERSION-CHANGE-DROPS-USERS", "SNAP-3"),
     ] {
         let text = read(&format!("tests/regressions/mutants/{mutant}"));

@@ -109,10 +109,13 @@ fn compare_searches(text: &str, accept: &str, judgement: &Judgement) {
         .lines()
         .position(|line| line.starts_with("start"))
         .unwrap();
-    for command in [
-        "sweep --only losses".to_owned(),
-        format!("exhaust --crashes 0 --drops 0 --from-line {first_start}"),
-    ] {
+    // A sole controller sends no message, so a sweep would have nothing to lose.
+    let sweep = text
+        .contains("controllers 1 2")
+        .then(|| "sweep --only losses".to_owned());
+    for command in sweep.into_iter().chain([format!(
+        "exhaust --crashes 0 --drops 0 --from-line {first_start}"
+    )]) {
         let (status, report) = file.run_json(&format!("{command} --accept {accept}"));
         let (answer, context) = (
             Answer::of_command(&report),
