@@ -88,11 +88,6 @@ pub(crate) fn add_missing_results(summary: &mut Summary, options: &Value) {
     };
 }
 
-/// Converts the stored text of a violation to standard terms.
-pub(crate) fn standard_message(what: &str) -> String {
-    scenario::modernize_message(invariants::standard_wording(what))
-}
-
 /// Phrases of the frozen descriptions, each with its replacement.
 const PHRASES: [(&str, &str); 6] = [
     ("small checkpoints", "small snapshots"),

@@ -301,7 +301,7 @@ impl fmt::Display for ViolationRecord {
             "{}{verb}{}: {}",
             self.id,
             node.unwrap_or_default(),
-            crate::compat::standard_message(&self.what)
+            invariants::standard_wording(&self.what)
         )
     }
 }

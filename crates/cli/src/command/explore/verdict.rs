@@ -42,14 +42,11 @@ fn group_lines(
         explain.unwrap_or_default()
     )];
     if first.known_bugs.is_empty() {
-        let what = scenario::modernize_message(invariants::standard_wording(&first.what));
+        let what = invariants::standard_wording(&first.what);
         lines.push(format!("  {}", escape_unprintable(&what)));
     }
     if worst != first {
-        lines.push(format!(
-            "  at worst: {}",
-            scenario::modernize_message(worst)
-        ));
+        lines.push(format!("  at worst: {worst}"));
     }
     let methods = folder.and_then(|folder| folder.describe_changed_methods(args));
     lines.extend(methods.map(|line| format!("  {line}")));
