@@ -9,9 +9,11 @@ trap 'rm -rf "$work"' EXIT
 kraftsim=$1
 
 # Runs a scenario with `--accept $1`, and checks the exit status, the result and the causes of each violated invariant.
+# With --insert, its output is not compared.
 expect() {
-    local status=0
-    "$kraftsim" run --jobs 1 --json --accept "$1" --jars "4.4.0+jars=$JARS_4_4_0" --jars "4.4.0=$JARS_4_4_0" "$2" >"$work/out" || status=$?
+    local status=0 release=4.4.0
+    if grep -qF 4.4.0+jars "$2"; then release=4.4.0+jars; fi
+    "$kraftsim" run --jobs 1 --json --insert 'run 0s' --accept "$1" --jars "$release=$JARS_4_4_0" "$2" >"$work/out" || status=$?
     [ "$status" = "$3" ] || { cat "$work/out"; echo "error: status $status, not $3: $2"; exit 1; } >&2
     python3 -c '
 import json, sys
