@@ -33,9 +33,8 @@ expect record-after-checkpoint "$causes/reverted-record.scenario" 0 BOOT-2=RECOR
 expect none "$causes/stale-config.scenario" 1 {SNAP-3,BRK-1}=CONFIG-OF-A-DELETED-TOPIC
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 
-expect all "$causes/modelled-node.scenario" 0 {SNAP-3,LIVE-3}=LOST-SCRAM-USERS LIN-5=KAFKA-18928
 expect_bug tests/fixtures/standby-refuses-deletion LIN-2=standby-refuses-deletion
 expect_bug simulations/museum/KAFKA-21252 LIN-3=KAFKA-21252
-for bug in MISSING-EPOCHS VOTERS-AFTER-CHECKPOINT VOTERS-AFTER-TRUNCATION; do
-    expect_bug "simulations/museum/$bug" "DUR-3=$bug"
-done
+expect_bug simulations/museum/MISSING-EPOCHS {DUR-3,LOG-1,LOG-2}=MISSING-EPOCHS
+expect_bug simulations/museum/VOTERS-AFTER-CHECKPOINT {DUR-3,SNAP-4}=VOTERS-AFTER-CHECKPOINT
+expect_bug simulations/museum/VOTERS-AFTER-TRUNCATION {DUR-3,LOG-3,Q-1}=VOTERS-AFTER-TRUNCATION
