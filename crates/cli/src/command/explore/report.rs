@@ -40,7 +40,10 @@ pub(super) fn conclude(
     }
     let summary = &summary;
     args.check_jars()?;
-    jars::check_jars_ran(args, summary)?;
+    // A known bug of a modelled node can end a path before any real node starts. It is printed before that error.
+    if summary.result() != Some(RunResult::KnownBug) {
+        jars::check_jars_ran(args, summary)?;
+    }
     // Write errors are returned only after the results have been printed.
     let mut failed_paths = if args.runs_upgrade_paths() {
         path_failures::shrink_all(args, campaign, summary, runner)
@@ -68,6 +71,7 @@ pub(super) fn conclude(
     )?;
     let folders = folders?;
     ledger_result?;
+    jars::check_jars_ran(args, summary)?;
     let exit = exit_status(summary, stop_reason, earlier_failures);
     if let Some(path) = args.campaign_report() {
         let (mut html_options, runs) = if args.runs_upgrade_paths() {
@@ -205,7 +209,7 @@ fn print(
             checks: checks::document(&summary.checks()),
             jars: jars::document(args, summary),
             failed_earlier: earlier_failures,
-            passed: exit == Exit::SUCCESS,
+            passed: exit == Exit::SUCCESS && jars::check_jars_ran(args, summary).is_ok(),
             result: result(summary, earlier_failures).map(RunResult::name),
             results: summary.results,
             known_bugs_hit: known_bugs_document(&args.known_bugs(summary)),
