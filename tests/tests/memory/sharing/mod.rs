@@ -39,6 +39,7 @@ fn voters_with(history: &History) -> [PlannedNode; 3] {
 fn describe(mut rehearsal: Rehearsal) -> String {
     // The lists of performed and skipped checks differ, because shared batches are not replayed one by one.
     rehearsal.check_summary.skipped.clear();
+    rehearsal.check_summary.skipped_parts.clear();
     rehearsal.check_summary.skip_counts.clear();
     rehearsal.check_summary.checked.clear();
     let nodes = rehearsal
