@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use clap::{CommandFactory as _, FromArgMatches as _};
 use files::invisible::Invisible;
 use terminal::guard::{Guard, Stream};
-use terminal::{CommandError, Console, Diagnosis, Exit, Style};
+use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 
 use crate::{cli, command, help, secrets_arg};
 
@@ -99,7 +99,8 @@ fn finish(result: Result<Exit, CommandError>, console: &mut Console) -> Exit {
 
 fn print_error(console: &mut Console, diagnosis: &Diagnosis) -> Exit {
     // A failed write to standard error cannot be reported.
-    let _ = write!(console.err, "{diagnosis}");
+    let text = Layout::new(Style::Plain).blocks(&[diagnosis.to_block()]);
+    let _ = console.err.write_all(text.as_bytes());
     Exit::BadInput
 }
 

@@ -1,9 +1,8 @@
 //! Formats an error in the text of a scenario: the line, a marker, the description and a suggestion.
 
-use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
-use engine::describe::escape_unprintable;
 use scenario::Problem;
-use terminal::Style;
+use summary::{Block, Summary, Tone};
+use terminal::{Layout, Style};
 
 use super::scenarios::ScenarioText;
 
@@ -32,26 +31,9 @@ impl LocatedProblem {
 
 /// Formats an error for a terminal or a file, with a trailing newline.
 pub fn render(name: &str, text: &str, problem: &Problem, style: Style) -> String {
-    let length = text.len();
-    let span = problem.span.start.min(length)..problem.span.end.min(length);
-    let annotation = AnnotationKind::Primary.span(span);
-    let snippet = Snippet::source(text)
-        .line_start(1)
-        .path(escape_unprintable(name))
-        .annotation(annotation);
-    let mut report = vec![
-        Level::ERROR
-            .primary_title(escape_unprintable(&problem.message).into_owned())
-            .element(snippet),
-    ];
-    if let Some(suggestion) = &problem.suggestion {
-        report.push(Group::with_title(
-            Level::HELP.secondary_title(escape_unprintable(suggestion).into_owned()),
-        ));
-    }
-    let renderer = match style {
-        Style::Plain => Renderer::plain(),
-        Style::Colour => Renderer::styled(),
-    };
-    renderer.render(&report) + "\n"
+    let help = problem.suggestion.iter();
+    let error = Summary::new(Tone::Bad, "error", &problem.message)
+        .with(Block::snippet(name, text, problem.span.clone()))
+        .with_all(help.map(|suggestion| Block::step("help:", suggestion)));
+    Layout::new(style).summary(&error)
 }

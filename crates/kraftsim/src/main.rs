@@ -16,6 +16,7 @@ fn main() -> ExitCode {
         stdout.is_terminal(),
         std::env::var_os("NO_COLOR").as_deref(),
     );
+    terminal::fit_to_terminal();
     let mut out = BufWriter::new(stdout.lock());
     // Stderr stays unlocked, because other threads write progress bars to it.
     let mut err = io::stderr();

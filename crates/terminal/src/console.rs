@@ -1,7 +1,12 @@
 //! The output streams, and the style of the output.
 
 use std::ffi::OsStr;
-use std::io::Write;
+use std::io::{self, Write};
+
+pub use summary::Tone;
+use summary::{Block, Summary};
+
+use crate::{Detail, Layout};
 
 /// Whether escape codes can be printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,21 +24,18 @@ impl Style {
             Style::Plain
         }
     }
-}
 
-/// The meaning of a piece of text. The console decides how it looks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tone {
-    /// A heading or an important name.
-    Strong,
-    /// Success, or an active controller.
-    Good,
-    /// A failure, or a process that exited.
-    Bad,
-    /// Something that the user should check.
-    Warning,
-    /// Additional information that the reader can skip.
-    Faint,
+    pub(crate) fn paint(self, tone: Tone, text: &str) -> String {
+        let code = match (self, tone) {
+            (Style::Plain, _) => return text.to_owned(),
+            (Style::Colour, Tone::Strong) => "1",
+            (Style::Colour, Tone::Good) => "32",
+            (Style::Colour, Tone::Bad) => "31",
+            (Style::Colour, Tone::Warning) => "33",
+            (Style::Colour, Tone::Faint) => "2",
+        };
+        format!("\u{1b}[{code}m{text}\u{1b}[0m")
+    }
 }
 
 /// The two output streams: results go to `out`, and progress and errors to `err`.
@@ -59,15 +61,25 @@ impl<'a> Console<'a> {
 
     /// Wraps `text` in the ANSI escape codes for `tone`. With [`Style::Plain`], returns it unchanged.
     pub fn paint(&self, tone: Tone, text: &str) -> String {
-        let code = match (self.style, tone) {
-            (Style::Plain, _) => return text.to_owned(),
-            (Style::Colour, Tone::Strong) => "1",
-            (Style::Colour, Tone::Good) => "32",
-            (Style::Colour, Tone::Bad) => "31",
-            (Style::Colour, Tone::Warning) => "33",
-            (Style::Colour, Tone::Faint) => "2",
-        };
-        format!("\u{1b}[{code}m{text}\u{1b}[0m")
+        self.style.paint(tone, text)
+    }
+
+    /// Prints the answer of a command.
+    pub fn print(&mut self, summary: &Summary, detail: Detail) -> io::Result<()> {
+        let layout = Layout::new(self.style).with_detail(detail);
+        self.out.write_all(layout.summary(summary).as_bytes())
+    }
+
+    /// Prints blocks that have no headline, such as a listing.
+    pub fn print_blocks(&mut self, blocks: &[Block]) -> io::Result<()> {
+        let text = Layout::new(self.style).blocks(blocks);
+        self.out.write_all(text.as_bytes())
+    }
+
+    /// Prints a paragraph to standard error, such as a note about the options.
+    pub fn notify(&mut self, text: &str) -> io::Result<()> {
+        let text = Layout::new(Style::Plain).blocks(&[Block::text(text)]);
+        self.err.write_all(text.as_bytes())
     }
 }
 

@@ -4,6 +4,7 @@ use std::{fmt, io};
 
 use determinism::escape_unprintable;
 use disk::tree::SkippedEntry;
+use summary::{Block, Summary, Tone};
 
 #[doc(hidden)]
 pub use crate::compat::listed;
@@ -82,23 +83,38 @@ impl Diagnosis {
         self.advice = Some(advice.into());
         self
     }
-}
 
-impl fmt::Display for Diagnosis {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "error: {}", escape_unprintable(&self.message))?;
+    /// The error as a block, which a [`Layout`](crate::Layout) wraps.
+    pub fn to_block(&self) -> Block {
+        let steps = self.parts().map(|(label, text)| match label {
+            "at:" => Block::command(label, text),
+            _ => Block::step(label, text),
+        });
+        Summary::new(Tone::Bad, "error", &self.message)
+            .with_all(steps)
+            .into()
+    }
 
+    /// The lines below the description. Of several lines of one kind, only the first has a label.
+    fn parts(&self) -> impl Iterator<Item = (&'static str, &str)> {
         let parts = [
             ("at:", self.location.as_slice()),
             ("expected:", self.expected.as_slice()),
             ("found:", self.found.as_slice()),
             ("hint:", self.advice.as_slice()),
         ];
-        for (label, lines) in parts {
-            for (index, line) in lines.iter().enumerate() {
-                let label = if index == 0 { label } else { "" };
-                writeln!(f, "  {label:<9} {}", escape_unprintable(line))?;
-            }
+        parts.into_iter().flat_map(|(label, lines)| {
+            let labels = std::iter::once(label).chain(std::iter::repeat(""));
+            labels.zip(lines.iter().map(String::as_str))
+        })
+    }
+}
+
+impl fmt::Display for Diagnosis {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "error: {}", escape_unprintable(&self.message))?;
+        for (label, line) in self.parts() {
+            writeln!(f, "  {label:<9} {}", escape_unprintable(line))?;
         }
         Ok(())
     }

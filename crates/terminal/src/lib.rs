@@ -1,7 +1,7 @@
 //! Terminal support for commands: output streams, error messages, exit statuses, progress bars and Ctrl-C.
 //!
-//! Reading order: [`Console`] (the streams and their style), [`guard`] (keeps control characters out of them), [`Diagnosis`]
-//! (the format of errors), [`Exit`], [`Interrupt`].
+//! Reading order: [`Console`] (the streams and their style), [`Layout`] (summaries as text), [`guard`] (keeps control characters
+//! out of the streams), [`Diagnosis`] (the format of errors), [`Exit`], [`Interrupt`].
 
 mod compat;
 pub mod console;
@@ -9,6 +9,7 @@ pub mod diagnosis;
 pub mod exit;
 pub mod guard;
 mod interrupt;
+mod layout;
 
 #[doc(hidden)]
 pub use compat::until_interrupted;
@@ -16,3 +17,4 @@ pub use console::{Console, Style};
 pub use diagnosis::{CommandError, Diagnosis};
 pub use exit::Exit;
 pub use interrupt::{Interrupt, catch_interrupt, progress_bar};
+pub use layout::{Detail, Layout, PIPE_WIDTH, fit_to_terminal};

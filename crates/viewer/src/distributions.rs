@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use crate::verdict::escape_html;
+use crate::html::escape_html;
 
 /// The size of a histogram's bars, in pixels.
 const WIDTH: usize = 240;

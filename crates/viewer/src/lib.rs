@@ -20,6 +20,7 @@ mod events;
 #[cfg(target_arch = "wasm32")]
 mod exports;
 mod grid;
+mod html;
 mod mapped_slice;
 mod recording;
 mod redact;
@@ -186,14 +187,28 @@ fn write_page<W: Write>(
         rest = after;
         match placeholder {
             "/*STYLE*/" => out.write_all(STYLE.as_bytes())?,
-            "/*RESULT*/" => report
-                .verdict
-                .map_or(Ok(()), |verdict| verdict.write_html(out))?,
+            "/*RESULT*/" => {
+                if let Some(Verdict {
+                    summary,
+                    is_of_only_run,
+                }) = report.verdict
+                {
+                    let is_of_only_run = *is_of_only_run;
+                    write!(
+                        out,
+                        "{}",
+                        html::Html {
+                            summary,
+                            is_of_only_run
+                        }
+                    )?;
+                }
+            }
             "/*TIMES*/" => distributions::write_html(out, report.distributions)?,
             "/*NOTES*/" => report
                 .notes
                 .iter()
-                .try_for_each(|note| write!(out, "<li>{}</li>", verdict::escape_html(note)))?,
+                .try_for_each(|note| write!(out, "<li>{}</li>", html::escape_html(note)))?,
             "/*ABOUT*/" => write_json(out, page_index)?,
             "/*RUNS*/" => write_runs(out)?,
             "/*SIMULATOR*/" => out.write_all(SIMULATOR.as_bytes())?,

@@ -19,7 +19,7 @@ use crate::budget::Budget;
 use crate::embedded::{Embedding, Omission};
 use crate::events::EventEncoder;
 use crate::saved::{Download, DownloadError};
-use crate::{MappedSlice, Report, Status};
+use crate::{MappedSlice, Report};
 
 /// A finished run of a scenario. It serializes to the JSON that the report reads.
 #[derive(Clone, Copy, Debug)]
@@ -41,7 +41,7 @@ impl<'a> Recording<'a> {
     pub(crate) fn to_report_run(self, report: &Report<'_>, run_count: usize) -> ReportRun<'a> {
         let command_failed = report
             .verdict
-            .is_some_and(|verdict| verdict.status == Status::Failed);
+            .is_some_and(|verdict| verdict.summary.tone == summary::Tone::Bad);
         let judgement = self.judgement();
         let output_matches = self.outcome.mismatches.is_empty() || !self.scenario.has_transcript();
         ReportRun {

@@ -5,7 +5,7 @@ use crate::workspace::{Package, packages, root};
 
 /// The crates in layers. A crate may use those of earlier layers only.
 const LAYERS: &[&[&str]] = &[
-    &["determinism", "simulations"],
+    &["determinism", "simulations", "summary"],
     &["disk", "records"],
     &["raft-log", "releases", "terminal"],
     &["config", "listener", "protocol"],
@@ -26,7 +26,8 @@ const LAYERS: &[&[&str]] = &[
 const ALLOWED: &[(&str, &str)] = &[
     ("determinism", ""),
     ("disk", "determinism"),
-    ("terminal", "determinism disk"),
+    ("summary", ""),
+    ("terminal", "determinism disk summary"),
     ("records", "determinism"),
     ("raft-log", "determinism disk records"),
     ("releases", "records"),
