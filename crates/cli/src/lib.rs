@@ -20,6 +20,7 @@ pub mod jars_args;
 pub mod log_args;
 mod output;
 pub mod output_args;
+mod problems;
 pub mod release_args;
 mod report_file;
 mod secrets_arg;

@@ -1,6 +1,7 @@
 //! The options for printing reports.
 
-use clap::Args;
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
+use terminal::Detail;
 
 #[doc(hidden)]
 pub use crate::compat::OutputForm;
@@ -19,6 +20,8 @@ pub struct OutputArgs {
     /// Print one JSON document instead of text
     #[arg(long)]
     json: bool,
+    #[command(flatten)]
+    verbose: Verbose,
 }
 
 impl OutputArgs {
@@ -29,5 +32,46 @@ impl OutputArgs {
         } else {
             OutputFormat::Text
         }
+    }
+
+    /// How much a summary shows.
+    pub(crate) fn detail(&self) -> Detail {
+        self.verbose.0
+    }
+}
+
+const VERBOSE: &str = "verbose";
+
+/// `--verbose` as a standalone flag. Adding a field to a released argument struct would break callers' struct literals.
+pub(crate) fn verbose_flag() -> Arg {
+    Arg::new(VERBOSE)
+        .long(VERBOSE)
+        .short('v')
+        .action(ArgAction::SetTrue)
+        .help("Also print what the summary leaves out")
+}
+
+/// The value of `--verbose`. It declares no flag, because only some commands have one.
+#[derive(Clone, Copy, Debug)]
+struct Verbose(Detail);
+
+impl FromArgMatches for Verbose {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let is_set = matches!(matches.try_get_one(VERBOSE), Ok(Some(true)));
+        Ok(Verbose(Detail::verbose_if(is_set)))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|value| *self = value)
+    }
+}
+
+impl Args for Verbose {
+    fn augment_args(command: Command) -> Command {
+        command
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        command
     }
 }

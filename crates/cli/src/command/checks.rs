@@ -7,6 +7,7 @@ pub(crate) use engine::judge::skip_notes;
 use engine::judge::{CheckResult, Checks, omission_notes, stop_warnings};
 use invariants::{Period, Subject};
 use serde::Serialize;
+use summary::Block;
 use terminal::Console;
 use terminal::console::Tone;
 
@@ -93,6 +94,15 @@ pub(crate) fn document(checks: &Checks) -> Document {
         )
     };
     results.map(check).collect()
+}
+
+/// A warning for each safety check that has stopped, and the other omissions as details.
+pub(crate) fn skip_blocks(checks: &Checks) -> impl Iterator<Item = Block> {
+    let omissions = omission_notes(checks, "--json")
+        .into_iter()
+        .map(Block::text);
+    let omissions = Block::details("what was not checked", omissions);
+    stop_warnings(checks).map(Block::warning).chain([omissions])
 }
 
 /// Prints the [`skip_notes`] for a command that has no `--verbose` option, and therefore refers to `--json`.

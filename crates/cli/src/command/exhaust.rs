@@ -43,6 +43,7 @@ the scenario; 130 incomplete, because of --for, --max-memory or Ctrl-C.";
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 #[non_exhaustive]
+#[command(arg = crate::output_args::verbose_flag())]
 pub struct ExhaustArgs {
     /// The scenario that each path begins with
     #[arg(value_name = "FILE")]

@@ -26,6 +26,7 @@ use crate::output_args::{OutputArgs, OutputFormat};
 
 /// Arguments of `kraftsim explain`.
 #[derive(Clone, Debug, Args)]
+#[command(arg = crate::output_args::verbose_flag())]
 pub struct ExplainArgs {
     /// A release (4.0.2) or a rule-set file, `activation`, `KIP-1170`, a rule (`controller.empty_log_test`, or `empty_log_test`), a
     /// known bug (KAFKA-20839), an invariant (LOG-1), or `invariants` for all of them; an error code, an exception or a line of

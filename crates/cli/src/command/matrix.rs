@@ -34,6 +34,7 @@ Exit status: with --accept, 1 if a cell fails or hits a known bug that is not ac
 /// Arguments of `kraftsim matrix`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
+#[command(arg = crate::output_args::verbose_flag())]
 pub struct MatrixArgs {
     /// Compare only these releases, rule-set files and jars:DIR, and print descriptions instead of codes
     #[arg(long, alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = release_or_jars_parser())]

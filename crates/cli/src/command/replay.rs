@@ -39,6 +39,7 @@ const EVENTS_SHOWN_BEFORE_DIFFERENCE: usize = 3;
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 #[command(arg = crate::secrets_arg::flag("Show the passwords in commands"))]
+#[command(arg = crate::output_args::verbose_flag())]
 pub struct ReplayArgs {
     /// The scenario of both runs
     #[arg(value_name = "FILE")]

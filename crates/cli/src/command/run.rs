@@ -52,6 +52,7 @@ use crate::trace_args::TraceArgs;
                   another violation, a failed expectation, different output, an unexpected exit, or a command without effect; 2 a scenario cannot be read."
 )]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
+#[command(arg = crate::output_args::verbose_flag())]
 pub struct RunArgs {
     /// Scenario files, or directories of them
     #[arg(value_name = "FILE|DIR", required = true)]

@@ -57,6 +57,7 @@ fn parse_event_count(text: &str) -> Result<u64, String> {
 #[command(after_help = AFTER_HELP)]
 #[command(args = RerunArgs::flags())]
 #[command(arg = crate::secrets_arg::flag("Print the scenario with its passwords; the file of --write always has them"))]
+#[command(arg = crate::output_args::verbose_flag())]
 pub struct ShrinkArgs {
     /// The scenario in which an invariant is violated or an expectation fails; or a folder, of which each such scenario becomes a
     /// line of a table

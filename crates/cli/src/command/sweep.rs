@@ -58,6 +58,7 @@ pub enum SweepKind {
 #[command(after_help = AFTER_HELP)]
 #[command(arg = crate::secrets_arg::flag("Keep passwords and SCRAM keys in the HTML report, which gets mode 0600 then"))]
 #[command(args = crate::builds::sweep_jars_flags())]
+#[command(arg = crate::output_args::verbose_flag())]
 pub struct SweepArgs {
     /// The scenario that each run begins with
     #[arg(value_name = "FILE")]

@@ -91,6 +91,11 @@ impl HtmlOptions<'_> {
         }
     }
 
+    /// The options for a report that begins with the answer that the terminal shows.
+    pub(crate) fn answering(summary: &summary::Summary) -> Self {
+        Self::with_verdict(Some(summary.clone().into()))
+    }
+
     /// The options for a search, whose report shows only some runs. `checks` covers all of them. A banner shows `details` unless `exit` is a success.
     pub(crate) fn for_search(
         (exit, result): (Exit, RunResult),

@@ -1,0 +1,207 @@
+//! What every command says about a violation or a known bug: what happened, how bad it is, and what to do.
+
+mod impact;
+
+use std::cmp::Reverse;
+
+use engine::judge::{
+    Acceptance, JudgedViolation, Judgement, KnownBugsHit, RunResult, Status, explain_exit,
+};
+use releases::{Severity, harm};
+use summary::{Block, Summary, Tone};
+use terminal::Exit;
+use upgrade::Hazard;
+
+pub(crate) use self::impact::impact;
+use crate::output::join;
+
+/// The first line of a command's answer. Its label is the result, and its colour follows the exit status.
+pub(crate) fn headline(result: RunResult, exit: Exit, text: impl Into<String>) -> Summary {
+    let (tone, label) = match (result, exit) {
+        (RunResult::KnownBug, Exit::Failed) => (Tone::Bad, "known bug"),
+        (_, Exit::Failed) => (Tone::Bad, "failed"),
+        (_, Exit::BadInput) => (Tone::Bad, "incomplete"),
+        (_, Exit::Interrupted) => (Tone::Warning, "interrupted"),
+        (RunResult::Passed, _) => (Tone::Good, "passed"),
+        (RunResult::AsExpected, _) => (Tone::Good, "as expected"),
+        (RunResult::KnownBug, _) => (Tone::Warning, "known bug (accepted)"),
+        _ => (Tone::Warning, "warning"),
+    };
+    Summary::new(tone, label, text)
+}
+
+/// A violation with its consequences, or the runs of a search that have the same one.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Problem {
+    /// What happened, as a sentence without a full stop and without an invariant's id.
+    pub(crate) event: String,
+    /// The invariant that was violated first, and then those that followed.
+    pub(crate) invariants: Vec<String>,
+    /// The known bugs behind it.
+    pub(crate) causes: Vec<String>,
+    /// Why Kafka does this by design, if it does.
+    pub(crate) explanation: Option<String>,
+    /// Whether it leaves the exit status at 0.
+    pub(crate) is_accepted: bool,
+    /// What the command adds, such as the number of seeds and the command that repeats one.
+    pub(crate) blocks: Vec<Block>,
+}
+
+impl Problem {
+    /// The problems of one run, the most severe first. A violation is a consequence of an earlier one with the same causes.
+    pub(crate) fn all_of(judgement: &Judgement) -> Vec<Problem> {
+        let accepted = judgement.with_status(Status::Accepted);
+        let mut entries: Vec<_> = judgement.failures().chain(accepted).collect();
+        entries.sort_by_key(|entry| entry.violation.at);
+        let mut problems: Vec<Problem> = Vec::new();
+        for entry in entries {
+            let new = Problem::of(entry, judgement.status(entry) == Status::Accepted);
+            let is_origin = |old: &&mut Problem| {
+                (&old.causes, old.is_accepted) == (&new.causes, new.is_accepted)
+                    && old.explanation == new.explanation
+            };
+            match problems.iter_mut().find(is_origin) {
+                Some(old) if old.invariants.contains(&new.invariants[0]) => {}
+                Some(old) => old.invariants.extend(new.invariants),
+                None => problems.push(new),
+            }
+        }
+        problems.sort_by_key(Problem::rank);
+        problems
+    }
+
+    pub(crate) fn of(entry: &JudgedViolation, is_accepted: bool) -> Problem {
+        let violation = &entry.violation;
+        let node = violation.node.map(|node| format!(" on node {node}"));
+        let is_permitted_exit = violation.breach.exit_justification().is_some();
+        let advice = violation.node.filter(|_| is_permitted_exit).map(|node| {
+            Block::step(
+                "to allow it",
+                format!("Add the line `expect exited {node}`."),
+            )
+        });
+        Problem {
+            event: format!(
+                "After {}{}: {}",
+                violation.at,
+                node.unwrap_or_default(),
+                violation.message()
+            ),
+            invariants: vec![violation.id.to_owned()],
+            causes: entry
+                .causes
+                .iter()
+                .flatten()
+                .map(|name| (*name).to_owned())
+                .collect(),
+            explanation: explain_exit(violation).map(str::to_owned),
+            is_accepted,
+            blocks: advice.into_iter().collect(),
+        }
+    }
+
+    /// The harm of the known bugs, or else the worst impact of the violations.
+    pub(crate) fn severity(&self) -> Severity {
+        let harms = self
+            .causes
+            .iter()
+            .filter_map(|name| Some(harm(name)?.severity));
+        let impacts = self.invariants.iter().map(|id| impact(id).0);
+        harms.max().or(impacts.max()).unwrap_or(Severity::Medium)
+    }
+
+    /// A key that sorts failures before accepted bugs, and each of them by severity.
+    pub(crate) fn rank(&self) -> (bool, Reverse<Severity>) {
+        (self.is_accepted, Reverse(self.severity()))
+    }
+
+    /// What the first violation means in Kafka's terms, for a headline.
+    pub(crate) fn meaning(&self) -> &'static str {
+        impact(self.invariants.first().map_or("", String::as_str)).1
+    }
+
+    pub(crate) fn summary(&self) -> Summary {
+        let (tone, label) = match (&self.causes[..], self.is_accepted) {
+            ([], _) if self.explanation.is_some() => (Tone::Bad, "by design".to_owned()),
+            ([], _) => (Tone::Bad, format!("{} severity", self.severity())),
+            (_, false) => (
+                Tone::Bad,
+                format!("known bug, {} severity", self.severity()),
+            ),
+            (_, true) => (
+                Tone::Warning,
+                format!("accepted bug, {} severity", self.severity()),
+            ),
+        };
+        let mut summary =
+            Summary::new(tone, label, self.meaning()).with(Block::text(sentence(&self.event)));
+        let mut later: Vec<&str> = self.invariants.iter().map(|id| impact(id).1).collect();
+        later.dedup();
+        if later.len() > 1 {
+            summary.push(Block::step("then", sentence(&later[1..].join("; "))));
+        }
+        if self.causes.is_empty() {
+            let cause = self
+                .explanation
+                .as_deref()
+                .unwrap_or("no known bug of Kafka explains it");
+            summary.push(Block::step("cause", sentence(cause)));
+        }
+        summary.extend(self.causes.iter().flat_map(|name| known_bug_steps(name)));
+        summary.extend(self.blocks.iter().cloned());
+        if let Some(name) = self.causes.first().or(self.invariants.first()) {
+            let checks = format!("  # violates {}", join(&self.invariants, ", "));
+            let has_checks = self.explanation.is_none() && !self.invariants.is_empty();
+            let comment = if has_checks { checks.as_str() } else { "" };
+            summary.push(Block::command(
+                "more",
+                format!("kraftsim explain {name}{comment}"),
+            ));
+        }
+        summary
+    }
+}
+
+/// The sentence of a known bug, and its workaround.
+pub(crate) fn known_bug_steps(name: &str) -> impl Iterator<Item = Block> + use<> {
+    let harm = harm(name).map_or(String::new(), |harm| format!(". {}", harm.sentence));
+    let workaround = Hazard::named(name).and_then(|hazard| hazard.workaround);
+    let cause = Block::step("cause", format!("{name}{harm}"));
+    std::iter::once(cause).chain(workaround.map(|text| Block::step("workaround", text)))
+}
+
+/// How to accept the bugs that fail the command, and how to fail those that a default accepts.
+pub(crate) fn acceptance_steps(bugs: &KnownBugsHit) -> Vec<Block> {
+    let has = |wanted| bugs.iter().any(|(_, acceptance)| acceptance == wanted);
+    // The option replaces the default, so it must repeat what is accepted already.
+    let names = bugs
+        .iter()
+        .filter(|(_, acceptance)| *acceptance != Acceptance::Injected);
+    let option = format!("--accept {}", join(names.map(|(name, _)| name), ","));
+    let steps = [
+        (Acceptance::NotAccepted, Block::command("to accept", option)),
+        (
+            Acceptance::ByDefault,
+            Block::step("to fail", "`--accept none` accepts no known bug."),
+        ),
+        (
+            Acceptance::Injected,
+            Block::step("injected", "A bug that this run injects is never accepted."),
+        ),
+    ];
+    steps
+        .into_iter()
+        .filter(|(acceptance, _)| has(*acceptance))
+        .map(|(_, step)| step)
+        .collect()
+}
+
+/// Begins `text` with a capital letter unless it begins with a name, and ends it with a full stop.
+pub(crate) fn sentence(text: &str) -> String {
+    let first_word = text.split(' ').next().unwrap_or(text);
+    let mut text = text.trim_end_matches('.').to_owned() + ".";
+    if first_word.bytes().all(|byte| byte.is_ascii_lowercase()) {
+        text[..1].make_ascii_uppercase();
+    }
+    text
+}
