@@ -88,19 +88,30 @@ impl CliOutput {
     #[track_caller]
     pub fn assert_out(&self, code: u8, text: &str) {
         self.assert_code(code);
-        assert!(self.out.contains(text), "no `{text}` in stdout: {self:?}");
+        assert!(
+            unwrapped(&self.out).contains(&unwrapped(text)),
+            "no `{text}` in stdout: {self:?}"
+        );
     }
 
     /// Asserts the exit status, and that stderr contains `text`.
     #[track_caller]
     pub fn assert_err(&self, code: u8, text: &str) {
         self.assert_code(code);
-        assert!(self.err.contains(text), "no `{text}` in stderr: {self:?}");
+        assert!(
+            unwrapped(&self.err).contains(&unwrapped(text)),
+            "no `{text}` in stderr: {self:?}"
+        );
     }
 
     pub fn json(&self) -> serde_json::Value {
         serde_json::from_str(&self.out).unwrap_or_else(|_| panic!("{self:?}"))
     }
+}
+
+/// `text` with one space between its words, because line breaks and alignment depend on the length of names.
+pub fn unwrapped(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Runs one command line, without the name of the program.

@@ -42,9 +42,17 @@ impl Workdir {
     }
 }
 
+/// `text` with one space between its words, because line breaks and alignment depend on the length of names.
+pub(crate) fn unwrapped(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
 #[track_caller]
 pub(crate) fn assert_contains(text: &str, expected: &str) {
-    assert!(text.contains(expected), "no `{expected}` in:\n{text}");
+    assert!(
+        unwrapped(text).contains(&unwrapped(expected)),
+        "no `{expected}` in:\n{text}"
+    );
 }
 
 /// The elements of a JSON array. Panics if `value` is not an array.

@@ -32,6 +32,7 @@ mod real_timing;
 mod rule_sets;
 mod scenario_versions;
 mod stable;
+mod summaries;
 mod terminal_and_signals;
 #[path = "../../../../tests/src/tier.rs"]
 #[allow(unreachable_pub, reason = "the system tests export it")]

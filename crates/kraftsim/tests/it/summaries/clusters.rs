@@ -1,0 +1,1 @@
+//! `rehearse`, `diagnose` and `collect`.

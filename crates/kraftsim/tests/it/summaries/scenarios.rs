@@ -1,0 +1,1 @@
+//! `run`, `examples`, `replay` and `migrate`.

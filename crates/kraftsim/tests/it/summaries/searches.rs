@@ -1,0 +1,1 @@
+//! `sweep`, `exhaust`, `shrink` and `matrix`.

@@ -1,0 +1,1 @@
+//! `explain`, `inspect` and the other small commands.
