@@ -82,7 +82,7 @@ pub const CONDITIONS: &[(&str, &str)] = &[
     ),
     (
         "partitions offline|under-min-isr|under-replicated COUNT",
-        "so many partitions have no leader; have a leader and an incomplete ISR below `min.insync.replicas`; lack a leader or an ISR member",
+        "so many partitions are in this state. `offline`: it has no leader. `under-min-isr`: it has a leader, and its ISR is incomplete and below `min.insync.replicas`. `under-replicated`: it lacks a leader or an ISR member",
     ),
     (
         "topic NAME [partitions COUNT] [on NODE]",
