@@ -33,7 +33,7 @@ known_bugs! {
         sets: replication.reassignment_end = ReassignmentEnd::OnlyAddedInSync,
         affects: &[Release::V3_7_2],
         source: "fixed in 3.8.0: metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentReplicas.java",
-        workaround: "Lower a replication factor only while the remaining replicas are in sync.",
+        workaround: "Lower a replication factor only while `kafka-topics.sh --describe` lists the remaining replicas in the Isr.",
     }
     /// The storage tool formats no directory if the meta.properties of one of them is unreadable.
     KAFKA_16363 = "KAFKA-16363" {
@@ -91,7 +91,7 @@ known_bugs! {
         sets: storage.kraft_version = FormatKRaftVersion::WithInitialVoters,
         affects: &[Release::V3_9_0],
         source: "fixed in 3.9.1: metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java",
-        workaround: "Leave out --feature kraft.version=1.",
+        workaround: "Run `kafka-storage.sh format` without --feature kraft.version=1.",
     }
     /// The controller stores an ACL whose principal does not have the form TYPE:NAME, which an authorizer cannot parse.
     KAFKA_18051 = "KAFKA-18051" {
@@ -108,7 +108,9 @@ known_bugs! {
         sets: replication.new_incarnation = NewIncarnation::UncleanWithElrRecords,
         affects: between(Release::V3_7_2, Release::V3_9_2),
         source: "fixed in 4.0.0: metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
-        workaround: "After a kill, wait until the broker is fenced before starting it again.",
+        precondition: "A new broker process that registers before the old one was fenced keeps its leaderships and its places in the \
+            ISRs. It is fenced meanwhile, and may have lost messages.",
+        workaround: "After a kill, wait until the broker is fenced (broker.session.timeout.ms, by default 9 s) before starting it again.",
     }
     /// Until a record sets metadata.version, the controller assumes the newest one.
     KAFKA_18858 = "KAFKA-18858" {
@@ -124,7 +126,7 @@ known_bugs! {
         sets: replication.configurable_nodes = ConfigurableNodes::BrokersAndVoters,
         affects: between(Release::V3_9_0, Release::V4_2_2),
         source: "fixed in 4.3.0: metadata/src/main/java/org/apache/kafka/controller/QuorumController.java",
-        workaround: "Set the config in server.properties, or for the whole cluster.",
+        workaround: "Set the config in server.properties, or for the whole cluster with `kafka-configs.sh --alter --broker-defaults`.",
     }
     /// A new active controller gives a session to brokers that are already fenced. A combined node that was stopped cleanly cannot
     /// register again until that session has expired.
@@ -150,7 +152,7 @@ known_bugs! {
         affects: &[Release::V3_7_2, Release::V3_8_1, Release::V3_9_0, Release::V3_9_1, Release::V4_0_0],
         source: "fixed in 3.9.2, 4.0.1: metadata/src/main/java/org/apache/kafka/controller/AclControlManager.java",
         scenario: None,
-        workaround: "Delete the ACLs with several narrower filters.",
+        workaround: "Run `kafka-acls.sh --remove` with several narrower filters.",
     }
     /// If a partition has neither in-sync nor eligible replicas, the controller elects its last known leader even while that is fenced.
     KAFKA_19522 = "KAFKA-19522" {
@@ -158,7 +160,7 @@ known_bugs! {
         sets: replication.last_known_leader = LastKnownLeader::EvenIfFenced,
         affects: between(Release::V4_0_0, Release::V4_0_2),
         source: "fixed in 4.1.0: metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java",
-        workaround: "Enable ELR only when the controllers run 4.1 or later.",
+        workaround: "Raise eligible.leader.replicas.version with kafka-features.sh only when the controllers run 4.1 or later.",
     }
     /// A request for more than 10,000 additional partitions fails, and still creates some of them.
     KAFKA_19673 = "KAFKA-19673" {
@@ -166,7 +168,7 @@ known_bugs! {
         sets: safeguards.new_partitions_are_limited = Safeguard::Missing,
         affects: between(Release::V3_7_2, Release::V4_3_1),
         source: "fixed in 4.3.2: metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
-        workaround: "Add at most 10,000 partitions in one request.",
+        workaround: "Add at most 10,000 partitions with one `kafka-topics.sh --alter`.",
     }
     /// If a topic still has a config that 4.0 has removed, such as message.format.version, every change of its other configs is refused.
     KAFKA_19851 = "KAFKA-19851" {
@@ -174,7 +176,8 @@ known_bugs! {
         sets: safeguards.removed_configs_are_dropped = Safeguard::Missing,
         affects: between(Release::V4_0_0, Release::V4_2_0),
         source: "fixed in 4.2.1: metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java",
-        workaround: "Delete such configs before the upgrade to 4.x, or upgrade to 4.2.1 or later.",
+        workaround: "Before the upgrade to 4.x, remove such configs with `kafka-configs.sh --alter --delete-config`, or upgrade to 4.2.1 \
+            or later.",
     }
     /// A reassignment does not complete while a replica that it neither adds nor removes is out of sync.
     KAFKA_19975 = "KAFKA-19975" {
@@ -183,7 +186,7 @@ known_bugs! {
         affects: between(Release::V3_8_1, Release::V4_2_2),
         source: "fixed in 4.3.0: metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentReplicas.java",
         properties: [Pedantic],
-        workaround: "Move the lagging replica too.",
+        workaround: "Move the lagging replica too, with kafka-reassign-partitions.sh.",
     }
     /// A manual assignment can place a replica on a broker whose log directories are all cordoned.
     KAFKA_20832 = "KAFKA-20832" {
@@ -199,6 +202,6 @@ known_bugs! {
         sets: safeguards.partition_sum_is_exact = Safeguard::Missing,
         affects: between(Release::V3_9_1, Release::V4_3_2),
         source: "fixed in 4.4.0 (pull request 22722): metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
-        workaround: "Allow only trusted clients to create topics.",
+        workaround: "With kafka-acls.sh, allow only trusted clients to create topics.",
     }
 }

@@ -32,7 +32,8 @@ known_bugs! {
             constructor); real controllers of 4.4.0 do so: docs/findings/missing-epochs.md",
         precondition: "A node restarts after retention has moved the start of its log, and forgets the epochs of its oldest records. \
             Logs can diverge if a controller was killed during that deletion.",
-        workaround: "Stop controllers cleanly. After a kill, compare their logs with `kraftsim inspect --diff`.",
+        workaround: "Stop controllers with kafka-server-stop.sh, not `kill -9`. After a kill, compare their logs with `kraftsim inspect \
+            --diff`.",
     }
     /// A controller that voted for itself, and does not find itself among the voters of its log, fails to start while that vote is
     /// stored.
@@ -43,7 +44,7 @@ known_bugs! {
         source: "raft/src/main/java/org/apache/kafka/raft/QuorumState.java (initialize); Kafka does so: \
             tests/findings/removed-voter-voted-for-itself",
         scenario: Some("simulations/findings/removed-voter-voted-for-itself.scenario"),
-        workaround: "Move quorum-state of that controller away.",
+        workaround: "Move __cluster_metadata-0/quorum-state of that controller away, and start it again.",
     }
     /// If the log ends within the bootstrap transaction, after metadata.version, the next controller aborts the transaction and does not
     /// write it again. The log stays without metadata.version.
@@ -64,6 +65,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java (deactivate does not revert \
             transactionStartOffset); Kafka's own classes do so: oracle/schedules/forgotten-transaction.jsonl",
         properties: [NeedsSplitTransaction],
+        workaround: "Start the process again.",
     }
     /// If a controller loads a snapshot and exactly one more record, becomes active, and loses the leadership before anything else is
     /// committed, this record is missing in its memory. When it is active again, it decides with the old value, and can elect a replica
@@ -85,7 +87,8 @@ known_bugs! {
         affects: SINCE_KIP_853,
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (onSnapshotFrozen calls truncateOldEntries with the end \
             offset); Kafka's own classes do so: oracle/schedules/voters-after-a-checkpoint.jsonl",
-        workaround: "Restart the controller before it writes its next snapshot.",
+        workaround: "Restart the controller before it writes its next snapshot (metadata.log.max.snapshot.interval.ms, by default 1 \
+            hour).",
     }
     /// After a replica truncates its log, it continues to look for voter sets from the old end of the log. It never sees a voter set that
     /// is appended before that offset. It then counts majorities of the old voter set, which can give two leaders and lose committed
@@ -96,7 +99,7 @@ known_bugs! {
         affects: SINCE_KIP_853,
         source: "raft/src/main/java/org/apache/kafka/raft/internals/KRaftControlRecordStateMachine.java (truncateNewEntries leaves \
             nextOffset); Kafka's own classes do so: oracle/schedules/reappended-voters.jsonl",
-        workaround: "Restart a controller that has truncated its log, before the voters change.",
+        workaround: "Restart a controller that has truncated its log, before the voters change and before its next snapshot.",
     }
     /// A replica that starts with a leader whose address is not in its voter set exits when this leader responds to its fetch.
     LEADER_WITHOUT_ADDRESS = "LEADER-WITHOUT-ADDRESS" {
@@ -106,7 +109,7 @@ known_bugs! {
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (maybeHandleCommonResponse); \
             docs/findings/new-controller-killed-early.md",
         scenario: Some("simulations/findings/new-controller-killed-early.scenario"),
-        workaround: "Start the new controller again, or reformat it.",
+        workaround: "Start the new controller again, or erase it and run `kafka-storage.sh format --no-initial-controllers`.",
     }
     /// If the request to remove the leader times out and the removal is committed later, the leader never resigns. Brokers and
     /// controllers then do not find its address.
@@ -117,7 +120,8 @@ known_bugs! {
         source: "raft/src/main/java/org/apache/kafka/raft/internals/RemoveVoterHandler.java (highWatermarkUpdated); \
             docs/findings/removed-leader-stays.md",
         scenario: Some("simulations/findings/removed-leader-stays.scenario"),
-        workaround: "Restart the removed leader, once the other voters have fetched its removal.",
+        workaround: "Restart the removed leader, but only when `kafka-metadata-quorum.sh describe --replication` shows no lag for the \
+            other voters.",
     }
     /// A replica that knows the leader of its epoch at an old address ignores the new address, and fetches nothing until the next
     /// election.
@@ -128,6 +132,7 @@ known_bugs! {
         source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (maybeTransition); \
             docs/findings/old-address-of-a-leader.md",
         scenario: Some("simulations/findings/old-address-of-a-leader.scenario"),
+        workaround: "Restart the leader, which `kafka-metadata-quorum.sh describe --status` names.",
     }
     /// An update of several features that is refused can still upgrade kraft.version, which cannot be downgraded.
     REFUSED_UPGRADE = "REFUSED-UPGRADE" {
@@ -137,7 +142,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java (updateFeatures); \
             docs/findings/refused-upgrade.md",
         scenario: Some("simulations/findings/refused-upgrade.scenario"),
-        workaround: "Run the update with --dry-run first.",
+        workaround: "Run `kafka-features.sh upgrade` with --dry-run first.",
     }
     /// If a topic is deleted after its ELRs were cleared, the controller resigns whenever a broker of these ELRs registers after an
     /// unclean shutdown. The broker cannot start.
@@ -148,7 +153,8 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (removeTopicElrs); \
             docs/findings/stale-elr-index.md",
         scenario: Some("simulations/findings/stale-elr-index.scenario"),
-        workaround: "Restart the controllers after they have written a snapshot that includes the deletion.",
+        workaround: "Restart the controllers once they have a snapshot from after the topic's deletion \
+            (metadata.log.max.snapshot.interval.ms, by default 1 hour).",
     }
     /// If a partition is deleted while its ISR is empty, the controller later resigns at each heartbeat that reports the failure of one
     /// of its log directories.
@@ -170,7 +176,8 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/metadata/PartitionRegistration.java (toRecord); \
             docs/findings/elr-not-in-snapshot.md",
         scenario: Some("simulations/findings/elr-not-in-snapshot.scenario"),
-        workaround: "Disable ELR only while every partition has a leader and an empty ELR.",
+        workaround: "Disable ELR with kafka-features.sh only while `kafka-topics.sh --describe` shows a leader and an empty Elr for \
+            every partition.",
     }
     /// If the registration of a killed broker process arrives just after that of its successor, the running broker stays fenced until it
     /// is restarted.
@@ -193,6 +200,7 @@ known_bugs! {
             oracle/schedules/clock-goes-back.jsonl",
         scenario: Some("simulations/findings/clock-goes-back.scenario"),
         properties: [OutsideFaultModel],
+        workaround: "Let the time service slew clocks instead of stepping them. After a step back, restart the controllers.",
     }
     /// A controller that wants to become a voter keeps retrying an unresponsive leader instead of looking for the new one. It moves on
     /// only when its network client fails a request.
@@ -204,6 +212,7 @@ known_bugs! {
             docs/findings/observer-of-a-silent-leader.md",
         scenario: Some("simulations/findings/observer-of-a-silent-leader.scenario"),
         properties: [OnlyDelays, OutsideFaultModel],
+        workaround: "Wait: the controller joins by itself, and a restart does not help.",
     }
     /// A restarted voter acknowledges a batch that its previous process did not sync. A power loss can then remove a committed batch.
     UNSYNCED_TAIL = "UNSYNCED-TAIL" {
@@ -223,7 +232,8 @@ known_bugs! {
         affects: between(Release::V3_8_1, Release::Kip1170),
         source: "metadata/src/main/java/org/apache/kafka/image/ConfigurationsDelta.java; docs/findings/config-of-a-deleted-topic.md",
         properties: [DependsOnDelta],
-        workaround: "After deleting a topic, let every node write a snapshot before it restarts.",
+        workaround: "After deleting a topic, wait for a new .checkpoint file on a node before it restarts \
+            (metadata.log.max.snapshot.interval.ms, by default 1 hour).",
     }
     /// A node that replays new SCRAM users and the deletion of another one together, as after a restart, can lose all users of that
     /// mechanism.
@@ -233,7 +243,8 @@ known_bugs! {
         affects: &Release::ALL,
         source: "metadata/src/main/java/org/apache/kafka/image/ScramDelta.java; docs/findings/lost-scram-users.md",
         properties: [DependsOnDelta],
-        workaround: "After deleting a SCRAM user, let every node write a snapshot before it restarts.",
+        workaround: "After deleting a SCRAM user, wait for a new .checkpoint file on a node before it restarts \
+            (metadata.log.max.snapshot.interval.ms, by default 1 hour).",
     }
     /// With unclean elections enabled, the cancellation of a reassignment can put a replica that is behind into the ISR. It becomes the
     /// leader as if it were in sync, so the election is not marked as unclean.
@@ -243,7 +254,7 @@ known_bugs! {
         affects: between(Release::V3_9_0, Release::Kip1170),
         source: "metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentRevert.java; docs/findings/unmarked-unclean-cancel.md",
         scenario: Some("simulations/findings/unmarked-unclean-cancel.scenario"),
-        workaround: "Cancel a reassignment only while one of the original replicas is in sync.",
+        workaround: "Before `kafka-reassign-partitions.sh --cancel`, set unclean.leader.election.enable=false for the topic.",
     }
     /// If one of the new partitions of a topic is placed only on brokers that cannot lead, the request is refused, and the partitions
     /// before it are created all the same.
@@ -254,7 +265,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (createPartitions); \
             docs/findings/partial-new-partitions.md",
         scenario: Some("simulations/findings/partial-new-partitions.scenario"),
-        workaround: "After a refused request for more partitions, describe the topic before relying on its partition count.",
+        workaround: "After a refused request for more partitions, check their number with `kafka-topics.sh --describe`.",
     }
     /// A request that assigns a replica to an offline directory, or reports its directory as offline, can also elect it. The election
     /// looks at the state before the request.
@@ -275,6 +286,7 @@ known_bugs! {
         source: "metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java (maybePopulateTargetElr); \
             docs/findings/removed-replica-in-elr.md",
         scenario: Some("simulations/findings/removed-replica-in-elr.scenario"),
-        workaround: "Do not reassign a partition to a broker that its ELR lists. Start a replica that has the messages first.",
+        workaround: "Do not reassign a partition to a broker that `kafka-topics.sh --describe` lists in its Elr. Start a replica that \
+            has the messages first.",
     }
 }

@@ -61,7 +61,7 @@ known_bugs! {
         sets: config.wildcard_controller_listener = WildcardControllerListener::Refused,
         affects: &[Release::V3_9_0],
         source: "fixed in 3.9.1: core/src/main/scala/kafka/server/KafkaConfig.scala",
-        workaround: "Skip 3.9.0, or leave the host of the listener empty.",
+        workaround: "Skip 3.9.0, or leave the host in `listeners` empty, as in CONTROLLER://:9093.",
     }
     /// After several lost elections every candidate waits for the same time, the configured maximum. The candidates then start their next
     /// elections together and split the votes again.
@@ -80,7 +80,8 @@ known_bugs! {
         source: "fixed in 4.0.0: metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java",
         precondition: "`upgrade --release-version` reaches a controller before 4.1, for example before the roll is complete. Nodes on \
             3.9 then report a kraft.version that does not come from raft.",
-        workaround: "Until every controller runs 4.1 or later, upgrade features one by one, and leave out kraft.version.",
+        workaround: "Until every controller runs 4.1 or later, run `kafka-features.sh upgrade` with --feature, and leave out \
+            kraft.version.",
     }
     /// The server exits at startup if an old bootstrap.checkpoint has a metadata.version that is too old, although the log is not empty
     /// and the file would never be used.
@@ -89,7 +90,7 @@ known_bugs! {
         sets: bootstrap.legacy_file_level = LegacyFileLevel::CheckedAtStart,
         affects: &[Release::V4_0_0],
         source: "4.0.0:metadata/src/main/java/org/apache/kafka/metadata/bootstrap/BootstrapMetadata.java",
-        workaround: "Skip 4.0.0, or move bootstrap.checkpoint away.",
+        workaround: "Skip 4.0.0, or move bootstrap.checkpoint out of each controller's metadata log directory.",
     }
     /// An observer that received nothing from the leader for a fetch timeout asks only its bootstrap servers. If they are not the leader,
     /// it does not fetch any records.
@@ -160,7 +161,8 @@ known_bugs! {
         affects: between(Release::V4_0_0, Release::V4_1_2),
         source: "metadata/src/main/java/org/apache/kafka/image/TopicsDelta.java; docs/findings/KAFKA-19497.md",
         properties: [DependsOnDelta],
-        workaround: "After changing the cluster's min.insync.replicas, let every node write a snapshot before it restarts.",
+        workaround: "After changing the cluster's min.insync.replicas, wait for a new .checkpoint file on a node before it restarts \
+            (metadata.log.max.snapshot.interval.ms, by default 1 hour).",
     }
     /// Followers refuse pre-votes although their leader has resigned. With more than three voters, the preferred successor loses, and the
     /// handover waits for the next one.

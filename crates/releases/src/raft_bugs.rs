@@ -81,7 +81,7 @@ known_bugs! {
         affects: between(Release::V3_9_0, Release::V4_0_2),
         source: "fixed in 4.1.0 (pull request 19416): raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
         properties: [Pedantic, OnlyDelays],
-        workaround: "Remove the voter, and add it again with its new address.",
+        workaround: "Run remove-controller and then add-controller of kafka-metadata-quorum.sh for the voter that has moved.",
     }
     /// A voter whose UPDATE_RAFT_VOTER request is due polls without waiting for as long as another request to the leader is in flight.
     VOTER_UPDATE_SPINS = "VOTER-UPDATE-SPINS" {

@@ -21,11 +21,13 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("first-level-too-old", "A cluster that was created below metadata.version 3.3-IV3 and raised later cannot be \
                    upgraded to 4.x until a snapshot replaces the record of its first level.")
         .exits(&[Exit::LevelTooOld]).needs(&[OldFirstLevel, ReplayedOldLevel]).with_page()
-        .workaround("Before the roll, let every node write a snapshot. By default that takes an hour."),
+        .workaround("If the cluster was created below 3.3-IV3, let every node write a snapshot on the old release: wait an hour, or \
+            lower metadata.log.max.snapshot.interval.ms."),
     finding("lowered-level-in-the-log", "After metadata.version was lowered, an older release does not start until a snapshot \
                    replaces the record of the higher level.")
         .exits(&[Exit::LevelTooNew]).needs(&[Downgrade, ReplayedNewLevel]).with_page()
-        .workaround("Between the downgrade and the rollback, let every node write a snapshot."),
+        .workaround("Between `kafka-features.sh downgrade` and a rollback, let every node write a snapshot: wait an hour, or lower \
+            metadata.log.max.snapshot.interval.ms."),
     finding("new-controller-killed-early", "A new controller that is killed after it learns of the leader, and before it has \
                    the voter set, exits at its next start if it contacts the leader first.")
         .exits(&[Exit::Assertion(Assertion::IsFollower)]).fixed_by(Bug::LEADER_WITHOUT_ADDRESS).documented_exit().with_page(),
@@ -43,7 +45,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("voter-of-a-lost-directory", "If a node was reformatted, an upgrade to kraft.version 1 can record it under its old \
                    directory id. The quorum then has one voter fewer than its voter set lists.")
         .symptoms(&[&[NoActiveController, VoterChangePending]]).needs(&[KRaftVersionUpgrade, LostVoterBlocks]).with_page()
-        .workaround("Wait a minute between the start of a reformatted controller and the upgrade of kraft.version."),
+        .workaround("After the start of a reformatted controller, wait a minute before `kafka-features.sh upgrade` raises kraft.version."),
     finding("removed-voter-answers", "A leader exits when a voter that was just removed responds to its BeginQuorumEpoch request.")
         .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).documented_exit().with_page()
         .workaround(RESTART),
@@ -51,19 +53,21 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    start, on 4.x or after a rollback to 3.9.")
         .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).documented_exit()
         .with_page()
-        .workaround("Start the process again after the others have elected a leader."),
+        .workaround("If a controller exits at its start, start it again after the others have elected a leader."),
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.4 never writes the bootstrap records of the zero checkpoint to the log. Up to 4.2, it \
                    treats them as committed; 4.3 ignores them and uses its own defaults.")
         .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers,
             FeaturesDiffer, FormattedRecordLost, NoVersionCommitted, NoActiveController]])
-        .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool, MisreadZeroCheckpoint]).with_page(),
+        .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool, MisreadZeroCheckpoint]).with_page()
+        .workaround("Run `kafka-storage.sh format` of the release that will start the node first."),
     finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
                    differently.")
         .symptoms(&[&[ImageDiffers, BrokerImageDiffers]]).exits(&[Exit::LevelTooNew])
         .needs(&[KRaftVersionTooEarly, MixedReleases, MisreadKRaftVersion]).with_page()
         .in_upgrades("`upgrade --release-version` reaches a controller before 4.1, which records kraft.version 1 without using it. 3.9 \
             then reads other metadata than 4.x, and an older release does not start.")
-        .workaround("Until every controller runs 4.1 or later, upgrade features one by one, and leave out kraft.version."),
+        .workaround("Until every controller runs 4.1 or later, run `kafka-features.sh upgrade` with --feature, and leave out \
+            kraft.version."),
     finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
         .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters, NoLeaderAddress])
         .documented_exit()
@@ -73,36 +77,41 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("retired-controller-blocks-upgrade", "A controller that was retired on an older release stays registered, so every level \
                    that it did not support is refused (KAFKA-20295).")
         .symptoms(&[&[FeatureChangePending]]).needs(&[RetiredController])
-        .workaround("Run an observer with the retired id on the new release during the update. From 4.4-IV2 on, unregister it."),
+        .workaround("If a controller was retired, run an observer with its node.id on the new release during `kafka-features.sh \
+            upgrade`. From 4.4-IV2 on, unregister it."),
     finding("cleared-elr", "If min.insync.replicas is set while a partition is offline, as during the restart of its only replica, \
                    the partition stays without a leader.")
         .symptoms(&[&[NoProgress]]).needs(&[ClearedElr]).with_page()
-        .workaround("Do not set min.insync.replicas during a roll. An affected partition needs an unclean election."),
+        .workaround("Do not set min.insync.replicas while a partition is offline. To repair one, start only its last leader, and run \
+            `kafka-leader-election.sh --election-type unclean`."),
     finding("removed-candidate-raises-epochs", "Before 4.0, a removed voter that knows none of the current voters keeps raising the \
                    epoch of other removed controllers, which then cannot follow the leader.")
         .symptoms(&[&[NodeBehind]]).needs(&[RemovedCandidate])
-        .workaround("Stop a controller after its removal."),
+        .workaround("Stop a controller after `kafka-metadata-quorum.sh remove-controller`."),
     finding("long-split-vote", "Before 4.0, two candidates can split the vote for minutes, because their longest backoff varies by \
                    only 50 ms.")
         .symptoms(&[&[NoActiveController]]).needs(&[PassingSplitVote])
-        .workaround("None is needed: the quorum recovers by itself."),
+        .workaround("Wait: the quorum recovers by itself."),
     finding("elr-disabled-while-in-use", "Disabling ELR leaves the ELRs of partitions in place, and stops maintaining them. A replica \
                    that has lost messages can then be elected, and an offline partition can stay without a leader.")
         .symptoms(&[&[StaleElrWhileDisabled, CandidatesLostWhileDisabled, IneligibleReplicaInElr]]).needs(&[DisabledElr, StaleElr])
-        .workaround("Disable ELR only while every partition has a leader and an empty ELR."),
+        .workaround("Disable ELR with kafka-features.sh only while `kafka-topics.sh --describe` shows a leader and an empty Elr for \
+            every partition."),
     finding("stored-config-rejected", "A topic has a config value that the old release accepted and the new one does not. No broker \
                    starts on the new release.")
         .exits(&[Exit::TopicConfig]).needs(&[MixedReleases, ConfigOfOtherRelease])
-        .workaround("Before the roll, delete the config or give it a value that the new release accepts."),
+        .workaround("Before the roll, delete the config with `kafka-configs.sh --alter --delete-config`, or give it a value that the new \
+            release accepts."),
     finding("acl-operation-unknown", "No metadata.version guards an ACL for TWO_PHASE_COMMIT. A release before 4.1 replaces the \
                    operation with UNKNOWN, also in its snapshots, and reports an error when it deletes the ACL.")
         .symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers, OtherResponse, RefusedWithEffect]])
         .needs(&[TwoPhaseCommitAcl, NoTwoPhaseCommit, MisreadAcl])
-        .workaround("Create such an ACL only after the upgrade is final, and delete it before a rollback."),
+        .workaround("Create an ACL for TWO_PHASE_COMMIT only after finalizing, and run `kafka-acls.sh --remove` for it before a \
+            rollback."),
     finding("repeated-quota-entity", "A quota request that names an entity twice is refused for that entity, but its first entry is \
                    written.")
         .symptoms(&[&[RepeatedEntityWritten]]).needs(&[RepeatedQuotaEntity])
-        .workaround("Put all quotas of an entity into one entry."),
+        .workaround("Put all quotas of an entity into one entry of Admin.alterClientQuotas."),
     finding("stuck-snapshot-download", "From 4.2 on, a broker never finishes its download of a snapshot if the only controller of \
                    controller.quorum.voters restarts meanwhile.")
         .symptoms(&[&[NoProgress, NodeBehind]]).needs(&[PartialDownload]).with_page()
@@ -110,10 +119,10 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
     finding("unclean-election-ends-recovery", "If a leader reports the end of its recovery from an offline directory, and an unclean \
                    election replaces it, the new leader counts as recovered.")
         .symptoms(&[&[PartitionState]]).needs(&[ElectionEndsRecovery, ElectedAsRecovered])
-        .workaround("Leave unclean.leader.election.enable off."),
+        .workaround("Keep unclean.leader.election.enable=false."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")
         .case_of(Bug::MISSING_EPOCHS)
-        .workaround("None is needed."),
+        .workaround("Keep stopping controllers with kafka-server-stop.sh, not `kill -9`."),
 ];
