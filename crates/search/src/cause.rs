@@ -188,6 +188,7 @@ mod tests {
     fn entry(millis: u64, node: i32, event: JournalEvent) -> JournalEntry {
         JournalEntry {
             exception: None,
+            detail: None,
             at: Time::from_millis(millis),
             node: Some(NodeId(node)),
             what: event,

@@ -60,9 +60,10 @@ pub mod world {
     };
     pub use ::world::{
         ADMINISTRATOR, AdminRequest, AdminResponse, Choice, Direction, DiskFault, DiskState,
-        DnsResult, DownReason, EPOCH_MS, EnabledEvent, FaultEffect, FileView, LinkState, Machine,
-        MessageFault, MessageRule, NamePattern, Network, NotEnabled, PendingMessage, SCOPE_TARGET,
-        STOP_TIMEOUT, SendOutcome, SimDisk, TraceEvent, TraceOptions, Wire, World,
+        DnsResult, DownReason, EPOCH_MS, EnabledEvent, FaultEffect, FileView, LastError, LinkState,
+        Machine, MessageFault, MessageRule, MessageSummary, NamePattern, Network, NotEnabled,
+        PendingMessage, SCOPE_TARGET, STOP_TIMEOUT, SendOutcome, SimDisk, TraceEvent, TraceOptions,
+        Wire, World,
     };
     #[doc(hidden)]
     pub use ::world::{
@@ -120,8 +121,8 @@ pub mod observer {
     pub use engine::observer::JournalEvent as Happening;
     pub use engine::observer::{
         ActivationDecision, ActivationRow, BootstrapItem, BootstrapOutcome, Callback, CommandKind,
-        Difference, EventData, Importance, JournalEntry, JournalEvent, LogBatches, Observer,
-        ResponseCode, batches, checkpoint_content, legacy_records, log_reader, source,
+        Difference, EventData, EventDetail, Importance, JournalEntry, JournalEvent, LogBatches,
+        Observer, ResponseCode, batches, checkpoint_content, legacy_records, log_reader, source,
     };
     #[doc(hidden)]
     pub use node::{Callback as Heard, Listener as Hearer};
@@ -248,8 +249,8 @@ pub mod run {
     };
     pub use engine::run::{
         ActionOutput, Agent, BugOverrides, ClusterSpec, Delays, Files, IdPlaceholders,
-        PartitionStates, RegisteredBroker, RollingRestart, Run, Truth, setting, until_stopped,
-        version_name,
+        PartitionStates, RegisteredBroker, RollingRestart, Run, StalledNode, Truth, setting,
+        until_stopped, version_name,
     };
     #[doc(hidden)]
     pub use engine::run::{Quirks, Said};

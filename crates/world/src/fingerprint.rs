@@ -82,6 +82,8 @@ impl Machine {
             epoch_responses: _,
             voter_update_epoch: _,
             sent_requests: _,
+            last_error: _,
+            reported_kraft_version: _,
         } = self;
         disk.fingerprint(hasher);
         hasher.add(&(

@@ -12,6 +12,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use releases::Rules;
 
+use crate::LastError;
 use crate::SimDisk;
 use crate::sent_requests::SentRequests;
 
@@ -129,6 +130,9 @@ pub struct Machine {
     /// The last epoch whose leader has accepted an `UpdateRaftVoter` request of the current process.
     pub(super) voter_update_epoch: Option<i32>,
     pub(super) sent_requests: SentRequests,
+    pub(super) last_error: Option<LastError>,
+    /// The number of the last request for the finalized features, and the `kraft.version` when the node responded.
+    pub(super) reported_kraft_version: Option<(u32, i16)>,
 }
 
 impl Machine {
@@ -212,6 +216,8 @@ impl Machine {
             epoch_responses: Vec::new(),
             voter_update_epoch: None,
             sent_requests: SentRequests::default(),
+            last_error: None,
+            reported_kraft_version: None,
         }
     }
 
@@ -364,6 +370,18 @@ impl Machine {
     #[doc(hidden)]
     pub fn sent_requests(&self) -> SentRequests {
         self.sent_requests
+    }
+
+    /// The last error that the latest process has received, unless a later success has made it obsolete.
+    pub fn last_error(&self) -> Option<LastError> {
+        self.last_error
+    }
+
+    /// The `kraft.version` that Kafka adds to its response to this request for the finalized features, if it is the latest one.
+    #[doc(hidden)]
+    pub fn reported_kraft_version(&self, request: u32) -> Option<i16> {
+        let (number, level) = self.reported_kraft_version?;
+        (number == request).then_some(level)
     }
 
     pub(super) fn clear_faults(&mut self) {

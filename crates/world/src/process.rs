@@ -47,6 +47,7 @@ impl World {
         machine.starts += 1;
         machine.voter_update_epoch = None;
         machine.sent_requests = crate::sent_requests::SentRequests::default();
+        machine.last_error = None;
         let has_unsynced_log = machine
             .disk
             .files_in(machine.partition_dir())

@@ -12,6 +12,7 @@ use tracing::level_filters::LevelFilter;
 use super::World;
 use super::alarms::Wakeup;
 use super::event::{Event, ScheduledEvent};
+use super::last_error::LastError;
 use super::machine::{DownReason, Machine, ProcessState};
 use super::pending_message::{Delivery, Envelope};
 use super::scheduler::{NextStep, Order, Scheduler};
@@ -300,8 +301,12 @@ impl World {
                     return; // The requesting process has exited, and a restarted one must not receive the response.
                 }
                 let (from, kind) = (direction.from, payload.kind());
-                self.trace
-                    .record_message(now, direction.to, TraceEvent::Arrived { from, kind });
+                self.trace.record_message(
+                    now,
+                    direction.to,
+                    TraceEvent::Arrived { from, kind },
+                    &payload,
+                );
                 self.digest
                     .write_u64(now.as_micros() << 16 | u64::from(index) << 4 | 0xf);
                 payload.digest(&mut self.digest);
@@ -319,6 +324,7 @@ impl World {
                 self.controller_traffic
                     .on_arrival(direction.to, connection, &payload);
                 machine.sent_requests.on_arrival(&payload);
+                LastError::on_response(&mut machine.last_error, now, from, &payload);
                 if counts_for_check_quorum(&payload) {
                     machine.record_fetch(direction.from, now);
                 } else if is_begin_epoch_response(&payload) {
@@ -343,6 +349,7 @@ impl World {
                 {
                     process.request_failed(now, request, error);
                     machine.sent_requests.on_failure(now, request);
+                    LastError::on_failure(&mut machine.last_error, now, direction.from, error);
                 }
             }
         }

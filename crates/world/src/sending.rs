@@ -26,6 +26,10 @@ impl World {
                 return;
             };
             machine.sent_requests.on_send(self.now, &payload);
+            if let Payload::Features { number, .. } = payload {
+                machine.reported_kraft_version =
+                    machine.process().map(|node| (number, node.kraft_version()));
+            }
             let sender_rules = machine.startup_settings.1.clone();
             self.send(from, sender_rules, destination, payload);
         }
@@ -81,7 +85,8 @@ impl World {
             }
             SendOutcome::Lost => TraceEvent::Lost { to, kind },
         };
-        self.trace.record_message(self.now, from, trace_event);
+        self.trace
+            .record_message(self.now, from, trace_event, &payload);
         // `Answer` addresses a response. `Stranded` means that the connection breaks while the message is in flight.
         let connection = match (destination, payload.request_id(), outcome) {
             (Destination::Answer { connection, .. }, _, SendOutcome::Arrives(_)) => *connection,

@@ -2,7 +2,10 @@ use std::sync::Arc;
 
 use determinism::Time;
 use disk::Operation;
+use node::Payload;
 use records::NodeId;
+
+use crate::MessageSummary;
 
 /// A message or a disk operation in the trace of a run.
 ///
@@ -38,7 +41,7 @@ pub struct TraceOptions {
     pub messages: bool,
     /// Whether disk operations are recorded.
     pub disk: bool,
-    /// Whether appended batches, high watermarks and listener callbacks are recorded.
+    /// Whether appended batches, high watermarks and listener callbacks are recorded, and the details of all events.
     pub progress: bool,
 }
 
@@ -58,13 +61,21 @@ impl TraceOptions {
 #[derive(Clone, Debug, Default)]
 pub(super) struct TraceBuffer {
     pub(super) options: TraceOptions,
-    pub(super) events: Vec<(Time, NodeId, TraceEvent)>,
+    pub(super) events: Vec<(Time, NodeId, TraceEvent, Option<MessageSummary>)>,
 }
 
 impl TraceBuffer {
-    pub(super) fn record_message(&mut self, now: Time, node: NodeId, trace_event: TraceEvent) {
+    pub(super) fn record_message(
+        &mut self,
+        now: Time,
+        node: NodeId,
+        event: TraceEvent,
+        payload: &Payload,
+    ) {
         if self.options.messages {
-            self.events.push((now, node, trace_event));
+            // A search that plans its faults from the messages records no progress, and needs no summaries.
+            let summary = self.options.progress.then(|| MessageSummary::of(payload));
+            self.events.push((now, node, event, summary));
         }
     }
 }

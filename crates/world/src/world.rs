@@ -180,6 +180,16 @@ impl World {
 
     /// The recorded events since the last call, in order.
     pub fn take_trace(&mut self) -> Vec<(Time, NodeId, TraceEvent)> {
+        let events = self.take_summarized_trace().into_iter();
+        events
+            .map(|(at, node, event, _)| (at, node, event))
+            .collect()
+    }
+
+    /// Like [`Self::take_trace`], with the summary of each message if [`TraceOptions::progress`] is set.
+    pub fn take_summarized_trace(
+        &mut self,
+    ) -> Vec<(Time, NodeId, TraceEvent, Option<crate::MessageSummary>)> {
         std::mem::take(&mut self.trace.events)
     }
 
@@ -192,7 +202,8 @@ impl World {
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         let (id, operations) = (machine.id, machine.disk.take_recorded_operations());
         let trace = operations.into_iter();
-        let trace = trace.map(|(operation, path)| (now, id, TraceEvent::Disk { operation, path }));
+        let trace =
+            trace.map(|(operation, path)| (now, id, TraceEvent::Disk { operation, path }, None));
         self.trace.events.extend(trace);
     }
 

@@ -6,6 +6,7 @@ use raft_log::batch::Batch;
 use records::NodeId;
 use world::TraceEvent;
 
+use super::detail::EventDetail;
 use super::event_data::EventData;
 
 /// An event with its time and its node.
@@ -18,6 +19,8 @@ pub struct JournalEntry {
     pub data: EventData,
     /// For an exit: the class of the exception that Kafka would log.
     pub exception: Option<&'static str>,
+    /// Present only in a run that records its progress, as every traced run does.
+    pub detail: Option<Box<EventDetail>>,
 }
 
 /// An event on a node or in the whole cluster.

@@ -128,6 +128,7 @@ impl Observer {
             reports_all_exits: _,
             journal: _,
             keeps_progress: _,
+            details: _,
             activations: _,
             leaders: _,
             callback_orders: _,
@@ -336,6 +337,11 @@ impl Observer {
     /// Adds an event to the journal. This is for events that [`Self::observe`] cannot derive from the machine's state.
     pub(crate) fn record(&mut self, at: Time, node: NodeId, event: JournalEvent) {
         self.results.record(at, Some(node), event);
+    }
+
+    /// Attaches a detail to the entry that was just recorded. `detail` is called only in a traced run.
+    pub(crate) fn add_detail(&mut self, detail: impl FnOnce() -> Option<super::EventDetail>) {
+        self.results.add_detail(detail);
     }
 
     pub(crate) fn record_cluster_event(&mut self, at: Time, event: JournalEvent) {

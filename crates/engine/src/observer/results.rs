@@ -6,6 +6,7 @@ use records::{NodeId, Uuid};
 
 use super::activation::ActivationRow;
 use super::callback_orders::CallbackOrders;
+use super::detail::{DetailTracker, EventDetail};
 use super::event_data::EventData;
 use super::journal::{JournalEntry, JournalEvent};
 use super::rechecks::DiskFaults;
@@ -26,8 +27,9 @@ pub(crate) struct InjectedFaults {
 pub(super) struct Results {
     pub(super) invariants: Invariants,
     pub(super) journal: Vec<JournalEntry>,
-    /// Whether the journal also records appended batches, high watermarks and listener callbacks.
+    /// Whether the journal also records appended batches, high watermarks and listener callbacks, and the details of entries.
     pub(super) keeps_progress: bool,
+    pub(super) details: DetailTracker,
     pub(super) activations: Vec<ActivationRow>,
     pub(super) bootstraps: super::bootstraps::Bootstraps,
     pub(super) leaders: Vec<NodeId>,
@@ -74,13 +76,27 @@ impl Results {
         data: EventData,
     ) {
         if self.keeps_progress || !event.is_progress() {
-            self.journal.push(JournalEntry {
+            let mut entry = JournalEntry {
                 at,
                 node,
                 what: event,
                 data,
                 exception: None,
-            });
+                detail: None,
+            };
+            if self.keeps_progress {
+                entry.detail = self.details.detail_of(&entry).map(Box::new);
+            }
+            self.journal.push(entry);
+        }
+    }
+
+    /// Attaches a detail to the entry that was just recorded. `detail` is called only in a traced run.
+    pub(super) fn add_detail(&mut self, detail: impl FnOnce() -> Option<EventDetail>) {
+        if self.keeps_progress
+            && let Some(entry) = self.journal.last_mut()
+        {
+            entry.detail = detail().map(Box::new);
         }
     }
 
@@ -106,6 +122,7 @@ impl Results {
         let event = JournalEvent::Violation(format!("of {}: {}", violation.id, violation.breach));
         let data = EventData::Violation(violation.id, violation.breach.symptom());
         self.record_with_data(now, violation.node, event, data);
+        self.add_detail(|| Some(EventDetail::Violation(violation.id, violation.message())));
     }
 
     pub(super) fn report_liveness_violation(&mut self, now: Time, id: &str, breach: Breach) {

@@ -5,15 +5,52 @@ use std::fmt;
 use records::{NodeId, OffsetAndEpoch};
 use world::TraceEvent;
 
-use super::{EventData, JournalEntry, JournalEvent, ResponseCode};
+use super::{EventData, EventDetail, JournalEntry, JournalEvent, ResponseCode};
 
 impl JournalEntry {
     /// The entry's line in a trace or in the debugger. It can be more precise than the transcript line, which must not change.
     pub fn description(&self) -> String {
-        match (self.node, &self.data) {
-            (Some(node), EventData::Format) => format!("node {node} is formatted"),
-            _ => CurrentWording(self).to_string(),
+        let text = CurrentWording(self);
+        match (self.node, &self.data, self.detail.as_deref()) {
+            (Some(node), EventData::Format, _) => format!("node {node} is formatted"),
+            (Some(node), EventData::Start(release), Some(EventDetail::Restart(previous))) => {
+                if previous == release {
+                    format!("node {node} restarts on {release}")
+                } else {
+                    format!("node {node} restarts on {release}, after running {previous}")
+                }
+            }
+            (.., Some(EventDetail::Violation(id, message))) => {
+                format!("VIOLATION of {id}: {message}")
+            }
+            (.., Some(fencing @ EventDetail::Fencing(_))) => format!("{fencing} ({text})"),
+            (.., Some(version @ EventDetail::KRaftVersion(_))) => format!("{text}; {version}"),
+            _ => self
+                .detail_text()
+                .map_or_else(|| text.to_string(), |detail| format!("{text}: {detail}")),
         }
+    }
+
+    /// The entry's detail as text, if it has anything to say.
+    pub fn detail_text(&self) -> Option<String> {
+        let text = self.detail.as_ref()?.to_string();
+        (!text.is_empty()).then_some(text)
+    }
+
+    /// The epoch and the error code, if this is a message in a traced run.
+    pub fn message_summary(&self) -> Option<&world::MessageSummary> {
+        match self.detail.as_deref()? {
+            EventDetail::Message(summary) => Some(summary),
+            _ => None,
+        }
+    }
+
+    /// Whether the entry is a restart or a change of fencing. Transcripts omit these, but they matter as much as their lines.
+    pub fn is_restart_or_fencing(&self) -> bool {
+        matches!(
+            self.detail.as_deref(),
+            Some(EventDetail::Restart(_) | EventDetail::Fencing(_))
+        )
     }
 
     /// The entry's transcript line in scenario version 2 and later, or in version 1 if `is_version_2` is false. `None`

@@ -122,6 +122,7 @@ impl ExternalRun {
         }
         ScenarioOutcome {
             title: None,
+            stalled_nodes: Vec::new(),
             printed: Vec::new(),
             began: Vec::new(),
             mismatches: Vec::new(),

@@ -141,6 +141,7 @@ impl Executor<'_, '_> {
             printed,
             began: journal_starts,
             failures: judgement.failed_lines().cloned().collect(),
+            stalled_nodes: agent.stalled_nodes,
             warnings,
             ineffective,
             violations: judgement

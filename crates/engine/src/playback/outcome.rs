@@ -25,6 +25,8 @@ pub struct ScenarioOutcome {
     pub mismatches: Vec<Mismatch>,
     /// Expectations that did not hold.
     pub failures: Vec<Problem>,
+    /// For each failed wait whose node had an outstanding error: the position of the wait, the node and its error.
+    pub stalled_nodes: Vec<(Span, crate::run::StalledNode)>,
     /// Warnings about skipped or weak checks and, in scenario version 1, about commands without effect.
     pub warnings: Vec<Problem>,
     /// The commands that were refused or had no effect. Each is also in `failures`, or in scenario version 1 in `warnings`.

@@ -224,6 +224,7 @@ mod tests {
                     what: what.clone(),
                     data: EventData::None,
                     exception: None,
+                    detail: None,
                 };
                 entry.transcript_line(is_version_2)
             };

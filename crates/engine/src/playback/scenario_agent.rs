@@ -22,7 +22,7 @@ use super::violation_filter::ViolationFilter;
 use crate::describe::escape_unprintable;
 use crate::judge::{ExpectedFailures, Policy};
 use crate::observer::{CommandKind, Importance};
-use crate::run::{ActionOutput, Agent, Effect, Refusal, Run, Truth};
+use crate::run::{ActionOutput, Agent, Effect, Refusal, Run, StalledNode, Truth};
 
 /// A command that waits for its time or its condition.
 #[derive(Clone, Debug)]
@@ -82,6 +82,7 @@ pub(super) struct ScenarioAgent {
     pub(super) supervisor: Option<Box<Supervisor>>,
     /// Number of waits that have timed out.
     pub(super) timeout_count: usize,
+    pub(super) stalled_nodes: Vec<(Span, StalledNode)>,
 }
 
 impl Agent for ScenarioAgent {

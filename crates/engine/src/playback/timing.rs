@@ -119,9 +119,15 @@ impl Executor<'_, '_> {
         };
         self.agent.timeout_count += 1;
         self.agent.print_journal(&self.run);
+        let stalled = self.run.stalled_node(condition);
+        self.agent
+            .stalled_nodes
+            .extend(stalled.map(|stalled| (span.clone(), stalled)));
         if invariant.is_none() {
             self.agent.print(&self.run, &message);
-            let message = message + self.run.exited_hint(condition);
+            // The hints are not printed, because stored transcripts lack them.
+            let last_error = stalled.map_or_else(String::new, |stalled| format!("; {stalled}"));
+            let message = message + self.run.exited_hint(condition) + &last_error;
             self.agent
                 .fail_condition(&self.run, condition, span, &message);
         }

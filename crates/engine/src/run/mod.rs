@@ -43,6 +43,7 @@ mod select;
 pub mod setting;
 mod sharing;
 mod snapshot_readers;
+mod stalled;
 mod stopping;
 
 pub use action_output::ActionOutput;
@@ -61,6 +62,7 @@ pub use run::{Files, Run};
 pub(crate) use select::is_active;
 pub(crate) use setting::Echo;
 pub use setting::{ClusterSpec, Delays};
+pub use stalled::StalledNode;
 pub use stopping::until_stopped;
 
 pub use crate::compat::rolling_restart::RollingRestart;

@@ -6,9 +6,10 @@ use quorum_controller::{ControllerResponse, RequestError};
 use raft::message::{
     DescribeQuorumResponse, Errors, ReplicaStateInfo, Request, Response, VoterChangeResponse,
 };
-use world::{AdminRequest, AdminResponse};
+use releases::raft::VoterRecords;
+use world::{AdminRequest, AdminResponse, Machine};
 
-use crate::observer::{CommandKind, ResponseCode};
+use crate::observer::{CommandKind, EventDetail, ResponseCode};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LastRequest {
@@ -97,6 +98,19 @@ fn describe_quorum(response: &DescribeQuorumResponse) -> String {
         replicas(&quorum.current_voters),
         replicas(&quorum.observers)
     )
+}
+
+/// The `kraft.version` that Kafka reports with the finalized features. Stored transcripts lack it, so it is only a detail.
+pub(super) fn kraft_version_detail(
+    machine: &Machine,
+    request: u32,
+    response: &AdminResponse,
+) -> Option<EventDetail> {
+    let has_features =
+        matches!(response, AdminResponse::Told(features) if !features.levels.is_empty());
+    let level = machine.reported_kraft_version(request)?;
+    (has_features && machine.started_rules().raft.voter_records == VoterRecords::Followed)
+        .then_some(EventDetail::KRaftVersion(level))
 }
 
 fn describe_features(features: &FinalizedFeatures) -> String {

@@ -15,10 +15,12 @@ use super::event_stats::EventStats;
 use super::phrase::{Phrase, Wording};
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
-use super::responses::{LastRequest, describe, response_code};
+use super::responses::{LastRequest, describe, kraft_version_detail, response_code};
 use super::setting::{ClusterSpec, Delays};
 use super::snapshot_readers::SnapshotReaders;
-use crate::observer::{CommandKind, JournalEntry, JournalEvent, Observer, ResponseCode};
+use crate::observer::{
+    CommandKind, EventDetail, JournalEntry, JournalEvent, Observer, ResponseCode,
+};
 
 /// The files of a directory, with their relative paths.
 pub type Files = Vec<(String, Bytes)>;
@@ -275,9 +277,11 @@ impl Run {
         if !self.world.has_trace() {
             return;
         }
-        for (at, node, traced) in self.world.take_trace() {
+        for (at, node, traced, summary) in self.world.take_summarized_trace() {
             self.trace_events += 1;
             self.observer.record(at, node, JournalEvent::Saw(traced));
+            self.observer
+                .add_detail(|| summary.map(EventDetail::Message));
         }
     }
 
@@ -317,6 +321,9 @@ impl Run {
                     (command.clone(), kind),
                     outcome,
                 );
+                self.observer.add_detail(|| {
+                    kraft_version_detail(self.world.machine(node)?, number, &response)
+                });
                 self.responses.push((command, response));
             } else if !self.machineless_brokers.deliver_response(
                 self.world.now(),

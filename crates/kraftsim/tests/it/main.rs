@@ -37,5 +37,6 @@ mod terminal_and_signals;
 #[path = "../../../../tests/src/tier.rs"]
 #[allow(unreachable_pub, reason = "the system tests export it")]
 mod tier;
+mod traces;
 mod upgrade_property;
 mod workdir;

@@ -107,6 +107,7 @@ struct ScenarioResult<'a> {
     hash: String,
     events: u64,
     simulated_us: u64,
+    last_errors: Vec<LastErrorDocument>,
     activations: Vec<ActivationDocument<'a>>,
     #[serde(serialize_with = "outcomes::serialize")]
     outcome: &'a BootstrapOutcome,
@@ -217,6 +218,7 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         hash: format!("{:016x}", outcome.hash),
         events: outcome.events,
         simulated_us: outcome.simulated.as_micros(),
+        last_errors: last_errors(outcome, text),
         activations: activations.collect(),
         outcome: &outcome.bootstrap,
         cause: report.cause_lines(),
@@ -244,6 +246,39 @@ struct TraceEvent {
     node: Option<i32>,
     #[serde(rename = "what")]
     message: String,
+    /// `replay` compares `what`, so anything newer goes into the following keys.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    detail: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    epoch: Option<i32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<&'static str>,
+}
+
+/// The last error of a node that a failed wait waited for.
+#[derive(Serialize)]
+struct LastErrorDocument {
+    line: usize,
+    node: i32,
+    error: &'static str,
+    from: i32,
+    response: Option<&'static str>,
+    at_us: u64,
+}
+
+fn last_errors(outcome: &engine::playback::ScenarioOutcome, text: &str) -> Vec<LastErrorDocument> {
+    let errors = outcome
+        .stalled_nodes
+        .iter()
+        .map(|(span, stalled)| LastErrorDocument {
+            line: LineColumn::from_offset(text, span.start).line,
+            node: stalled.node.0,
+            error: stalled.last_error.error.name(),
+            from: stalled.last_error.from.0,
+            response: stalled.last_error.response,
+            at_us: stalled.last_error.at.as_micros(),
+        });
+    errors.collect()
 }
 
 /// Serializes an event journal entry by entry, to avoid a copy of a long trace.
@@ -251,15 +286,24 @@ pub(crate) struct Trace<'a>(pub(crate) &'a [JournalEntry]);
 
 impl Serialize for Trace<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_seq(self.0.iter().map(|entry| TraceEvent {
-            kind: entry.what.kind(),
-            release: match entry.data {
-                EventData::Start(release) => Some(release.name()),
-                _ => None,
-            },
-            at_us: entry.at.as_micros(),
-            node: entry.node.map(|node| node.0),
-            message: entry.to_string(),
+        serializer.collect_seq(self.0.iter().map(|entry| {
+            TraceEvent {
+                kind: entry.what.kind(),
+                release: match entry.data {
+                    EventData::Start(release) => Some(release.name()),
+                    _ => None,
+                },
+                at_us: entry.at.as_micros(),
+                node: entry.node.map(|node| node.0),
+                message: entry.to_string(),
+                detail: entry.detail_text(),
+                epoch: entry
+                    .message_summary()
+                    .and_then(world::MessageSummary::epoch),
+                error: entry
+                    .message_summary()
+                    .and_then(world::MessageSummary::error),
+            }
         }))
     }
 }

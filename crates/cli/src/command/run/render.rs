@@ -361,7 +361,7 @@ pub(crate) fn print_trace(console: &mut Console, report: &RunReport) -> Result<(
         &escape_unprintable(&report.source.name),
     )?;
     for entry in &report.outcome.journal {
-        let (time, event) = (entry.at.to_string(), report.describe(entry));
+        let (time, event) = (entry.at.to_string(), entry.description());
         writeln!(console.out, "{time:>12}  {}", escape_unprintable(&event))?;
     }
     writeln!(console.out)?;

@@ -27,12 +27,23 @@ use super::{Phrase, Run, Wording};
 enum Reason<'t> {
     Discard,
     Collect(&'t mut String, Wording),
+    /// Collects only the node that the description would be about.
+    Subject(&'t mut Option<NodeId>),
 }
 
 impl Reason<'_> {
     fn describe(&mut self, describe: impl FnOnce() -> String) {
-        if let Reason::Collect(text, _) = self {
-            **text = describe();
+        match self {
+            Reason::Collect(text, _) => **text = describe(),
+            Reason::Subject(subject) => **subject = None,
+            Reason::Discard => {}
+        }
+    }
+
+    /// Names the node that the latest description is about.
+    fn blame(&mut self, id: Option<NodeId>) {
+        if let Reason::Subject(subject) = self {
+            **subject = id;
         }
     }
 
@@ -43,16 +54,20 @@ impl Reason<'_> {
     fn wording(&self) -> Wording {
         match self {
             Reason::Collect(_, wording) => *wording,
-            Reason::Discard => Wording::Standard,
+            Reason::Discard | Reason::Subject(_) => Wording::Standard,
         }
     }
 
     fn phrase(&mut self, phrase: Phrase<'_>) {
         let wording = self.wording();
         self.describe(|| phrase.text(wording));
+        if let Phrase::LeaderUnknown(id) | Phrase::NotConverged(id) = phrase {
+            self.blame(Some(id));
+        }
     }
 
     fn prefix_node(&mut self, id: NodeId) {
+        self.blame(Some(id));
         if let Reason::Collect(text, _) = self {
             **text = format!("node {id}: {text}");
         }
@@ -86,6 +101,18 @@ impl Run {
             check,
         );
         text
+    }
+
+    /// The node that [`Self::explain`] names as the reason why a condition does not hold.
+    pub(super) fn subject_of(&self, condition: &Condition) -> Option<NodeId> {
+        let mut subject = None;
+        let check = |clause, reason: &mut Reason<'_>| self.evaluate_clause(clause, reason);
+        all(
+            &condition.clauses,
+            &mut Reason::Subject(&mut subject),
+            check,
+        );
+        subject
     }
 
     fn evaluate_clause(&self, clause: &Clause, reason: &mut Reason<'_>) -> Truth {

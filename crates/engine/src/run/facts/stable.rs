@@ -117,6 +117,7 @@ impl Run {
             Some((id, pending)) => self.describe_pending(id, pending),
             None => "no node has anything left to do".to_owned(),
         });
+        reason.blame(pending.map(|(id, _)| id));
         pending.is_none()
     }
 

@@ -1,0 +1,56 @@
+//! [`StalledNode`]: the error that may explain a failed wait.
+
+use std::fmt;
+
+use records::NodeId;
+use scenario::Condition;
+use world::{LastError, Machine};
+
+use super::Run;
+
+/// A node that a condition waited for, and the last error that it received.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StalledNode {
+    pub node: NodeId,
+    pub last_error: LastError,
+}
+
+impl fmt::Display for StalledNode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let LastError {
+            from,
+            error,
+            response,
+            ..
+        } = self.last_error;
+        write!(f, "node {}'s last error is {}", self.node, error.name())?;
+        match response {
+            Some(response) => write!(f, ", in the {response} from node {from}"),
+            None => write!(f, ", from node {from}"),
+        }
+    }
+}
+
+impl Run {
+    /// The node that keeps a condition from holding, if it has an outstanding error. While no controller is active, that is any node.
+    pub fn stalled_node(&self, condition: &Condition) -> Option<StalledNode> {
+        let stalled = |machine: &Machine| {
+            let (node, last_error) = (machine.process()?.id(), machine.last_error()?);
+            Some(StalledNode { node, last_error })
+        };
+        match self.subject_of(condition) {
+            Some(id) => stalled(self.machine(id)?),
+            None if self.active().is_some() => None,
+            None => {
+                // A broker's errors only follow from the lack of a leader.
+                let controllers = self
+                    .machines()
+                    .filter(|machine| machine.has_role(config::ProcessRole::Controller));
+                controllers
+                    .filter_map(stalled)
+                    .max_by_key(|stalled| stalled.last_error.at)
+            }
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! The details that traces add to the recorded text of events.
+
+use serde_json::Value;
+
+use crate::workdir::Workdir;
+
+const FOREIGN_NODE: &str = "version 3\ncontrollers 1 2 3\nformat 1 2\nformat 3 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart all\n";
+
+fn with_scenario(text: &str) -> Workdir {
+    let dir = Workdir::new();
+    std::fs::write(dir.path().join("a.scenario"), text).unwrap();
+    dir
+}
+
+fn printed(dir: &Workdir, option: &str) -> String {
+    String::from_utf8(dir.run(&format!("run a.scenario {option}")).stdout).unwrap()
+}
+
+fn result(dir: &Workdir, option: &str) -> Value {
+    dir.json(&format!("run a.scenario {option}"))["scenarios"][0].take()
+}
+
+#[test]
+fn a_message_has_its_content_beside_its_recorded_text() {
+    let dir = with_scenario(&format!("{FOREIGN_NODE}run 5s\n"));
+    let trace = printed(&dir, "--trace=messages");
+    for line in [
+        "node 3 receives fetch-response from 1: INCONSISTENT_CLUSTER_ID\n",
+        ": epoch 1, offset 0, last epoch 0\n",
+        ": epoch 1, granted\n",
+    ] {
+        assert!(trace.contains(line), "{line}");
+    }
+    let result = result(&dir, "--trace=messages");
+    let mut events = result["trace"].as_array().unwrap().iter();
+    assert!(
+        events.any(|event| event["error"] == "INCONSISTENT_CLUSTER_ID"
+            && event["what"] == "node 3 receives fetch-response from 1")
+    );
+}
+
+#[test]
+fn a_failed_wait_names_the_last_error_but_its_transcript_does_not() {
+    for wait in ["stable within 5s", "caught-up 3 within 5s"] {
+        let dir = with_scenario(&format!("{FOREIGN_NODE}run until {wait}\n"));
+        let result = result(&dir, "--transcript");
+        let error = &result["last_errors"][0];
+        assert_eq!((&error["line"], &error["node"]), (&6.into(), &3.into()));
+        assert_eq!(error["error"], "INCONSISTENT_CLUSTER_ID");
+        let names_it = |text: &Value| text.as_str().unwrap().contains("INCONSISTENT_CLUSTER_ID");
+        assert!(names_it(&result["failures"][0]["message"]));
+        assert!(!names_it(&result["transcript"]));
+    }
+}
+
+#[test]
+fn an_error_that_is_obsolete_or_unrelated_is_not_named() {
+    let healthy = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+    for text in [
+        format!("{healthy}run until down all within 1s\n"),
+        format!("{FOREIGN_NODE}run until active\nrun until down 1 within 1s\n"),
+    ] {
+        let result = result(&with_scenario(&text), "--trace");
+        assert_eq!(result["passed"], false);
+        assert_eq!(result["last_errors"], Value::Array(Vec::new()), "{text}");
+    }
+}
+
+#[test]
+fn a_trace_shows_each_fencing_and_restart_once() {
+    let dir = with_scenario(
+        "version 3\ncontrollers 1 2 3\nbrokers 11 12\nformat all with 4.3.1\nstart all on 4.3.1\nrun until stable\n\
+         crash 11\nrun until stable\nrestart 2\nstart 11 on 4.4.0\nrun until stable\n",
+    );
+    let (trace, transcript) = (printed(&dir, "--trace"), printed(&dir, "--transcript"));
+    for line in [
+        "broker 11 is fenced",
+        "broker 11 is no longer fenced",
+        "node 2 restarts on 4.3.1\n",
+        "node 11 restarts on 4.4.0, after running 4.3.1\n",
+    ] {
+        assert_eq!(trace.matches(line).count(), 1, "{line}\n{trace}");
+        assert!(!transcript.contains(line), "{line}");
+    }
+}
+
+#[test]
+fn a_trace_shows_the_kraft_version_of_describe_features() {
+    let dir = with_scenario(
+        "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable\nadmin describe-features 1\n\
+         admin upgrade-feature kraft.version 1\nrun until stable\nadmin describe-features 1\n",
+    );
+    let result = result(&dir, "--trace");
+    let events = result["trace"].as_array().unwrap().iter();
+    let responses = events.filter(|event| event["kind"] == "response");
+    let details: Vec<&Value> = responses.filter_map(|event| event.get("detail")).collect();
+    assert_eq!(details, ["kraft.version 0", "kraft.version 1"]);
+}
