@@ -120,3 +120,28 @@ test("the time axis repeats no label", async (t) => {
     }
   }
 });
+
+const BROKERS = "version 3\ncontrollers 1 2 3\nbrokers 11 12\nformat all\nstart all\nrun until stable\n";
+
+test("a dense timeline hides routine arrows until one zooms in, and says so", async (t) => {
+  const page = await opened(t, reportOf(`${BROKERS}run 3min\n`));
+  const hasHint = async () => (await drawnTexts(page)).some(({ text }) => /hidden: zoom in/.test(text));
+  // Only heartbeats and other requests to the controller are dotted.
+  const dottedCount = () => page.evaluate(() => /<path d="([^"]*)"[^>]*stroke-dasharray="2 2"/.exec(timeline.picture(selected))?.[1].split("M").length ?? 0);
+  const showEnd = (share) => page.evaluate((one) => { timeline.whole(); zoom(one, timeline.axis.length); }, share);
+  await page.selectOption("#scale", "time");
+  await showEnd(0.9);
+  assert.deepEqual([await hasHint(), await dottedCount()], [true, 0]);
+  await showEnd(0.05);
+  assert.ok(!(await hasHint()) && await dottedCount() > 0);
+});
+
+test("errors, fencing and restarts are visible without a change of the filter", async (t) => {
+  const page = await opened(t, reportOf(`${BROKERS}crash 11\nrun until stable\nwipe 11\nformat 11 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart 11\nrun 1s\n`));
+  assert.ok((await drawnTexts(page)).some(({ text }) => text === "fenced"));
+  for (const text of ["fetch-response from node 1: INCONSISTENT_CLUSTER_ID", "broker 11 is fenced", "node 11 restarts on"]) {
+    await page.fill("#search", text);
+    assert.ok((await page.textContent("#rows")).includes(text), text);
+    assert.equal(await page.inputValue("#least"), "1");
+  }
+});

@@ -24,6 +24,7 @@ function restored(run) {
     const event = events[place];
     event[0] = time += event[0];
     if (isNamed[event[2]]) event[4] = names[event[4]];
+    if (event.length > 6) event[6] = names[event[6]];
     event[2] = names[event[2]];
   }
   return run;
@@ -33,6 +34,9 @@ function restored(run) {
 function factsOf(event) {
   return event[5] ?? {};
 }
+
+// The eighth part of a message: see `MessageClass` in `viewer/src/events.rs`.
+const ROUTINE = 0, FAILED = 2;
 
 function batchFactsOf(run, batch) {
   return run.batchFacts[batch] ?? {};

@@ -1,12 +1,14 @@
 // What the timeline draws, computed once for each run: where each event is, the bands of the nodes, and the messages.
 
-// How much an event says: 3 a decision, a command or a violation, 2 a step of one node, 1 a message, 0 a fetch or a disk operation.
+// How much an event says: 3 a decision, a command or a violation, 2 a step of one node, 1 a message, 0 an ordinary
+// fetch or a disk operation.
 function levelOf(event) {
   switch (event[2]) {
-    case "send": case "lose": case "receive": return event[4].startsWith("fetch-re") ? 0 : 1;
+    case "send": case "lose": case "receive": return event[4].startsWith("fetch-re") && event[7] !== FAILED ? 0 : 1;
     case "disk": return 0;
     case "role": return event[3] === "Leader" ? 3 : 2;
-    case "append": case "commit": case "callback": case "claim": case "disk-changed": return 2;
+    case "commit": return factsOf(event).fencing ? 3 : 2;
+    case "append": case "callback": case "claim": case "disk-changed": return 2;
     default: return 3;
   }
 }
@@ -86,7 +88,7 @@ function bandsOf(run) {
   return bands;
 }
 
-// Bands for the times in which links are cut, or a process is paused.
+// Bands for the times in which links are cut, a process is paused, or a broker is fenced.
 function troublesOf(run) {
   const cuts = new Map(run.nodes.map((id) => [id, []])), open = new Map(), bands = [];
   const say = (id, kind, text, at) => {
@@ -99,6 +101,9 @@ function troublesOf(run) {
     bands.push(made);
     open.set(key, made);
   };
+  for (const at of placesOf(run, "commit")) {
+    for (const [id, isFenced] of factsOf(run.events[at]).fencing ?? []) if (cuts.has(id)) say(id, "fenced", isFenced ? "fenced" : "", at);
+  }
   const list = (ids) => ids.join(", ");
   run.changes.forEach(({ 0: event, 1: id, 2: kind, 3: what }, number) => {
     if (kind === "paused") say(id, kind, what ? "paused" : "", Math.max(event, 0));

@@ -58,7 +58,13 @@ function copied(nodes) {
 }
 
 // The text of an event, without its time.
-function words(run, [, node, kind, a, b, facts]) {
+function words(run, event) {
+  const { 6: detail, 7: messageClass } = event;
+  if (detail === undefined) return recordedWords(run, event);
+  return messageClass === undefined ? detail : `${recordedWords(run, event)}: ${detail}`;
+}
+
+function recordedWords(run, [, node, kind, a, b, facts]) {
   const who = node ? `node ${node}` : "";
   const batch = kind === "append" ? run.batches[a] : [];
   switch (kind) {

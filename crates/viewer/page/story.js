@@ -29,8 +29,9 @@ function storyOf(run) {
 
 // The indexes of the events that a chapter names.
 function headlines(run, { from, to }) {
-  const counts = (event) => event[2] !== "role" || event[3] === "Leader";
-  return placesOf(run, "role", ...HEADLINE_KINDS).filter((place) => from <= place && place < to && counts(run.events[place]));
+  // Only a restart has a detail; a first start has none.
+  const counts = (event) => (event[2] === "start" ? event[6] !== undefined : levelOf(event) === 3);
+  return placesOf(run, "role", "commit", "start", ...HEADLINE_KINDS).filter((place) => from <= place && place < to && counts(run.events[place]));
 }
 
 // Links to events. If there are too many, the last ones are visible, because they are nearest to the result, and those that are `pinned`.

@@ -9,6 +9,8 @@ const LINES = {
   fetch: { colour: "soft", width: 0.6, dash: [], of: /^fetch/ },
   other: { colour: "soft", width: 1, dash: [2, 2], of: /./ },
 };
+// With fewer pixels than this for each arrow, the timeline hides the routine ones.
+const PIXELS_PER_ARROW = 5;
 
 const LINE_OF = {};
 function lineOf(kind) {
@@ -109,10 +111,16 @@ class Timeline {
     this.paintChapter(painter, selected);
     this.paintPhases(painter, selected);
     this.paintBands(painter);
-    this.paintMessages(painter, selected);
+    const hiddenCount = this.paintMessages(painter, selected);
     this.paintReleases(painter);
     this.paintMarks(painter, selected);
     this.paintNames(painter, selected);
+    if (hiddenCount) this.paintHint(painter, hiddenCount);
+  }
+
+  paintHint(painter, count) {
+    const texts = [`${count} fetches and heartbeats without an error are hidden: zoom in to see them`, "Routine arrows are hidden: zoom in"];
+    this.tag(painter, texts.find((text) => painter.width(text) < this.width - LABEL - 8) ?? texts[1], LABEL, this.height() - 15, this.width, ink("soft"));
   }
 
   // The current step of the story has another ground.
@@ -185,7 +193,7 @@ class Timeline {
       const room = this.clipped(band), y = this.lanes.get(id) + 6;
       if (!room) continue;
       const [x, width] = room;
-      if (kind === "paused") {
+      if (kind !== "cut") {
         painter.hatch(x, y + BAND + 16, width, 14, ink("soft"), true);
         this.tag(painter, text, x, y + BAND + 16, width, ink("ink"));
         continue;
@@ -203,12 +211,15 @@ class Timeline {
     painter.text(text, x + 5, y + 11, colour);
   }
 
+  // Returns the number of routine arrows that it has left out.
   paintMessages(painter, selected) {
     const [first, last] = this.visible(), groups = new Map(), drawn = new Set(), heads = { bad: [], soft: [] };
     const isChosen = (one) => one.left === selected || one.came === selected;
     const hidden = /send|receive|lose/.test(this.run.events[selected]?.[2]) && !this.arrows.some(isChosen) && this.messages.find(isChosen);
-    for (const one of hidden && this.lanes.has(hidden.to) ? [hidden, ...this.arrows] : this.arrows) {
-      if (one.left > last || (one.came ?? one.left) < first) continue;
+    const visible = (hidden && this.lanes.has(hidden.to) ? [hidden, ...this.arrows] : this.arrows).filter((one) => one.left <= last && (one.came ?? one.left) >= first);
+    const isRoutine = (one) => this.run.events[one.left][7] === ROUTINE && !one.lost && !isChosen(one) && !this.cause.has(one.came);
+    const arrows = visible.length * PIXELS_PER_ARROW > this.width ? visible.filter((one) => !isRoutine(one)) : visible;
+    for (const one of arrows) {
       const chosen = isChosen(one), causes = this.cause.has(one.came);
       const [start, end] = [this.lanes.get(one.from), this.lanes.get(one.to)], down = end > start;
       const [y1, y2] = [start + 6 + (down ? BAND : 0), end + 6 + (down ? 0 : BAND)];
@@ -224,7 +235,7 @@ class Timeline {
       groups.get(style).push(x1, y1, x2, y3);
       if (!lost && (chosen || causes || last - first < MOST_MARKS)) groups.get(style).push(...headOf(x1, y1, x2, y3));
       if (lost) heads[one.lost ? "bad" : "soft"].push(x2 - 3, y3 - 3, x2 + 3, y3 + 3, x2 - 3, y3 + 3, x2 + 3, y3 - 3);
-      if (chosen) this.chosen = [one.kind, (x1 + x2) / 2 + 6, (y1 + y3) / 2 + 4];
+      if (chosen) this.chosen = [[one.kind, this.run.events[one.left][6]].filter(Boolean).join(": "), (x1 + x2) / 2 + 6, (y1 + y3) / 2 + 4];
     }
     const styles = { ...LINES, lost: { colour: "bad", width: 1, dash: [3, 3] }, unreceived: { colour: "soft", width: 1, dash: [3, 3] }, cause: { colour: "ink", width: 2, dash: [] }, chosen: { colour: "lead", width: 3, dash: [] } };
     for (const name of ["fetch", "other", "snapshot", "election", "unreceived", "lost", "cause", "chosen"]) {
@@ -232,8 +243,12 @@ class Timeline {
       if (groups.has(name)) painter.lines(groups.get(name), ink(colour), name in LINES && (this.width < NARROW || drawn.size > this.width) ? width / 2 : width, dash);
     }
     for (const [colour, points] of Object.entries(heads)) if (points.length < 4 * MOST_MARKS) painter.lines(points, ink(colour));
-    if (this.chosen) painter.text(...this.chosen, ink("lead"));
+    if (this.chosen) {
+      const [text, x, y] = this.chosen;
+      this.tag(painter, text, Math.max(Math.min(x, this.width - painter.width(text) - 10), LABEL), y - 11, this.width, ink("lead"));
+    }
     this.chosen = null;
+    return visible.length - arrows.length;
   }
 
   paintMarks(painter, selected) {

@@ -41,7 +41,7 @@ impl Budget {
         }
         for threshold in 0..MAX_IMPORTANCE {
             if selected.len() > self.max_events {
-                selected.retain(|index| importance(&journal[*index].what) > threshold);
+                selected.retain(|index| importance(&journal[*index]) > threshold);
             }
         }
         selected.extend(required);
@@ -53,9 +53,10 @@ impl Budget {
 
 const MAX_IMPORTANCE: u8 = 3;
 
-fn importance(event: &JournalEvent) -> u8 {
-    match event {
-        JournalEvent::Saw(_message_or_disk_operation) => 0,
+fn importance(entry: &JournalEntry) -> u8 {
+    match entry.what {
+        _ if entry.is_restart_or_fencing() => MAX_IMPORTANCE,
+        JournalEvent::Saw(_) => 0,
         JournalEvent::Callback(..) => 1,
         JournalEvent::Appended(_) | JournalEvent::HighWatermark(_) => 2,
         _ => MAX_IMPORTANCE,

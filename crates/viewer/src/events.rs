@@ -3,11 +3,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use engine::observer::{Callback, CommandKind, EventData, JournalEntry, JournalEvent};
+use engine::observer::{Callback, CommandKind, EventData, EventDetail, JournalEntry, JournalEvent};
 use scenario::action::{ClientAction, NodeSelector, Nodes, PowerLoss, ProcessAction};
 use scenario::{Action, Command, parse_command};
 use serde::Serialize;
-use world::{STOP_TIMEOUT, TraceEvent};
+use world::{MessageSummary, STOP_TIMEOUT, TraceEvent};
 
 use self::EventField::{Attributes, Micros, Name, Null, Number, Text};
 use crate::batches::{Batches, to_i64};
@@ -56,6 +56,16 @@ impl EventEncoder {
             event.resize_with(ATTRIBUTES_INDEX, || Null);
             event.push(Attributes(attributes));
         }
+        let summary = entry.message_summary();
+        let text = match summary {
+            Some(_) => entry.detail_text(),
+            None => entry.detail.is_some().then(|| entry.description()),
+        };
+        if let Some(text) = text {
+            event.resize_with(DETAIL_INDEX, || Null);
+            event.push(self.intern(text.into()));
+            event.extend(summary.map(|summary| number(MessageClass::of(summary) as u8)));
+        }
         event
     }
 
@@ -74,6 +84,27 @@ impl EventEncoder {
 
 /// The position of the structured attributes in an encoded event. The report's JavaScript reads them instead of parsing the display text.
 const ATTRIBUTES_INDEX: usize = 5;
+/// The position of the interned content of a message, which its [`MessageClass`] follows. For another event, this is its whole text.
+const DETAIL_INDEX: usize = 6;
+
+/// How much attention a message deserves. `runs.js` has the same numbers.
+enum MessageClass {
+    Routine = 0,
+    Other = 1,
+    Failed = 2,
+}
+
+impl MessageClass {
+    fn of(summary: &MessageSummary) -> Self {
+        match summary.error() {
+            // Every replica gets hundreds of these while it looks for the first leader.
+            Some("NOT_LEADER_OR_FOLLOWER") => Self::Other,
+            Some(_) => Self::Failed,
+            None if summary.is_routine() => Self::Routine,
+            None => Self::Other,
+        }
+    }
+}
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
@@ -84,6 +115,8 @@ enum EventAttributes {
     Command(&'static str),
     Invariant(&'static str),
     Formatted(bool),
+    /// Each broker, and whether it is fenced now.
+    Fencing(Vec<(i32, bool)>),
     #[serde(untagged)]
     Commit {
         first: i64,
@@ -122,6 +155,10 @@ enum ActionAttributes {
 }
 
 fn attributes(entry: &JournalEntry) -> Option<EventAttributes> {
+    if let Some(EventDetail::Fencing(changes)) = entry.detail.as_deref() {
+        let changes = changes.iter().map(|(id, is_fenced)| (id.0, *is_fenced));
+        return Some(EventAttributes::Fencing(changes.collect()));
+    }
     Some(match (&entry.what, &entry.data) {
         (JournalEvent::Callback(_, Callback::Commit(first, last)), _) => EventAttributes::Commit {
             first: *first,
