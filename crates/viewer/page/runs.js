@@ -24,7 +24,11 @@ function restored(run) {
     const event = events[place];
     event[0] = time += event[0];
     if (isNamed[event[2]]) event[4] = names[event[4]];
-    if (event.length > 6) event[6] = names[event[6]];
+    if (event.length > 6) {
+      // A null only pads the event up to its detail.
+      event[5] ??= undefined;
+      event[6] = names[event[6]];
+    }
     event[2] = names[event[2]];
   }
   return run;
