@@ -7,6 +7,7 @@ use releases::{is_known_key, may_be_secret};
 use crate::action::{ClientAction, Declaration, MetadataRequest};
 use crate::condition::{Condition, Entity, Fact};
 use crate::token::tokenize;
+use crate::verbs::declaration::NODE_GROUPS;
 use crate::{Action, Command, Problem, Span, mask_urls, parse_command};
 
 /// Masks each value whose property may be a secret, and the credentials in URLs.
@@ -254,7 +255,8 @@ fn value_start(text: &str, kind: TextKind) -> Option<usize> {
     for piece in text.split_inclusive(ends_word) {
         offset += piece.len();
         let word = piece.trim_end_matches(ends_word);
-        if word.bytes().all(|byte| byte.is_ascii_digit()) {
+        let names_nodes = follows_setter && NODE_GROUPS.contains(&word);
+        if names_nodes || word.bytes().all(|byte| byte.is_ascii_digit()) {
             continue;
         }
         let is_assigned = piece.ends_with('=');

@@ -68,7 +68,8 @@ const CASES: &[(&str, &str)] = &[
     ),
     (
         "set all a b",
-        "s:2:5: `all` is not one of a node number, a property name\n  set all a b\n      ^^^",
+        "s:2:5: `set` takes one node number or none, and not `all`\n  set all a b\n      \
+         ^^^ leave it out to set the property on every node",
     ),
     (
         "heal now",

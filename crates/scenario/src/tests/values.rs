@@ -12,6 +12,16 @@ fn set(key: &str, value: &str) -> Command {
 }
 
 #[test]
+fn a_misplaced_all_masks_only_a_secret() {
+    let public = "set all log.retention.ms 1000";
+    assert_eq!(without_secrets(public), public);
+    assert_eq!(
+        without_secrets("set all ssl.key.password hunter2"),
+        "set all ssl.key.password *******"
+    );
+}
+
+#[test]
 fn any_value_round_trips_and_is_fully_masked() {
     const PIECES: [&str; 20] = [
         "\n", "\r", "\r\n", "\t", "\"", "\\", "\\n", "$", "$\"", " ", "#", " #", "|", "`", "\0",

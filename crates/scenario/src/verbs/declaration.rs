@@ -9,14 +9,14 @@ use winnow::prelude::*;
 
 use crate::action::{Declaration, QuorumKind};
 use crate::grammar::{
-    Input, ParseResult, after, keyword, node_number, number, one_of, release, text, text_of_kind,
+    Input, ParseResult, abort, after, keyword, node_number, number, one_of, release, text,
     word_of_kind,
 };
 use crate::metadata_syntax::word;
 use crate::names::canonical_case;
 use crate::nodes::node_numbers;
 use crate::token::{quoted, word_or_quoted};
-use crate::{Spanned, moment};
+use crate::{Problem, Spanned, moment};
 
 const QUORUM_KINDS: [(&str, QuorumKind); 2] = [
     ("static", QuorumKind::Static),
@@ -95,12 +95,25 @@ fn split_at_commas(words: Vec<Spanned<String>>) -> Vec<Spanned<String>> {
     names.collect()
 }
 
+/// The words for several nodes that a user may put before the key of `set`.
+pub(crate) const NODE_GROUPS: [&str; 3] = ["all", "brokers", "controllers"];
+
 /// Parses the key of `set`. Other commands take `all` as their nodes, so `set all KEY VALUE` is a likely mistake.
 fn property_name(input: &mut Input<'_>) -> ParseResult<Spanned<String>> {
     let has_extra_word = input.len() > 2;
-    text_of_kind(input, "a property name", |name| {
-        (name != "all" || !has_extra_word).then(|| name.to_owned())
-    })
+    let name = text("a property name").parse_next(input)?;
+    if has_extra_word && NODE_GROUPS.contains(&name.value.as_str()) {
+        let message = format!(
+            "`set` takes one node number or none, and not `{}`",
+            name.value
+        );
+        let problem = Problem::new(name.span, message);
+        return abort(
+            input,
+            problem.with_suggestion("leave it out to set the property on every node"),
+        );
+    }
+    Ok(name)
 }
 
 /// Parses `quorum static` or `quorum dynamic`. The word `quorum` alone is a different command, which prints the quorum.
