@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use determinism::Time;
 use image::{Dialect, MetadataImage};
 use protocol::controller::ControllerRequest;
 use records::NodeId;
@@ -20,6 +19,7 @@ use crate::image_replay::ImageReplay;
 use crate::inspection::Inspection;
 use crate::known_failures::Precondition;
 use crate::logs::Logs;
+use crate::mechanisms::Replay;
 use crate::metadata_facts::{MIN_ISR, elr};
 use crate::observation::{Observation, Observed, ObservedImage};
 use crate::plain_entries::Key;
@@ -38,8 +38,6 @@ pub(crate) enum Compared<'a> {
 /// The earlier steps of the mechanisms that take several.
 #[derive(Clone, Default)]
 pub(crate) struct FindingMechanisms {
-    /// The time of each violation that has been examined.
-    examined: Vec<Time>,
     /// The servers before 4.4 that have found bootstrap records in their zero checkpoint.
     pub(crate) older_servers: BTreeSet<NodeId>,
     /// Whether one of them has become active on a log without metadata.version, and has written none.
@@ -116,28 +114,8 @@ impl FindingMechanisms {
         }
     }
 
-    /// The mechanisms of those `violations` that are new since the last call, each with the time of its violation.
-    #[inline]
-    pub(crate) fn examine(
-        &mut self,
-        violations: &[Violation],
-        logs: &Logs,
-        compared: Compared<'_>,
-    ) -> Vec<(Time, Precondition)> {
-        let mut mechanisms = Vec::new();
-        for (index, violation) in violations.iter().enumerate() {
-            // A later violation can take the place of an equal one.
-            if self.examined.get(index) != Some(&violation.at) {
-                let place = index..self.examined.len().min(index + 1);
-                self.examined.splice(place, [violation.at]);
-                let mechanism = self.mechanism_of(violation, logs, compared);
-                mechanisms.extend(mechanism.map(|mechanism| (violation.at, mechanism)));
-            }
-        }
-        mechanisms
-    }
-
-    fn mechanism_of(
+    /// The mechanism of a violation that has just been found.
+    pub(crate) fn mechanism_of(
         &mut self,
         violation: &Violation,
         logs: &Logs,
@@ -252,9 +230,7 @@ fn newest_dialect() -> Dialect {
 
 /// The metadata after the committed record at `offset`; `None` if the beginning of the log is unknown.
 fn replay(logs: &Logs, offset: i64, dialect: &Dialect) -> Option<MetadataImage> {
-    let (end, records) = logs.replays().initial_records()?;
-    let start = ImageReplay::from_snapshot(end, records, dialect);
-    (logs.has_all_batches()).then(|| start.image_at(offset, logs.committed(), &[], dialect))
+    Some(Replay::in_dialect(logs, *dialect)?.image_at(offset))
 }
 
 /// The records in which an image or a snapshot differs from the log, except those that some releases leave out by design.

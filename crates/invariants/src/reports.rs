@@ -27,6 +27,8 @@ pub(crate) struct Reports {
     pub(crate) context: ReportContext,
     /// The nodes whose current process has been reported for metadata that do not match the committed log.
     pub(crate) diverged_nodes: BTreeSet<NodeId>,
+    /// How many violations at the end of the list are so new that nobody has looked for their mechanisms.
+    pub(crate) unexamined: usize,
 }
 
 /// This output is hashed to detect equal simulation states, so it omits the fields that do not affect the rest of a run.
@@ -104,9 +106,11 @@ impl Reports {
         last_symptom.insert(violation.id, violation.at);
         let is_journaled = frozen.insert(index.unwrap_or(violations.len()), &violation, age);
         if let Some(index) = index {
+            self.unexamined -= usize::from(index >= violations.len() - self.unexamined);
             violations.remove(index);
         }
         violations.push(violation);
+        self.unexamined += 1;
         is_journaled
     }
 
@@ -229,5 +233,24 @@ mod tests {
         assert_eq!(times(summary.violations()), [2, 3].map(Time::from_secs));
         assert_eq!(times(run.violations()), [Time::from_secs(2)]);
         assert_eq!(run.released_violations().count(), 1);
+    }
+
+    #[test]
+    fn only_the_replacement_of_a_violation_is_examined_again() {
+        let mut run = crate::Invariants::new();
+        let missing = Breach::CommittedMissing { offset: 2, end: 1 };
+        let decreased = Breach::HighWatermarkDecreased { from: 2, to: 1 };
+        for (occasion, breach) in [
+            (Occasion::Recheck, missing.clone()),
+            (Occasion::Event, decreased),
+            (Occasion::Event, missing),
+        ] {
+            run.set_occasion(occasion);
+            let reports = &mut run.reports;
+            reports.add(Time::ZERO, None, ("LOG-2", "", ""), breach.clone(), None);
+            assert_eq!(std::mem::take(&mut reports.unexamined), 1);
+            assert_eq!(reports.summary.violations().last().unwrap().breach, breach);
+        }
+        assert_eq!(run.reports.summary.violations().len(), 2);
     }
 }

@@ -91,11 +91,16 @@ impl Invariants {
     /// Records the mechanism of each new violation, for its moment only.
     #[inline]
     pub(super) fn record_mechanisms(&mut self, compared: Compared<'_>) {
-        let violations = self.reports.summary.violations();
-        if violations.is_empty() {
+        if self.reports.unexamined == 0 {
             return;
         }
-        for (at, mechanism) in self.findings.examine(violations, &self.logs, compared) {
+        let violations = self.reports.summary.violations();
+        let first = violations.len() - std::mem::take(&mut self.reports.unexamined);
+        let mechanisms = violations[first..].iter().filter_map(|violation| {
+            let mechanism = self.findings.mechanism_of(violation, &self.logs, compared);
+            Some((violation.at, mechanism?))
+        });
+        for (at, mechanism) in mechanisms.collect::<Vec<_>>() {
             self.begin_precondition(at, mechanism);
             self.end_precondition(at, mechanism);
         }

@@ -34,7 +34,7 @@ impl Invariants {
         summary.skipped.extend(counted);
     }
 
-    /// The exemptions of the checkers that begin anew with each cluster.
+    /// The exemptions of the checkers that start again with each cluster.
     fn exemptions_of_cluster(&self) -> Vec<(Skip, u64)> {
         let metadata = self.metadata.as_deref();
         let checkers = self.checkers.all().into_iter();

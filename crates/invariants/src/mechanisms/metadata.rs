@@ -282,7 +282,7 @@ fn records_in<'a>(
 }
 
 /// The committed log, as one release applies it.
-struct Replay<'a> {
+pub(crate) struct Replay<'a> {
     committed: &'a [CommittedBatch],
     dialect: Dialect,
     start: ImageReplay,
@@ -291,8 +291,11 @@ struct Replay<'a> {
 impl<'a> Replay<'a> {
     /// `None` unless all committed records are known.
     fn new(logs: &'a Logs, release: Release) -> Option<Self> {
+        Self::in_dialect(logs, Dialect::from_rules(&release.rules()))
+    }
+
+    pub(crate) fn in_dialect(logs: &'a Logs, dialect: Dialect) -> Option<Self> {
         let (end, records) = logs.replays().initial_records()?;
-        let dialect = Dialect::from_rules(&release.rules());
         logs.has_all_batches().then(|| Replay {
             committed: logs.committed(),
             start: ImageReplay::from_snapshot(end, records, &dialect),
@@ -300,7 +303,7 @@ impl<'a> Replay<'a> {
         })
     }
 
-    fn image_at(&self, offset: i64) -> MetadataImage {
+    pub(crate) fn image_at(&self, offset: i64) -> MetadataImage {
         self.start
             .image_at(offset, self.committed, &[], &self.dialect)
     }

@@ -15,8 +15,8 @@ use raft::message::Errors;
 use records::NodeId;
 use releases::{KnownBug, Release};
 
-pub(crate) use self::metadata::Compared;
 use self::metadata::Deliveries;
+pub(crate) use self::metadata::{Compared, Replay};
 use self::raft_state::RaftHistory;
 use crate::breach::{Breach, Symptom};
 use crate::explanation::Explanation;
