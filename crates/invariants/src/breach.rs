@@ -172,7 +172,9 @@ breaches! {
         "it leads epoch {epoch} without offset {offset}, which was committed in epoch {committed_in}; its log ends at {end}");
     LogsDiffer "logs-differ" { first: NodeId, second: NodeId, offset: i64, epoch: i32, earlier: bool } => (
         "the logs of nodes {first} and {second} both hold offset {offset} in epoch {epoch}, and differ {}",
-        if *earlier { "before it" } else { "there" });
+        if *earlier { "before it" } else { "there" })
+        standard ("{} both hold offset {offset} in epoch {epoch}, and differ {}",
+        log_owners(*first, *second), if *earlier { "before it" } else { "there" });
     NoMajority "no-majority" { offset: i64, holding: usize, voters: usize } => (
         "the high watermark is {offset}, and {holding} of {voters} voters have everything before it");
     SeveralVoterChanges "several-voter-changes" { offset: i64, before: i64, new: usize, gone: usize } => (
@@ -194,8 +196,9 @@ breaches! {
         "what is known at offset {offset} is not what a replay of the committed log gives")
         standard ("the metadata image at offset {offset} differs from a replay of the committed log");
     ReplayDiffers "replay-differs" { offset: i64, difference: String } => ("in what is known at offset {offset}, {difference}")
-        standard ("in the metadata image at offset {offset}, {difference}");
-    SnapshotDiffers "snapshot-differs" { end: i64, difference: String } => ("in the snapshot that ends at {end}, {difference}");
+        standard ("in the metadata image at offset {offset}, {}", standard_wording(difference));
+    SnapshotDiffers "snapshot-differs" { end: i64, difference: String } => ("in the snapshot that ends at {end}, {difference}")
+        standard ("in the snapshot that ends at {end}, {}", standard_wording(difference));
     SnapshotVoters "snapshot-voters" { end: i64, found: Vec<i32>, offset: i64, expected: Vec<i32> } => (
         "the snapshot that ends at {end} has the voters [{}], and those of offset {offset} are [{}]", joined(found), joined(expected));
     SnapshotWithoutVoters "snapshot-without-voters" { end: i64, offset: i64 } => (
@@ -228,7 +231,9 @@ breaches! {
     ReplicaSkipsSnapshot "replica-skips-snapshot" { leader: NodeId } => (
         "it fetched the log from its beginning, although leader {leader} has a snapshot");
     SnapshotOverdue "snapshot-overdue" { bytes: u64, millis: u64 } => (
-        "it has loaded {bytes} bytes in {millis} ms without writing a snapshot");
+        "it has loaded {bytes} bytes in {millis} ms without writing a snapshot")
+        standard ("it has loaded {bytes} bytes {} without writing a snapshot",
+        if *millis == 0 { "at once".to_owned() } else { format!("in {millis} ms") });
     CleaningOverdue "cleaning-overdue" { end: i64 } => (
         "the log is larger than the retention, and the old snapshot that ends at {end} is not deleted");
     WrongResponse "wrong-response" { request: String, found: Errors, expected: Vec<Errors> } => (
@@ -373,6 +378,15 @@ impl Breach {
 
 fn node_name(node: Option<NodeId>) -> String {
     node.map_or("nobody".to_owned(), |id| id.to_string())
+}
+
+/// A node differs from itself if it has lost its log, and has got another one.
+fn log_owners(first: NodeId, second: NodeId) -> String {
+    if first == second {
+        format!("the former and the present log of node {first}")
+    } else {
+        format!("the logs of nodes {first} and {second}")
+    }
 }
 
 fn owner_name(broker_id: &str) -> String {

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use image::Dialect;
-use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
-use records::metadata::VersionedRecord;
+use records::metadata::{MetadataRecord, VersionedRecord};
+use records::{NodeId, Uuid};
 
 use super::breach::Breach;
 use super::content::CommittedBatch;
@@ -262,11 +262,35 @@ impl ImageReplays {
         } else {
             Breach::ImageDiffers { offset }
         };
-        ReplayResult::Differs(match describe(&known) {
-            Some(difference) if self.has_real_nodes && !is_broker => {
-                Breach::RecordDiffers { offset, difference }
-            }
-            Some(difference) => breach.with_difference(difference),
+        ReplayResult::Differs(
+            match describe(&known, &|id| self.topic_name(input.committed, id)) {
+                Some(difference) if self.has_real_nodes && !is_broker => {
+                    Breach::RecordDiffers { offset, difference }
+                }
+                Some(difference) => breach.with_difference(difference),
+                None => breach,
+            },
+        )
+    }
+
+    /// The name that the committed metadata give to a topic, even if it has been deleted since.
+    pub(super) fn topic_name(&self, committed: &[CommittedBatch], id: Uuid) -> Option<String> {
+        let initial = self.initial_records().into_iter().flat_map(|(_, all)| all);
+        let mut records = initial.chain(committed.iter().flat_map(CommittedBatch::metadata));
+        records.find_map(|entry| match &entry.record {
+            MetadataRecord::Topic(topic) if topic.topic_id == id => Some(topic.name.clone()),
+            _ => None,
+        })
+    }
+
+    /// Adds the name of the topic of `key`, since the frozen text of a breach has only its id.
+    fn with_topic(&self, breach: Breach, key: &Key, input: ReplayInput<'_>) -> ReplayResult {
+        let name = match key {
+            Key::Topic(id) | Key::Partition(id, _) => self.topic_name(input.committed, *id),
+            _ => None,
+        };
+        ReplayResult::Differs(match name {
+            Some(name) => breach.with_difference(format!("the topic is {name}")),
             None => breach,
         })
     }
@@ -333,9 +357,10 @@ impl ImageReplays {
         if sum != 0 && !self.dropped_sums.contains(&(release.name(), sum)) {
             let supported = releases::SupportedConfigs::from_rules(view.rules);
             let is_kept = &mut |key: &Key| !key.is_dropped_by(supported);
-            if let Some(difference) = state.difference(&PlainState::from_image(view.image), is_kept)
+            if let Some((key, difference)) =
+                state.difference(&PlainState::from_image(view.image), is_kept)
             {
-                return ReplayResult::Differs(Breach::ReplayDiffers { offset, difference });
+                return self.with_topic(Breach::ReplayDiffers { offset, difference }, &key, input);
             }
             self.dropped_sums.insert((release.name(), sum));
         }
@@ -378,7 +403,9 @@ impl ImageReplays {
         };
         let is_known = &mut |key: &Key| self.is_known(input, key, &reader);
         match expected.difference(&PlainState::from_records(records), is_known) {
-            Some(difference) => ReplayResult::Differs(Breach::SnapshotDiffers { end, difference }),
+            Some((key, difference)) => {
+                self.with_topic(Breach::SnapshotDiffers { end, difference }, &key, input)
+            }
             None => ReplayResult::Equal,
         }
     }

@@ -70,6 +70,7 @@ mod plain_state;
 mod process_exit;
 mod promise;
 mod record_difference;
+mod record_fields;
 #[cfg(test)]
 mod replay_tests;
 mod replica_log;

@@ -141,12 +141,12 @@ impl PlainState {
         self.remove(&removed.into_owned());
     }
 
-    /// Describes the first differing key that `is_compared` accepts.
+    /// The first differing key that `is_compared` accepts, and the description of the difference.
     pub(crate) fn difference(
         &self,
         actual: &PlainState,
         is_compared: &mut dyn FnMut(&Key) -> bool,
-    ) -> Option<String> {
+    ) -> Option<(Key, String)> {
         if self.sum == actual.sum {
             return None;
         }
@@ -155,17 +155,18 @@ impl PlainState {
             .keys()
             .find(|key| !actual.entries.contains_key(*key) && is_compared(key))
         {
-            return Some(format!("{key} is missing"));
+            return Some((key.clone(), format!("{key} is missing")));
         }
         let expected = |key| self.entries.get(key).map(|entry| entry.hash);
         let (key, _) = actual
             .entries
             .iter()
             .find(|(key, entry)| expected(*key) != Some(entry.hash) && is_compared(key))?;
-        Some(match expected(key) {
+        let text = match expected(key) {
             Some(_) => format!("{key} has another value"),
             None => format!("{key} should not exist"),
-        })
+        };
+        Some((key.clone(), text))
     }
 }
 
@@ -296,18 +297,21 @@ mod tests {
             first
                 .difference(&other, &mut |_| true)
                 .unwrap()
+                .1
                 .contains("another value")
         );
         assert!(
             first
                 .difference(&empty, &mut |_| true)
                 .unwrap()
+                .1
                 .contains("missing")
         );
         assert!(
             empty
                 .difference(&first, &mut |_| true)
                 .unwrap()
+                .1
                 .contains("should not")
         );
     }

@@ -3,13 +3,15 @@
 use std::collections::BTreeSet;
 
 use image::{Dialect, MetadataImage};
-use raft_log::batch::Batch;
+use raft_log::batch::{Batch, RecordView};
+use records::Uuid;
+use records::build::Schemas;
 use records::metadata::VersionedRecord;
 use releases::loader::ElrInSnapshot;
 
-use crate::content::records;
-use crate::one_line::OneLineFormatter;
+use crate::logs::Logs;
 use crate::plain_entries::Key;
+use crate::record_fields::{RecordFields, topic_id};
 
 /// A record that only one of two images would write to a snapshot.
 #[derive(Clone, Debug, PartialEq)]
@@ -64,109 +66,166 @@ pub(super) fn differing_records(
     .concat()
 }
 
-/// Describes the first missing and the first additional record; `None` if there are no records.
-pub(super) fn describe(differing: &[&DifferingRecord]) -> Option<String> {
-    let first = |is_missing| {
-        differing
-            .iter()
-            .find(|entry| entry.is_missing == is_missing)
-            .map(|entry| &entry.record)
-    };
-    describe_pair(first(true), first(false))
+/// Describes the first missing and the first additional record; `None` if there are no records. `topic_name` resolves topic ids.
+pub(super) fn describe(
+    differing: &[&DifferingRecord],
+    topic_name: &dyn Fn(Uuid) -> Option<String>,
+) -> Option<String> {
+    let missing = differing.iter().find(|entry| entry.is_missing);
+    let extras = || differing.iter().filter(|entry| !entry.is_missing);
+    let first = extras().next();
+    // The record for the same key shows the field that differs. Signatures contain the type of the first one, so that must stay.
+    let kind = |entry: &&DifferingRecord| entry.record.record.kind();
+    let same_key = extras().find(|entry| {
+        missing.is_some_and(|missing| missing.key == entry.key)
+            && first.map(kind) == Some(kind(entry))
+    });
+    let [missing, extra] = [missing, same_key.or(first)].map(|entry| Some(&entry?.record));
+    describe_pair(missing, extra, topic_name)
 }
 
 /// Describes that `missing` was expected and `extra` was not, starting with a record's type. Secrets are redacted.
 pub(crate) fn describe_pair(
     missing: Option<&VersionedRecord>,
     extra: Option<&VersionedRecord>,
+    topic_name: &dyn Fn(Uuid) -> Option<String>,
 ) -> Option<String> {
-    Some(
-        match (missing.map(describe_record), extra.map(describe_record)) {
-            (Some(missing), Some(extra)) => {
-                format!("{missing} is missing, and the node has {extra}")
-            }
-            (Some(missing), None) => format!("{missing} is missing"),
-            (None, extra) => format!("{} should not exist", extra?),
-        },
-    )
+    let [missing, extra] = [missing, extra].map(|record| Some(fields(record?, topic_name)));
+    Some(match (missing, extra) {
+        (Some(missing), Some(extra)) => extra.compared_with(&missing).unwrap_or_else(|| {
+            let [missing, extra] = [missing, extra].map(|record| record.describe());
+            format!("{missing} is missing, and the node has {extra}")
+        }),
+        (Some(missing), None) => format!("{} is missing", missing.describe()),
+        (None, extra) => format!("{} should not exist", extra?.describe()),
+    })
 }
 
-fn describe_record(record: &VersionedRecord) -> String {
-    let mut fields = OneLineFormatter::default();
-    record.accept(&mut fields);
-    format!("{} {}", record.record.name(), fields.finish())
+fn fields(record: &VersionedRecord, topic_name: &dyn Fn(Uuid) -> Option<String>) -> RecordFields {
+    RecordFields::of(record, topic_id(record).and_then(topic_name).as_deref())
 }
 
-/// Describes the first record in which two overlapping batches differ, as "offset 3 is X, and not Y".
-pub(crate) fn batch_difference(expected: &Batch, actual: &Batch) -> String {
-    let record_at = |batch: &Batch, offset: i64| {
-        let index = usize::try_from(offset - batch.base_offset())
-            .ok()
-            .filter(|_| !batch.is_control())?;
-        records(batch).into_iter().nth(index)
-    };
+/// Describes the first record in which two overlapping batches differ.
+pub(crate) fn batch_difference(logs: &Logs, expected: &Batch, actual: &Batch) -> String {
     let start = expected.base_offset().max(actual.base_offset());
     let [expected_records, actual_records] = [expected, actual].map(|batch| {
-        let all = (batch.base_offset()..).zip(records(batch));
-        all.filter(move |(offset, _)| *offset >= start)
+        let records = batch.records().map_while(Result::ok);
+        records.filter(move |record| record.offset >= start)
     });
-    let differing = expected_records
-        .zip(actual_records)
-        .find(|(expected, actual)| expected != actual);
-    let offset = differing.map_or(start, |((offset, _), _)| offset);
-    let [expected, actual] = [expected, actual].map(|batch| {
-        let other = if batch.is_control() {
-            "a control record"
+    let differs = |(a, b): &(RecordView, RecordView)| (&a.key, &a.value) != (&b.key, &b.value);
+    let Some((wanted, found)) = expected_records.zip(actual_records).find(differs) else {
+        let [wanted, found] = [expected, actual].map(|batch| {
+            let (first, last) = (batch.base_offset(), batch.last_offset());
+            format!("{first} to {last} of epoch {}", batch.leader_epoch())
+        });
+        return if wanted == found {
+            format!(
+                "the batch at offset {start} has the same records, but was written at another time"
+            )
         } else {
-            "an unreadable record"
+            format!("the batch has the offsets {found} instead of {wanted}")
         };
-        let record =
-            record_at(batch, offset).map_or(other.to_owned(), |record| describe_record(&record));
-        format!(
-            "{record} in a batch of epoch {} up to offset {}",
-            batch.leader_epoch(),
-            batch.last_offset()
-        )
+    };
+    let topic_name = |id| logs.replays().topic_name(logs.committed(), id);
+    let offset = found.offset;
+    let [wanted, found] = [(expected, wanted), (actual, found)].map(|(batch, record)| {
+        let value = record.value?;
+        if batch.is_control() {
+            return RecordFields::of_control(&record.key?, &value);
+        }
+        Some(fields(&Schemas::Declared.decode(&value).ok()?, &topic_name))
     });
-    format!("offset {offset} is {actual}, and not {expected}")
+    let pair = found.as_ref().zip(wanted.as_ref());
+    match pair.and_then(|(found, wanted)| found.compared_with(wanted)) {
+        Some(difference) => format!("at offset {offset}, {difference}"),
+        None => {
+            let [wanted, found] = [wanted, found].map(|record| {
+                record.map_or("an unreadable record".to_owned(), |record| {
+                    record.describe()
+                })
+            });
+            format!("offset {offset} has {found} instead of {wanted}")
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use records::metadata::ConfigRecord;
+    use records::metadata::{ConfigRecord, PartitionRecord};
     use releases::Release;
 
     use super::*;
-    use crate::testing::{metadata_version, replay};
+    use crate::testing::{data, metadata_version, replay};
 
-    #[test]
-    fn the_differing_record_is_reported_without_its_secret() {
+    fn config_difference(
+        key: &str,
+        expected: Option<&str>,
+        actual: Option<&str>,
+    ) -> Option<String> {
         let dialect = Dialect::from_rules(&Release::V4_0_2.rules());
-        let image = |password: Option<&str>| {
-            let config = password.map(|password| ConfigRecord {
+        let [expected, actual] = [expected, actual].map(|value| {
+            let config = value.map(|value| ConfigRecord {
                 resource_type: 4,
-                name: "ssl.key.password".into(),
-                value: Some(password.into()),
+                resource_name: "1".into(),
+                name: key.into(),
+                value: Some(value.into()),
                 ..Default::default()
             });
             let config = config.map(|record| VersionedRecord::new(0, record));
             let records: Vec<_> = [metadata_version(20)].into_iter().chain(config).collect();
             replay(&records, &dialect)
-        };
-        let text = |expected, actual| {
-            let records = differing_records(&image(expected), &image(actual), &dialect);
-            describe(&records.iter().collect::<Vec<_>>())
-        };
-        let record = "ConfigRecord {resourceType: 4, resourceName: , name: ssl.key.password, value: (redacted)}";
+        });
+        let records = differing_records(&expected, &actual, &dialect);
+        describe(&records.iter().collect::<Vec<_>>(), &|_| None)
+    }
+
+    #[test]
+    fn the_differing_record_is_reported_without_its_secret() {
+        let text = |expected, actual| config_difference("ssl.key.password", expected, actual);
+        let name = "ConfigRecord {resourceType: BROKER, resourceName: 1, name: ssl.key.password";
         assert_eq!(text(Some("a"), Some("a")), None);
-        assert_eq!(text(Some("a"), None), Some(format!("{record} is missing")));
+        for (expected, actual, rest) in [
+            (Some("a"), None, ", value: (redacted)} is missing"),
+            (None, Some("a"), ", value: (redacted)} should not exist"),
+            (Some("a"), Some("b"), "} has another value"),
+        ] {
+            assert_eq!(text(expected, actual), Some(format!("{name}{rest}")));
+        }
+    }
+
+    #[test]
+    fn a_value_that_is_no_secret_is_shown() {
+        let text = config_difference("log.retention.ms", Some("1"), Some("2")).unwrap();
+        assert!(text.ends_with("} has value 2 instead of 1"), "{text}");
+    }
+
+    #[test]
+    fn a_partition_has_its_topic_name_and_only_the_field_that_differs() {
+        let [expected, actual] = [vec![1, 2], vec![1]].map(|isr| {
+            let record = PartitionRecord {
+                replicas: vec![1, 2],
+                isr,
+                ..Default::default()
+            };
+            VersionedRecord::new(0, record)
+        });
         assert_eq!(
-            text(None, Some("a")),
-            Some(format!("{record} should not exist"))
+            describe_pair(Some(&expected), Some(&actual), &|_| Some("orders".into())).unwrap(),
+            "PartitionRecord {topic: orders, partitionId: 0} has isr [1] instead of [1, 2]"
+        );
+    }
+
+    #[test]
+    fn batches_are_described_by_their_first_difference() {
+        let batch = |epoch, level| data(4, epoch, &[metadata_version(20), metadata_version(level)]);
+        let text = |actual| batch_difference(&Logs::default(), &batch(1, 21), &actual);
+        assert_eq!(
+            text(batch(1, 22)),
+            "at offset 5, FeatureLevelRecord {name: metadata.version} has featureLevel 22 instead of 21"
         );
         assert_eq!(
-            text(Some("a"), Some("b")),
-            Some(format!("{record} is missing, and the node has {record}"))
+            text(batch(2, 21)),
+            "the batch has the offsets 4 to 5 of epoch 2 instead of 4 to 5 of epoch 1"
         );
     }
 }

@@ -32,7 +32,7 @@ fn subject(violation: &Violation) -> Option<String> {
         Breach::FeaturesDiffer { .. } => Some(first_word.to_owned()),
         Breach::OtherBootstrapRecords { .. } => {
             let is_named = matches!(first_word, "FeatureLevelRecord" | "ConfigRecord");
-            let mut fields = rest.split(['{', ',']);
+            let mut fields = rest.split(['{', ',', '}']);
             let name = fields.find_map(|field| field.trim().strip_prefix("name: "));
             let name = name.filter(|_| is_named).unwrap_or_default();
             Some(format!("{first_word} {name}"))
@@ -159,6 +159,13 @@ fn error_code(response: &str) -> String {
 
 /// Reduces the description of a difference to its record types and [`DIFFERENCE_KEYWORDS`], joined by hyphens.
 fn difference_kind(difference: &str) -> String {
+    // Users store signatures, in which a record with other field values counts as one missing and one additional record.
+    if let Some((kind, rest)) = difference.split_once(' ')
+        && kind.ends_with("Record")
+        && (rest.starts_with("has ") || rest.contains("} has "))
+    {
+        return format!("{kind}-missing-{kind}");
+    }
     // Skip record fields, which are in braces. A word in backquotes is the resource name of a config.
     let mut depth = 0;
     let words = difference.split(' ').filter_map(|word| {
@@ -188,6 +195,8 @@ pub(crate) fn hyphenate(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::record_difference::describe_pair;
+    use crate::test_images::metadata_version;
 
     #[test]
     fn a_lambda_is_named_after_its_method_and_its_mangled_name_is_still_accepted() {
@@ -206,21 +215,33 @@ mod tests {
 
     #[test]
     fn a_wrong_bootstrap_record_is_identified_by_its_type_and_name() {
-        let signature_of = |record| {
+        let signature_of = |record, actual: Option<_>| {
             let breach = Breach::OtherBootstrapRecords {
                 epoch: 1,
                 source: raft_log::SourceKind::ZeroCheckpoint,
                 written: 1,
                 expected: 2,
             };
-            let difference = crate::record_difference::describe_pair(Some(&record), None).unwrap();
+            let difference = describe_pair(Some(&record), actual.as_ref(), &|_| None).unwrap();
             let (at, definition) = (determinism::Time::ZERO, ("BOOT-2", "", ""));
             let breach = breach.with_difference(difference);
             signature(&Violation::new(at, None, definition, breach))
         };
+        for actual in [None, Some(metadata_version(21))] {
+            assert_eq!(
+                signature_of(metadata_version(20), actual),
+                "BOOT-2/other-bootstrap-records/in/FeatureLevelRecord-metadata.version"
+            );
+        }
+    }
+
+    #[test]
+    fn a_changed_record_keeps_the_signature_of_a_missing_and_an_additional_one() {
+        let [expected, actual] = [20, 21].map(metadata_version);
+        let difference = describe_pair(Some(&expected), Some(&actual), &|_| None).unwrap();
         assert_eq!(
-            signature_of(crate::test_images::metadata_version(20)),
-            "BOOT-2/other-bootstrap-records/in/FeatureLevelRecord-metadata.version"
+            difference_kind(&difference),
+            "FeatureLevelRecord-missing-FeatureLevelRecord"
         );
     }
 

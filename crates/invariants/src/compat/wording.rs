@@ -17,6 +17,10 @@ const PHRASES: &[(&str, &str)] = &[
     ("is not as the model says", "differs from the model"),
     ("a broker that is no replica", "a broker that is not a replica"),
     ("the leaders do not take turns", "the leaders are not assigned round-robin"),
+    // The keys that a `Breach` quotes, with the numbers of Kafka's `ConfigResource.Type`.
+    ("config of 2 `", "config of topic `"),
+    ("config of 4 ``", "config of all brokers"),
+    ("config of 4 `", "config of broker `"),
     // The exit reasons that a `Breach` quotes.
     ("and is no voter", "and is not a voter"),
     ("which is no voter", "which is not a voter"),

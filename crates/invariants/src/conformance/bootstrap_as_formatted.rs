@@ -97,7 +97,7 @@ impl BootstrapAsFormatted {
             return Ok(());
         };
         let (missing, extra) = first_difference(written, &expected.records);
-        let Some(difference) = describe_pair(missing, extra) else {
+        let Some(difference) = describe_pair(missing, extra, &|_| None) else {
             return Ok(());
         };
         let breach = Breach::OtherBootstrapRecords {

@@ -31,8 +31,12 @@ fn first_difference(logs: &Logs, first: NodeId, second: NodeId, last: i64) -> Op
             &expected.batch_at(offset)?.batch,
             &actual.batch_at(offset)?.batch,
         );
-        (batch_hash(expected) != batch_hash(actual))
-            .then(|| format!("on node {second}, {}", batch_difference(expected, actual)))
+        (batch_hash(expected) != batch_hash(actual)).then(|| {
+            format!(
+                "on node {second}, {}",
+                batch_difference(logs, expected, actual)
+            )
+        })
     })
 }
 
