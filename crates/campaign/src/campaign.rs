@@ -386,6 +386,7 @@ impl Campaign {
             violations,
             description,
             steps: Vec::new(),
+            decisive: None,
         }
     }
 }

@@ -78,8 +78,14 @@ impl ProfilePaths {
                 same_failure.map(|judged| smallest = judged).is_some()
             })
         });
-        let outcome = smallest.deciding_outcome();
+        let (outcome, judgement) = (smallest.deciding_outcome(), &smallest.judgement);
+        let decisive = judgement.first_failure().or(judgement.violations().next());
+        // The judgement also has a violation that only stands for an unexpected outcome.
+        let decisive = outcome
+            .all_violations()
+            .find(|violation| decisive.is_some_and(|entry| entry.violation == **violation));
         Replay {
+            decisive: decisive.cloned(),
             seed,
             hash: outcome.rehearsal.hash,
             scenario: outcome.scenario(),

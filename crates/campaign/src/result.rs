@@ -244,7 +244,8 @@ impl ViolationRecord {
         self.id == LoggedFault::ID
     }
 
-    pub(crate) fn of(violation: &Violation, known_bugs: Vec<String>) -> Self {
+    /// The record of a violation that has these causes.
+    pub fn of(violation: &Violation, known_bugs: Vec<String>) -> Self {
         let failure = Failure::of(violation);
         ViolationRecord {
             id: violation.id.to_owned(),
@@ -485,6 +486,8 @@ pub struct Replay {
     pub description: String,
     /// The steps of an upgrade path.
     pub steps: Vec<String>,
+    /// The violation that decides the outcome of an upgrade path.
+    pub decisive: Option<Violation>,
 }
 
 pub(crate) fn is_injected(cause: &str, injected: &[String]) -> bool {

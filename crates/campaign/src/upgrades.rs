@@ -50,6 +50,9 @@ impl GeneratedPaths {
             hash: verdict.hash,
             scenario: verdict.scenario(),
             violations: violations.map(|entry| entry.violation.clone()).collect(),
+            decisive: verdict
+                .decisive_violation()
+                .map(|entry| entry.violation.clone()),
             description: format!("{verdict}\n"),
             steps: verdict
                 .path

@@ -50,8 +50,8 @@ impl Hazard {
             Unless the cluster has a dynamic min.insync.replicas, the value in the active controller's file, by default 1, then overrides \
             the brokers' files. Dynamic values of single brokers are removed.",
         workaround: Some(
-            "First set min.insync.replicas in the files of all controllers, or run `kafka-configs.sh --bootstrap-server BROKER --alter \
-            --entity-type brokers --entity-default --add-config min.insync.replicas=N`. `kraftsim rehearse` compares the files.",
+            "Set min.insync.replicas in the server.properties of all controllers, or run \
+            `kafka-configs.sh --alter --broker-defaults --add-config min.insync.replicas=N`.",
         ),
     };
 

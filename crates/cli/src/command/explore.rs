@@ -1,15 +1,19 @@
 //! `kraftsim explore`: runs a campaign (one randomized simulation per seed), and prints the results.
 
 mod acceptance;
+mod answer;
 mod arguments;
 mod as_scenario;
 mod baseline;
 mod build_campaign;
 mod changed_lines;
+mod checklist;
 mod comparison;
 mod coverage;
+mod details;
 mod document;
 mod failures;
+mod grid;
 mod jars;
 mod latest;
 pub mod merge;

@@ -2,6 +2,7 @@
 
 use campaign::{AcceptedBugs, Summary};
 use engine::judge::{Acceptance, KnownBugsHit};
+use summary::Block;
 use terminal::Diagnosis;
 
 use super::arguments::{ExploreArgs, Latest};
@@ -56,16 +57,13 @@ impl ExploreArgs {
         .collect()
     }
 
-    /// A line for each known bug, with its harm and whether it is accepted.
-    pub(super) fn known_bug_lines(&self, summary: &Summary) -> Vec<String> {
-        let mut lines = crate::accept::known_bug_lines(&self.known_bugs(summary));
-        if self.accepts_latest_causes()
-            && self.accept.is_empty()
-            && !self.new_only
-            && summary.excused.iter().next().is_some()
-        {
-            lines.push("without --profile, --for accepts every known bug in five of six seeds; --accept all or none judges all seeds alike".to_owned());
+    /// How to accept the known bugs that fail the campaign, and how to fail the others.
+    pub(super) fn acceptance_blocks(&self, bugs: &KnownBugsHit) -> Vec<Block> {
+        let mut blocks = crate::problems::acceptance_steps(bugs);
+        let is_default = self.accepts_latest_causes() && self.accept.is_empty() && !self.new_only;
+        if is_default && !self.runs_upgrade_paths() && !bugs.is_empty() {
+            blocks.push(Block::note("Without --profile, --for accepts every known bug in five of six seeds; --accept all or none judges all seeds alike."));
         }
-        lines
+        blocks
     }
 }

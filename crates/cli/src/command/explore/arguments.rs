@@ -188,7 +188,7 @@ pub struct ExploreArgs {
     #[arg(long, value_name = "NAME,…|all|none", value_delimiter = ',', value_parser = super::signatures::parse_cause)]
     pub accept: Vec<&'static str>,
     /// Also print the failing seeds, the totals of the runs, the skipped checks, and the coverage
-    #[arg(long, conflicts_with = "table")]
+    #[arg(long)]
     pub verbose: bool,
     /// The shrinking budget.
     #[command(flatten)]
@@ -219,6 +219,10 @@ pub struct ExploreArgs {
 impl ExploreArgs {
     pub(super) fn override_args(&self) -> &OverrideArgs {
         &self.quirks
+    }
+
+    pub(super) fn detail(&self) -> terminal::Detail {
+        terminal::Detail::verbose_if(self.verbose)
     }
 
     /// Undoes an injected bug or a changed rule. A changed rule is fixed instead of removed, so that its release keeps its name.

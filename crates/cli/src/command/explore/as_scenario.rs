@@ -7,6 +7,7 @@ use engine::describe::escape_unprintable;
 use engine::playback::Options;
 use files::scenarios::{ScenarioText, write_new};
 use scenario::action::Declaration;
+use summary::Summary;
 use terminal::{Diagnosis, Exit};
 
 use super::arguments::ExploreArgs;
@@ -19,7 +20,7 @@ pub(super) const NOT_REPRODUCED_NOTE: &str = "# `explore` failed with a check th
 pub(super) fn run_and_write_outputs(
     args: &ExploreArgs,
     replay: &Replay,
-    (exit, banner, remarks): (Exit, Option<viewer::Verdict>, Vec<String>),
+    (exit, answer): (Exit, &Summary),
     command_line: &[String],
 ) -> Result<RunReport, Diagnosis> {
     let report = run_as_scenario(args, replay)?;
@@ -37,23 +38,21 @@ pub(super) fn run_and_write_outputs(
         .as_ref()
         .filter(|_| args.campaign_report().is_none())
     {
-        let details = replay.description.lines().filter(|_| is_unreproduced);
-        let details: Vec<String> = details.map(str::to_owned).collect();
-        let mut html_options = match banner {
-            Some(banner) => {
-                html::HtmlOptions::with_verdict(Some(banner.details(details).of_only_run()))
-            }
-            None => html::HtmlOptions::for_run(exit, details, &report),
-        };
+        let mut html_options = only_run(answer);
         html_options.command_line = Some(command_line);
-        html_options
-            .with_remarks(remarks)
-            .save(path, std::slice::from_ref(&report))?;
+        html_options.save(path, std::slice::from_ref(&report))?;
     }
     if let Some(dir) = &args.keep {
         keep::save_directories(std::slice::from_ref(&report), dir)?;
     }
     Ok(report)
+}
+
+/// The options for a report whose only run is the one that `answer` is about.
+pub(super) fn only_run(answer: &Summary) -> html::HtmlOptions<'static> {
+    let mut options = html::HtmlOptions::answering(answer);
+    options.verdict = options.verdict.map(viewer::Verdict::of_only_run);
+    options
 }
 
 pub(super) fn run_as_scenario(args: &ExploreArgs, replay: &Replay) -> Result<RunReport, Diagnosis> {

@@ -1,10 +1,11 @@
-//! Formats which changed lines of a Kafka build the seeds have executed.
+//! Describes which changed lines of a Kafka build the seeds have executed.
 
 use std::collections::BTreeSet;
 
 use campaign::{ChangedLine, Executed, Summary};
-use engine::describe::{counted, escape_unprintable};
+use engine::describe::counted;
 use serde::Serialize;
+use summary::Block;
 
 use super::arguments::ExploreArgs;
 use crate::output::join;
@@ -12,56 +13,39 @@ use crate::output::join;
 /// Without `--verbose`, a list ends after this many entries.
 const MAX_LISTED: usize = 10;
 
-/// The end of the first line; empty without a baseline.
-pub(super) fn suffix(args: &ExploreArgs, summary: &Summary) -> String {
-    headline(args, summary).map_or(String::new(), |text| format!("; {text}"))
-}
-
-/// Counts the lines that were not executed, and the seeds that ran differently; `None` if nothing was compared.
-pub(super) fn headline(args: &ExploreArgs, summary: &Summary) -> Option<String> {
+/// Says how much of the patch the seeds have executed, and how many ran differently; `None` if nothing was compared.
+pub(super) fn overview(args: &ExploreArgs, summary: &Summary) -> Option<Block> {
     if args.baseline.is_none() || summary.seed_count() == 0 {
         return None;
     }
     let changes = &summary.changed_lines;
-    let total = counted(changes.lines.len() as u64, "changed line");
-    let mut parts = match (changes.count(Executed::No), changes.count(Executed::Partly)) {
-        _ if changes.seeds == 0 => vec!["changed lines not measured".to_owned()],
-        _ if changes.lines.is_empty() => vec!["no changed line".to_owned()],
-        (missed, 0) => vec![format!("{missed} of {total} not executed")],
-        (missed, partly) => vec![format!(
-            "{missed} of {total} not executed, {partly} only partly"
-        )],
+    let (executed, total) = (
+        changes.count(Executed::Yes),
+        counted(changes.lines.len() as u64, "changed line"),
+    );
+    let mut text = match changes.count(Executed::Partly) {
+        _ if changes.seeds == 0 => "The changed lines were not measured".to_owned(),
+        _ if changes.lines.is_empty() => "The patch changes no line".to_owned(),
+        0 => format!("The seeds executed {executed} of {total}"),
+        partly => format!("The seeds executed {executed} of {total}, and {partly} more in part"),
     };
     if let count @ 1.. = changes.unmeasured.len() as u64 {
-        parts.push(format!("{} not measured", counted(count, "other change")));
+        text = format!("{text}; {} not measured", counted(count, "other change"));
     }
+    let compared = counted(summary.compared_seed_count(), "compared seed");
     let diverged = match (summary.diverged, summary.compared_seed_count()) {
-        (_, 0) => "no seed was compared".to_owned(),
-        (count, compared) if compared < summary.seed_count() => {
-            let compared = counted(compared, "compared seed");
-            format!("{count} of {compared} ran differently")
-        }
-        (0, _) => "no seed ran differently".to_owned(),
-        (count, _) => format!("{} ran differently", counted(count, "seed")),
+        (_, 0) => "No seed was compared with the baseline".to_owned(),
+        (0, _) => format!("Both builds behave the same in {compared}"),
+        (count, _) => format!("The builds behave differently in {count} of {compared}"),
     };
-    Some(format!("{}; {diverged}", parts.join(", ")))
+    Some(Block::text(format!("{text}. {diverged}.")))
 }
 
-/// Indents the entries of a list, and shortens it unless `--verbose` is given.
-pub(super) fn listed(args: &ExploreArgs, entries: Vec<String>) -> Vec<String> {
-    let limit = if args.verbose {
-        entries.len()
-    } else {
-        MAX_LISTED
-    };
-    let more = entries.len().saturating_sub(limit);
-    let lines = entries
-        .into_iter()
-        .take(limit)
-        .map(|entry| format!("  {}", escape_unprintable(&entry)));
-    lines
-        .chain((more > 0).then(|| format!("  and {more} more, which --verbose lists")))
-        .collect()
+/// A list below a heading. Its end needs `--verbose`.
+fn listed(heading: &str, entries: impl IntoIterator<Item: Into<String>>) -> Block {
+    let mut entries = entries.into_iter().map(Block::text);
+    let section = summary::Summary::section(heading).with_all(entries.by_ref().take(MAX_LISTED));
+    section.with(Block::details("more changes", entries)).into()
 }
 
 /// Names a method as a signature does, such as `QuorumController$Builder.build`.
@@ -90,18 +74,14 @@ fn describe(lines: &[&ChangedLine]) -> String {
 }
 
 /// Lists the changed lines by method, beginning with those that were not executed.
-pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
+pub(super) fn blocks(summary: &Summary) -> Vec<Block> {
     let changes = &summary.changed_lines;
     let has_several_builds = changes.lines.iter().any(|line| line.build > 0);
-    let mut lines = Vec::new();
-    let mut add = |heading: &str, entries: Vec<String>| {
-        lines.extend((!entries.is_empty()).then(|| format!("{heading}:")));
-        lines.extend(listed(args, entries));
-    };
+    let mut blocks = Vec::new();
     for (executed, heading) in [
-        (Executed::No, "changed, and not executed"),
-        (Executed::Partly, "changed, and only partly executed"),
-        (Executed::Yes, "changed, and executed"),
+        (Executed::No, "Changed, and not executed"),
+        (Executed::Partly, "Changed, and only partly executed"),
+        (Executed::Yes, "Changed, and executed"),
     ] {
         let mut selected: Vec<_> = changes
             .lines
@@ -116,12 +96,15 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
                 let build = has_several_builds.then(|| format!("build {}: ", lines[0].build + 1));
                 build.unwrap_or_default() + &describe(lines)
             });
-        add(heading, entries.collect());
+        blocks.push(listed(heading, entries));
     }
-    add(
-        "changed, and not measured",
-        changes.unmeasured.iter().cloned().collect(),
-    );
+    blocks.push(listed("Changed, and not measured", &changes.unmeasured));
+    if changes.seeds == 0 {
+        blocks.push(listed(
+            "Changed, and not loaded",
+            super::comparison::unloaded_classes(summary),
+        ));
+    }
     if changes.seeds < summary.seed_count() {
         let seeds = counted(summary.seed_count() - changes.seeds, "seed");
         let reason = if changes.problems.is_empty() {
@@ -129,12 +112,11 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
         } else {
             join(&changes.problems, "; ")
         };
-        lines.push(format!(
-            "warning: changed lines were not measured in {seeds}: {}",
-            escape_unprintable(&reason)
-        ));
+        blocks.push(Block::warning(format!(
+            "changed lines were not measured in {seeds}: {reason}"
+        )));
     }
-    lines
+    blocks
 }
 
 /// The changed methods that one scenario executes, by their full names, such as `kafka.Outer$Inner.run`.
@@ -143,7 +125,7 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
 pub(super) struct ExecutedMethods(pub(super) BTreeSet<String>);
 
 impl ExecutedMethods {
-    pub(super) fn line(&self, args: &ExploreArgs) -> String {
+    pub(super) fn block(&self, args: &ExploreArgs) -> Block {
         let limit = if args.verbose {
             self.0.len()
         } else {
@@ -160,13 +142,11 @@ impl ExecutedMethods {
         if let more @ 1.. = self.0.len().saturating_sub(limit) {
             names.push(format!("and {more} more"));
         }
-        if names.is_empty() {
-            return "its scenario executes no changed line".to_owned();
-        }
-        format!(
-            "its scenario executes changes in {}",
-            escape_unprintable(&names.join(", "))
-        )
+        let text = match names.join(", ") {
+            names if names.is_empty() => "Its scenario executes no changed line.".to_owned(),
+            names => format!("Its scenario executes changes in {names}."),
+        };
+        Block::step("patch", text)
     }
 }
 

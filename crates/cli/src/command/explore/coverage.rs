@@ -1,19 +1,13 @@
-//! Prints the coverage of a campaign: which coverage points (role changes, callback orders, responses and so on) its seeds reached.
+//! Describes the coverage of a campaign: which coverage points (role changes, callback orders, responses and so on) its seeds reached.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 
 use campaign::coverage::MIN_SEEDS;
 use campaign::{CoveragePoint, Ledger, Summary};
-use engine::describe::escape_unprintable;
 use serde::Serialize;
-use terminal::Console;
-use terminal::console::Tone;
-
-use crate::output::{join, print_line};
+use summary::{Block, Tone};
 
 const MIN_SEEDS_TO_REPORT_UNREACHED: u64 = 100;
-const MAX_POINTS_IN_SUMMARY: usize = 4;
 
 /// Describes whether more seeds are likely to increase the coverage.
 pub(super) fn saturation(summary: &Summary) -> String {
@@ -57,47 +51,30 @@ pub(super) fn document<'a>(summary: &'a Summary, goals: &BTreeSet<CoveragePoint>
     }
 }
 
-/// Prints the coverage points that the campaign missed: all of them with a coverage file, otherwise a one-line summary.
-pub(super) fn print(console: &mut Console, summary: &Summary, ledger: &Ledger) -> io::Result<()> {
+/// The coverage points that the campaign missed. They need `--verbose` unless there is a coverage file.
+pub(super) fn blocks(summary: &Summary, ledger: &Ledger) -> Vec<Block> {
+    let describe = |point: &CoveragePoint| Block::text(format!("{}: {}", point.kind, point.what));
     let Some(file) = ledger.coverage() else {
-        return print_unreached(console, summary, ledger.coverage_targets());
+        let mut points = unreached(summary, ledger.coverage_targets());
+        points.retain(|_| summary.seed_count() >= MIN_SEEDS_TO_REPORT_UNREACHED);
+        return vec![Block::details(
+            "what was not reached",
+            points.into_iter().map(describe),
+        )];
     };
     let missed = file
         .iter()
         .filter(|(point, _)| summary.coverage.times(point) == 0);
     let (earlier, never): (Vec<_>, Vec<_>) = missed.partition(|(_, seeds)| *seeds > 0);
-    for (heading, points) in [
+    let lists = [
         ("reached by earlier runs only", earlier),
         ("never reached", never),
-    ] {
-        writeln!(console.out, "{heading}: {}", points.len())?;
-        for (point, _) in points {
-            writeln!(
-                console.out,
-                "  {}: {}",
-                point.kind,
-                escape_unprintable(&point.what)
-            )?;
-        }
-    }
-    Ok(())
-}
-
-fn print_unreached(
-    console: &mut Console,
-    summary: &Summary,
-    goals: &BTreeSet<CoveragePoint>,
-) -> io::Result<()> {
-    let unreached = unreached(summary, goals);
-    if unreached.is_empty() || summary.seed_count() < MIN_SEEDS_TO_REPORT_UNREACHED {
-        return Ok(());
-    }
-    let labels = unreached.iter().take(MAX_POINTS_IN_SUMMARY);
-    let labels = labels.map(|point| format!("{} {}", point.kind, point.what));
-    let more = match unreached.len().saturating_sub(MAX_POINTS_IN_SUMMARY) {
-        0 => String::new(),
-        more => format!("; and {more} more (--coverage FILE lists them)"),
-    };
-    let line = format!("not reached: {}{more}", join(labels, "; "));
-    print_line(console, Tone::Faint, &line)
+    ];
+    let lists = lists.map(|(label, points)| {
+        let section = summary::Summary::new(Tone::Strong, label, points.len().to_string());
+        section
+            .with_all(points.into_iter().map(|(point, _)| describe(point)))
+            .into()
+    });
+    lists.into()
 }

@@ -13,15 +13,18 @@ use releases::KNOWN_BUGS;
 use search::{InputFiles, ShrunkScenario};
 use serde::Serialize;
 use serde_json::Value;
-use terminal::Diagnosis;
+use summary::Block;
+use terminal::{Diagnosis, Exit};
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;
 use super::changed_lines::ExecutedMethods;
-use crate::command::run::html::{HtmlOptions, REPORT_FILE};
+use crate::command::checks::skip_blocks;
+use crate::command::run::html::REPORT_FILE;
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
 use crate::command::shrink::{Shrinker, run_shrunk_scenario};
+use crate::problems::{Problem, headline};
 
 const SUMMARY_FILE: &str = "failure.json";
 pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
@@ -288,12 +291,24 @@ pub(super) fn write_folder(
     summary: &FailureFile,
 ) -> Result<(), Diagnosis> {
     let parent = &args.failures;
-    let details = Vec::from_iter(
+    let problems = Problem::all_of(&shrunk.outcome.judgement);
+    let answer = headline(
+        shrunk.result(),
+        Exit::Failed,
+        format!("{name}, shrunk from seed {}", summary.original_seed),
+    )
+    .with_all(problems.iter().map(Problem::summary))
+    .with_all(
         summary
             .changed_methods
-            .as_ref()
-            .map(|methods| methods.line(args)),
-    );
+            .iter()
+            .map(|methods| methods.block(args)),
+    )
+    .with(Block::command(
+        "repeat",
+        args.repeat_command(summary.original_seed),
+    ))
+    .with_all(skip_blocks(&shrunk.checks()));
     let summary = serde_json::to_string_pretty(summary).expect("all keys are strings");
     let logs = KafkaLogs::capture(shrunk)?.files();
     let lines = shrunk.cause_lines().into_iter();
@@ -305,10 +320,9 @@ pub(super) fn write_folder(
         folder.file("original.scenario", scenario_text(original).as_bytes())?;
         folder.file(SHRUNK_NAME, scenario_text(shrunk).as_bytes())?;
         folder.file("events.txt", events.as_bytes())?;
-        let html_options = HtmlOptions::for_run(terminal::Exit::Failed, details, shrunk);
         folder.file(
             REPORT_FILE,
-            &html_options.render(std::slice::from_ref(shrunk)),
+            &as_scenario::only_run(&answer).render(std::slice::from_ref(shrunk)),
         )?;
         folder.file(SUMMARY_FILE, format!("{summary}\n").as_bytes())
     })
@@ -426,38 +440,36 @@ impl FailureFolder {
         })
     }
 
-    /// Names the changed methods that the folder's scenario executes; `None` if they are unknown.
-    pub(super) fn describe_changed_methods(&self, args: &ExploreArgs) -> Option<String> {
-        Some(self.changed_methods.as_ref()?.line(args))
-    }
-
-    pub(super) fn id(&self) -> &str {
-        &self.failures[0].violation.id
-    }
-
     pub(super) fn has_folder(&self) -> bool {
         self.folder.is_some()
     }
 
-    /// The shell command that reproduces the failure from its folder, with a status note; `None` without a folder.
-    pub(super) fn repeat_command(&self, args: &ExploreArgs) -> Option<String> {
-        let file = shell::path(self.folder.as_ref()?.join(SHRUNK_NAME))
-            + &crate::jars_args::binding_flags(&args.jars());
-        let baseline = args.baseline.and_then(jvm::Jars::for_release);
-        let run = baseline.map_or(format!("kraftsim run {file}"), |jars| {
-            format!(
-                "kraftsim run {file} --baseline {}",
-                shell::path(jars.path())
-            )
-        });
-        Some(match &self.written {
-            None => {
-                format!("{run}  # this folder exists already and was not changed")
-            }
+    /// The command that reproduces the failure from its folder, and what it executes of a patch; `None` without a folder.
+    pub(super) fn blocks(&self, args: &ExploreArgs) -> Option<Vec<Block>> {
+        let folder = self.folder.as_ref()?;
+        let note = match &self.written {
+            None => "this folder exists already and was not changed".to_owned(),
             Some(written) if written.is_interrupted => {
-                format!("{run}\n  shrinking was cut short; to continue: kraftsim shrink {file}")
+                "shrinking was cut short; `kraftsim shrink` continues it".to_owned()
             }
-            Some(written) => format!("{run}  # {}", counted(written.command_count, "command")),
-        })
+            Some(written) => counted(written.command_count, "command"),
+        };
+        let repeat = Block::command("repeat", format!("{}  # {note}", run_command(args, folder)));
+        let methods = self
+            .changed_methods
+            .iter()
+            .map(|methods| methods.block(args));
+        Some(methods.chain([repeat]).collect())
     }
+}
+
+/// The shell command that runs the shrunk scenario in a failure's folder.
+pub(super) fn run_command(args: &ExploreArgs, folder: &Path) -> String {
+    let (file, jars) = (
+        shell::path(folder.join(SHRUNK_NAME)),
+        crate::jars_args::binding_flags(&args.jars()),
+    );
+    let baseline = args.baseline.and_then(jvm::Jars::for_release);
+    let baseline = baseline.map(|jars| format!(" --baseline {}", shell::path(jars.path())));
+    format!("kraftsim run {file}{jars}{}", baseline.unwrap_or_default())
 }

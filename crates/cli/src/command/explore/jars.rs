@@ -1,23 +1,20 @@
 //! Validates the options and reports the results of `explore` when it runs real Kafka jars instead of the model.
 
 use std::collections::BTreeMap;
-use std::io;
 
-use campaign::{Change, ComparedFailure, ProfileKind, Summary, ViolationRecord};
+use campaign::{Change, ComparedFailure, ProfileKind, Summary};
 use engine::describe::counted;
-use engine::judge::describe_stored_causes;
 use invariants::Skip;
 use releases::Release;
 use search::explore::Profile;
 use serde::Serialize;
-use terminal::console::Tone;
-use terminal::{Console, Diagnosis};
+use summary::{Block, Tone};
+use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use super::{changed_lines, comparison, signatures, verdict};
 use crate::command::run::kafka_logs::printable;
 use crate::jars_args;
-use crate::output::print_line;
 
 impl ExploreArgs {
     /// The releases in `--kafka`, `--from` and `--to` that run real jars.
@@ -35,39 +32,6 @@ impl ExploreArgs {
     /// Fails if the JVM driver of any build has failed.
     pub(super) fn check_jars(&self) -> Result<(), Diagnosis> {
         jars_args::check_drivers(self.jars().into_iter().chain(self.baseline))
-    }
-
-    /// Like [`Self::describe_causes`], for a failure of `summary`.
-    pub(super) fn describe_failure(&self, summary: &Summary, record: &ViolationRecord) -> String {
-        comparison::describe_consequence(summary, &record.signature).unwrap_or_else(|| {
-            self.describe_causes(
-                record.exit.as_deref(),
-                &record.known_bugs,
-                &record.likely_causes,
-            )
-        })
-    }
-
-    /// Describes the cause of a failure, from its `exit` reason, its confirmed `causes` and its `likely` ones. "Introduced" means absent
-    /// on the baseline.
-    pub(super) fn describe_causes(
-        &self,
-        exit: Option<&str>,
-        causes: &[String],
-        likely: &[String],
-    ) -> String {
-        match (
-            self.baseline,
-            comparison::describe_known_causes(causes, likely),
-        ) {
-            (Some(_), None) => "introduced".to_owned(),
-            (Some(_), Some(description)) => format!("introduced, {description}"),
-            (None, Some(description)) => description,
-            (None, None) if self.has_jars() => {
-                "may be a known bug, which --baseline would show".to_owned()
-            }
-            (None, None) => describe_stored_causes(exit, causes),
-        }
     }
 }
 
@@ -152,52 +116,40 @@ pub(super) fn check_jars_ran(args: &ExploreArgs, summary: &Summary) -> Result<()
     Ok(())
 }
 
-/// Prints the comparison with the baseline except for the signatures in `printed`, and the checks and faults that do not apply to real nodes.
-pub(super) fn print(
-    console: &mut Console,
-    args: &ExploreArgs,
-    summary: &Summary,
-    printed: &[&str],
-) -> io::Result<()> {
-    for line in comparison::lines(args, summary, printed) {
-        writeln!(console.out, "{line}")?;
-    }
-    print_logged_faults(console, args, summary)?;
-    if args.has_jars() {
-        let line = format!(
-            "real nodes ran in {} of {}. {}",
-            seeds_with_real_nodes(summary),
-            counted(summary.seed_count(), "seed"),
-            jars_args::limitations().join(" ")
-        );
-        print_line(console, Tone::Faint, &line)?;
-    }
-    Ok(())
-}
-
-/// Warns of each fault that Kafka has logged. One that the baseline shares is already listed as such.
-fn print_logged_faults(
-    console: &mut Console,
-    args: &ExploreArgs,
-    summary: &Summary,
-) -> io::Result<()> {
+/// The faults that Kafka has logged, and the checks and faults that do not apply to real nodes. Empty on the model.
+pub(super) fn blocks(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
+    let (mut blocks, mut shared) = (Vec::new(), Vec::new());
     for (signature, fault) in &summary.logged_faults {
+        let (seeds, seed) = (counted(fault.count, "seed"), fault.earliest);
+        let cause = comparison::describe_likely_causes(&fault.violation.likely_causes);
+        let cause = cause.map(|cause| format!("; {cause}")).unwrap_or_default();
+        let headline = format!("Kafka logs {signature} in {seeds}, such as {seed}{cause}");
+        let warning = summary::Summary::new(Tone::Warning, "warning", headline).with(Block::lines(
+            printable(&fault.violation.stack_trace).lines(),
+        ));
+        // A fault that the baseline shares is already listed as such.
         let is_shared = |failure: &ComparedFailure| {
             failure.signature == *signature && failure.result == Change::Shared
         };
-        if args.verbose || !summary.compared.iter().any(is_shared) {
-            let (seeds, seed) = (counted(fault.count, "seed"), fault.earliest);
-            let cause = comparison::describe_likely_causes(&fault.violation.likely_causes);
-            let cause = cause.map(|cause| format!("; {cause}")).unwrap_or_default();
-            let line =
-                format!("warning: Kafka logs {signature} in {seeds}, such as {seed}{cause}:");
-            print_line(console, Tone::Warning, &line)?;
-            for line in printable(&fault.violation.stack_trace).lines() {
-                writeln!(console.out, "  {line}")?;
-            }
+        if summary.compared.iter().any(is_shared) {
+            shared.push(warning);
+        } else {
+            blocks.push(warning.into());
         }
     }
-    Ok(())
+    blocks.push(Block::details("the faults that both builds log", shared));
+    if args.has_jars() {
+        let (real, all) = (
+            seeds_with_real_nodes(summary),
+            counted(summary.seed_count(), "seed"),
+        );
+        blocks.push(Block::note(format!("Real nodes ran in {real} of {all}.")));
+        blocks.push(Block::details(
+            "the limits of real nodes",
+            jars_args::limitations().map(Block::text),
+        ));
+    }
+    blocks
 }
 
 #[derive(Serialize)]

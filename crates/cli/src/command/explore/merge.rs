@@ -63,7 +63,7 @@ const MAX_COMPARED_SEEDS: u64 = 200;
 
 fn report_problems(problems: &[ShardProblem], console: &mut Console) -> Result<Exit, CommandError> {
     for problem in problems {
-        writeln!(console.err, "{}", escape_unprintable(&problem.to_string()))?;
+        console.notify(&problem.to_string())?;
     }
     let advice = "name each shard of one campaign once; `explore --shard` with the same options and build runs a missing or unfinished one";
     Err(
@@ -139,7 +139,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     }
     if combined.summary.has_estimated_results {
         let note = "shards of earlier releases do not say which seeds hit an accepted known bug, so some that passed may count as such";
-        writeln!(console.err, "note: {note}")?;
+        console.notify(&format!("note: {note}"))?;
     }
     let mut ledger_files = LedgerFiles::default();
     ledger_files.coverage.clone_from(&merge.coverage);

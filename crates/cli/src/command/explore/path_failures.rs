@@ -1,21 +1,26 @@
 //! Groups failed upgrade paths (sequences of upgrade steps) by failure, shrinks one path of each group, and writes it to a folder.
 
-use std::path::PathBuf;
+use std::path::Path;
 use std::time::Instant;
 
-use campaign::{Campaign, PathFailure, Replay, Runner, Summary};
-use engine::describe::{counted, shell};
+use campaign::{Campaign, PathFailure, Replay, Runner, Summary, ViolationRecord};
 use files::format_version;
 use invariants::LoggedFault;
 use serde::Serialize;
+use summary::Block;
 use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario::{NOT_REPRODUCED_NOTE, run_as_scenario, run_without_causes};
 use super::changed_lines::ExecutedMethods;
-use super::comparison::{describe_consequence, evidence_lines};
-use super::failures::{FailureFile, SHRUNK_NAME, scenario_text, write_folder};
+use super::comparison::evidence;
+use super::failures::{FailureFile, SHRUNK_NAME, run_command, scenario_text, write_folder};
+use super::verdict::Failure;
 use crate::command::run::report::RunStatus;
+use crate::output::join;
+
+/// The id of a failure that no single invariant identifies.
+pub(super) const NO_INVARIANT: &str = "upgrade path";
 
 /// A group of upgrade paths with the same failure. The JSON keys match `failures::Entry`, but `normalized_message` is always empty.
 #[derive(Serialize)]
@@ -26,8 +31,6 @@ pub(super) struct FailedPath {
     #[serde(rename = "seeds")]
     seed_count: u64,
     symptom: Option<String>,
-    #[serde(skip)]
-    exit: Option<String>,
     first_seeds: [u64; 1],
     folder: Option<String>,
     /// Whether an earlier invocation had already written `folder`.
@@ -37,11 +40,9 @@ pub(super) struct FailedPath {
     /// Empty unless the failure occurred on real Kafka jars.
     #[serde(rename = "probably", skip_serializing_if = "Vec::is_empty")]
     likely_causes: Vec<String>,
+    /// Empty unless the failure occurred on real Kafka jars.
     #[serde(skip)]
-    as_consequence: Option<String>,
-    /// Set if the comparison with a baseline says that the failure was introduced. Its lines then include the evidence.
-    #[serde(skip)]
-    introduced_signature: Option<String>,
+    signature: String,
     steps: Vec<String>,
     /// Whether Ctrl-C or `--for` ended the shrinking.
     cut_short: bool,
@@ -98,17 +99,13 @@ pub(super) fn shrink_all(
             let replay = campaign.shrink_path((seed, signature), budget, &should_stop);
             let likely_causes = failure.map_or(&[][..], |failure| &failure.likely_causes);
             FailedPath {
-                as_consequence: signature.and_then(|name| describe_consequence(summary, name)),
-                introduced_signature: signature
-                    .filter(|name| !evidence_lines(args, summary, name).is_empty())
-                    .map(str::to_owned),
+                signature: signature.unwrap_or_default().to_owned(),
                 id: failure
                     .and_then(|failure| failure.invariant.clone())
-                    .unwrap_or_else(|| "upgrade path".to_owned()),
+                    .unwrap_or_else(|| NO_INVARIANT.to_owned()),
                 normalized_message: "",
                 seed_count,
                 symptom: failure.and_then(|failure| failure.symptom.clone()),
-                exit: failure.and_then(|failure| failure.exit.clone()),
                 first_seeds: [seed],
                 folder: None,
                 existed: false,
@@ -123,14 +120,6 @@ pub(super) fn shrink_all(
         },
     );
     paths.collect()
-}
-
-/// The signatures that the comparison need not list again.
-pub(super) fn introduced_signatures(paths: &[FailedPath]) -> Vec<&str> {
-    paths
-        .iter()
-        .filter_map(|path| path.introduced_signature.as_deref())
-        .collect()
 }
 
 impl FailedPath {
@@ -187,49 +176,56 @@ impl FailedPath {
         Ok(())
     }
 
-    pub(super) fn lines(&self, args: &ExploreArgs, summary: &Summary) -> Vec<String> {
-        let topic = self
-            .known_bugs
-            .first()
-            .or(self.symptom.as_ref().and(Some(&self.id)));
-        let explain = topic
-            .filter(|name| *name != LoggedFault::ID)
-            .map(|name| format!(" (kraftsim explain {name})"))
+    pub(super) fn failure(&self, args: &ExploreArgs, summary: &Summary) -> Failure {
+        let decisive = self.replay.decisive.iter();
+        let violation = decisive
+            .clone()
+            .chain(&self.replay.violations)
+            .find(|violation| violation.id == self.id);
+        let violation = violation.or(decisive.last().filter(|_| self.id == NO_INVARIANT));
+        let mut record = violation
+            .map(|violation| ViolationRecord::of(violation, Vec::new()))
             .unwrap_or_default();
-        let mut lines = vec![format!(
-            "{}, {}: {}{explain}",
-            self.id,
-            counted(self.seed_count, "seed"),
-            self.as_consequence
-                .clone()
-                .unwrap_or_else(|| args.describe_causes(
-                    self.exit.as_deref(),
-                    &self.known_bugs,
-                    &self.likely_causes
-                ))
-        )];
-        for line in self.replay.description.lines() {
-            lines.push(format!("  {line}"));
+        if violation.is_none() {
+            record.id.clone_from(&self.id);
         }
-        lines.extend(
+        (record.known_bugs, record.likely_causes) =
+            (self.known_bugs.clone(), self.likely_causes.clone());
+        record.signature.clone_from(&self.signature);
+        let mut failure = Failure::new((args, summary), &record, self.seed_count);
+        let (description, problem) = (&self.replay.description, &mut failure.problem);
+        if violation.is_none() {
+            // Only the description says how the path has ended.
+            problem.event = join(description.split_whitespace(), " ");
+        } else {
+            problem
+                .blocks
+                .push(Block::step("path", self.steps.join("; ")));
+            problem.blocks.push(Block::details(
+                "how each path ended",
+                description.lines().map(|line| Block::text(line.trim())),
+            ));
+        }
+        problem.blocks.extend(
             self.changed_methods
                 .iter()
-                .map(|methods| format!("  {}", methods.line(args))),
+                .map(|methods| methods.block(args)),
         );
-        if let Some(folder) = &self.folder {
-            let file = shell::path(PathBuf::from(folder).join(SHRUNK_NAME));
-            let flags = crate::jars_args::binding_flags(&args.jars());
-            lines.push(format!("  kraftsim run {file}{flags}"));
-        }
-        let note = if self.cut_short {
-            "  # shrinking was cut short, and this completes it"
-        } else {
-            ""
-        };
-        lines.push(format!("  {}{note}", args.repeat_command(self.replay.seed)));
-        if let Some(signature) = &self.introduced_signature {
-            lines.extend(evidence_lines(args, summary, signature));
-        }
-        lines
+        let seed_command = args.repeat_command(self.replay.seed);
+        problem.blocks.push(Block::command(
+            "repeat",
+            match &self.folder {
+                _ if self.cut_short => {
+                    seed_command + "  # shrinking was cut short, and this completes it"
+                }
+                // A scenario lacks the checks that only `explore` makes.
+                Some(folder) if violation.is_some() => run_command(args, Path::new(folder)),
+                _ => seed_command,
+            },
+        ));
+        problem
+            .blocks
+            .extend(evidence(args, summary, &self.signature));
+        failure
     }
 }

@@ -3,27 +3,42 @@
 use campaign::{Control, Summary};
 use engine::describe::counted;
 use search::explore::NOT_AS_FORMATTED;
-use terminal::{CommandError, Console, Diagnosis};
+use summary::Block;
+use terminal::{CommandError, Console, Diagnosis, Layout, Style};
 
 use super::arguments::ExploreArgs;
 use crate::command::outcomes;
+use crate::output_args::OutputFormat;
+
+/// A warning for each way in which the seeds have lost bootstrap records.
+pub(super) fn losses(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
+    let points = summary
+        .coverage
+        .iter()
+        .filter(|(point, _)| point.kind == NOT_AS_FORMATTED);
+    let warnings = points.flat_map(|(point, count)| {
+        let (seeds, how) = (counted(count.times, "seed"), &point.what);
+        [
+            Block::warning(format!(
+                "in {seeds}, the committed bootstrap records are not all that was formatted ({how})"
+            )),
+            Block::command("repeat", args.repeat_command(count.first_seed) + " --trace"),
+        ]
+    });
+    warnings.collect()
+}
 
 pub(super) fn warn(
     args: &ExploreArgs,
     summary: &Summary,
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    for (point, count) in summary
-        .coverage
-        .iter()
-        .filter(|(point, _)| point.kind == NOT_AS_FORMATTED)
-    {
-        let rerun = args.repeat_command(count.first_seed);
-        let seeds = counted(count.times, "seed");
-        writeln!(
+    // The text has these warnings in its summary.
+    if args.output.format() == OutputFormat::Json {
+        write!(
             console.err,
-            "warning: in {seeds}, the committed bootstrap records are not all that was formatted ({})\n  again: {rerun} --trace",
-            point.what
+            "{}",
+            Layout::new(Style::Plain).blocks(&losses(args, summary))
         )?;
     }
     if summary.failed == 0 {

@@ -5,12 +5,14 @@ use std::time::{Duration, Instant};
 
 use campaign::shard::{MAX_SEEDS_PER_SHARD, Shard, ShardFile};
 use campaign::{Campaign, Runner, Summary};
-use engine::describe::{counted, escape_unprintable};
+use engine::describe::counted;
+use summary::{Block, Tone};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::arguments::ExploreArgs;
 use super::render;
 use super::stored_options::encode_options;
+use crate::problems::headline;
 
 /// The minimum time between periodic saves. A killed shard loses the results since the last save.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
@@ -89,26 +91,41 @@ pub(super) fn run(
     progress.finish_and_clear();
     let file = save(&summary)?;
     let (range, failed) = (shard.seed_range(args.seeds), file.summary.failed);
-    let state = if file.remaining_seeds().is_some() {
-        "unfinished, the same command continues it"
-    } else {
-        "finished"
-    };
-    let result = match args.baseline {
-        Some(_) => "which `kraftsim merge` compares with the baseline".to_owned(),
-        None => render::describe_counts(file.summary.results, failed),
-    };
-    let (seed_count, path) = (file.summary.seed_count(), path.display().to_string());
-    writeln!(
-        console.out,
-        "shard {shard}: {seed_count} of {} seeds ran ({range}), {result}; {state}: {}",
-        range.count(),
-        escape_unprintable(&path)
-    )?;
+    let is_finished = file.remaining_seeds().is_none();
     // An unfinished shard exits as interrupted even if seeds failed, so that a scheduler reruns it.
-    Ok(if file.remaining_seeds().is_some() {
-        Exit::Interrupted
-    } else {
+    let exit = if is_finished {
         Exit::failed_if(failed)
-    })
+    } else {
+        Exit::Interrupted
+    };
+    let ran = format!(
+        "shard {shard}: {} of {} seeds ran ({range})",
+        file.summary.seed_count(),
+        range.count()
+    );
+    let mut answer = if args.baseline.is_some() && is_finished {
+        summary::Summary::new(
+            Tone::Strong,
+            "finished",
+            format!("{ran}, which `kraftsim merge` compares with the baseline"),
+        )
+    } else {
+        let counts = render::describe_counts(file.summary.results, failed);
+        headline(
+            file.summary.result().unwrap_or_default(),
+            exit,
+            format!("{ran}: {counts}"),
+        )
+    };
+    let next = if is_finished {
+        "When all shards are finished, `kraftsim merge` with their files describes the result."
+    } else {
+        "The shard is unfinished, and the same command continues it."
+    };
+    answer.extend([
+        Block::command("file", path.display().to_string()),
+        Block::step("next", next),
+    ]);
+    console.print(&answer, args.detail())?;
+    Ok(exit)
 }

@@ -1,11 +1,12 @@
 //! Lists the stored topic configs that the new release of an upgrade rejects or drops. The list comes from the release tables, so it
 //! does not depend on the paths that ran.
 
-use releases::Release;
+use releases::{KnownBug, Release, Severity};
 use serde::Serialize;
-use upgrade::{ConfigFate, endangered_configs};
+use upgrade::{ConfigFate, Occasion, endangered_configs};
 
-use crate::output::{join, wrap_with_label};
+use super::checklist::Action;
+use crate::output::join;
 
 #[derive(PartialEq, Serialize)]
 pub(super) struct StoredConfigRow {
@@ -56,42 +57,38 @@ impl StoredConfigRow {
             _ => self.key.to_owned(),
         }
     }
-
-    /// The heading of its group, and the consequence.
-    fn describe(&self) -> (&'static str, &'static str) {
-        match self.kind {
-            ConfigFate::Dropped => ("drops", "The value has no effect any more."),
-            ConfigFate::BlocksChanges => (
-                "does not know",
-                "Every change of its configs that keeps the value is refused (KAFKA-19851).",
-            ),
-            _ => (
-                "rejects",
-                "No broker starts on the new release (stored-config-rejected).",
-            ),
-        }
-    }
 }
 
-pub(super) fn lines(rows: &[StoredConfigRow]) -> Vec<String> {
-    let mut groups: Vec<_> = rows.iter().map(StoredConfigRow::describe).collect();
-    groups.sort_unstable_by(|left, right| right.cmp(left));
-    groups.dedup();
-    let mut lines = Vec::new();
-    for group @ (verb, consequence) in groups {
-        let subjects = rows
-            .iter()
-            .filter(|row| row.describe() == group)
-            .map(StoredConfigRow::subject);
-        lines.push(format!("stored configs that the new release {verb}"));
-        lines.extend(wrap_with_label(
-            "  when:        ",
-            &format!("A topic has {}. {consequence}", join(subjects, ", or ")),
-        ));
-        lines.extend(wrap_with_label(
-            "  workaround:  ",
-            "Before the roll, delete or replace such a config.",
-        ));
-    }
-    lines
+/// What to do about the configs before the roll: one action for each fate.
+pub(super) fn actions(rows: &[StoredConfigRow]) -> Vec<Action> {
+    let fates = [
+        (
+            "rejected",
+            Some("stored-config-rejected"),
+            Severity::Medium,
+            "No broker starts on the new release.",
+        ),
+        (
+            "blocks-changes",
+            Some(KnownBug::KAFKA_19851.id),
+            Severity::Low,
+            "Config changes of such a topic are refused.",
+        ),
+        (
+            "dropped",
+            None,
+            Severity::Low,
+            "The new release ignores these configs.",
+        ),
+    ];
+    let actions = fates.into_iter().filter_map(|(fate, name, severity, risk)| {
+        let subjects = rows.iter().filter(|row| row.fate == fate).map(StoredConfigRow::subject);
+        let subjects = join(subjects, ", ");
+        let step = match name {
+            Some(_) => format!("Remove from every topic, with `kafka-configs.sh --alter --delete-config`: {subjects}."),
+            None => format!("Stop relying on {subjects}."),
+        };
+        (!subjects.is_empty()).then(|| Action { occasion: Occasion::BeforeRoll, severity, step, risk, names: Vec::from_iter(name) })
+    });
+    actions.collect()
 }

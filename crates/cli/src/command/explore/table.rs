@@ -1,29 +1,29 @@
 //! `explore --table`: runs one campaign for each combination of release, quorum size, quorum kind and fault situation.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::time::{Duration, Instant};
 
 use campaign::{Campaign, ResultCounts, Runner, Seeds, StopReason, Summary};
 use engine::describe::counted;
-use engine::judge::{KnownBugsHit, RunResult, describe_stored_causes};
+use engine::judge::{KnownBugsHit, RunResult};
 use files::json;
 use releases::Release;
 use search::explore::{QuorumKind, Selection, Situation};
 use serde::Serialize;
-use terminal::console::Tone;
+use summary::{Block, Table, Tone};
 use terminal::{CommandError, Console, Exit};
 
 use super::arguments::ExploreArgs;
 use super::document::seeds_by_invariant;
 use super::release_set::ReleaseSet;
 use super::render;
+use super::verdict::{Failure, Hit, accepted_blocks, failure_blocks};
 use crate::accept::{KnownBugDocument, known_bugs_document};
-use crate::output::{join, print_line};
+use crate::command::outcomes::describe_unused;
 use crate::output_args::OutputFormat;
+use crate::problems::headline;
 
 const DEFAULT_VOTER_COUNTS: [u64; 2] = [3, 5];
-const MAX_FAILURES_PER_CELL: usize = 3;
 
 struct Cell {
     releases: ReleaseSet,
@@ -50,9 +50,6 @@ pub(super) fn run(
     let progress = render::progress(&runner, args.seeds.count() * cells.len() as u64);
     let started_at = Instant::now();
     let mut rows: Vec<Row> = Vec::new();
-    if args.output.format() == OutputFormat::Text {
-        print_heading(console)?;
-    }
     let planned_cells = cells.len();
     for cell in cells {
         if !rows.is_empty() && runner.is_time_up() {
@@ -69,16 +66,12 @@ pub(super) fn run(
         let (summary, stop_reason) = runner.run(&cell.campaign, &[args.seeds], |result, so_far| {
             render::advance(&progress, result, so_far);
         });
-        let row = Row {
+        rows.push(Row {
             cell,
             summary,
             stop_reason,
             elapsed: started_at.elapsed(),
-        };
-        if args.output.format() == OutputFormat::Text && row.summary.seed_count() > 0 {
-            progress.suspend(|| print_row(console, args, &row))?;
-        }
-        rows.push(row);
+        });
         if stop_reason == StopReason::Interrupted {
             break;
         }
@@ -87,18 +80,9 @@ pub(super) fn run(
     let total = Total::new(&rows, planned_cells, started_at.elapsed());
     match args.output.format() {
         OutputFormat::Json => json::print(console, &document(args, &rows, &total))?,
-        OutputFormat::Text => {
-            total.print(console)?;
-            for line in crate::accept::known_bug_lines(&known_bugs(args, &rows)) {
-                writeln!(console.out, "{line}")?;
-            }
-            let unused = rows
-                .last()
-                .map_or(&[][..], |row| &row.summary.without_effect);
-            crate::command::outcomes::print_unused(console, unused)?;
-        }
+        OutputFormat::Text => console.print(&answer(args, &rows, &total), args.detail())?,
     }
-    Ok(Exit::failed_if(total.failed).max(Exit::interrupted_if(total.interrupted)))
+    Ok(total.exit())
 }
 
 fn known_bugs(args: &ExploreArgs, rows: &[Row]) -> KnownBugsHit {
@@ -185,92 +169,109 @@ impl Total {
         }
     }
 
-    fn print(&self, console: &mut Console) -> io::Result<()> {
-        let (tone, mut text) = match self.results.worst() {
-            None => (Tone::Strong, "nothing was checked".to_owned()),
-            Some(RunResult::Passed) => (Tone::Good, "all passed".to_owned()),
-            Some(_) => {
-                let tone = if self.failed > 0 {
-                    Tone::Bad
-                } else {
-                    Tone::Warning
-                };
-                (tone, render::describe_counts(self.results, self.failed))
-            }
-        };
-        if self.interrupted {
-            text = format!("interrupted; of the seeds that ran, {text}");
-        }
-        let verdict = console.paint(tone, &text);
-        let cells = match self.planned_cells - self.cell_count {
-            0 => counted(self.cell_count as u64, "cell"),
-            _ => format!(
-                "{} of {}",
-                self.cell_count,
-                counted(self.planned_cells as u64, "cell")
-            ),
-        };
-        writeln!(
-            console.out,
-            "\n{cells}, {}: {verdict}; {}, {}, {}",
-            counted(self.seed_count, "seed"),
-            counted(self.events, "event"),
-            counted(self.simulated_us / 3_600_000_000, "simulated hour"),
-            format_seconds(self.elapsed)
-        )
+    fn exit(&self) -> Exit {
+        Exit::failed_if(self.failed).max(Exit::interrupted_if(self.interrupted))
     }
 }
 
-fn print_heading(console: &mut Console) -> io::Result<()> {
-    let heading = format!(
-        "{:<12} {:>6} {:<8} {:<21} {:>7} {:>10} {:>7} {:>12} {:>9}",
-        "kafka", "voters", "quorum", "situation", "seeds", "known bug", "failed", "events", "time"
+fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> summary::Summary {
+    let (seeds, planned) = (
+        counted(total.seed_count, "seed"),
+        counted(total.planned_cells as u64, "cell"),
     );
-    print_line(console, Tone::Strong, &heading)
-}
-
-fn print_row(console: &mut Console, args: &ExploreArgs, row: &Row) -> io::Result<()> {
-    let (cell, summary, elapsed) = (&row.cell, &row.summary, row.elapsed);
-    let failed = format!(
-        "{:>10} {:>7}",
-        summary.results.known_bug, summary.results.failed
-    );
-    let failed = if summary.failed == 0 {
-        failed
+    let cells = if total.cell_count == total.planned_cells {
+        planned
     } else {
-        console.paint(Tone::Bad, &failed)
+        format!("{} of {planned}", total.cell_count)
     };
-    writeln!(
-        console.out,
-        "{:<12} {:>6} {:<8} {:<21} {:>7} {failed} {:>12} {:>9}",
-        cell.releases.to_string(),
-        cell.voters,
-        cell.quorum.name(),
-        cell.situation.name(),
-        summary.seed_count(),
-        summary.events,
-        format_seconds(elapsed)
-    )?;
-    for result in summary.failures.iter().take(MAX_FAILURES_PER_CELL) {
-        let ids = result.violations.iter().map(|violation| {
-            let causes = describe_stored_causes(violation.exit.as_deref(), &violation.known_bugs);
-            format!("{} ({causes})", violation.id)
-        });
-        writeln!(
-            console.out,
-            "    {}: {}",
-            join(ids, ", "),
-            args.repeat_command_on(&cell.releases.to_string(), &cell.selection, result.seed)
-        )?;
-    }
-    if let more @ 1.. = summary.failed.saturating_sub(MAX_FAILURES_PER_CELL as u64) {
-        writeln!(console.out, "    and {more} more")?;
-    }
-    console.out.flush()
+    let mut parts = vec![match total.failed {
+        _ if total.seed_count == 0 => "nothing was checked".to_owned(),
+        0 if total.results.known_bug > 0 => format!("no new failure in {seeds} of {cells}"),
+        0 => format!("no failure in {seeds} of {cells}"),
+        failed => format!("{failed} of {seeds} failed in {cells}"),
+    }];
+    parts.extend(
+        rows.last()
+            .and_then(|row| describe_unused(&row.summary.without_effect)),
+    );
+    let (failures, mut hits) = findings(args, rows);
+    let (problems, named) = failure_blocks(failures, |_| false);
+    hits.retain(|hit| !named.contains(&hit.name));
+    let cells = rows.iter().filter(|row| row.summary.seed_count() > 0).map(
+        |Row { cell, summary, .. }| {
+            let count = |count: u64| match count {
+                1.. if summary.failed > 0 => summary::Cell::new(Tone::Bad, count.to_string()),
+                _ => count.to_string().into(),
+            };
+            [
+                cell.releases.to_string().into(),
+                cell.voters.to_string().into(),
+                cell.quorum.name().into(),
+                cell.situation.name().into(),
+                summary.seed_count().to_string().into(),
+                count(summary.results.known_bug),
+                count(summary.results.failed),
+            ]
+        },
+    );
+    headline(
+        total.results.worst().unwrap_or(RunResult::Failed),
+        total.exit(),
+        parts.join("; "),
+    )
+    .with_all(problems)
+    .with_all(accepted_blocks(hits, total.failed))
+    .with(Table::new(
+        [
+            "kafka",
+            "voters",
+            "quorum",
+            "situation",
+            "seeds",
+            "known bug",
+            "failed",
+        ],
+        cells,
+    ))
+    .with_all(args.acceptance_blocks(&known_bugs(args, rows)))
 }
 
-fn format_seconds(elapsed: Duration) -> String {
-    format!("{}.{} s", elapsed.as_secs(), elapsed.subsec_millis() / 100)
+/// The failures and the accepted bugs of all cells. Each has the command of the first cell that shows it.
+fn findings(args: &ExploreArgs, rows: &[Row]) -> (Vec<Failure>, Vec<Hit>) {
+    let (mut failures, mut hits) = (BTreeMap::new(), BTreeMap::new());
+    for Row { cell, summary, .. } in rows {
+        let command =
+            |seed| args.repeat_command_on(&cell.releases.to_string(), &cell.selection, seed);
+        for group in summary.groups() {
+            let first = &group.failures[0].violation;
+            let key = (
+                &first.known_bugs,
+                first
+                    .known_bugs
+                    .is_empty()
+                    .then_some((&first.id, &first.symptom, &first.exit)),
+            );
+            let repeat = vec![Block::command("repeat", command(group.worst.earliest))];
+            let failure = Failure {
+                seeds: 0,
+                ..Failure::of_group((args, summary), &group, repeat)
+            };
+            failures.entry(key).or_insert(failure).seeds += group.seeds;
+        }
+        for (name, count) in summary.excused.iter() {
+            let hit = Hit {
+                name: name.clone(),
+                seeds: 0,
+                command: command(count.first_seed),
+                run: None,
+            };
+            hits.entry(name).or_insert(hit).seeds += count.times;
+        }
+    }
+    (
+        failures.into_values().collect(),
+        hits.into_values().collect(),
+    )
 }
 
 #[derive(Serialize)]

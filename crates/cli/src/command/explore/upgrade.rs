@@ -1,28 +1,22 @@
-//! Prints the result of a campaign of upgrade paths (one random upgrade sequence per seed) as text, JSON, or an HTML banner.
-
-mod grid;
+//! The result of a campaign of upgrade paths (one random upgrade sequence per seed) as JSON, and the runs of its report.
 
 use std::collections::BTreeSet;
-use std::io;
 
 use campaign::{Campaign, PathOutcome, Seeds, StopReason, Summary, Transition};
 use releases::Release;
 use serde::Serialize;
-use terminal::console::Tone;
-use terminal::{Console, Diagnosis};
+use terminal::Diagnosis;
 use upgrade::profile::{OutcomeKind, Table, UnsupportedOperation};
 
 use super::arguments::ExploreArgs;
 use super::as_scenario::run_as_scenario;
-use super::coverage::saturation;
-use super::path_failures::{FailedPath, introduced_signatures};
+use super::path_failures::FailedPath;
 use super::upgrade_args::ReleaseList;
-use super::upgrade_table::{FaultCounts, HazardRow, UpgradeTable};
-use crate::command::checks;
+use super::upgrade_table::{FaultCounts, UpgradeTable, hazards};
 use crate::command::run::report::RunReport;
-use crate::output::{join, print_line};
+use crate::output::join;
 
-fn outcome_table(summary: &Summary) -> Table {
+pub(super) fn outcome_table(summary: &Summary) -> Table {
     let rows = std::iter::once(None).chain(UnsupportedOperation::ALL.map(Some));
     let cells = rows.flat_map(|unsupported| {
         OutcomeKind::ALL.map(|kind| {
@@ -36,158 +30,22 @@ fn outcome_table(summary: &Summary) -> Table {
     cells.filter(|(_, _, count)| *count > 0).collect()
 }
 
-pub(super) fn print_tables(
-    console: &mut Console,
-    args: &ExploreArgs,
-    summary: &Summary,
-) -> io::Result<()> {
-    if summary.seed_count() > 1 && summary.failed > 0 {
-        let seeds = summary.failures.iter().map(|result| result.seed);
-        writeln!(console.out, "failing seeds: {}\n", join(seeds, " "))?;
-    }
-    if args.upgrade.sources_and_targets().is_some() {
-        return Ok(());
-    }
-    if summary.seed_count() > 1 {
-        grid::print(console, &summary.transitions)?;
-    }
-    let allows_unsupported_steps = args.beyond;
-    if allows_unsupported_steps {
-        writeln!(console.out, "{}", outcome_table(summary))?;
-    }
-    for (cause, count) in summary.causes.iter().filter(|_| !args.new_only) {
-        writeln!(
-            console.out,
-            "{cause:34}{:>7}, first with seed {}",
-            count.times, count.first_seed
-        )?;
-    }
-    Ok(())
+/// The seeds that the report shows after the failures: the first one of each known bug and each accepted cause.
+pub(super) fn example_seeds(summary: &Summary) -> BTreeSet<u64> {
+    let accepted = summary.excused.iter().map(|(_, count)| count.first_seed);
+    accepted
+        .chain(hazards(summary).map(|(_, count)| count.first_seed))
+        .collect()
 }
 
-pub(super) fn headline(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> String {
-    let paths = super::render::describe_seed_count(args, summary, stop_reason, "path");
-    let mut result = super::render::describe_results(args, summary);
-    if args.upgrade.sources_and_targets().is_none() && summary.seed_count() > 0 {
-        result = format!("{result}; hash {:016x}", summary.hash());
-    }
-    let unused =
-        super::render::describe_unused(summary) + &super::changed_lines::suffix(args, summary);
-    format!("{}: {paths}: {result}{unused}", args.title())
-}
-
-/// The run that shows what a line of the result is about.
-#[derive(Clone, Copy)]
-enum Example {
-    /// The shrunk path of the failure with this index.
-    Failure(usize),
-    /// The path of this seed.
-    Seed(u64),
-}
-
-/// The lines below the headline. The first line of each failure and of each known bug has an example.
-fn details(
-    args: &ExploreArgs,
-    summary: &Summary,
-    failures: &[FailedPath],
-) -> Vec<(String, Option<Example>)> {
-    let section = |lines: Vec<String>, mut example: Option<Example>| {
-        lines
-            .into_iter()
-            .map(|line| (line, example.take()))
-            .collect::<Vec<_>>()
-    };
-    let failures = failures.iter().enumerate();
-    let mut sections: Vec<_> = failures
-        .map(|(index, failure)| {
-            section(failure.lines(args, summary), Some(Example::Failure(index)))
-        })
-        .collect();
-    if args.upgrade.sources_and_targets().is_some() {
-        let table = UpgradeTable::new(args, summary);
-        let mut notes = args.upgrade.untested_notes(args.quorum);
-        let is_sample = summary.seed_count() > 1 && args.upgrade.steps.is_none();
-        if is_sample && args.latest.is_none() {
-            notes.push("not tested: a first activation on the new release, other options of format, and stored configs; --profile latest has them".to_owned());
-        }
-        sections.push(section(notes, None));
-        for (is_of_upgrade, heading) in [
-            (true, "known bugs of this upgrade"),
-            (
-                false,
-                "known bugs without an upgrade too, as in any restart",
-            ),
-        ] {
-            let rows = table
-                .hazards
-                .iter()
-                .filter(|row| row.of_upgrade == is_of_upgrade);
-            let mut lines: Vec<_> = rows
-                .flat_map(|row| section(row.lines(args), row.example().map(Example::Seed)))
-                .collect();
-            if is_of_upgrade && is_sample {
-                lines.extend(section(
-                    super::stored_configs::lines(&table.stored_configs),
-                    None,
-                ));
-            }
-            if !lines.is_empty() {
-                lines.insert(0, (format!("{heading}:"), None));
-            }
-            sections.push(lines);
-        }
-        sections.extend(is_sample.then(|| section(table.rollback_lines(summary), None)));
-    }
-    sections.push(section(
-        Vec::from_iter(FaultCounts::new(summary).line()),
-        None,
-    ));
-    sections.retain(|lines| !lines.is_empty());
-    sections.join(&(String::new(), None))
-}
-
-pub(super) fn print_verdict(
-    console: &mut Console,
-    args: &ExploreArgs,
-    (summary, stop_reason): (&Summary, StopReason),
-    failures: &[FailedPath],
-) -> io::Result<()> {
-    let tone = if summary.failed > 0 {
-        Tone::Bad
-    } else {
-        Tone::Strong
-    };
-    print_line(console, tone, &headline(args, summary, stop_reason))?;
-    if args.counting.until_saturated {
-        writeln!(console.out, "{}", saturation(summary))?;
-    }
-    if args.upgrade.sources_and_targets().is_some() {
-        writeln!(console.out)?;
-    }
-    for (line, _) in details(args, summary, failures) {
-        writeln!(console.out, "{line}")?;
-    }
-    Ok(())
-}
-
-/// The banner and the runs of the HTML report.
-pub(super) fn html(
+/// The runs of the HTML report: each failure, and then the [`example_seeds`]. If there are none, it has the last path.
+pub(super) fn runs_to_show(
     args: &ExploreArgs,
     campaign: &Campaign,
-    (summary, stop_reason): (&Summary, StopReason),
+    summary: &Summary,
     failures: &[FailedPath],
-) -> Result<(viewer::Verdict, Vec<RunReport>), Diagnosis> {
-    let status = super::render::banner_status(summary, stop_reason);
-    let hazards = args
-        .upgrade
-        .sources_and_targets()
-        .map(|_| UpgradeTable::new(args, summary).hazards);
-    let hazards = hazards.unwrap_or_default();
-    // The report has each failure, and one path for each known bug and each accepted cause. If there are none, it has the last path.
-    let accepted = summary.excused.iter().map(|(_, count)| count.first_seed);
-    let mut seeds: BTreeSet<u64> = accepted
-        .chain(hazards.iter().filter_map(HazardRow::example))
-        .collect();
+) -> Result<Vec<RunReport>, Diagnosis> {
+    let mut seeds = example_seeds(summary);
     if seeds.is_empty() && failures.is_empty() {
         seeds.extend(summary.last_seed());
     }
@@ -195,34 +53,16 @@ pub(super) fn html(
     for failure in failures {
         runs.push(run_as_scenario(args, &failure.replay)?);
     }
-    for seed in &seeds {
-        let mut run = run_as_scenario(args, &campaign.replay(*seed))?;
-        let shown = hazards.iter().filter(|row| row.example() == Some(*seed));
-        let names = join(shown.map(|row| row.name), ", ");
+    for seed in seeds {
+        let mut run = run_as_scenario(args, &campaign.replay(seed))?;
+        let shown = hazards(summary).filter(|(_, count)| count.first_seed == seed);
+        let names = join(shown.map(|(hazard, _)| hazard.name), ", ");
         if let Some(title) = run.outcome.title.as_mut().filter(|_| !names.is_empty()) {
             *title = format!("{names}: {title}");
         }
         runs.push(run);
     }
-    let mut verdict = viewer::Verdict::new(status, headline(args, summary, stop_reason));
-    for (line, example) in details(args, summary, failures) {
-        verdict = match example {
-            None => verdict.details([line]),
-            Some(Example::Failure(index)) => verdict.link(line, index),
-            Some(Example::Seed(seed)) => {
-                verdict.link(line, failures.len() + seeds.range(..seed).count())
-            }
-        };
-    }
-    let verdict = verdict
-        .details(args.known_bug_lines(summary))
-        .details(super::comparison::lines(
-            args,
-            summary,
-            &introduced_signatures(failures),
-        ))
-        .not_checked(checks::skip_notes(&summary.checks(), "--json"));
-    Ok((verdict, runs))
+    Ok(runs)
 }
 
 #[derive(Clone, Serialize)]

@@ -2,14 +2,14 @@
 
 use std::cmp::Reverse;
 
-use campaign::{PathEvent, PathOutcome, Summary};
-use engine::describe::counted;
+use campaign::{Count, PathEvent, PathOutcome, Summary};
 use serde::Serialize;
-use upgrade::{Hazard, Outcome, Stage};
+use summary::{Block, Table, Tone};
+use upgrade::{Hazard, Occasion, Outcome, Stage};
 
 use super::arguments::ExploreArgs;
 use super::stored_configs::StoredConfigRow;
-use crate::output::wrap_with_label;
+use crate::output::join;
 
 #[derive(Serialize)]
 pub(super) struct UpgradeTable {
@@ -21,7 +21,7 @@ pub(super) struct UpgradeTable {
     /// The last standard stage up to which rollbacks were supported, never failed, and mostly passed; `None` if there is none.
     last_reversible_step: Option<&'static str>,
     /// The number of paths in which `upgrade --release-version` made a static quorum dynamic.
-    made_dynamic: u64,
+    pub(super) made_dynamic: u64,
     /// The number of paths in which the format of a later node ended the rollbacks.
     newer_format: u64,
     /// The number of paths whose upgrade came before or during the first activation.
@@ -33,10 +33,12 @@ pub(super) struct UpgradeTable {
 pub(super) struct HazardRow {
     pub(super) name: &'static str,
     /// 0 for a side effect, which fails no path. `first_seed` is then only the first seed of the search.
-    paths: u64,
+    pub(super) paths: u64,
     pub(super) first_seed: u64,
-    precondition: &'static str,
-    workaround: Option<&'static str>,
+    pub(super) precondition: &'static str,
+    pub(super) workaround: Option<&'static str>,
+    /// The name of its [`Occasion`].
+    occasion: &'static str,
     /// Whether the upgrade causes it, and not any restart.
     pub(super) of_upgrade: bool,
 }
@@ -67,30 +69,22 @@ impl FaultCounts {
         FaultCounts { fired, unfired }
     }
 
-    pub(super) fn line(&self) -> Option<String> {
+    pub(super) fn block(&self) -> Option<Block> {
         let FaultCounts { fired, unfired } = self;
-        (fired + unfired > 0).then(|| format!("faults: {fired} fired, {unfired} did not"))
+        (fired + unfired > 0)
+            .then(|| Block::step("faults", format!("{fired} fired, {unfired} did not")))
     }
 }
 
-impl HazardRow {
-    /// The seed of a path that shows it; `None` for a side effect.
-    pub(super) fn example(&self) -> Option<u64> {
-        (self.paths > 0).then_some(self.first_seed)
-    }
-
-    pub(super) fn lines(&self, args: &ExploreArgs) -> Vec<String> {
-        let (name, paths) = (self.name, counted(self.paths, "path"));
-        let profile = args.latest.map_or("", |_| "--profile latest ");
-        let mut lines = vec![match self.example() {
-            Some(seed) => format!("{name}: {paths}, such as {profile}--seeds {seed}"),
-            None => format!("{name}: a side effect that depends on your files, and fails no path"),
-        }];
-        lines.extend(wrap_with_label("  when:        ", self.precondition));
-        let workaround = self.workaround.unwrap_or("None is recorded.");
-        lines.extend(wrap_with_label("  workaround:  ", workaround));
-        lines
-    }
+/// The known problems of the releases that the paths have hit.
+pub(super) fn hazards(summary: &Summary) -> impl Iterator<Item = (Hazard, Count)> {
+    summary
+        .path_events
+        .iter()
+        .filter_map(|(event, count)| match event {
+            PathEvent::Hazard(name) => Some((Hazard::named(name)?, count)),
+            _ => None,
+        })
 }
 
 impl RollbackRow {
@@ -133,12 +127,8 @@ impl RollbackRow {
 impl UpgradeTable {
     pub(super) fn new(args: &ExploreArgs, summary: &Summary) -> Self {
         let pairs = args.upgrade.pairs(args.quorum);
-        let hazards = summary.path_events.iter().filter_map(|(event, count)| {
-            let PathEvent::Hazard(name) = event else {
-                return None;
-            };
-            Some((Hazard::named(name)?, count.times, count.first_seed))
-        });
+        let hazards =
+            hazards(summary).map(|(hazard, count)| (hazard, count.times, count.first_seed));
         let side_effects = Hazard::side_effects(&pairs).into_iter();
         let hazards = hazards.chain(side_effects.map(|hazard| (hazard, 0, args.seeds.from)));
         let hazards = hazards.map(|(hazard, paths, first_seed)| HazardRow {
@@ -147,6 +137,7 @@ impl UpgradeTable {
             first_seed,
             precondition: hazard.precondition,
             workaround: hazard.workaround,
+            occasion: Occasion::of(hazard.name).name(),
             of_upgrade: hazard.is_of_upgrade(&pairs),
         });
         let mut hazards: Vec<_> = hazards.collect();
@@ -174,61 +165,68 @@ impl UpgradeTable {
         }
     }
 
-    pub(super) fn rollback_lines(&self, summary: &Summary) -> Vec<String> {
+    /// The stages of the rollbacks that are selected, in words.
+    fn stages(&self, is_selected: impl Fn(&RollbackRow) -> bool) -> String {
+        join(
+            self.rollbacks
+                .iter()
+                .filter(|row| is_selected(row))
+                .map(RollbackRow::label),
+            " or ",
+        )
+    }
+
+    /// Says until when one can roll back from the release `to`.
+    pub(super) fn rollback_verdict(&self, to: &str) -> Block {
+        let last = self
+            .rollbacks
+            .iter()
+            .find(|row| Some(row.stage_name) == self.last_reversible_step);
+        let is_limited = self.rollbacks.iter().any(|row| row.unsupported > 0);
+        let failed = self.stages(|row| row.failed > 0);
+        let mut text = match last.map(|row| row.stage) {
+            None if !failed.is_empty() => "Do not count on a rollback".to_owned(),
+            None => "Too few rollbacks passed to tell until when you can roll back: run more seeds"
+                .to_owned(),
+            Some(Stage::PartialRoll) => "You can roll back until the roll is complete".to_owned(),
+            // By default, the storage tool formats with the level that a finalization would set.
+            Some(_) if is_limited => format!(
+                "You can roll back until you finalize, upgrade a feature, or format a disk with {to}"
+            ),
+            Some(Stage::Finalization) => {
+                "You can roll back at any step, even after finalizing".to_owned()
+            }
+            Some(_) => "You can roll back until you finalize".to_owned(),
+        };
+        if self.newer_format > 0 && last.is_some() && !is_limited {
+            text = format!("{text}, unless you format a disk with {to}");
+        }
+        let untested = self.stages(|row| row.is_standard_stage() && row.total() == 0);
+        if !failed.is_empty() {
+            return Block::Text(
+                Some(Tone::Bad),
+                format!("{text}. A rollback failed after {failed}."),
+            );
+        } else if last.is_some() && !untested.is_empty() {
+            text = format!("{text}. No path has tried a rollback after {untested}");
+        }
+        Block::Text(Some(Tone::Strong), text + ".")
+    }
+
+    pub(super) fn rollback_table(&self, summary: &Summary) -> Table {
         // The third column also counts the known bugs that are not accepted.
-        let columns = if summary.failed > summary.results.failed {
-            " accepted  others"
+        let [known, failed] = if summary.failed > summary.results.failed {
+            ["accepted", "others"]
         } else {
-            "known bug  failed"
+            ["known bug", "failed"]
         };
-        let mut lines = vec![format!(
-            "{:32}passed  {columns}  not supported",
-            "rollback after"
-        )];
-        lines.extend(self.rollbacks.iter().map(|row| {
-            format!(
-                "{:32}{:>6}{:>11}{:>8}{:>15}",
-                row.label(),
-                row.passed,
-                row.known_hazard,
-                row.failed,
-                row.unsupported
-            )
-        }));
-        let step = match self
-            .rollbacks
-            .iter()
-            .find(|row| Some(row.stage_name) == self.last_reversible_step)
-        {
-            Some(row) if row.known_hazard > 0 => {
-                format!("{}, apart from the known bugs", row.label())
-            }
-            Some(row) => row.label().to_owned(),
-            None if self.rollbacks.iter().any(|row| row.failed > 0) => {
-                "none, because a rollback failed".to_owned()
-            }
-            None => "unknown, because too few early rollbacks passed; run more seeds".to_owned(),
-        };
-        lines.push(format!("last step that can be rolled back: {step}"));
-        if self.newer_format > 0 {
-            let paths = counted(self.newer_format, "path");
-            lines.push(format!("  except after the new release has formatted an added controller or a replaced disk, as in {paths}"));
-        }
-        let untested_rows = self
-            .rollbacks
-            .iter()
-            .filter(|row| row.is_standard_stage() && row.total() == 0);
-        lines.extend(
-            untested_rows
-                .map(|row| format!("  no path has tried a rollback after {}", row.label())),
-        );
-        if self.made_dynamic > 0 {
-            let paths = counted(self.made_dynamic, "path");
-            lines.push(format!(
-                "`upgrade --release-version` made a static quorum dynamic in \
-                 {paths}; no rollback makes it static again (KAFKA-21426)"
-            ));
-        }
-        lines
+        let rows = self.rollbacks.iter().map(|row| {
+            let counts = [row.passed, row.known_hazard, row.failed, row.unsupported];
+            std::iter::once(row.label().to_owned()).chain(counts.map(|count| count.to_string()))
+        });
+        Table::new(
+            ["rollback after", "passed", known, failed, "not supported"],
+            rows,
+        )
     }
 }

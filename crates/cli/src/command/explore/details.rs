@@ -1,0 +1,123 @@
+//! What `--verbose` adds about the runs of a campaign.
+
+use campaign::{Counts, Replay, SeedResult, Summary};
+use determinism::Time;
+use engine::describe::counted;
+use summary::{Block, Table};
+
+use super::arguments::ExploreArgs;
+use super::grid;
+use super::upgrade::outcome_table;
+use super::upgrade_table::FaultCounts;
+use crate::output::join;
+
+const MAX_DESCRIBED_SEEDS: usize = 10;
+
+/// Everything is in one section, so that the summary needs few words to mention it.
+pub(super) fn block(args: &ExploreArgs, summary: &Summary) -> Block {
+    let mut blocks = totals(args, summary);
+    if args.runs_upgrade_paths() {
+        if args.upgrade.sources_and_targets().is_none() && summary.seed_count() > 1 {
+            blocks.extend(grid::by_release(&summary.transitions));
+            blocks.push(grid::by_fault(&summary.transitions));
+        }
+        let allows_unsupported_steps = args.beyond;
+        blocks.extend(
+            allows_unsupported_steps
+                .then(|| Block::lines(outcome_table(summary).to_string().lines())),
+        );
+    } else {
+        let failures = summary.failures.iter().take(MAX_DESCRIBED_SEEDS);
+        blocks.extend(failures.map(|result| failed_seed(args, result)));
+    }
+    blocks.push(counts("checks skipped", &summary.skipped));
+    blocks.extend(
+        summary
+            .checks()
+            .describe_coverage_gaps()
+            .into_iter()
+            .map(Block::text),
+    );
+    Block::details("the totals and the seeds", blocks)
+}
+
+fn totals(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
+    let results = super::describe_counts(summary.results, summary.failed);
+    let mut blocks = vec![Block::step("seeds", results)];
+    let failing = join(summary.failures.iter().map(|result| result.seed), " ");
+    blocks.extend((summary.failed > 0).then(|| Block::step("failing", failing)));
+    if !args.runs_upgrade_paths() {
+        let totals = [
+            (summary.events, "event"),
+            (summary.messages, "message"),
+            (summary.faults, "fault"),
+            (summary.simulated_us / 1_000_000, "simulated second"),
+        ];
+        blocks.push(Block::step(
+            "totals",
+            join(totals.map(|(count, unit)| counted(count, unit)), ", "),
+        ));
+    }
+    blocks.extend(FaultCounts::new(summary).block());
+    blocks.extend(summary.slowest.map(|(duration, seed)| {
+        Block::step(
+            "recovery",
+            format!(
+                "the slowest took {}, in seed {seed}",
+                Time::from_micros(duration)
+            ),
+        )
+    }));
+    blocks.push(Block::step("hash", format!("{:016x}", summary.hash())));
+    blocks
+}
+
+fn counts(heading: &str, counts: &Counts<String>) -> Block {
+    let rows = counts.iter().map(|(name, count)| {
+        [
+            name.clone(),
+            count.times.to_string(),
+            count.first_seed.to_string(),
+        ]
+    });
+    Table::new([heading, "seeds", "first seed"], rows).into()
+}
+
+fn failed_seed(args: &ExploreArgs, result: &SeedResult) -> Block {
+    let violations = result.violations.iter().map(|violation| {
+        let causes =
+            engine::judge::describe_stored_causes(violation.exit.as_deref(), &violation.known_bugs);
+        let causes = if args.has_jars() {
+            String::new()
+        } else {
+            format!("; {causes}")
+        };
+        Block::step(
+            format!("at {}", Time::from_micros(violation.at_us)),
+            format!("{violation}{causes}"),
+        )
+    });
+    summary::Summary::section(format!("seed {}", result.seed))
+        .with_all(violations)
+        .with(Block::step(
+            "generated",
+            campaign::standard_description(&result.description),
+        ))
+        .with(Block::step("hash", format!("{:016x}", result.hash)))
+        .with(Block::command("repeat", args.repeat_command(result.seed)))
+        .into()
+}
+
+/// The run of a single seed. The few steps of an upgrade path are shown at once, unless a failure has shown its own.
+pub(super) fn single_run(args: &ExploreArgs, replay: &Replay) -> Block {
+    let lines = replay.description.lines().map(|line| {
+        let updated = scenario::modernize_syntax(line);
+        Block::text(updated.as_deref().unwrap_or(line).trim())
+    });
+    if args.runs_upgrade_paths() {
+        let heading = format!("Seed {}, hash {:016x}", replay.seed, replay.hash);
+        summary::Summary::section(heading).with_all(lines).into()
+    } else {
+        Block::details("the commands of the run", lines)
+    }
+}
