@@ -44,6 +44,8 @@ pub struct ShrunkExpectation {
     pub runs: u64,
     /// Whether `scenario` is the original, because the search found nothing shorter.
     pub is_given: bool,
+    /// Whether the budget has left candidates untried.
+    pub is_cut_short: bool,
 }
 
 /// Shrinks the first failed expectation of a scenario, within `event_budget` events. `None` if there is none, or if an invariant
@@ -84,6 +86,7 @@ pub fn shrink_expectation(
         find_first,
         event_budget,
         runs: 1,
+        is_cut_short: false,
     };
     search.unroll(&scenario.lines);
     let is_reproduced = search.minimize().is_some();
@@ -102,6 +105,7 @@ pub fn shrink_expectation(
         commands_before,
         runs: search.runs,
         is_given: is_original,
+        is_cut_short: search.is_cut_short,
     }))
 }
 
@@ -207,6 +211,7 @@ struct Search<'a> {
     find_first: &'a FindFirst<'a>,
     event_budget: u64,
     runs: u64,
+    is_cut_short: bool,
 }
 
 impl Search<'_> {
@@ -280,7 +285,9 @@ impl Search<'_> {
         let cost = self.events + 100;
         let max_runs = usize::try_from(self.event_budget / cost).unwrap_or(usize::MAX);
         let indexes = (0..count).filter(|index| candidate(self, *index).is_some());
-        let indexes: Vec<usize> = indexes.take(max_runs).collect();
+        let mut indexes: Vec<usize> = indexes.collect();
+        self.is_cut_short |= indexes.len() > max_runs;
+        indexes.truncate(max_runs);
         let fails = |index: usize| {
             candidate(self, indexes[index])
                 .is_some_and(|candidate| self.reproduce(&candidate).is_some())

@@ -64,7 +64,10 @@ pub use shrink::{
 pub use signature::Signature;
 pub use sweep::{Sweep, SweepOutcome, SweepPoint, SweepRun};
 #[doc(hidden)]
-pub use {judge::ScenarioInputs, shrink::shrink_until, sweep::LostRequests, sweep::SweepTrial};
+pub use {
+    judge::ScenarioInputs, script::command_count, shrink::shrink_until,
+    shrink::shrink_within_budget, sweep::LostRequests, sweep::SweepTrial,
+};
 
 #[doc(hidden)]
 pub use crate::compat::{

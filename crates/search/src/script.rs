@@ -416,7 +416,7 @@ pub(super) fn only_prints_or_checks(command: &Command) -> bool {
 }
 
 /// Counts the commands of a scenario without unrolling `repeat`. Commands that only print or check are excluded.
-pub(super) fn command_count(scenario: &Scenario) -> usize {
+pub fn command_count(scenario: &Scenario) -> usize {
     let all = scenario.all_statements().into_iter();
     all.filter(|statement| !only_prints_or_checks(&statement.command.value))
         .count()

@@ -94,6 +94,18 @@ pub fn shrink_until(
     find_first: &FindFirst<'_>,
     event_budget: u64,
 ) -> Result<Option<ShrunkScenario>, Problem> {
+    let result = shrink_within_budget(scenario, filter, files, find_first, event_budget)?;
+    Ok(result.map(|(shrunk, _)| shrunk))
+}
+
+/// Like [`shrink_until`], but also returns whether the budget has left candidates untried. It fails if the scenario is invalid.
+pub fn shrink_within_budget(
+    scenario: &Scenario,
+    filter: ViolationFilter,
+    files: &InputFiles,
+    find_first: &FindFirst<'_>,
+    event_budget: u64,
+) -> Result<Option<(ShrunkScenario, bool)>, Problem> {
     let script = Script::of(scenario);
     let run_original = |version| {
         let trial = run(&script, (filter, u64::MAX, version), files)?;
@@ -131,6 +143,7 @@ pub fn shrink_until(
         find_first,
         event_budget,
         runs: 1,
+        is_cut_short: false,
     };
     search.minimize();
     let (script, runs) = (search.script, search.runs);
@@ -144,14 +157,15 @@ pub fn shrink_until(
             script.len(),
         )
     };
-    Ok(Some(ShrunkScenario {
+    let shrunk = ShrunkScenario {
         scenario,
         violation,
         commands_before,
         commands,
         runs,
         is_given: is_original,
-    }))
+    };
+    Ok(Some((shrunk, search.is_cut_short)))
 }
 
 #[derive(Debug)]
@@ -217,6 +231,8 @@ struct Search<'a> {
     find_first: &'a FindFirst<'a>,
     event_budget: u64,
     runs: u64,
+    /// Whether the budget has left candidates untried.
+    is_cut_short: bool,
 }
 
 impl Search<'_> {
@@ -251,7 +267,9 @@ impl Search<'_> {
     ) -> Option<usize> {
         // A passing run continues to its end, which takes about twice as many events.
         let cost = 2 * self.failing_run.events + 100;
-        let count = count.min(usize::try_from(self.event_budget / cost).unwrap_or(usize::MAX));
+        let max_runs = usize::try_from(self.event_budget / cost).unwrap_or(usize::MAX);
+        self.is_cut_short |= count > max_runs;
+        let count = count.min(max_runs);
         let (search, max_events) = (&*self, self.failing_run.events * 4 + 10_000);
         let fails = |at: usize| {
             let candidate = candidate(&search.script, at);
@@ -308,6 +326,7 @@ impl Search<'_> {
         for at in (0..self.script.len()).rev() {
             let max_events = self.failing_run.events;
             let Some(event_budget) = self.event_budget.checked_sub(max_events) else {
+                self.is_cut_short = true;
                 return;
             };
             self.event_budget = event_budget;

@@ -44,10 +44,10 @@ fn the_counterexample_fails_as_a_scenario_and_passes_without_the_bug() {
         "first-leader",
         &format!("--crashes 0 --drops 0 --timeouts 2 --write {file}"),
     );
-    output.assert_out(1, "this is KAFKA-20839");
+    output.assert_out(1, "KAFKA-20839");
     let is_violated = |options: &[&str]| {
-        let output = run_cli(&[&["run", &file], options].concat());
-        (output.out + &output.err).contains("BOOT-1 violated")
+        let output = run_cli(&[&["run", &file, "--json"], options].concat());
+        output.json()["scenarios"][0]["checks"]["BOOT-1"]["result"] == "failed"
     };
     assert!(is_violated(&[]) && !is_violated(&["--without", "KAFKA-20839"]));
 }
@@ -57,6 +57,6 @@ fn a_search_that_reaches_a_limit_is_incomplete() {
     for limit in ["--for 1ms", "--max-memory 1"] {
         let output = exhaust("state-3-three-voters", limit);
         output.assert_out(130, "incomplete");
-        assert!(!output.out.contains("no violation"), "{output:?}");
+        assert!(!output.out.contains("passed"), "{output:?}");
     }
 }

@@ -1,7 +1,9 @@
 //! `kraftsim exhaust`: tries every combination of a few faults (each is called a path), from the end of a scenario or from one of its lines.
 
+mod document;
 mod render;
 mod reproduce;
+mod results;
 mod start;
 
 use std::ops::ControlFlow;
@@ -16,24 +18,25 @@ use engine::playback::Options;
 use files::parsed::parse_with_files;
 use files::scenarios;
 use releases::Release;
-use search::exhaust::{Bounds, ExhaustiveSearch, Reductions, Start, StartError};
+use search::InputFiles;
+use search::exhaust::{Bounds, ExhaustiveSearch, Reductions, Start};
 use terminal::{CommandError, Console, Exit, catch_interrupt, progress_bar};
 
-use self::render::{Limit, ScenarioChanges, SearchSummary};
 use self::reproduce::Reproducer;
+use self::results::{Limit, ScenarioChanges, SearchSummary};
 use super::bench::process::peak_rss_bytes;
 use super::outcomes;
 use super::run::render::print_search_warnings;
 use crate::accept::AcceptArgs;
 use crate::output::{check_output_file, reject};
-use crate::output_args::OutputArgs;
+use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::{OverrideArgs, release_parser};
 
 const AFTER_HELP: &str = "\
 The scenario runs first; then the nodes that are down are started. From there, the search tries every path with at most the given \
 numbers of faults, those with the fewest first. A path ends when a controller is active and every node that can reach it has caught up, which must \
 happen within 60 s after its last fault, and again after one more record. All invariants and `never` lines are checked, and at the end of every path \
-the `expect` lines that end the scenario. The distinct outcomes are listed. With --from-line, the faults begin earlier, and the later \
+the `expect` lines that end the scenario. Each distinct problem is listed with its faults. With --from-line, the faults begin earlier, and the later \
 lines run on every path. docs/exhaustive-search.md explains the bounds. To try single faults over a whole scenario, use `kraftsim sweep`.\n\n\
 A power loss of a sole voter is outside the fault model: it advances its high watermark before it syncs, which violates LOG-1.\n\n\
 Exit status: 0 every path passed, is as expected, or hit only accepted known bugs; 1 another violation, or a line fails; 2 bad usage, or the search cannot start from \
@@ -148,8 +151,9 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         start::at_line(&source, &scenario, line)
     })?;
     let mut search = search_from(start, &options);
-    if let (Some(Err(StartError::Settled)), Some(line)) =
-        (&search, Start::at_last_change(&scenario))
+    if let Some(Err(reason)) = &search
+        && start == Start::End
+        && let Some(line) = start::fallback(&scenario, reason)
     {
         (start, search) = (line, search_from(line, &options));
     }
@@ -162,7 +166,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let mut search = match search {
         None => return Ok(Exit::Interrupted),
         Some(Ok(search)) => search,
-        Some(Err(reason)) => return start::refuse(console, (&source, &options), accepted, reason),
+        Some(Err(reason)) => return start::refuse(console, &reproducer, accepted, reason),
     };
     super::run::render::print_warnings(console, &source, &search.warnings)?;
     if args.no_reductions {
@@ -175,7 +179,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     summary.changes =
         ScenarioChanges::of(&search, &source.text, from_line, args.from_line.is_some());
     let expect_line = summary.changes.moved_lines.first().copied();
-    summary.rows = render::rows(&summary.results, &source.masked_text(), |end, commands| {
+    summary.rows = results::rows(&summary.results, &source.masked_text(), |end, commands| {
         reproducer.command(summary.results.scripts.get(end), (expect_line, commands))
     });
     let changes = outcomes::scenario_rule_changes(&source.text, &options);
@@ -184,26 +188,36 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     summary.unused_rules =
         unused_rules(args, (&search, &summary), additions, &jobs, search_without);
     outcomes::warn_unused_rules(console, &summary.unused_rules, "every path is")?;
-    let failing_text = reproducer.failing_text(&summary.results, expect_line)?;
+    output_results(args, &summary, (&reproducer, &inputs), console)
+}
+
+fn output_results(
+    args: &ExhaustArgs,
+    search: &SearchSummary,
+    (reproducer, inputs): (&Reproducer<'_>, &InputFiles),
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    let expect_line = search.changes.moved_lines.first().copied();
+    let failing_text = reproducer.failing_text(&search.results, expect_line)?;
     let written = args.write.as_deref().zip(failing_text);
-    let write_result = written.map(|(file, text)| reproducer.write(file, &text, &inputs));
-    let repeat_command = write_result
-        .as_ref()
-        .and_then(|result| result.as_deref().ok());
-    let format = args.output.format();
-    render::print(
-        console,
-        format,
-        (&source, args.bounds()),
-        &summary,
-        repeat_command,
-    )?;
+    let write_result = written.map(|(file, text)| reproducer.write(file, &text, inputs));
+    let failures = u64::from(search.results.counterexample.is_some()) + search.failed_path_count();
+    let exit = Exit::failed_if(failures).max(Exit::interrupted_if(search.limit.is_some()));
+    match args.output.format() {
+        OutputFormat::Json => {
+            let document = document::document((reproducer.source, args.bounds()), search);
+            files::json::print(console, &document)?;
+        }
+        OutputFormat::Text => {
+            let written = write_result
+                .as_ref()
+                .and_then(|result| result.as_deref().ok());
+            let summary = render::summary((search, args.bounds()), reproducer, written, exit);
+            console.print(&summary, args.output.detail())?;
+        }
+    }
     write_result.transpose()?;
-    let has_counterexample = summary.results.counterexample.is_some();
-    Ok(
-        Exit::failed_if(u64::from(has_counterexample) + summary.failed_path_count())
-            .max(Exit::interrupted_if(summary.limit.is_some())),
-    )
+    Ok(exit)
 }
 
 /// The ids of the rule changes that do not affect the search. `search_without(id)` builds the same search with that change reverted.

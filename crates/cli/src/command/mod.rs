@@ -12,6 +12,7 @@ pub mod exhaust;
 pub mod explain;
 pub mod explore;
 pub mod feature_dependencies;
+mod findings;
 pub mod format;
 pub mod info;
 pub mod inspect;

@@ -58,7 +58,9 @@ impl RerunArgs {
     /// Writes the options into the scenario text, so that a saved copy runs without them.
     pub(crate) fn apply(&self, mut source: ScenarioText) -> Result<ScenarioText, Diagnosis> {
         if let Some(commands) = &self.insert {
+            let original = source.text.clone();
             insertion::insert(&mut source, commands)?;
+            check_with_insertions(&source, &original)?;
         }
         let options = Options {
             wire: self.wire,
@@ -90,6 +92,37 @@ impl RerunArgs {
         }
         Ok(source)
     }
+}
+
+/// Fails if the scenario is invalid with the inserted commands. The error has the line number in `original`, the text of the file.
+fn check_with_insertions(source: &ScenarioText, original: &str) -> Result<(), Diagnosis> {
+    let checked =
+        scenario::parse(&source.text).and_then(|parsed| scenario::check(&parsed).map(drop));
+    let Err(problem) = checked else {
+        return Ok(());
+    };
+    let problem = problem.without_secrets(&source.text);
+    let index = problem.position(&source.text).line - 1;
+    // The lines of the file keep their order among the inserted ones.
+    let mut own = (1..).zip(original.lines()).peekable();
+    let numbers: Vec<Option<usize>> = (source.text.lines())
+        .map(|line| Some(own.next_if(|(_, text)| *text == line)?.0))
+        .collect();
+    let place = match numbers.get(index) {
+        Some(None) => "--insert".to_owned(),
+        Some(Some(number)) => format!("{}:{number}", source.name),
+        None => source.name.clone(),
+    };
+    let masked = source.masked_text();
+    let error = Diagnosis::new(problem.message)
+        .at(place)
+        .found(masked.lines().nth(index).unwrap_or_default());
+    Err(error.advice(
+        problem
+            .suggestion
+            .as_deref()
+            .unwrap_or("correct this command"),
+    ))
 }
 
 /// Replaces the `accept` lines by one with what they and `--accept` accept together.

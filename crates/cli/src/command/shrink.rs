@@ -1,6 +1,7 @@
 //! `kraftsim shrink`: reduces a failing scenario to the shortest one that fails in the same way.
 
 mod folder;
+mod render;
 mod result;
 mod shrinker;
 
@@ -8,8 +9,8 @@ use std::path::PathBuf;
 
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
-use engine::describe::{counted, escape_unprintable};
-use engine::judge::{Judgement, RunResult, Status};
+use engine::describe::shell;
+use engine::judge::Status;
 use engine::playback::Options;
 use files::json::Secrets;
 use files::new_folder::Access;
@@ -18,9 +19,8 @@ use files::scenarios::{ScenarioText, rebase_paths, write_new};
 use releases::Release;
 use scenario::without_secrets;
 use search::{DEFAULT_EVENT_BUDGET, ShrunkScenario};
-use serde::Serialize;
-use serde_json::Value;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use summary::{Block, Summary};
+use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 
 use self::result::{ShrinkResult, shrink, with_violation_comment};
 pub(crate) use self::shrinker::{Shrinker, filter_for};
@@ -104,7 +104,7 @@ pub(crate) fn run_with(
     jars_args::check_drivers(jar_releases.iter().copied())?;
     let shrunk = match shrunk {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
-        Ok(None) => return report_nothing_to_shrink(source, jar_releases, console),
+        Ok(None) => return report_nothing_to_shrink(args, source, jar_releases, console),
         Ok(Some(shrunk)) => shrunk,
         Err(problem) => return reject(console, &problem),
     };
@@ -116,9 +116,8 @@ pub(crate) fn run_with(
     let write_result = match &args.write {
         Some(path) => rebase_paths(&text, &source.path, path)
             .and_then(|text| write_new(path, &text, "--write"))
-            .inspect(|()| scenarios::access_for(&text).warn(path, console))
-            .map(|()| true),
-        None => Ok(false),
+            .inspect(|()| scenarios::access_for(&text).warn(path, console)),
+        None => Ok(()),
     };
     let interrupted = jobs.interrupted();
     let is_masked =
@@ -130,60 +129,56 @@ pub(crate) fn run_with(
     };
     match args.output.format() {
         OutputFormat::Json => {
-            let document = Document {
-                file: &source.name,
-                violation: &shrunk.violation,
-                commands_before: shrunk.commands_before,
-                commands: shrunk.commands,
-                runs: shrunk.runs,
-                is_unchanged: shrunk.is_unchanged,
-                interrupted,
-                scenario: &text,
-                expectation: shrunk.expectation.as_deref(),
-                known_bugs: &shrunk.bugs,
-                checks: super::checks::document(&shrunk.judgement.checks()),
-                known_bugs_hit: crate::accept::known_bugs_document(&shrunk.judgement.known_bugs()),
-                result: shrunk.judgement.result().name(),
-            };
+            let document = render::document(&source.name, &shrunk, &text, interrupted);
             files::json::print(console, &document)?;
         }
         OutputFormat::Text => {
             // If the file cannot be written, the scenario is printed, so that the result is not lost.
-            if !matches!(write_result, Ok(true)) {
+            let written = args.write.as_ref().filter(|_| write_result.is_ok());
+            let next = next_step(written, jar_releases, is_masked);
+            let summary = render::summary(&source.name, &shrunk, interrupted, next);
+            print_beside_scenario(&summary, args, console)?;
+            if written.is_none() {
+                writeln!(console.err)?;
                 write!(console.out, "{text}")?;
-                if is_masked {
-                    let note = "passwords are masked; --write and --show-secrets keep them";
-                    writeln!(console.err, "note: {note}")?;
-                }
             }
-            writeln!(console.err, "{}", summary(&shrunk, interrupted))?;
-            writeln!(console.err, "{}", shrunk.verdict)?;
-            print_known_bugs(&shrunk.judgement, console)?;
         }
     }
     write_result?;
     Ok(Exit::interrupted_if(interrupted))
 }
 
-#[derive(Serialize)]
-struct Document<'a> {
-    file: &'a str,
-    violation: &'a Value,
-    commands_before: usize,
-    commands: usize,
-    runs: u64,
-    #[serde(rename = "is_given")]
-    is_unchanged: bool,
-    interrupted: bool,
-    scenario: &'a str,
-    expectation: Option<&'a str>,
-    known_bugs: &'a [&'static str],
-    checks: super::checks::Document,
-    known_bugs_hit: Vec<crate::accept::KnownBugDocument>,
-    result: &'static str,
+/// What to do with the result, which is in the file `written` or else is printed.
+fn next_step(written: Option<&PathBuf>, jar_releases: &[Release], is_masked: bool) -> Block {
+    let flags = jars_args::binding_flags(jar_releases);
+    match written {
+        Some(file) => Block::command(
+            "repeat",
+            format!("kraftsim run {}{flags}", shell::path(file)),
+        ),
+        None if is_masked => Block::step(
+            "next",
+            "In the scenario below, passwords are masked; --write and --show-secrets keep them.",
+        ),
+        None => Block::step(
+            "next",
+            "`--write FILE` saves the scenario below, for `kraftsim run` or `kraftsim step`.",
+        ),
+    }
+}
+
+/// Prints to standard error, because standard output is for the scenario.
+fn print_beside_scenario(
+    summary: &Summary,
+    args: &ShrinkArgs,
+    console: &mut Console,
+) -> std::io::Result<()> {
+    let layout = Layout::new(Style::Plain).with_detail(args.output.detail());
+    write!(console.err, "{}", layout.summary(summary))
 }
 
 fn report_nothing_to_shrink(
+    args: &ShrinkArgs,
     source: &ScenarioText,
     jar_releases: &[Release],
     console: &mut Console,
@@ -193,53 +188,23 @@ fn report_nothing_to_shrink(
         &mut report,
         files::loader::Loader::for_scenario(&source.path),
     );
-    let outcome = report.outcome;
-    let reason = outcome.failures.first().map_or_else(
-        || match outcome.judgement.result() {
-            RunResult::KnownBug => "known bug, and accepted; --accept none shrinks it".to_owned(),
-            _ if outcome.judgement.with_status(Status::Warning).next().is_some() => {
-                "this version of the language only warns of what went wrong; --accept none shrinks a violation".to_owned()
-            }
-            _ => "no invariant is violated, and no expectation fails".to_owned(),
-        },
-        |first| {
-            format!(
-                "only a violation or a false expectation can be \
-                 shrunk, and this fails otherwise: {}",
-                first.message
-            )
-        },
-    );
-    writeln!(
-        console.err,
-        "{}: {}",
-        source.name,
-        escape_unprintable(&reason)
+    // As in a search, the transcript does not count.
+    report.outcome.ignore_transcript();
+    let judgement = report.outcome.judgement;
+    print_beside_scenario(
+        &render::nothing_to_shrink(&source.name, &judgement),
+        args,
+        console,
     )?;
-    print_known_bugs(&outcome.judgement, console)?;
-    Ok(Exit::Failed)
-}
-
-fn print_known_bugs(judgement: &Judgement, console: &mut Console) -> std::io::Result<()> {
-    let lines = crate::accept::known_bug_lines(&judgement.known_bugs());
-    lines
-        .iter()
-        .try_for_each(|line| writeln!(console.err, "{line}"))
-}
-
-fn summary(shrunk: &ShrinkResult, interrupted: bool) -> String {
-    let before = counted(shrunk.commands_before as u64, "command");
-    let line = if shrunk.is_unchanged {
-        format!("nothing shorter was found, so this is the given scenario with its {before}")
-    } else {
-        format!("{before} became {}", shrunk.commands)
-    };
-    let runs = counted(shrunk.runs, "run");
-    match (interrupted, shrunk.is_unchanged) {
-        (true, _) => format!("{line}; the search was interrupted"),
-        (false, true) => format!("{line}, after {runs}; a larger --effort tries more"),
-        (false, false) => format!("{line}, after {runs}"),
+    if args.output.format() == OutputFormat::Json {
+        let result = ShrinkResult::without_failure(&report.scenario, judgement);
+        let text = without_secrets(&result.text);
+        files::json::print(
+            console,
+            &render::document(&source.name, &result, &text, false),
+        )?;
     }
+    Ok(Exit::Failed)
 }
 
 /// Prepends a comment about the violation to the shrunk scenario, and runs it. `causes` are the known bugs behind that violation.

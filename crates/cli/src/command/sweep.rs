@@ -20,14 +20,14 @@ use files::scenarios::{ScenarioText, rebase_paths};
 use releases::Release;
 use scenario::Scenario;
 use scenario::action::Declaration;
-use search::{Sweep, SweepOutcome, SweepPoint};
+use search::{Sweep, SweepPoint};
 use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt};
 
 use self::results::{Group, Results};
 use super::outcomes;
 use super::run::report::{RunReport, reproducer, with_text};
 use super::run::{self, html};
-use crate::accept::{AcceptArgs, known_bug_lines};
+use crate::accept::AcceptArgs;
 use crate::builds::Builds;
 use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -36,10 +36,10 @@ use crate::release_args::{OverrideArgs, release_or_jars_parser};
 const AFTER_HELP: &str = "\
 Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. After \
 the last line, the run continues until the cluster has recovered. A cluster or a node that stays down fails, unless it does so without \
-the fault too. A request that loses its response to the fault is no failure: such runs have the row `not acknowledged`, which lists the \
+the fault too. A request that loses its response to the fault is no failure: the summary lists the \
 lines that depend on the request and were not judged. The transcript (the `|` lines) is not checked, because a fault changes it.\n\n\
-Runs with the same result and the same known causes share a row, and the rarest failure comes last. Each failure is followed by its \
-first run, and by the command that repeats it. To try combinations of faults in one short phase, use `kraftsim exhaust`.\n\n\
+Each distinct problem is listed once, the most severe first, with the first fault that \
+triggers it and the command that repeats that run. To try combinations of faults in one short phase, use `kraftsim exhaust`.\n\n\
 Exit status: 0 every run, also the one without a fault, passed, is as expected, or hit only accepted known bugs; 1 some did not, or \
 there is no fault to try; 2 the scenario cannot \
 be read, or bad usage; 130 interrupted.";
@@ -129,8 +129,8 @@ pub(crate) fn run_with(
         Some(SweepKind::Losses) => matches!(point, SweepPoint::Loss { .. }),
     };
     let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_selected).collect();
-    let mut results = Results::compute((&source, &scenario), jar_releases, &sweep, &points, &jobs);
-    results.accept_flag = args.accept.flag();
+    let flags = (jar_releases, args.accept.flag());
+    let results = Results::compute((&source, &scenario), flags, &sweep, &points, &jobs);
     builds.check()?;
     builds.print_notes(console)?;
     run::render::print_search_warnings(
@@ -152,7 +152,7 @@ fn output_results(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let (source, sweep) = (results.source, results.sweep);
-    let is_interrupted = results.run_count() < results.planned;
+    let is_interrupted = results.counts().total() < results.planned;
     let has_failed = results.planned == 0
         || !sweep.judgement.passed()
         || results.groups.iter().any(Group::has_failed);
@@ -164,21 +164,14 @@ fn output_results(
     if args.write.is_some() && has_failed {
         builds.print_rerun_hint(console)?;
     }
+    let summary = render::summary(results, &unused_rules, exit);
     let save_result = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(source, results.jar_releases, sweep, &results.groups)?;
-        let details = Vec::from_iter(results.failure_without_fault());
-        let mut html_options = html::HtmlOptions {
+        let html_options = html::HtmlOptions {
             command_line: Some(&console.typed),
             secrets,
-            ..html::HtmlOptions::for_search(
-                (exit, results.result()),
-                details,
-                &results.outcomes.checks,
-            )
+            ..html::HtmlOptions::answering(&summary)
         };
-        html_options
-            .notes
-            .extend(known_bug_lines(&results.known_bugs));
         html_options
             .save(file, &reports)
             .map(|access| access.warn(file, console))
@@ -189,8 +182,7 @@ fn output_results(
             files::json::print(console, &document)?;
         }
         OutputFormat::Text => {
-            outcomes::print_unused(console, &unused_rules)?;
-            render::print(console, results)?;
+            console.print(&summary, args.output.detail())?;
             builds.print_limitations(console)?;
         }
     }
@@ -231,13 +223,13 @@ fn reports(
     sweep: &Sweep<'_>,
     groups: &[Group<'_>],
 ) -> Result<Vec<RunReport>, Diagnosis> {
-    let has_run = |group: &&Group<'_>| !matches!(group.trial.run.outcome(), SweepOutcome::Stuck(_));
-    let reports = groups.iter().filter(has_run).map(|group| {
+    let reports = groups.iter().filter(|group| group.has_run()).map(|group| {
         let title = Declaration::Title(escape_unprintable(&group.description()).into_owned());
         let scenario = without_title_and_output(&group.trial.scenario.to_string());
         let text = format!(
             "# {}. Number of runs that end like this: {}.\n{title}\n{scenario}",
-            group.first_fault, group.count
+            group.first_fault,
+            group.results.total()
         );
         let options = Options {
             release: sweep.options().release,

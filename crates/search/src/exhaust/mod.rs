@@ -24,7 +24,7 @@ mod walk;
 
 pub use bounds::Bounds;
 pub use exhaustion::ExhaustiveSearch;
-pub use result::{Counterexample, LostResponses, PathEnd, PathScript, SearchResult};
+pub use result::{Counterexample, LostResponses, PathEnd, PathExample, PathScript, SearchResult};
 pub use start::{Start, StartError};
 pub use walk::Reductions;
 

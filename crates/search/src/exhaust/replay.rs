@@ -430,23 +430,21 @@ impl Task<'_> {
         if end.violated.is_none() {
             path.forget_final_checks();
         }
-        result
-            .scripts
-            .entry(end.clone())
-            .or_insert_with(|| path.script());
+        let deviations = || faults.iter().map(Fault::timed_command).collect();
         result.add_path(
             (judgement, judgement.result()),
             (end, outcome.hash_with_files),
-            || path.commands(),
+            || (deviations(), path.commands(), Some(path.script())),
         );
         if let Some(failure) = judgement.first_failure() {
             result.add_counterexample(Counterexample {
                 violation: failure.violation.clone(),
                 causes: failure.causes.clone().unwrap_or_default(),
                 commands: path.commands(),
-                deviations: faults.iter().map(Fault::timed_command).collect(),
+                deviations: deviations(),
                 hash: outcome.hash,
                 script: Some(path.script()),
+                judgement: judgement.clone(),
             });
         }
     }

@@ -59,6 +59,23 @@ pub struct Counterexample {
     pub hash: u64,
     /// The whole path, if the search begins before the end of the scenario.
     pub script: Option<PathScript>,
+    /// The verdict on the path.
+    #[doc(hidden)]
+    pub judgement: Judgement,
+}
+
+/// The first of the paths that end in the same way and hit the same known bugs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+#[non_exhaustive]
+pub struct PathExample {
+    /// The number of such paths.
+    pub count: u64,
+    pub judgement: Judgement,
+    /// As in [`Counterexample`].
+    pub deviations: Vec<Command>,
+    pub commands: Vec<Command>,
+    pub script: Option<PathScript>,
 }
 
 /// How a path ended. [`SearchResult::outcomes`] groups paths by this value.
@@ -110,6 +127,9 @@ pub struct SearchResult {
     pub failed_unacknowledged: LostResponses,
     /// Number of paths on which a line of the scenario has waited for the recovery from a fault.
     pub waiting_paths: u64,
+    /// An example for each outcome and each set of known bugs.
+    #[doc(hidden)]
+    pub examples: BTreeMap<(PathEnd, Vec<String>), PathExample>,
 }
 
 impl SearchResult {
@@ -134,6 +154,13 @@ impl SearchResult {
         for (end, script) in other.scripts {
             self.scripts.entry(end).or_insert(script);
         }
+        for (key, example) in other.examples {
+            let count = example.count;
+            let entry = self.examples.entry(key);
+            entry
+                .and_modify(|known| known.count += count)
+                .or_insert(example);
+        }
         self.known_bugs.merge(&other.known_bugs);
         self.unacknowledged.merge(other.unacknowledged);
         self.failed_unacknowledged
@@ -154,12 +181,12 @@ impl SearchResult {
         self.counterexample = candidates.min_by_key(|example| example.violation.at);
     }
 
-    /// Adds a finished path. `commands` is called only for the first path with this `end`.
+    /// Adds a finished path. `describe` returns its deviations, commands and script, and is called only if the path becomes an example.
     pub(super) fn add_path(
         &mut self,
         (judgement, result): (&Judgement, RunResult),
         (end, hash): (PathEnd, u64),
-        commands: impl FnOnce() -> Vec<Command>,
+        describe: impl FnOnce() -> (Vec<Command>, Vec<Command>, Option<PathScript>),
     ) {
         self.checks.merge(judgement.checks());
         for warning in judgement.warnings() {
@@ -168,11 +195,30 @@ impl SearchResult {
                 .or_insert_with(|| warning.clone());
         }
         *self.results.entry(result).or_default() += 1;
-        self.known_bugs.merge(&judgement.known_bugs());
-        self.outcomes
-            .entry(end)
-            .or_insert_with(|| (0, commands()))
-            .0 += 1;
+        let bugs = judgement.known_bugs();
+        self.known_bugs.merge(&bugs);
+        let names = bugs.iter().map(|(name, _)| name.to_owned()).collect();
+        let example = self
+            .examples
+            .entry((end.clone(), names))
+            .or_insert_with(|| {
+                let (deviations, commands, script) = describe();
+                PathExample {
+                    count: 0,
+                    judgement: judgement.clone(),
+                    deviations,
+                    commands,
+                    script,
+                }
+            });
+        example.count += 1;
+        if let Some(script) = &example.script {
+            self.scripts
+                .entry(end.clone())
+                .or_insert_with(|| script.clone());
+        }
+        let outcome = self.outcomes.entry(end);
+        outcome.or_insert_with(|| (0, example.commands.clone())).0 += 1;
         self.hash = self.hash.wrapping_add(hash);
         self.paths += 1;
     }

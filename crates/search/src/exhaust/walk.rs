@@ -247,7 +247,8 @@ impl Walk<'_> {
     }
 
     /// Adds a finished path to the results. If it has no violation, only its first `script_length` commands are kept.
-    fn record_path(&mut self, cluster: &Cluster, judgement: &Judgement, script_length: usize) {
+    fn record_path(&mut self, state: &State, judgement: &Judgement, script_length: usize) {
+        let cluster = &state.cluster;
         let bootstrap = cluster.run.observer().bootstrap_outcome();
         let end = PathEnd::of(judgement, bootstrap, self.expectations);
         let (result, length) = match end.violated {
@@ -265,14 +266,14 @@ impl Walk<'_> {
             let lost: Vec<_> = requests.map(|request| request.span.clone()).collect();
             self.result.failed_unacknowledged.add_path(&lost, &[]);
         }
-        let commands = || {
+        let describe = || {
             let (mut commands, _) = cluster.clone().into_script();
             commands.truncate(length);
-            commands
+            (state.deviations.clone(), commands, None)
         };
         let hash = cluster.run.hash_with_files();
         self.result
-            .add_path((judgement, result), (end, hash), commands);
+            .add_path((judgement, result), (end, hash), describe);
     }
 
     /// Asserts that the cluster has settled by `deadline`, and records the elapsed time in the script.
@@ -348,18 +349,18 @@ impl Walk<'_> {
             .pending_checks
             .judge(&state.cluster.run, AddedFaults::MayLoseRequests);
         state.attribute(self.inputs, &mut self.causes, &mut judgement);
-        let cluster = state.cluster;
         if state.budget.total == 0 {
-            self.record_path(&cluster, &judgement, script_length);
+            self.record_path(&state, &judgement, script_length);
         }
         if let Some(failure) = judgement.first_failure() {
             self.result.add_counterexample(Counterexample {
                 violation: failure.violation.clone(),
                 causes: failure.causes.clone().unwrap_or_default(),
-                hash: cluster.run.hash(),
-                commands: cluster.into_script().0,
+                hash: state.cluster.run.hash(),
+                commands: state.cluster.into_script().0,
                 deviations: state.deviations,
                 script: None,
+                judgement: judgement.clone(),
             });
         }
     }

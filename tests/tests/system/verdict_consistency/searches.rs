@@ -99,6 +99,59 @@ fn a_scenario_that_fails_by_itself_fails_the_search() {
 }
 
 #[test]
+fn a_scenario_that_expects_a_violation_is_searched_from_its_last_change() {
+    let text = format!("{LOSES_USER}run until stable\nexpect violation BOOT-4\n");
+    let (status, report) = exhaust(&text, "--crashes 0");
+    assert_eq!(
+        (status, json!([report["from_line"], report["verdict"]])),
+        (0, json!([4, "as-expected"]))
+    );
+}
+
+#[test]
+fn a_permitted_exit_violates_no_invariant() {
+    let text = "version 3\nrelease 3.9.2\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nroll to 4.0.1\n\
+        admin upgrade-feature metadata.version 4.0-IV3\nrestart 2 on 3.9.2\n";
+    let (status, report) = exhaust(text, "--crashes 0");
+    assert_eq!(
+        (status, &report["outcomes"][0]["failures"]),
+        (1, &json!(["unexpected exit"]))
+    );
+}
+
+#[test]
+fn shrink_prints_a_document_if_nothing_fails() {
+    let (status, report) = ScenarioFile::new(ONE_VOTER).run_json("shrink");
+    assert_eq!(
+        (
+            status,
+            json!([report["result"], report["violation"], report["is_given"]])
+        ),
+        (1, json!(["passed", null, true]))
+    );
+}
+
+#[test]
+fn shrink_says_whether_more_effort_could_help() {
+    let file = ScenarioFile::new(&format!("{ONE_VOTER}expect scram-user bob\n"));
+    for (command, expected) in [("shrink", false), ("shrink --effort 0", true)] {
+        assert_eq!(
+            file.run_json(command).1["effort_exhausted"],
+            expected,
+            "{command}"
+        );
+    }
+}
+
+#[test]
+fn inserted_commands_do_not_shift_the_line_of_an_error() {
+    let file = ScenarioFile::new(&format!("{ONE_VOTER}no such command\n"));
+    let path = file.folder.arg("input.scenario");
+    let output = kraftsim_tests::cli::run_cli(&["shrink", &path, "--insert", "5:run 1s; run 2s"]);
+    output.assert_err(2, "input.scenario:6");
+}
+
+#[test]
 fn a_line_without_a_command_is_bad_usage() {
     let text = format!("{ONE_VOTER}\n# A comment.\nrepeat 2\n  restart 1\nend\nrun until stable\n");
     assert_eq!(exhaust(&text, "--crashes 0 --from-line 8").0, 0);

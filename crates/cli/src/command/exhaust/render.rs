@@ -1,176 +1,199 @@
-//! Prints the result of an exhaustive search as text or JSON. A path is one combination of faults.
+//! The answer of an exhaustive search. A path is one combination of faults.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::io;
-
-use engine::describe::{counted, escape_unprintable};
-use engine::judge::{RunResult, describe_causes_of};
-use files::scenarios::ScenarioText;
+use engine::describe::{counted, nodes};
+use engine::judge::RunResult;
 use records::NodeId;
-use scenario::{Command, LineColumn};
-use search::exhaust::{
-    Bounds, Counterexample, ExhaustiveSearch, LostResponses, PathEnd, SearchResult,
-};
-use serde::Serialize;
-use serde_json::Value;
-use terminal::console::Tone;
-use terminal::{CommandError, Console};
+use scenario::action::{Declaration, MachineAction, MessageFault, NetworkAction, ProcessAction};
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, Scenario};
+use search::exhaust::Bounds;
+use summary::{Block, Summary};
+use terminal::Exit;
 
-use crate::accept::{KnownBugDocument, describe_results, known_bug_lines, known_bugs_document};
-use crate::command::checks;
-use crate::command::outcomes::{self, Row};
-use crate::output::{print_line, strings};
-use crate::output_args::OutputFormat;
+use super::reproduce::Reproducer;
+use super::results::{Limit, ScenarioChanges, SearchSummary, line_numbers};
+use crate::accept::describe_results;
+use crate::command::findings::{Answer, Finding, Findings, Trigger, line_list, lost_responses};
 
-/// The limit that stopped a search before all its paths had run.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Limit {
-    Time,
-    Memory,
-    Signal,
-}
-
-impl Limit {
-    fn reason(self) -> &'static str {
-        [
-            "the time limit of --for was reached",
-            "the memory limit of --max-memory was reached",
-            "a signal was received",
-        ][self as usize]
-    }
-
-    fn name(self) -> &'static str {
-        ["time", "memory", "signal"][self as usize]
-    }
-}
-
-/// How the search differs from a run of the scenario.
-#[derive(Default, Serialize)]
-pub(super) struct ScenarioChanges {
-    started_nodes: Vec<i32>,
-    /// The line numbers of the `expect` lines that are checked at the end of every path.
-    pub(super) moved_lines: Vec<usize>,
-    partitioned: bool,
-    /// The line at which the faults begin; `None` for the end of the scenario.
-    from_line: Option<usize>,
-    #[serde(skip)]
-    is_line_chosen: bool,
-    #[serde(rename = "unreached_without_fault")]
-    unmet_liveness_property: Option<&'static str>,
-}
-
-impl ScenarioChanges {
-    pub(super) fn of(
-        search: &ExhaustiveSearch,
-        text: &str,
-        from_line: Option<usize>,
-        is_line_chosen: bool,
-    ) -> Self {
-        let expectations = search.expectations.iter();
-        ScenarioChanges {
-            started_nodes: search.started.iter().map(|id| id.0).collect(),
-            moved_lines: expectations
-                .map(|expectation| LineColumn::from_offset(text, expectation.span.start).line)
-                .collect(),
-            partitioned: search.is_partitioned(),
-            from_line,
-            is_line_chosen,
-            unmet_liveness_property: search.unmet_liveness_property(),
+/// `written` is the command that runs the file of `--write`.
+pub(super) fn summary(
+    (search, bounds): (&SearchSummary, Bounds),
+    reproducer: &Reproducer<'_>,
+    written: Option<&str>,
+    exit: Exit,
+) -> Summary {
+    let (results, findings) = (&search.results, findings(search, reproducer));
+    let answer = Answer {
+        file: &reproducer.source.name,
+        noun: "path",
+        result: results.result(),
+        exit,
+        findings: &findings,
+        known_bugs: &results.known_bugs,
+        checks: &results.checks,
+        outcomes: &search.rows,
+        unused_rules: &search.unused_rules,
+        unmet_liveness: search.changes.unmet_liveness_property,
+    };
+    let mut summary = answer.summary(&verdict(search, &findings, bounds), &|_| None);
+    if let Some(limit) = search.limit {
+        if exit == Exit::Interrupted {
+            "incomplete".clone_into(&mut summary.label);
         }
+        summary.blocks.splice(0..0, coverage(search, limit));
     }
-
-    fn describe(&self) -> Vec<String> {
-        let mut notes = Vec::new();
-        notes.extend(self.from_line.map(|line| {
-            let reason = if self.is_line_chosen {
-                ""
-            } else {
-                ", the last line that changes something, because the cluster has settled at the end; --from-line chooses another"
-            };
-            format!("the faults begin at line {line}{reason}")
-        }));
-        if !self.started_nodes.is_empty() {
-            let ids: Vec<NodeId> = self.started_nodes.iter().copied().map(NodeId).collect();
-            notes.push(format!(
-                "started by the search: {}, which the scenario leaves down",
-                engine::describe::nodes(&ids)
-            ));
-        }
-        if !self.moved_lines.is_empty() {
-            let lines = line_list(&self.moved_lines);
-            notes.push(format!(
-                "moved to the end of every path: `expect` in {lines}"
-            ));
-        }
-        if self.partitioned {
-            notes.push("not awaited: the nodes that the scenario leaves paused, or cut off from the leader".to_owned());
-        }
-        notes.extend(self.unmet_liveness_property.map(|id| {
-            format!(
-                "the cluster does not recover even without a fault ({id}), so that is not checked"
-            )
-        }));
-        notes
-    }
+    summary
+        .blocks
+        .splice(0..0, fault_model_warning(search, reproducer.scenario));
+    summary
+        .with_all(written.map(|command| Block::command("written", command)))
+        .with_all(excuses(search, &reproducer.source.text))
+        .with(changes(&search.changes))
+        .with(Block::details("bounds and counts", details(search, bounds)))
 }
 
-fn line_list(lines: &[usize]) -> String {
-    let noun = if lines.len() == 1 { "line" } else { "lines" };
-    format!("{noun} {}", strings(lines).join(", "))
-}
-
-fn line_numbers(text: &str, positions: &BTreeSet<usize>) -> Vec<usize> {
-    let line = |position: &usize| LineColumn::from_offset(text, *position).line;
-    positions.iter().map(line).collect()
-}
-
-#[derive(Default)]
-pub(super) struct SearchSummary {
-    pub(super) changes: ScenarioChanges,
-    /// One table row for each distinct final state.
-    pub(super) rows: Vec<Row>,
-    /// The ids of the behaviour overrides (such as `--rule`) that affected no path.
-    pub(super) unused_rules: Vec<String>,
-    pub(super) results: SearchResult,
-    /// All paths with at most this many faults have run without a violation. `None` if not even the fault-free path has.
-    pub(super) complete_depth: Option<u32>,
-    pub(super) limit: Option<Limit>,
-}
-
-impl SearchSummary {
-    pub(super) fn failed_path_count(&self) -> u64 {
-        let failed = self
-            .results
-            .outcomes
-            .iter()
-            .filter(|(state, _)| !state.failed_lines.is_empty());
-        failed.map(|(_, (count, _))| count).sum()
-    }
-}
-
-pub(super) fn rows(
-    results: &SearchResult,
-    scenario_text: &str,
-    repeat_command: impl Fn(&PathEnd, &[Command]) -> String,
-) -> Vec<Row> {
-    let rows = results.outcomes.iter().map(|(state, (count, commands))| {
-        let failures = state
-            .failed_lines
-            .iter()
-            .map(|(start, end)| format!("fails `{}`", &scenario_text[*start..*end]));
-        Row {
-            outcome: state.outcome.clone(),
-            count: *count,
-            failures: failures
-                .chain(state.violated.map(|id| format!("violates {id}")))
-                .collect(),
-            repeat_command: repeat_command(state, commands),
-        }
+fn findings(search: &SearchSummary, reproducer: &Reproducer<'_>) -> Findings {
+    let expect_line = search.changes.moved_lines.first().copied();
+    let examples = search.results.examples.values();
+    let examples = examples.map(|path| {
+        (
+            &path.deviations,
+            &path.commands,
+            &path.script,
+            &path.judgement,
+            path.count,
+        )
     });
-    outcomes::most_frequent_first(rows.collect())
+    // The counterexample is among the counted paths already.
+    let first = search.results.counterexample.iter();
+    let first = first.map(|path| {
+        (
+            &path.deviations,
+            &path.commands,
+            &path.script,
+            &path.judgement,
+            0,
+        )
+    });
+    let mut paths: Vec<_> = first.chain(examples).collect();
+    paths.sort_by_key(|(faults, ..)| faults.len());
+    let mut findings = Findings::default();
+    for (faults, commands, script, judgement, count) in paths {
+        let found = Finding::all_of(judgement, (reproducer.source, reproducer.scenario));
+        findings.add(found, count, || Trigger {
+            faults: faults.iter().map(describe_fault).collect(),
+            repeat_command: if commands.is_empty() {
+                reproducer.plain_command()
+            } else {
+                reproducer.command(script.as_ref(), (expect_line, commands))
+            },
+        });
+    }
+    findings
 }
 
-fn bounds_text(bounds: Bounds) -> String {
+/// A sole voter advances its high watermark before it syncs, so its counterexample need not be a bug.
+fn fault_model_warning(search: &SearchSummary, scenario: &Scenario) -> Option<Block> {
+    let has_sole_voter = scenario.statements().any(|statement| {
+        matches!(&statement.command.value, Command::Declaration(Declaration::Controllers(ids)) if ids.len() == 1)
+    });
+    let has_power_loss = search
+        .results
+        .counterexample
+        .as_ref()?
+        .deviations
+        .iter()
+        .any(|fault| {
+            matches!(
+                fault.deferred(),
+                Some(Command::Action(Action::Process(
+                    ProcessAction::LoseUnsynced(..)
+                )))
+            )
+        });
+    let text =
+        "a sole voter commits before it syncs, so a power loss can cost records. Use three voters.";
+    (has_sole_voter && has_power_loss).then(|| Block::warning(text))
+}
+
+fn describe_fault(command: &Command) -> String {
+    let Command::Timing(Timing::At(at, inner)) = command else {
+        return command.to_string();
+    };
+    let Command::Action(action) = &**inner else {
+        return command.to_string();
+    };
+    let before = |nth: Option<u32>| match nth {
+        None => format!("at {at}"),
+        Some(1) => format!("before its next disk operation after {at}"),
+        Some(nth) => format!("before disk operation {nth} after {at}"),
+    };
+    match action {
+        Action::Process(ProcessAction::Crash(node)) => format!("node {node} crashes at {at}"),
+        Action::Process(ProcessAction::CrashAt(node, point)) => {
+            format!("node {node} crashes {}", before(Some(point.nth)))
+        }
+        Action::Process(ProcessAction::LoseUnsynced(node, loss)) => {
+            format!(
+                "node {node} loses power {}",
+                before(loss.at.as_ref().map(|point| point.nth))
+            )
+        }
+        Action::Machine(MachineAction::Clock(node, _)) => {
+            format!("node {node} times out early at {at}")
+        }
+        Action::Network(NetworkAction::Single {
+            fate,
+            kind,
+            link: Some(link),
+            ..
+        }) => {
+            let fate = if *fate == MessageFault::Dropped {
+                "lost"
+            } else {
+                "delayed"
+            };
+            format!("the {} from node {link} after {at} is {fate}", kind.name())
+        }
+        _ => command.to_string(),
+    }
+}
+
+/// What follows the file's name in the headline.
+fn verdict(search: &SearchSummary, findings: &Findings, bounds: Bounds) -> String {
+    let results = &search.results;
+    let paths = counted(results.paths, "path");
+    let limit = search.limit.map(|limit| match limit {
+        Limit::Time => "ran out of time",
+        Limit::Memory => "ran out of memory",
+        Limit::Signal => "was interrupted",
+    });
+    let scope = match limit {
+        None => format!("{paths} with {}", fault_bounds(bounds)),
+        Some(limit) => format!("{paths}; then the search {limit}"),
+    };
+    let bugs = results.results.get(&RunResult::KnownBug);
+    match (&results.counterexample, search.failed_path_count(), bugs) {
+        (Some(example), ..)
+            if !example.deviations.is_empty() && !findings.fails_without_fault() =>
+        {
+            format!(
+                " fails with {}; the search stopped there, after {}",
+                counted(example.deviations.len() as u64, "fault"),
+                counted(results.paths, "path")
+            )
+        }
+        _ if findings.fails_without_fault() => " fails even without a fault".to_owned(),
+        (_, 0, None) => match limit {
+            None => format!(": no failure in {scope}"),
+            Some(limit) => format!(": the search {limit} after {paths}, with no failure so far"),
+        },
+        (_, 0, Some(bugs)) => format!(" hits a known bug in {bugs} of {scope}"),
+        (_, failed, _) => format!(" fails in {failed} of {scope}"),
+    }
+}
+
+fn fault_bounds(bounds: Bounds) -> String {
     let counts = [
         (bounds.crashes, "crash", "crashes"),
         (bounds.power_losses, "power loss", "power losses"),
@@ -178,256 +201,115 @@ fn bounds_text(bounds: Bounds) -> String {
         (bounds.reorderings, "reordering", "reorderings"),
         (bounds.timeouts, "early timeout", "early timeouts"),
     ];
-    let counts = counts.map(|(count, singular, plural)| {
-        format!("{count} {}", if count == 1 { singular } else { plural })
-    });
-    let window = Some(bounds.window)
-        .filter(|window| window.as_micros() > 0)
-        .map(|window| format!(", and for at least {}", window.format_with_unit()));
-    format!(
-        "{}; restarts after {}; until the cluster has settled{}",
-        counts.join(", "),
-        bounds.restart_after.format_with_unit(),
-        window.unwrap_or_default()
-    )
-}
-
-#[derive(Serialize)]
-struct BoundsDocument {
-    crashes: u32,
-    power_losses: u32,
-    drops: u32,
-    reorderings: u32,
-    timeouts: u32,
-    restart_after_us: u64,
-    window_us: u64,
-}
-
-#[derive(Serialize)]
-struct CounterexampleDocument<'a> {
-    violation: Value,
-    known_bugs: &'a [&'a str],
-    faults: Vec<String>,
-    commands: Vec<String>,
-}
-
-#[derive(Serialize)]
-struct Document<'a> {
-    file: &'a str,
-    result: &'static str,
-    bounds: BoundsDocument,
-    #[serde(flatten)]
-    changes: &'a ScenarioChanges,
-    states: u64,
-    paths: u64,
-    pruned: u64,
-    outcomes: &'a [Row],
-    rules_not_consulted: &'a [String],
-    checks: checks::Document,
-    limit: Option<&'static str>,
-    complete_up_to_faults: Option<u32>,
-    counterexample: Option<CounterexampleDocument<'a>>,
-    /// The worst result of any path. The released key `result` says only whether something fails the search.
-    verdict: &'static str,
-    results: BTreeMap<&'static str, u64>,
-    known_bugs_hit: Vec<KnownBugDocument>,
-    paths_with_added_wait: u64,
-    unacknowledged_paths: u64,
-    unacknowledged_lines: Vec<usize>,
-    unjudged_lines: Vec<usize>,
-}
-
-fn document<'a>(
-    (source, bounds): (&'a ScenarioText, Bounds),
-    summary: &'a SearchSummary,
-) -> Document<'a> {
-    let results = &summary.results;
-    let counterexample = &results.counterexample;
-    Document {
-        file: &source.name,
-        result: match (counterexample, summary.limit) {
-            (Some(_), _) => "violation",
-            (None, _) if summary.failed_path_count() > 0 => "expectation-failed",
-            (None, Some(_)) => "incomplete",
-            (None, None) => "no-violation",
-        },
-        bounds: BoundsDocument {
-            crashes: bounds.crashes,
-            power_losses: bounds.power_losses,
-            drops: bounds.drops,
-            reorderings: bounds.reorderings,
-            timeouts: bounds.timeouts,
-            restart_after_us: bounds.restart_after.as_micros(),
-            window_us: bounds.window.as_micros(),
-        },
-        changes: &summary.changes,
-        states: results.states,
-        paths: results.paths,
-        pruned: results.pruned,
-        outcomes: &summary.rows,
-        rules_not_consulted: &summary.unused_rules,
-        checks: checks::document(&summary.results.checks),
-        limit: summary.limit.map(Limit::name),
-        complete_up_to_faults: summary.complete_depth,
-        counterexample: counterexample
-            .as_ref()
-            .map(|example| CounterexampleDocument {
-                violation: files::json::violation(&example.violation),
-                known_bugs: &example.causes,
-                faults: strings(&example.deviations),
-                commands: strings(&example.commands),
-            }),
-        verdict: results.result().name(),
-        results: results
-            .results
-            .iter()
-            .map(|(result, count)| (result.name(), *count))
-            .collect(),
-        known_bugs_hit: known_bugs_document(&results.known_bugs),
-        paths_with_added_wait: results.waiting_paths,
-        unacknowledged_paths: results.unacknowledged.paths,
-        unacknowledged_lines: line_numbers(&source.text, &results.unacknowledged.requests),
-        unjudged_lines: line_numbers(&source.text, &results.unacknowledged.unjudged),
+    let allowed = counts.into_iter().filter(|(count, ..)| *count > 0);
+    let allowed = allowed
+        .map(|(count, one, many)| format!("{count} {}", if count == 1 { one } else { many }));
+    match allowed.collect::<Vec<_>>().join(" and ") {
+        none if none.is_empty() => "no fault".to_owned(),
+        faults => format!("up to {faults}"),
     }
 }
 
-/// Prints the result. `repeat_command` runs the written scenario.
-pub(super) fn print(
-    console: &mut Console,
-    format: OutputFormat,
-    (source, bounds): (&ScenarioText, Bounds),
-    summary: &SearchSummary,
-    repeat_command: Option<&str>,
-) -> Result<(), CommandError> {
-    if format == OutputFormat::Json {
-        return files::json::print(console, &document((source, bounds), summary));
-    }
-    let results = &summary.results;
-    outcomes::print_unused(console, &summary.unused_rules)?;
-    print_line(console, Tone::Strong, &escape_unprintable(&source.name))?;
-    writeln!(console.out, "bounds: {}", bounds_text(bounds))?;
-    for note in summary.changes.describe() {
-        writeln!(console.out, "{note}")?;
-    }
-    print_verdict(console, summary)?;
-    if let Some(command) = repeat_command {
-        writeln!(console.out, "again: {command}")?;
-    }
-    let count = |result| results.results.get(&result).copied().unwrap_or(0);
-    writeln!(console.out, "paths: {}", describe_results(count))?;
-    for line in known_bug_lines(&results.known_bugs) {
-        print_line(console, Tone::Warning, &line)?;
-    }
-    for note in notes(results, &source.text) {
-        print_line(console, Tone::Faint, &note)?;
-    }
-    checks::print_skip_notes(console, &results.checks)?;
-    Ok(outcomes::print(console, "outcomes", &summary.rows)?)
-}
-
-fn print_verdict(console: &mut Console, summary: &SearchSummary) -> io::Result<()> {
-    let results = &summary.results;
-    let (states, paths) = (
-        counted(results.states, "state"),
-        counted(results.paths, "path"),
-    );
-    let (size, failures) = (format!("{states}, {paths}"), summary.failed_path_count());
-    if let Some(example) = &results.counterexample {
-        print_counterexample(console, example, &size)?;
-    } else if let Some(limit) = summary.limit {
-        let verdict = console.paint(Tone::Bad, "incomplete");
-        let reason = limit.reason();
-        let depth_note = summary.complete_depth.map_or(String::new(), |depth| {
-            format!(
-                "; only the paths with at most {} are all searched",
-                counted(depth.into(), "fault")
-            )
-        });
-        writeln!(console.out, "{verdict}: {reason} after {size}{depth_note}")?;
-    } else if failures == 0 {
-        let verdict = match results.result() {
-            RunResult::Passed => console.paint(Tone::Good, "no violation within these bounds"),
-            RunResult::AsExpected => console.paint(Tone::Good, "as expected within these bounds"),
-            result => console.paint(
-                Tone::Warning,
-                &format!("{result}, but accepted; no other failure within these bounds"),
-            ),
-        };
-        writeln!(console.out, "{verdict}, {size}")?;
-    }
-    if failures > 0 {
-        let failed = format!("an expectation fails on {failures} of {paths}");
-        let failed = console.paint(Tone::Bad, &failed);
-        writeln!(console.out, "{failed}; {states}")?;
-    }
-    Ok(())
-}
-
-fn print_counterexample(
-    console: &mut Console,
-    example: &Counterexample,
-    size: &str,
-) -> io::Result<()> {
-    let faults = counted(example.deviations.len() as u64, "fault");
-    let heading = format!("a counterexample with {faults}, and none with fewer; {size}");
-    print_line(console, Tone::Bad, &heading)?;
-    writeln!(
-        console.out,
-        "{}",
-        escape_unprintable(&example.violation.to_string())
-    )?;
-    writeln!(
-        console.out,
-        "{}",
-        describe_causes_of(&example.violation, &example.causes)
-    )?;
-    let (heading, commands) = match example.script {
-        None => (
-            "These commands at the end of the scenario repeat it:",
-            &example.commands,
+/// What an incomplete search has covered, and how to complete it.
+fn coverage(search: &SearchSummary, limit: Limit) -> [Block; 2] {
+    let covered = match search.complete_depth {
+        None => "Not even the path without a fault.".to_owned(),
+        Some(0) => "The path without a fault, but not all paths with 1 fault.".to_owned(),
+        Some(depth) => format!(
+            "All paths with up to {}, but not all with {}.",
+            counted(depth.into(), "fault"),
+            depth + 1
         ),
-        Some(_) if example.deviations.is_empty() => return Ok(()),
-        Some(_) => ("The faults are:", &example.deviations),
     };
-    writeln!(console.out, "{heading}")?;
-    for line in strings(commands) {
-        let line = scenario::modernize_syntax(&line).unwrap_or(line);
-        writeln!(console.out, "  {line}")?;
-    }
-    Ok(())
+    let remedy = match limit {
+        Limit::Time => "Raise `--for`",
+        Limit::Memory => "Raise `--max-memory`",
+        Limit::Signal => "Let it finish",
+    };
+    let next = format!("{remedy}, allow fewer faults, or begin later with `--from-line`.");
+    [Block::step("covered", covered), Block::step("next", next)]
 }
 
-/// What the search has excused, and what else explains its result.
-fn notes(results: &SearchResult, text: &str) -> Vec<String> {
-    let describe = |lost: &LostResponses| {
-        let lines = line_numbers(text, &lost.requests);
-        let first = *lines.first()?;
-        let (paths, lines) = (counted(lost.paths, "path"), line_list(&lines));
-        Some((
-            format!("on {paths}, a fault cost the response to {lines}"),
-            first,
+/// The requests that lost their responses.
+fn excuses(search: &SearchSummary, text: &str) -> impl Iterator<Item = Block> + use<> {
+    let (passed, failed) = (
+        &search.results.unacknowledged,
+        &search.results.failed_unacknowledged,
+    );
+    let [requests, unjudged, lines] = [&passed.requests, &passed.unjudged, &failed.requests]
+        .map(|positions| line_numbers(text, positions));
+    let failed = lines.first().map(|first| {
+        Block::text(format!(
+            "In {}, a fault cost the response to {} before the expectation failed. Kafka promises nothing for such a request: \
+             `--from-line {first}` does not judge what depends on it.",
+            counted(failed.paths, "path"),
+            line_list(&lines)
         ))
-    };
-    let mut notes = Vec::new();
-    if let Some((lost, _)) = describe(&results.unacknowledged) {
-        let unjudged = match &line_numbers(text, &results.unacknowledged.unjudged)[..] {
-            [] => String::new(),
-            lines => format!("; not judged for that reason: {}", line_list(lines)),
-        };
+    });
+    failed.into_iter().chain(lost_responses(
+        &counted(passed.paths, "path"),
+        &requests,
+        &unjudged,
+    ))
+}
+
+/// How the paths differ from a run of the scenario.
+fn changes(changes: &ScenarioChanges) -> Block {
+    let mut notes = vec![match (changes.from_line, changes.is_line_chosen) {
+        (None, _) => "The faults begin at the end of the scenario.".to_owned(),
+        (Some(line), true) => format!("The faults begin at line {line}."),
+        (Some(line), false) => format!(
+            "The faults begin at line {line}, the last change; `--from-line` chooses another."
+        ),
+    }];
+    if !changes.started_nodes.is_empty() {
+        let ids: Vec<NodeId> = changes.started_nodes.iter().copied().map(NodeId).collect();
         notes.push(format!(
-            "not acknowledged: {lost}, which is no failure{unjudged}"
+            "The search starts {}, which the scenario leaves down.",
+            nodes(&ids)
         ));
     }
-    if let Some((lost, line)) = describe(&results.failed_unacknowledged) {
+    if !changes.moved_lines.is_empty() {
         notes.push(format!(
-            "{lost} before the expectation failed. Kafka promises nothing for such a request: --from-line {line} does not judge what depends on it"
+            "It checks {} at the end of every path.",
+            line_list(&changes.moved_lines)
         ));
     }
+    if changes.partitioned {
+        notes.push(
+            "It does not wait for nodes that are paused, or cut off from the leader.".to_owned(),
+        );
+    }
+    Block::note(notes.join(" "))
+}
+
+fn details(search: &SearchSummary, bounds: Bounds) -> Vec<Block> {
+    let results = &search.results;
+    let count = |result| results.results.get(&result).copied().unwrap_or(0);
+    let window = (bounds.window.as_micros() > 0)
+        .then(|| format!(", and for at least {}", bounds.window.format_with_unit()));
+    let mut steps = vec![
+        Block::step(
+            "faults",
+            format!(
+                "{}, until the cluster has settled{}",
+                fault_bounds(bounds),
+                window.unwrap_or_default()
+            ),
+        ),
+        Block::step(
+            "restarts",
+            format!("after {}", bounds.restart_after.format_with_unit()),
+        ),
+        Block::step("paths", describe_results(count)),
+        Block::step("states", results.states.to_string()),
+    ];
     if results.waiting_paths > 0 {
         let paths = counted(results.waiting_paths, "path");
-        notes.push(format!(
-            "on {paths}, a line waited for the recovery from a fault"
+        steps.push(Block::step(
+            "waits",
+            format!("in {paths}, a line waited for the recovery from a fault, which is no failure"),
         ));
     }
-    notes
+    steps
 }

@@ -28,6 +28,15 @@ impl Reproducer<'_> {
         outcomes::flags(self.options) + &self.flags
     }
 
+    /// The command that runs the scenario as it is.
+    pub(super) fn plain_command(&self) -> String {
+        format!(
+            "kraftsim run {}{}",
+            shell::path(&self.source.path),
+            self.all_flags()
+        )
+    }
+
     /// The command that repeats a path. Without a `script`, the path's commands precede `expect_line`.
     pub(super) fn command(
         &self,

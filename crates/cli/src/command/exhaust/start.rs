@@ -1,18 +1,20 @@
 //! Finds the line at which a search begins, and explains why it cannot.
 
 use engine::judge::AcceptedBugs;
-use engine::playback::Options;
 use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
+use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, LineColumn, Scenario, ScenarioLine, Statement};
 use search::exhaust::{Start, StartError};
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use summary::{Block, Summary, Tone, whole};
+use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 
-use crate::accept::known_bug_lines;
+use super::reproduce::Reproducer;
 use crate::command::run::report::with_text;
 use crate::command::run::run_scenario;
 use crate::output::reject;
+use crate::problems::{Problem, acceptance_steps};
 
 pub(super) fn parse_line_number(text: &str) -> Result<usize, String> {
     let number = text.parse().ok().filter(|number| *number > 0);
@@ -84,24 +86,58 @@ pub(super) fn at_line(
     )
 }
 
+/// The line to begin at if a search from the end is refused for this reason. A cluster at rest has nothing to disturb, and only a search
+/// from a line can go on past a violation that the scenario expects.
+pub(super) fn fallback(scenario: &Scenario, reason: &StartError) -> Option<Start> {
+    let expects_violation = scenario.all_statements().iter().any(|statement| {
+        matches!(
+            statement.command.value.as_assertion(),
+            Some(Assertion::Violation(_))
+        )
+    });
+    match reason {
+        StartError::Settled => Start::at_last_change(scenario),
+        StartError::Scenario(_) if expects_violation => Start::at_last_change(scenario),
+        _ => None,
+    }
+}
+
+/// The violations that fail the scenario by itself; `None` if it has none.
+fn own_failure(reproducer: &Reproducer<'_>, accepted: Option<AcceptedBugs>) -> Option<Summary> {
+    let source = reproducer.source;
+    let report = run_scenario(with_text(source, &source.text), reproducer.options).ok()?;
+    let mut judgement = report.outcome.judgement;
+    judgement.policy = judgement.policy.accepting(accepted);
+    judgement.first_failure()?;
+    let text = format!(
+        "{} fails even without a fault, so the search cannot start",
+        whole(&source.name)
+    );
+    let summary = Summary::new(Tone::Bad, "error", text)
+        .with_all(Problem::all_of(&judgement).iter().map(Problem::summary))
+        .with(Block::command("repeat", reproducer.plain_command()));
+    Some(summary.with_all(acceptance_steps(&judgement.known_bugs())))
+}
+
 /// Reports why the search cannot start.
 pub(super) fn refuse(
     console: &mut Console,
-    (source, options): (&ScenarioText, &Options),
+    reproducer: &Reproducer<'_>,
     accepted: Option<AcceptedBugs>,
     reason: StartError,
 ) -> Result<Exit, CommandError> {
+    let source = reproducer.source;
     let advice = match reason {
         StartError::Scenario(problem) => {
-            let exit = reject(console, &LocatedProblem::new(source, problem))?;
-            if let Ok(report) = run_scenario(with_text(source, &source.text), options) {
-                let mut judgement = report.outcome.judgement;
-                judgement.policy = judgement.policy.accepting(accepted);
-                for line in known_bug_lines(&judgement.known_bugs()) {
-                    writeln!(console.err, "{line}")?;
-                }
-            }
-            return Ok(exit);
+            let Some(summary) = own_failure(reproducer, accepted) else {
+                return reject(console, &LocatedProblem::new(source, problem));
+            };
+            write!(
+                console.err,
+                "{}",
+                Layout::new(Style::Plain).summary(&summary)
+            )?;
+            return Ok(Exit::BadInput);
         }
         StartError::NoMajority => {
             "add `heal` or `resume` at the end; --from-line and `kraftsim sweep` also accept a cluster that does not recover"

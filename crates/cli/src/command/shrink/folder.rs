@@ -4,15 +4,17 @@ use std::path::Path;
 use std::time::Instant;
 
 use campaign::jobs::Jobs;
-use engine::describe::escape_unprintable;
+use engine::describe::counted;
 use files::scenarios;
 use serde::Serialize;
-use terminal::{CommandError, Console, Exit};
+use summary::{Block, Summary, Table, Tone};
+use terminal::{CommandError, Console, Detail, Exit};
 
 use super::result::shrink;
 use crate::command::rerun_args::RerunArgs;
 use crate::output::reject;
 use crate::output_args::OutputFormat;
+use crate::problems::impact;
 
 #[derive(Serialize)]
 struct Row {
@@ -34,7 +36,7 @@ pub(super) fn shrink_folder(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let sources = scenarios::find(&[folder.to_owned()])?;
-    let mut rows = Vec::new();
+    let (total, mut rows) = (sources.len(), Vec::new());
     for source in sources {
         let source = &rerun.apply(source)?;
         let started_at = Instant::now();
@@ -43,7 +45,7 @@ pub(super) fn shrink_folder(
             Err(problem) => return reject(console, &problem),
         };
         if jobs.interrupted() {
-            return Ok(Exit::Interrupted);
+            break;
         }
         let Some(shrunk) = shrunk else {
             continue;
@@ -51,7 +53,7 @@ pub(super) fn shrink_folder(
         let seconds = started_at.elapsed().as_secs_f64();
         rows.push(Row {
             file: source.name.clone(),
-            violation: shrunk.invariant,
+            violation: shrunk.violation.map(|entry| entry.violation.id),
             known_bugs: shrunk.bugs,
             commands_before: shrunk.commands_before,
             commands: shrunk.commands,
@@ -59,18 +61,50 @@ pub(super) fn shrink_folder(
             expectation: shrunk.expectation,
             result: shrunk.judgement.result().name(),
         });
-        if format == OutputFormat::Text {
-            let (commands_before, commands) = (shrunk.commands_before, shrunk.commands);
-            writeln!(
-                console.out,
-                "{commands_before:>3} commands became {commands:>2} in {seconds:>4.1} s  {:<8} {}",
-                shrunk.invariant.unwrap_or("expect"),
-                escape_unprintable(&source.name)
-            )?;
+    }
+    match format {
+        OutputFormat::Json => files::json::print(console, &rows)?,
+        OutputFormat::Text => {
+            console.print(&summary(&rows, total, jobs.interrupted()), Detail::Brief)?
         }
     }
-    if format == OutputFormat::Json {
-        files::json::print(console, &rows)?;
-    }
-    Ok(Exit::SUCCESS)
+    Ok(Exit::interrupted_if(jobs.interrupted()))
+}
+
+fn summary(rows: &[Row], total: usize, interrupted: bool) -> Summary {
+    let mut rows: Vec<&Row> = rows.iter().collect();
+    rows.sort_by_key(|row| std::cmp::Reverse(row.violation.map(|id| impact(id).0)));
+    let cells = rows.iter().map(|row| {
+        let failure = row.violation.map_or("a line fails", |id| impact(id).1);
+        let names = row
+            .known_bugs
+            .iter()
+            .copied()
+            .chain(row.violation.filter(|_| row.known_bugs.is_empty()));
+        let names: String = names.flat_map(|name| [" (", name, ")"]).collect();
+        [
+            row.file.clone(),
+            format!("{} to {}", row.commands_before, row.commands),
+            format!("{failure}{names}"),
+        ]
+    });
+    let label = match rows.len() {
+        _ if interrupted => "interrupted",
+        0 => "nothing to shrink",
+        _ => "shrunk",
+    };
+    let text = format!(
+        "a violation or a false expectation was found in {} of {}",
+        rows.len(),
+        counted(total as u64, "scenario")
+    );
+    let next = rows.first().map(|_| {
+        Block::step(
+            "next",
+            "Give one file to see its cause and its shorter scenario.",
+        )
+    });
+    Summary::new(Tone::Warning, label, text)
+        .with_all(next)
+        .with(Table::new(["scenario", "commands", "failure"], cells))
 }

@@ -2,14 +2,14 @@
 
 use campaign::jobs::Jobs;
 use engine::describe::escape_unprintable;
-use engine::judge::{Judgement, Status, describe_causes, describe_causes_of};
+use engine::judge::{JudgedViolation, Judgement, Status};
 use engine::playback::{Options, Refusals};
 use files::parsed::parse_with_files;
 use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
 use releases::Release;
+use scenario::Scenario;
 use search::{ScenarioInputs, ShrunkExpectation, ShrunkScenario, shrink_expectation};
-use serde_json::Value;
 use terminal::catch_interrupt;
 
 use super::shrinker::{Shrinker, filter_for};
@@ -17,10 +17,8 @@ use super::shrinker::{Shrinker, filter_for};
 pub(super) struct ShrinkResult {
     /// The scenario text, preceded by a comment that describes the failure.
     pub(super) text: String,
-    /// The last message printed: the violated invariant or failed expectation, with its known causes.
-    pub(super) verdict: String,
-    pub(super) invariant: Option<&'static str>,
-    pub(super) violation: Value,
+    /// The preserved violation, as the result has it; `None` if an expectation is preserved.
+    pub(super) violation: Option<JudgedViolation>,
     pub(super) bugs: Vec<&'static str>,
     pub(super) expectation: Option<String>,
     /// Whether a refused request still fails the result. It must if it is the failure that was shrunk.
@@ -30,33 +28,43 @@ pub(super) struct ShrinkResult {
     pub(super) runs: u64,
     /// Whether nothing shorter was found, so that this is the input scenario.
     pub(super) is_unchanged: bool,
+    /// Whether the budget has left candidates untried.
+    pub(super) is_cut_short: bool,
     /// The verdict on the input scenario.
     pub(super) judgement: Judgement,
 }
 
 impl ShrinkResult {
+    /// The result for a scenario that has no failure to preserve.
+    pub(super) fn without_failure(scenario: &Scenario, judgement: Judgement) -> Self {
+        let commands = search::command_count(scenario);
+        ShrinkResult {
+            text: scenario.to_string(),
+            violation: None,
+            bugs: Vec::new(),
+            expectation: None,
+            refusals: Refusals::Allowed,
+            commands_before: commands,
+            commands,
+            runs: 1,
+            is_unchanged: true,
+            is_cut_short: false,
+            judgement,
+        }
+    }
+
     fn from_violation(
-        shrunk: &ShrunkScenario,
-        bugs: Vec<&'static str>,
+        (shrunk, is_cut_short): (ShrunkScenario, bool),
+        mut target: JudgedViolation,
         judgement: Judgement,
     ) -> Self {
-        let id = shrunk.violation.id;
+        target.violation = shrunk.violation.clone();
         ShrinkResult {
             judgement,
-            text: with_violation_comment(shrunk),
-            verdict: if shrunk.scenario.has_jars() && bugs.is_empty() {
-                format!("{id}: no known bug was confirmed on the jars")
-            } else if shrunk.violation.breach.exit_justification().is_some() {
-                format!(
-                    "unexpected exit: {}",
-                    describe_causes_of(&shrunk.violation, &bugs)
-                )
-            } else {
-                format!("{id}: {}", describe_causes_of(&shrunk.violation, &bugs))
-            },
-            invariant: Some(id),
-            violation: files::json::violation_with_bugs(&shrunk.violation, &bugs),
-            bugs,
+            text: with_violation_comment(&shrunk),
+            bugs: target.causes.clone().unwrap_or_default(),
+            violation: Some(target),
+            is_cut_short,
             expectation: None,
             refusals: Refusals::Allowed,
             commands_before: shrunk.commands_before,
@@ -71,19 +79,15 @@ impl ShrinkResult {
         bugs: Vec<&'static str>,
         judgement: Judgement,
     ) -> Self {
-        let verdict = escape_unprintable(&shrunk.failure).into_owned();
         ShrinkResult {
-            text: format!("# {verdict}.\n{}", shrunk.scenario),
-            verdict: match &bugs[..] {
-                [] => verdict,
-                bugs => format!(
-                    "{verdict}\na process exits in the given run: {}",
-                    describe_causes(bugs)
-                ),
-            },
+            text: format!(
+                "# {}.\n{}",
+                escape_unprintable(&shrunk.failure),
+                shrunk.scenario
+            ),
             judgement,
-            invariant: None,
-            violation: Value::Null,
+            violation: None,
+            is_cut_short: shrunk.is_cut_short,
             bugs,
             expectation: Some(shrunk.failure.clone()),
             refusals: if shrunk.is_request {
@@ -152,7 +156,7 @@ pub(super) fn shrink(
     };
     let bugs = target.causes.clone().unwrap_or_default();
     let shrunk = shrinker
-        .run(
+        .run_within_budget(
             &scenario,
             &loaded,
             (
@@ -164,7 +168,10 @@ pub(super) fn shrink(
             ),
         )
         .map_err(locate)?;
-    Ok(shrunk.map(|shrunk| ShrinkResult::from_violation(&shrunk, bugs, judgement.clone())))
+    Ok(
+        shrunk
+            .map(|shrunk| ShrinkResult::from_violation(shrunk, target.clone(), judgement.clone())),
+    )
 }
 
 /// The search puts `try` before every command. The text has none, so that converting it to a file adds only those that it needs.

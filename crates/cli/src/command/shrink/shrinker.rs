@@ -8,7 +8,8 @@ use engine::playback::Options;
 use invariants::Violation;
 use scenario::{Problem, Scenario};
 use search::{
-    Failure, FindFirst, InputFiles, ScenarioInputs, ShrunkScenario, find_sequentially, shrink_until,
+    Failure, FindFirst, InputFiles, ScenarioInputs, ShrunkScenario, find_sequentially,
+    shrink_until, shrink_within_budget,
 };
 use terminal::progress_bar;
 
@@ -63,10 +64,21 @@ impl Shrinker<'_> {
         &self,
         scenario: &Scenario,
         loaded: &InputFiles,
-        (target, bugs): (ViolationFilter, &[&str]),
+        target: (ViolationFilter, &[&str]),
     ) -> Result<Option<ShrunkScenario>, Problem> {
+        let result = self.run_within_budget(scenario, loaded, target)?;
+        Ok(result.map(|(shrunk, _)| shrunk))
+    }
+
+    /// Like [`Self::run`], but also returns whether a larger budget could help.
+    pub(super) fn run_within_budget(
+        &self,
+        scenario: &Scenario,
+        loaded: &InputFiles,
+        (target, bugs): (ViolationFilter, &[&str]),
+    ) -> Result<Option<(ShrunkScenario, bool)>, Problem> {
         let shrunk = self.with_progress(|find_first| {
-            shrink_until(scenario, target, loaded, find_first, self.max_events)
+            shrink_within_budget(scenario, target, loaded, find_first, self.max_events)
         });
         let has_same_cause = |shrunk: &ShrunkScenario| {
             let causes = ScenarioInputs::new(&shrunk.scenario, &Options::default(), loaded)
@@ -77,8 +89,9 @@ impl Shrinker<'_> {
         };
         match shrunk? {
             // `is_given` means that nothing shorter was found. A budget of 0 events returns the original scenario.
-            Some(shrunk) if !shrunk.is_given && !has_same_cause(&shrunk) => {
-                shrink_until(scenario, target, loaded, &find_sequentially, 0)
+            Some((shrunk, _)) if !shrunk.is_given && !has_same_cause(&shrunk) => {
+                let original = shrink_until(scenario, target, loaded, &find_sequentially, 0)?;
+                Ok(original.map(|original| (original, false)))
             }
             shrunk => Ok(shrunk),
         }

@@ -1,123 +1,120 @@
-//! Prints the results of a sweep (one run per injected fault) as text or JSON.
+//! The answer of a sweep (one run per injected fault), as a summary or as JSON.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 
-use engine::describe::{counted, escape_unprintable};
-use engine::judge::{RunResult, describe_causes};
+use campaign::ResultCounts;
+use engine::describe::counted;
+use engine::judge::RunResult;
 use serde::Serialize;
-use terminal::console::Tone;
-use terminal::{Console, Exit};
+use summary::{Block, Summary, Table};
+use terminal::Exit;
 
 use super::results::{Group, Results};
-use crate::accept::{KnownBugDocument, describe_results, known_bug_lines, known_bugs_document};
+use crate::accept::{KnownBugDocument, describe_results, known_bugs_document};
 use crate::builds::JarsCaveats;
+use crate::command::findings::{Answer, lost_responses};
 use crate::command::{checks, outcomes};
-use crate::output::{print_line, strings};
+use crate::output::strings;
 
-pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<()> {
-    let (completed, planned) = (results.run_count(), counted(results.planned as u64, "run"));
-    let runs = if completed < results.planned {
-        format!("interrupted after {completed} of {planned}")
-    } else {
-        planned
+pub(super) fn summary(results: &Results<'_>, unused_rules: &[String], exit: Exit) -> Summary {
+    let answer = Answer {
+        file: &results.source.name,
+        noun: "run",
+        result: results.result(),
+        exit,
+        findings: &results.findings,
+        known_bugs: &results.known_bugs,
+        checks: &results.outcomes.checks,
+        outcomes: &results.outcome_rows(),
+        unused_rules,
+        unmet_liveness: results.sweep.unmet_liveness_property(),
     };
-    let heading = format!(
-        "{}: {runs} with one fault each",
-        escape_unprintable(&results.source.name)
-    );
-    print_line(console, Tone::Strong, &heading)?;
-    if results.scenario.has_transcript() {
-        let note = "the transcript (`|` lines) is not checked";
-        print_line(console, Tone::Faint, note)?;
+    let summary = answer.summary(&verdict(results), &|trigger| {
+        let mut shown = results.groups.iter().filter(|group| group.has_run());
+        shown.position(|group| results.repeat_command(&group.trial) == trigger.repeat_command)
+    });
+    let advice = (results.planned == 0 && !results.findings.fails_without_fault()).then(|| {
+        let text = "Let the scenario run after its `start`, as with `run until stable`. A sole node sends no message.";
+        Block::step("next", text)
+    });
+    let unacknowledged = results
+        .groups
+        .iter()
+        .filter(|group| group.is_unacknowledged());
+    let (mut count, mut requests, mut unjudged) = (0, BTreeSet::new(), BTreeSet::new());
+    for group in unacknowledged {
+        count += group.results.total();
+        requests.extend(group.lost_requests.iter().copied());
+        unjudged.extend(group.unjudged_lines.keys().copied());
     }
-    if let Some(line) = results.failure_without_fault() {
-        print_line(console, Tone::Bad, &line)?;
-    }
-    if results.planned == 0 {
-        let reason = "nothing was tested: the run has no such disk operation or message; `kraftsim run --transcript` shows why";
-        print_line(console, Tone::Bad, reason)?;
-    } else if let Some(id) = results.sweep.unmet_liveness_property() {
-        let note = &format!(
-            "the cluster does not recover even without a fault ({id}), so that is not checked"
+    let [requests, unjudged] = [requests, unjudged].map(Vec::from_iter);
+    summary
+        .with_all(advice)
+        .with_all(lost_responses(&counted(count, "run"), &requests, &unjudged))
+        .with(Block::details("all results", details(results)))
+}
+
+/// What follows the file's name in the headline.
+fn verdict(results: &Results<'_>) -> String {
+    let (counts, planned) = (results.counts(), results.planned);
+    let failed = results.groups.iter().filter(|group| group.has_failed());
+    let failed: u64 = failed.map(|group| group.results.total()).sum();
+    let faults = match (results.crash_count, planned - results.crash_count) {
+        (_, 0) => "one crash",
+        (0, _) => "one lost message",
+        _ => "one crash or lost message",
+    };
+    let mut runs = format!("{} with {faults} each", counted(counts.total(), "run"));
+    if counts.total() < planned {
+        runs = format!(
+            "{runs}; interrupted before the other {}",
+            planned - counts.total()
         );
-        print_line(console, Tone::Warning, note)?;
     }
-    for group in &results.groups {
-        print_group(console, results, group)?;
+    match (failed, counts.known_bug) {
+        _ if results.sweep.without.outcome().is_failure() => {
+            " fails even without a fault".to_owned()
+        }
+        _ if planned == 0 => {
+            ": nothing was tested, since it has no such disk operation or message".to_owned()
+        }
+        (0, 0) => format!(": no failure in {runs}"),
+        (0, bugs) => format!(" hits a known bug in {bugs} of {runs}"),
+        _ => format!(" fails in {failed} of {runs}"),
     }
+}
+
+fn details(results: &Results<'_>) -> Vec<Block> {
+    let row = |group: &Group<'_>| {
+        [
+            group.results.total().to_string(),
+            group.description(),
+            group.first_fault.to_string(),
+        ]
+    };
+    let counts = describe_results(|result| results.counts().count(result));
+    let mut blocks = vec![
+        Block::text(format!("Runs with a fault: {counts}.")),
+        Table::new(
+            ["runs", "result", "first fault"],
+            results.groups.iter().map(row),
+        )
+        .into(),
+    ];
     if results.waiting_runs > 0 {
-        let runs = counted(results.waiting_runs as u64, "run");
-        let retries = match results.retrying_runs {
-            0 => String::new(),
-            count => format!(", and {count} of them a second attempt of a refused `admin`"),
-        };
-        let note =
-            format!("{runs} needed a wait for the recovery after `stable` or `admin`{retries}");
-        print_line(console, Tone::Faint, &note)?;
+        blocks.push(Block::text(format!(
+            "In {}, the sweep waited for the recovery before the next line, and in {} of them it repeated a refused `admin`. \
+             That is no failure: an operator would do the same.",
+            counted(results.waiting_runs as u64, "run"),
+            results.retrying_runs
+        )));
     }
-    if results.result() != RunResult::Passed && results.planned > 0 {
-        let counts = describe_results(|result| results.count(result));
-        writeln!(console.out, "runs with a fault: {counts}")?;
+    if results.scenario.has_transcript() {
+        blocks.push(Block::text(
+            "The transcript (the `|` lines) is not checked, because a fault changes it.",
+        ));
     }
-    for line in known_bug_lines(&results.known_bugs) {
-        print_line(console, Tone::Warning, &line)?;
-    }
-    checks::print_skip_notes(console, &results.outcomes.checks)?;
-    outcomes::print(console, "outcomes", &results.outcome_rows())
-}
-
-fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) -> io::Result<()> {
-    let is_remarkable = group.is_unacknowledged()
-        || group.has_exit_warning
-        || group.result() > RunResult::AsExpected;
-    let tone = match (group.has_failed(), is_remarkable) {
-        (true, _) => Tone::Bad,
-        (false, true) => Tone::Warning,
-        (false, false) => Tone::Good,
-    };
-    let mut text = group.description();
-    if group.has_exit_warning && !group.is_unacknowledged() {
-        text.push_str(", with an exit that fails in version 3");
-    }
-    let text = console.paint(tone, &escape_unprintable(&text));
-    writeln!(console.out, "{:>7}  {text}", group.count)?;
-    let hit = group.known_bugs.iter().map(|(name, _)| name);
-    let causes = if group.has_failed() || group.known_bugs.is_empty() {
-        group.causes.clone()
-    } else {
-        hit.collect()
-    };
-    if !causes.is_empty() {
-        writeln!(console.out, "         {}", describe_causes(&causes))?;
-    }
-    if group.is_unacknowledged() {
-        writeln!(console.out, "         {}", describe_lost_requests(group))?;
-    }
-    if group.has_failed() || is_remarkable {
-        let fault = group.first_fault.to_string();
-        let command = results.repeat_command(&group.trial);
-        writeln!(
-            console.out,
-            "         first: {}",
-            escape_unprintable(&fault)
-        )?;
-        writeln!(console.out, "         {}", escape_unprintable(&command))?;
-    }
-    Ok(())
-}
-
-fn describe_lost_requests(group: &Group<'_>) -> String {
-    let lines = strings(&group.lost_requests).join(" or ");
-    let unjudged = group.unjudged_lines.iter();
-    let unjudged = strings(
-        unjudged.map(|(line, runs)| format!("line {line} in {}", counted(*runs as u64, "run"))),
-    );
-    let excused = match &unjudged[..] {
-        [] => String::new(),
-        lines => format!("; not judged for that reason: {}", lines.join(", ")),
-    };
-    format!("the fault cost the response to line {lines}, which is no failure{excused}")
+    blocks
 }
 
 #[derive(Serialize)]
@@ -132,7 +129,7 @@ struct GroupDocument<'a> {
     #[serde(rename = "held")]
     legacy_passed: bool,
     passed: bool,
-    runs: usize,
+    runs: u64,
     first: String,
     commands: Vec<String>,
     failed: bool,
@@ -168,14 +165,11 @@ struct Document<'a> {
 }
 
 /// The number of runs with each result that occurs.
-fn result_counts<'g>(
-    groups: impl IntoIterator<Item = &'g Group<'g>>,
-) -> BTreeMap<&'static str, u64> {
-    let mut counts = BTreeMap::new();
-    for (result, count) in groups.into_iter().flat_map(|group| &group.results) {
-        *counts.entry(result.name()).or_default() += count;
-    }
-    counts
+fn occurring(counts: ResultCounts) -> BTreeMap<&'static str, u64> {
+    use RunResult::{AsExpected, Failed, KnownBug, Passed};
+    let all =
+        [Passed, AsExpected, KnownBug, Failed].map(|result| (result.name(), counts.count(result)));
+    all.into_iter().filter(|(_, count)| *count > 0).collect()
 }
 
 pub(super) fn document(
@@ -192,11 +186,11 @@ pub(super) fn document(
             _ => "passed",
         },
         result: group.result().name(),
-        results: result_counts([group]),
+        results: occurring(group.results),
         known_bugs_hit: known_bugs_document(&group.known_bugs),
         legacy_passed: !group.has_failed(),
         passed: !group.has_failed(),
-        runs: group.count,
+        runs: group.results.total(),
         first: group.first_fault.to_string(),
         commands: strings(&group.trial.fault),
         failed: group.has_failed(),
@@ -218,11 +212,11 @@ pub(super) fn document(
         jars,
         runs_with_added_wait: results.waiting_runs,
         runs_with_repeated_request: results.retrying_runs,
-        interrupted: results.run_count() < results.planned,
+        interrupted: results.counts().total() < results.planned,
         rules_not_consulted: unused_rules,
         passed: exit == Exit::SUCCESS,
         result: results.result().name(),
-        results: result_counts(&results.groups),
+        results: occurring(results.counts()),
         known_bugs_hit: known_bugs_document(&results.known_bugs),
     }
 }

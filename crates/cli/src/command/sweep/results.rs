@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use campaign::ResultCounts;
 use campaign::jobs::Jobs;
-use engine::describe::escape_unprintable;
+use engine::describe::shell;
 use engine::judge::{KnownBugsHit, RunResult, Status};
 use files::scenarios::ScenarioText;
 use releases::Release;
@@ -11,6 +12,7 @@ use scenario::{LineColumn, Problem, Scenario, Span};
 use search::{Sweep, SweepOutcome, SweepPoint, SweepTrial};
 use terminal::progress_bar;
 
+use crate::command::findings::{Finding, Findings, Trigger};
 use crate::command::outcomes::{self, Tally};
 
 /// The number of runs per worker thread in each chunk of fault injection points.
@@ -19,9 +21,8 @@ const RUNS_PER_JOB: usize = 8;
 /// The runs with the same result and the same `causes`, which are ids of known Kafka bugs.
 #[derive(Clone)]
 pub(super) struct Group<'a> {
-    pub(super) count: usize,
     /// The number of runs with each result. Only [`Results::endings`] can have more than one.
-    pub(super) results: BTreeMap<RunResult, u64>,
+    pub(super) results: ResultCounts,
     pub(super) known_bugs: KnownBugsHit,
     /// The first violation of the first run, even if it is accepted or expected.
     violation: Option<String>,
@@ -42,12 +43,17 @@ impl Group<'_> {
         self.trial.run.outcome().is_failure()
     }
 
+    /// False if the fault keeps a command from executing.
+    pub(super) fn has_run(&self) -> bool {
+        !matches!(self.trial.run.outcome(), SweepOutcome::Stuck(_))
+    }
+
     pub(super) fn is_unacknowledged(&self) -> bool {
         *self.trial.run.outcome() == SweepOutcome::Unacknowledged
     }
 
     pub(super) fn result(&self) -> RunResult {
-        self.results.keys().copied().max().unwrap_or_default()
+        self.results.worst().unwrap_or_default()
     }
 
     /// The result, and its reason.
@@ -74,8 +80,7 @@ impl<'a, Detail: Ord> Groups<'a, Detail> {
         let outcome = run.trial.run.outcome().clone();
         let key = (outcome, run.causes.clone(), run.has_exit_warning, detail);
         let merge = |group: &mut Group<'a>| {
-            group.count += 1;
-            *group.results.entry(run.result()).or_default() += 1;
+            group.results.merge(run.results);
             group.known_bugs.merge(&run.known_bugs);
             group.lost_requests.extend(&run.lost_requests);
             for line in run.unjudged_lines.keys() {
@@ -95,7 +100,7 @@ impl<'a, Detail: Ord> Groups<'a, Detail> {
             (
                 group.has_failed(),
                 group.is_unacknowledged(),
-                std::cmp::Reverse(group.count),
+                std::cmp::Reverse(group.results.total()),
             )
         });
         groups
@@ -114,7 +119,8 @@ pub(super) struct Results<'a> {
     /// The known bugs of all runs, including the one without a fault.
     pub(super) known_bugs: KnownBugsHit,
     /// `--accept` as printed commands repeat it.
-    pub(super) accept_flag: String,
+    accept_flag: String,
+    pub(super) findings: Findings,
     pub(super) outcomes: Tally<SweepTrial>,
     /// The first warning that each scenario command produced in any run, keyed by the command's byte offset.
     pub(super) warnings: BTreeMap<usize, Problem>,
@@ -122,19 +128,24 @@ pub(super) struct Results<'a> {
     pub(super) waiting_runs: usize,
     /// How many of these also repeat a refused `admin`.
     pub(super) retrying_runs: usize,
-    /// The number of planned runs. If Ctrl-C interrupts the sweep, `run_count` is lower.
-    pub(super) planned: usize,
+    /// The number of planned runs. If Ctrl-C interrupts the sweep, fewer are counted.
+    pub(super) planned: u64,
+    /// How many of the planned runs have a crash.
+    pub(super) crash_count: u64,
 }
 
 impl<'a> Results<'a> {
     /// Runs the scenario with a fault at each point, until Ctrl-C.
     pub(super) fn compute(
         (source, scenario): (&'a ScenarioText, &'a Scenario),
-        jar_releases: &'a [Release],
+        (jar_releases, accept_flag): (&'a [Release], String),
         sweep: &'a Sweep<'a>,
         points: &[&'a SweepPoint],
         jobs: &Jobs,
     ) -> Self {
+        let crashes = points
+            .iter()
+            .filter(|point| matches!(point, SweepPoint::Crash { .. }));
         let mut results = Results {
             source,
             scenario,
@@ -143,14 +154,27 @@ impl<'a> Results<'a> {
             groups: Vec::new(),
             endings: Vec::new(),
             known_bugs: sweep.judgement.known_bugs(),
-            accept_flag: String::new(),
+            accept_flag,
+            findings: Findings::default(),
             outcomes: Tally::default(),
             warnings: BTreeMap::new(),
             waiting_runs: 0,
             retrying_runs: 0,
-            planned: points.len(),
+            planned: points.len() as u64,
+            crash_count: crashes.count() as u64,
         };
         results.outcomes.checks = sweep.judgement.checks();
+        let trigger = Trigger {
+            faults: Vec::new(),
+            repeat_command: format!(
+                "kraftsim run {}{}{}",
+                shell::path(&source.path),
+                outcomes::flags(sweep.options()),
+                results.flags()
+            ),
+        };
+        let own = Finding::all_of(&sweep.judgement, (source, scenario));
+        results.findings.add(own, 0, || trigger.clone());
         let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
         let progress = progress_bar(points.len() as u64, template);
         let (mut groups, mut endings) = (Groups(BTreeMap::new()), Groups(BTreeMap::new()));
@@ -182,6 +206,16 @@ impl<'a> Results<'a> {
         let (mut causes, mut has_exit_warning) = (Vec::new(), false);
         let (mut result, mut known_bugs, mut violation) =
             (RunResult::Failed, KnownBugsHit::default(), None);
+        let found = match &trial.outcome {
+            Some(outcome) => Finding::all_of(&outcome.judgement, (self.source, self.scenario)),
+            None => vec![Finding::stuck(trial.run.text.clone())],
+        };
+        let mut findings = std::mem::take(&mut self.findings);
+        findings.add(found, 1, || Trigger {
+            faults: vec![point.to_string()],
+            repeat_command: self.repeat_command(&trial),
+        });
+        self.findings = findings;
         if let Some(outcome) = trial.outcome.take() {
             self.outcomes.add(&outcome, trial.clone());
             let judgement = outcome.judgement;
@@ -205,8 +239,7 @@ impl<'a> Results<'a> {
         let [lost_requests, unjudged] =
             [&trial.lost.requests, &trial.lost.unjudged].map(|spans| self.line_numbers(spans));
         Group {
-            count: 1,
-            results: [(result, 1)].into(),
+            results: [result].into_iter().collect(),
             known_bugs,
             violation,
             first_fault: point,
@@ -227,12 +260,13 @@ impl<'a> Results<'a> {
         self.outcomes.rows(|trial| self.repeat_command(trial))
     }
 
-    /// The number of runs with a fault that have this result.
-    pub(super) fn count(&self, result: RunResult) -> u64 {
+    /// The results of the runs with a fault.
+    pub(super) fn counts(&self) -> ResultCounts {
+        let mut counts = ResultCounts::default();
         self.groups
             .iter()
-            .filter_map(|group| group.results.get(&result))
-            .sum()
+            .for_each(|group| counts.merge(group.results));
+        counts
     }
 
     /// The worst result of any run, including the one without a fault.
@@ -242,10 +276,6 @@ impl<'a> Results<'a> {
         results
             .chain(untested)
             .fold(self.sweep.judgement.result(), Ord::max)
-    }
-
-    pub(super) fn run_count(&self) -> usize {
-        self.groups.iter().map(|group| group.count).sum()
     }
 
     pub(super) fn repeat_command(&self, trial: &SweepTrial) -> String {
@@ -262,15 +292,11 @@ impl<'a> Results<'a> {
             (self.source, self.scenario),
             self.sweep.options(),
             &insertions,
-        ) + &self.accept_flag
-            + &crate::jars_args::binding_flags(self.jar_releases)
+        ) + &self.flags()
     }
 
-    pub(super) fn failure_without_fault(&self) -> Option<String> {
-        let baseline = &self.sweep.without;
-        baseline
-            .outcome()
-            .is_failure()
-            .then(|| format!("without a fault: {}", escape_unprintable(&baseline.text)))
+    /// The flags of printed commands, besides those for the options.
+    fn flags(&self) -> String {
+        self.accept_flag.clone() + &crate::jars_args::binding_flags(self.jar_releases)
     }
 }

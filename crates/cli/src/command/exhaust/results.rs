@@ -1,0 +1,120 @@
+//! What an exhaustive search has found. A path is one combination of faults.
+
+use std::collections::BTreeSet;
+
+use scenario::{Command, LineColumn};
+use search::exhaust::{ExhaustiveSearch, PathEnd, SearchResult};
+use serde::Serialize;
+
+use crate::command::outcomes::{self, Row};
+
+/// The limit that stopped a search before all its paths had run.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Limit {
+    Time,
+    Memory,
+    Signal,
+}
+
+impl Limit {
+    pub(super) fn name(self) -> &'static str {
+        ["time", "memory", "signal"][self as usize]
+    }
+}
+
+/// How the search differs from a run of the scenario.
+#[derive(Default, Serialize)]
+pub(super) struct ScenarioChanges {
+    pub(super) started_nodes: Vec<i32>,
+    /// The line numbers of the `expect` lines that are checked at the end of every path.
+    pub(super) moved_lines: Vec<usize>,
+    pub(super) partitioned: bool,
+    /// The line at which the faults begin; `None` for the end of the scenario.
+    pub(super) from_line: Option<usize>,
+    #[serde(skip)]
+    pub(super) is_line_chosen: bool,
+    #[serde(rename = "unreached_without_fault")]
+    pub(super) unmet_liveness_property: Option<&'static str>,
+}
+
+impl ScenarioChanges {
+    pub(super) fn of(
+        search: &ExhaustiveSearch,
+        text: &str,
+        from_line: Option<usize>,
+        is_line_chosen: bool,
+    ) -> Self {
+        let expectations = search.expectations.iter();
+        ScenarioChanges {
+            started_nodes: search.started.iter().map(|id| id.0).collect(),
+            moved_lines: expectations
+                .map(|expectation| LineColumn::from_offset(text, expectation.span.start).line)
+                .collect(),
+            partitioned: search.is_partitioned(),
+            from_line,
+            is_line_chosen,
+            unmet_liveness_property: search.unmet_liveness_property(),
+        }
+    }
+}
+
+pub(super) fn line_numbers(text: &str, positions: &BTreeSet<usize>) -> Vec<usize> {
+    let line = |position: &usize| LineColumn::from_offset(text, *position).line;
+    positions.iter().map(line).collect()
+}
+
+#[derive(Default)]
+pub(super) struct SearchSummary {
+    pub(super) changes: ScenarioChanges,
+    /// One table row for each distinct final state.
+    pub(super) rows: Vec<Row>,
+    /// The ids of the behaviour overrides (such as `--rule`) that affected no path.
+    pub(super) unused_rules: Vec<String>,
+    pub(super) results: SearchResult,
+    /// All paths with at most this many faults have run without a violation. `None` if not even the fault-free path has.
+    pub(super) complete_depth: Option<u32>,
+    pub(super) limit: Option<Limit>,
+}
+
+impl SearchSummary {
+    pub(super) fn failed_path_count(&self) -> u64 {
+        let failed = self
+            .results
+            .outcomes
+            .iter()
+            .filter(|(state, _)| !state.failed_lines.is_empty());
+        failed.map(|(_, (count, _))| count).sum()
+    }
+}
+
+pub(super) fn rows(
+    results: &SearchResult,
+    scenario_text: &str,
+    repeat_command: impl Fn(&PathEnd, &[Command]) -> String,
+) -> Vec<Row> {
+    let rows = results.outcomes.iter().map(|(state, (count, commands))| {
+        let failures = state
+            .failed_lines
+            .iter()
+            .map(|(start, end)| format!("fails `{}`", &scenario_text[*start..*end]));
+        let is_permitted_exit = results.examples.iter().any(|((end, _), example)| {
+            let first = example.judgement.first_failure();
+            end == state
+                && first.is_some_and(|entry| entry.violation.breach.exit_justification().is_some())
+        });
+        let violation = state.violated.map(|id| {
+            if is_permitted_exit {
+                "unexpected exit".to_owned()
+            } else {
+                format!("violates {id}")
+            }
+        });
+        Row {
+            outcome: state.outcome.clone(),
+            count: *count,
+            failures: failures.chain(violation).collect(),
+            repeat_command: repeat_command(state, commands),
+        }
+    });
+    outcomes::most_frequent_first(rows.collect())
+}

@@ -1,0 +1,211 @@
+//! What `sweep` and `exhaust` say about their runs: each distinct problem once, with the faults that trigger it.
+
+mod finding;
+
+use engine::describe::counted;
+use engine::judge::{CheckResult, Checks, KnownBugsHit, RunResult, Status};
+use summary::{Block, Summary, Table, whole};
+use terminal::Exit;
+
+pub(super) use self::finding::Finding;
+use super::checks::skip_blocks;
+use super::outcomes::{self, Row};
+use crate::output::join;
+use crate::problems::{acceptance_steps, headline, impact, sentence};
+
+/// The number of problems that are described in full without `--verbose`.
+const MAX_DESCRIBED: usize = 3;
+
+/// The first run that has a problem.
+#[derive(Clone)]
+pub(super) struct Trigger {
+    /// The added faults, in words.
+    pub(super) faults: Vec<String>,
+    pub(super) repeat_command: String,
+}
+
+struct Entry {
+    finding: Finding,
+    trigger: Trigger,
+    count: u64,
+}
+
+/// The distinct problems of a search, the most severe first.
+#[derive(Default)]
+pub(super) struct Findings(Vec<Entry>);
+
+impl Findings {
+    /// Adds the findings of `count` runs. Add the run without faults first, so that no fault is blamed for its problems.
+    pub(super) fn add(&mut self, new: Vec<Finding>, count: u64, trigger: impl Fn() -> Trigger) {
+        for finding in new {
+            let mut known = self.0.iter_mut();
+            match known.find(|entry| entry.finding.covers(&finding)) {
+                Some(entry) => entry.count += count,
+                None => self.0.push(Entry {
+                    finding,
+                    trigger: trigger(),
+                    count,
+                }),
+            }
+        }
+        self.0.sort_by_key(|entry| entry.finding.rank());
+    }
+
+    /// Whether the run without faults fails.
+    pub(super) fn fails_without_fault(&self) -> bool {
+        let mut entries = self.0.iter();
+        entries.any(|entry| entry.finding.is_failure() && entry.trigger.faults.is_empty())
+    }
+
+    /// `noun` is what the search calls a run. `report_run` finds the run of a trigger in the report.
+    fn blocks(&self, noun: &str, report_run: &dyn Fn(&Trigger) -> Option<usize>) -> Vec<Block> {
+        let mut all = self.0.iter().map(|entry| {
+            let mut summary = entry.summary(noun);
+            summary.run = report_run(&entry.trigger);
+            summary
+        });
+        let mut blocks: Vec<Block> = all.by_ref().take(MAX_DESCRIBED).map(Block::from).collect();
+        let rest: Vec<Summary> = all.collect();
+        if !rest.is_empty() {
+            let heading = counted(rest.len() as u64, "more problem");
+            let line = |summary: &Summary| Block::step(&summary.label, &summary.headline);
+            let list = Summary::section(&heading).with_all(rest.iter().map(line));
+            blocks.extend([list.into(), Block::details(heading + " in full", rest)]);
+        }
+        blocks
+    }
+}
+
+impl Entry {
+    fn summary(&self, noun: &str) -> Summary {
+        let faults = match &self.trigger.faults[..] {
+            [] => "None is needed: the scenario does this by itself.".to_owned(),
+            faults if self.count > 1 => {
+                let runs = counted(self.count, noun);
+                sentence(&format!("{} (first of {runs})", faults.join("; then ")))
+            }
+            faults => sentence(&faults.join("; then ")),
+        };
+        let has_faults = !self.trigger.faults.is_empty();
+        let repeat = Block::command("repeat", &self.trigger.repeat_command);
+        let mut summary = self.finding.summary(has_faults, repeat);
+        summary.blocks.insert(1, Block::step("fault", faults));
+        summary
+    }
+}
+
+/// The parts of the answer that all searches with faults have.
+pub(super) struct Answer<'a> {
+    pub(super) file: &'a str,
+    /// What the search calls a run.
+    pub(super) noun: &'static str,
+    pub(super) result: RunResult,
+    pub(super) exit: Exit,
+    pub(super) findings: &'a Findings,
+    pub(super) known_bugs: &'a KnownBugsHit,
+    pub(super) checks: &'a Checks,
+    pub(super) outcomes: &'a [Row],
+    pub(super) unused_rules: &'a [String],
+    /// The liveness property that the scenario leaves unmet even without a fault.
+    pub(super) unmet_liveness: Option<&'static str>,
+}
+
+impl Answer<'_> {
+    /// The headline, which is the file's name followed by `text`, and then the problems and warnings.
+    pub(super) fn summary(
+        &self,
+        text: &str,
+        report_run: &dyn Fn(&Trigger) -> Option<usize>,
+    ) -> Summary {
+        let warnings = self.warnings();
+        let is_clean = self.findings.0.is_empty() && warnings.is_empty();
+        let unused = outcomes::describe_unused(self.unused_rules);
+        let unused = unused.map(|text| format!("; {text}")).unwrap_or_default();
+        let text = format!("{}{text}{unused}", whole(self.file));
+        let mut summary = headline(self.result, self.exit, text);
+        if (self.result, self.exit) == (RunResult::Passed, Exit::SUCCESS) && !is_clean {
+            (summary.tone, summary.label) = (summary::Tone::Warning, "warning".to_owned());
+        }
+        summary
+            .with_all(self.findings.blocks(self.noun, report_run))
+            .with_all(warnings)
+            .with_all(self.expected_violations())
+            .with_all(acceptance_steps(self.known_bugs))
+            .with_all(skip_blocks(self.checks))
+            .with_all(self.bootstrap())
+    }
+
+    fn warnings(&self) -> Vec<Block> {
+        let changed = self.outcomes.iter().filter_map(|row| {
+            let (parts, runs) = (
+                row.outcome.describe_differences(),
+                counted(row.count, self.noun),
+            );
+            (!parts.is_empty()).then(|| {
+                format!(
+                    "in {runs}, the bootstrap records are not as formatted; {}",
+                    parts.join("; ")
+                )
+            })
+        });
+        let stuck = self.unmet_liveness.map(|id| {
+            format!(
+                "even without a fault, {} ({id}), so the recovery from a fault is not checked",
+                impact(id).1
+            )
+        });
+        changed.chain(stuck).map(Block::warning).collect()
+    }
+
+    fn expected_violations(&self) -> impl Iterator<Item = Block> {
+        let results = self.checks.results().into_iter();
+        results.filter_map(|(id, result)| match result {
+            CheckResult::Violated {
+                status: Status::Expected,
+                ..
+            } => Some(Block::text(format!(
+                "As the scenario expects, {} ({id}). Another violation of {id} would go unnoticed.",
+                impact(id).1
+            ))),
+            _ => None,
+        })
+    }
+
+    /// The sources of the bootstrap records are shown if the faults decide between them.
+    fn bootstrap(&self) -> Vec<Block> {
+        let rows = self.outcomes;
+        let mut sources = rows.iter().filter_map(|row| row.outcome.source);
+        let first = sources.next();
+        let varies = sources.any(|source| Some(source) != first);
+        let cells = rows.iter().filter(|_| varies);
+        let cells = cells.map(|row| [row.count.to_string(), row.outcome.to_string()]);
+        let table = Table::new([format!("{}s", self.noun), "bootstrap".to_owned()], cells);
+        let steps = rows.iter().flat_map(|row| {
+            [
+                Block::step(counted(row.count, self.noun), row.outcome.to_string()),
+                Block::command("repeat", &row.repeat_command),
+            ]
+        });
+        vec![table.into(), Block::details("bootstrap outcomes", steps)]
+    }
+}
+
+/// `line 3`, or `lines 3, 5`.
+pub(super) fn line_list(lines: &[usize]) -> String {
+    let noun = if lines.len() == 1 { "line" } else { "lines" };
+    format!("{noun} {}", join(lines, ", "))
+}
+
+/// Says that in `runs`, the `requests` got no response, and that the `unjudged` lines depend on them.
+pub(super) fn lost_responses(runs: &str, requests: &[usize], unjudged: &[usize]) -> Option<Block> {
+    let unjudged = match unjudged {
+        [] => String::new(),
+        lines => format!(" Not judged for that reason: {}.", line_list(lines)),
+    };
+    (!requests.is_empty()).then(|| {
+        Block::text(format!(
+            "In {runs}, a fault cost the response to {}. That is no failure, since Kafka promises nothing for such a request.{unjudged}",
+            line_list(requests)
+        ))
+    })
+}

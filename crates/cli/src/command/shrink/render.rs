@@ -1,0 +1,145 @@
+//! The answer of `shrink`, as a summary or as JSON.
+
+use engine::describe::counted;
+use engine::judge::{Judgement, RunResult, Status};
+use serde::Serialize;
+use serde_json::Value;
+use summary::{Block, Summary, Tone, whole};
+
+use super::result::ShrinkResult;
+use crate::accept::{KnownBugDocument, known_bugs_document};
+use crate::command::checks::{self, skip_blocks};
+use crate::problems::{Problem, known_bug_steps, sentence};
+
+/// `next` says what to do with the result.
+pub(super) fn summary(
+    file: &str,
+    shrunk: &ShrinkResult,
+    interrupted: bool,
+    next: Block,
+) -> Summary {
+    let before = counted(shrunk.commands_before as u64, "command");
+    let (file, runs) = (whole(file), counted(shrunk.runs, "run"));
+    let (label, text) = if shrunk.is_unchanged {
+        (
+            "unchanged",
+            format!("{file}: {runs} found nothing shorter than its {before} with this problem"),
+        )
+    } else {
+        (
+            "shrunk",
+            format!(
+                "{file}: {} of its {before} are enough for this problem",
+                shrunk.commands
+            ),
+        )
+    };
+    let label = if interrupted { "interrupted" } else { label };
+    let failure = match (&shrunk.violation, &shrunk.expectation) {
+        (Some(entry), _) => Problem::of(entry, false).summary(),
+        (None, message) => Summary::new(
+            Tone::Bad,
+            "failed line",
+            message.clone().unwrap_or_default(),
+        ),
+    };
+    let is_preserved = |name: &&str| shrunk.violation.is_some() && shrunk.bugs.contains(name);
+    let bugs = shrunk.judgement.known_bugs();
+    let others = bugs
+        .iter()
+        .map(|(name, _)| name)
+        .filter(|name| !is_preserved(name));
+    let others =
+        Summary::section("The given scenario also hits").with_all(others.flat_map(known_bug_steps));
+    let effort = (shrunk.is_cut_short && !interrupted).then(|| {
+        Block::step(
+            "effort",
+            "The budget ran out; a larger --effort tries more.",
+        )
+    });
+    Summary::new(Tone::Warning, label, text)
+        .with(failure)
+        .with(others)
+        .with(next)
+        .with_all(effort)
+        .with_all(skip_blocks(&shrunk.judgement.checks()))
+}
+
+/// Says why a scenario with this verdict cannot be shrunk.
+pub(super) fn nothing_to_shrink(file: &str, judgement: &Judgement) -> Summary {
+    let line = judgement.failed_lines().next();
+    let is_tolerated = judgement.with_status(Status::Warning).next().is_some();
+    let (reason, next) = match judgement.result() {
+        _ if line.is_some() => (
+            "fails, but only a violation or a false expectation can be shrunk",
+            "`kraftsim run` shows the line, and how to correct it.",
+        ),
+        RunResult::KnownBug if !is_tolerated => (
+            "hits only accepted known bugs",
+            "`--accept none` shrinks them.",
+        ),
+        _ if is_tolerated => (
+            "has an exit of which its version only warns",
+            "With `version 3`, that fails and can be shrunk.",
+        ),
+        _ => (
+            "violates no invariant, and no expectation fails",
+            "If it fails only with some seeds, give one with `--seed`.",
+        ),
+    };
+    let bugs = judgement.known_bugs();
+    Summary::new(
+        Tone::Warning,
+        "nothing to shrink",
+        format!("{} {reason}", whole(file)),
+    )
+    .with_all(line.map(|line| Block::text(sentence(&line.message))))
+    .with_all(bugs.iter().flat_map(|(name, _)| known_bug_steps(name)))
+    .with(Block::step("next", next))
+    .with_all(skip_blocks(&judgement.checks()))
+}
+
+#[derive(Serialize)]
+struct Document<'a> {
+    file: &'a str,
+    violation: Option<Value>,
+    commands_before: usize,
+    commands: usize,
+    runs: u64,
+    #[serde(rename = "is_given")]
+    is_unchanged: bool,
+    interrupted: bool,
+    scenario: &'a str,
+    expectation: Option<&'a str>,
+    known_bugs: &'a [&'static str],
+    checks: checks::Document,
+    known_bugs_hit: Vec<KnownBugDocument>,
+    result: &'static str,
+    effort_exhausted: bool,
+}
+
+pub(super) fn document<'a>(
+    file: &'a str,
+    shrunk: &'a ShrinkResult,
+    scenario: &'a str,
+    interrupted: bool,
+) -> impl Serialize {
+    let violation = shrunk.violation.as_ref();
+    Document {
+        file,
+        violation: violation
+            .map(|entry| files::json::violation_with_bugs(&entry.violation, &shrunk.bugs)),
+        commands_before: shrunk.commands_before,
+        commands: shrunk.commands,
+        runs: shrunk.runs,
+        is_unchanged: shrunk.is_unchanged,
+        interrupted,
+        scenario,
+        expectation: shrunk.expectation.as_deref(),
+        known_bugs: &shrunk.bugs,
+        checks: checks::document(&shrunk.judgement.checks()),
+        known_bugs_hit: known_bugs_document(&shrunk.judgement.known_bugs()),
+        result: shrunk.judgement.result().name(),
+        effort_exhausted: shrunk.is_cut_short,
+    }
+}
