@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use engine::judge::{
     Acceptance, JudgedViolation, Judgement, KnownBugsHit, RunResult, Status, explain_exit,
 };
-use releases::{Severity, harm};
+use releases::{KnownBug, Release, Severity, harm};
 use summary::{Block, Summary, Tone};
 use terminal::Exit;
 use upgrade::Hazard;
@@ -55,7 +55,11 @@ impl Problem {
         entries.sort_by_key(|entry| entry.violation.at);
         let mut problems: Vec<Problem> = Vec::new();
         for entry in entries {
-            let new = Problem::of(entry, judgement.status(entry) == Status::Accepted);
+            let causes = judgement.causes_of(entry).into_iter().map(str::to_owned);
+            let new = Problem {
+                causes: causes.collect(),
+                ..Problem::of(entry, judgement.status(entry) == Status::Accepted)
+            };
             let is_origin = |old: &&mut Problem| {
                 (&old.causes, old.is_accepted) == (&new.causes, new.is_accepted)
                     && old.explanation == new.explanation
@@ -122,7 +126,7 @@ impl Problem {
 
     pub(crate) fn summary(&self) -> Summary {
         let (tone, label) = match (&self.causes[..], self.is_accepted) {
-            ([], _) if self.explanation.is_some() => (Tone::Bad, "by design".to_owned()),
+            ([], _) if self.explanation.is_some() => (Tone::Bad, "unexpected exit".to_owned()),
             ([], _) => (Tone::Bad, format!("{} severity", self.severity())),
             (_, false) => (
                 Tone::Bad,
@@ -149,9 +153,14 @@ impl Problem {
         }
         summary.extend(self.causes.iter().flat_map(|name| known_bug_steps(name)));
         summary.extend(self.blocks.iter().cloned());
-        if let Some(name) = self.causes.first().or(self.invariants.first()) {
+        // An exit that Kafka intends violates nothing.
+        let violated = self
+            .invariants
+            .first()
+            .filter(|_| self.explanation.is_none());
+        if let Some(name) = self.causes.first().or(violated) {
             let checks = format!("  # violates {}", join(&self.invariants, ", "));
-            let has_checks = self.explanation.is_none() && !self.invariants.is_empty();
+            let has_checks = violated.is_some();
             let comment = if has_checks { checks.as_str() } else { "" };
             summary.push(Block::command(
                 "more",
@@ -166,8 +175,25 @@ impl Problem {
 pub(crate) fn known_bug_steps(name: &str) -> impl Iterator<Item = Block> + use<> {
     let harm = harm(name).map_or(String::new(), |harm| format!(". {}", harm.sentence));
     let workaround = Hazard::named(name).and_then(|hazard| hazard.workaround);
-    let cause = Block::step("cause", format!("{name}{harm}"));
-    std::iter::once(cause).chain(workaround.map(|text| Block::step("workaround", text)))
+    let remedy = match (workaround, first_fixed_release(name)) {
+        (Some(text), _) => Block::step("workaround", text),
+        (None, Some(release)) => Block::step("fix", format!("Upgrade to {release} or later.")),
+        (None, None) => Block::step("workaround", "None is known."),
+    };
+    [Block::step("cause", format!("{name}{harm}")), remedy].into_iter()
+}
+
+/// The published release from which on none has the bug.
+fn first_fixed_release(name: &str) -> Option<Release> {
+    let bug = KnownBug::named(name).ok()?;
+    let releases = Release::ALL
+        .into_iter()
+        .filter(|release| release.published() == *release);
+    releases
+        .rev()
+        .take_while(|release| !bug.is_in(*release))
+        .last()
+        .filter(|_| !bug.affects.is_empty())
 }
 
 /// How to accept the bugs that fail the command, and how to fail those that a default accepts.

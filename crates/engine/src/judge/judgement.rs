@@ -191,7 +191,9 @@ impl Judgement {
         }
     }
 
-    fn causes_of(&self, entry: &JudgedViolation) -> Vec<&'static str> {
+    /// The known bugs behind a violation. One that is accepted by default is recognized without a rerun, so `entry` does not list it.
+    #[doc(hidden)]
+    pub fn causes_of(&self, entry: &JudgedViolation) -> Vec<&'static str> {
         let by_default = || {
             Some(vec![compat::searched_past(
                 &self.policy,
