@@ -2,7 +2,7 @@
 #![cfg(feature = "full-tests")]
 
 use kraftsim::Exit;
-use kraftsim_tests::cli::run_line;
+use kraftsim_tests::cli::{run_line, unwrapped};
 use simulator::explore::Workload;
 
 use crate::support::{
@@ -49,18 +49,13 @@ fn the_printed_command_reproduces_a_failing_seed() {
     let (_, printed, _) = run_captured(&verbose);
     let rerun_args = printed
         .lines()
-        .find_map(|line| line.trim().strip_prefix("again: kraftsim explore "))
-        .expect("a failing seed prints its command");
-    let hash = printed
-        .lines()
-        .find(|line| line.starts_with("  hash "))
-        .expect("a failing seed prints its hash");
-    let (exit, rerun_output) = explore(&split_args(rerun_args, &[]));
+        .find_map(|line| line.split_once("  kraftsim explore "))
+        .expect("a failing seed prints its command")
+        .1;
+    let (exit, rerun_output) = explore(&split_args(rerun_args, &["--json"]));
     assert_eq!(exit, Exit::Failed, "{rerun_output}");
-    assert!(
-        rerun_output.lines().any(|line| line == hash),
-        "{rerun_output}"
-    );
+    let rerun: serde_json::Value = serde_json::from_str(&rerun_output).unwrap();
+    assert_contains(&printed, rerun["failures"][0]["hash"].as_str().unwrap());
 }
 
 #[test]
@@ -106,7 +101,7 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     let one_seed = ["--profile", "upgrade", "--seeds", "42", "--write", &file];
     let (exit, printed) = explore(&one_seed);
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
-    assert_contains(&printed, "\nviolated: ");
+    assert_contains(&printed, "  violated: ");
     assert_contains(&printed, "KAFKA-20839");
     let hash = &printed.split("hash ").nth(1).unwrap()[..16];
     // This path ends without a leader, so its last requests are exported with `try`, which allows them to fail.
@@ -125,7 +120,7 @@ fn a_failure_is_written_once_and_attributed_to_its_known_bug() {
     assert_eq!(exit, Exit::Failed);
     assert_contains(
         &printed,
-        "BOOT-1, EXIT-1, LIVE-1, 1 seed: this is KAFKA-20839 ",
+        "kraftsim explain KAFKA-20839  # violates BOOT-1, EXIT-1, LIVE-1",
     );
     let failures = files(folder.path(), "");
     let [failure] = &failures[..] else {
@@ -156,16 +151,11 @@ fn passing_seeds_exit_with_zero() {
     assert_eq!(document["held"], 4); // `held` is the number of seeds that passed.
 }
 
-/// Runs `explore --table`. Returns the exit status and the output lines without wall-clock durations.
+/// Runs `explore --table`. Returns the exit status, and the output lines without their padding.
 fn explore_table(args: &[&str]) -> (Exit, Vec<String>) {
     let common = ["--profile", "quorum", "--table", "--seeds", "1..3"];
     let (exit, printed) = explore(&[&common, args].concat());
-    let lines_without_durations = printed.lines().map(|line| {
-        let fields: Vec<&str> = line.split_whitespace().collect();
-        let time_fields = if fields.last() == Some(&"s") { 2 } else { 0 };
-        fields[..fields.len() - time_fields].join(" ")
-    });
-    (exit, lines_without_durations.collect())
+    (exit, printed.lines().map(unwrapped).collect())
 }
 
 #[test]
@@ -187,8 +177,7 @@ fn a_table_has_a_line_for_each_fault_situation_and_cluster_setup() {
         .iter()
         .filter(|line| line.starts_with("4.3.1,4.4.0 5 dynamic split 2 0 "));
     assert_eq!(split.count(), 1, "{lines:#?}");
-    let last = lines.last().map_or("", String::as_str);
-    assert_starts_with(last, "16 cells, 32 seeds: all passed;");
+    assert_eq!(lines[0], "passed: no failure in 32 seeds of 16 cells");
 }
 
 fn bad_input_error(args: &[&str]) -> String {
@@ -269,7 +258,7 @@ fn until_saturated_reports_that_coverage_still_grows() {
     let (_, printed) = explore(&[&tiny[..], &["--seeds", "1"]].concat());
     assert_contains(
         &printed,
-        "tiny, 4.4.0: 1 seed: all passed\nnot saturated: number 1 of these seeds still reached",
+        "no failure in 1 seed\nnot saturated: number 1 of these seeds still reached",
     );
 }
 
@@ -352,10 +341,16 @@ fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
     let tmp = Workdir::new();
     let (exit, first, _) = explore_resumed(&tmp, "1..6");
     assert_eq!(exit, Exit::SUCCESS);
-    assert_starts_with(&first, "tiny, 4.4.0: 5 seeds: all passed\n");
+    assert_starts_with(
+        &first,
+        "passed: Kafka 4.4.0, profile tiny: no failure in 5 seeds\n",
+    );
     assert!(first.contains("never reached: "), "{first}");
     let (_, second, _) = explore_resumed(&tmp, "1..9");
-    assert_starts_with(&second, "tiny, 4.4.0: 3 seeds: all passed\n");
+    assert_starts_with(
+        &second,
+        "passed: Kafka 4.4.0, profile tiny: no failure in 3 seeds\n",
+    );
     let (exit, _, printed) = explore_resumed(&tmp, "1..9");
     assert_eq!(exit, Exit::SUCCESS);
     assert_contains(&printed, "ran all of these seeds");
@@ -404,7 +399,7 @@ fn only_safety_is_checked_outside_the_fault_model() {
     let folder = Workdir::new();
     let profile = "voters = [3]\nfaults-for = [\"10s\", \"20s\"]\nlongest-pause = \"1s\"\npower-fails-everywhere = true\n\n[faults]\npower-loss = 1\n";
     let file = folder.write("outside.toml", profile);
-    let (exit, printed) = explore(&["--profile", &file, "--seeds", "2", "--kafka", "4.4.0"]);
+    let (exit, printed) = explore(&["--profile", &file, "--seeds", "2", "--verbose"]);
     assert_eq!(exit, Exit::SUCCESS, "{printed}");
     assert_contains(&printed, "outside of the fault contract");
     // Only the first election, before any fault, must succeed.

@@ -128,10 +128,10 @@ fn the_default_output_fits_on_a_screen() {
         "--profile all --kafka 3.9.2 --seeds 1..41",
         "--profile upgrade --seeds 40..44",
     ] {
-        assert!(explore(line).out.lines().count() <= 25, "{line}");
+        assert!(explore(line).out.lines().count() <= 40, "{line}");
     }
     let verbose_output = explore("--profile upgrade --seeds 40..44 --verbose");
-    assert!(verbose_output.out.lines().count() > 25);
+    assert!(verbose_output.out.lines().count() > 40);
 }
 
 fn violated_invariants(text: &str) -> Vec<&'static str> {
@@ -191,7 +191,7 @@ fn a_rule_override_that_causes_a_violation_is_not_reported_as_unused() {
 fn the_verdict_reports_that_the_time_limit_skipped_seeds() {
     for profile in ["all", "upgrade"] {
         let output = explore(&format!("--profile {profile} --for 1ms --seeds 1..100001"));
-        assert!(output.out.contains(", then out of time"), "{}", output.out);
+        crate::support::assert_contains(&output.out, "out of time after");
     }
 }
 

@@ -112,7 +112,7 @@ fn diagnose_lists_the_ignored_steps_of_a_path_file() {
 #[test]
 fn explore_notes_that_a_single_number_selects_one_seed() {
     let CliOutput { out, err, .. } = run_line("explore --seeds 1000");
-    assert_contains(&out, "bootstrap, 4.4.0: 1 seed");
+    assert_contains(&out, "no failure in 1 seed");
     assert!(err.contains("--seeds 1..=1000"), "{err}");
 }
 

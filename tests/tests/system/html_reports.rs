@@ -178,7 +178,7 @@ fn each_hazard_of_an_upgrade_links_to_its_run() {
     assert!(elements(&result["hazards"]).len() > 1, "{result}");
     for hazard in elements(&result["hazards"]).filter(|hazard| hazard["paths"] != 0) {
         let (name, seed) = (text(&hazard["name"]), &hazard["first_seed"]);
-        let (before, _) = html.split_once(&format!("\">{name}: ")).unwrap();
+        let (before, _) = html.split_once(&format!("\">{name}, in ")).unwrap();
         let (_, index) = before.rsplit_once("<a href=\"#run=").unwrap();
         let title = text(&runs[index.parse::<usize>().unwrap()]["title"]);
         assert_contains(title, name);

@@ -111,7 +111,7 @@ grep -c '"diverged": 0' out.json
 
 # The baseline's seeds now come from the cache.
 "$kraftsim" "${seeds[@]}" --baseline "$baseline" --report passed.html >out
-head -1 out | grep '; 8 of 16 changed lines not executed, 1 only partly, 2 other changes not measured; no seed ran differently$'
+tr -s ' \n' ' ' <out | grep 'executed 7 of 16 changed lines, and 1 more in part; 2 other changes not measured. Both builds behave the same'
 
 for shard in 1 2; do
     "$kraftsim" "${seeds[@]}" --baseline "$baseline" --shard "$shard/2" --out "$shard.shard"
@@ -126,7 +126,7 @@ for search in "${seeds[*]}" "${seeds[*]}" "${paths[*]}"; do
     status=0
     JAVA_TOOL_OPTIONS=-Dfail=true "$kraftsim" "${arguments[@]}" --baseline "$baseline" --effort 1 >out || status=$?
     [ "$status" = 1 ]
-    grep 'executes changes in ScramPublisher.<clinit>, ScramPublisher.edits, ScramPublisher.fail, .*ScramPublisher.throwing$' out
+    tr -s ' \n' ' ' <out | grep 'executes changes in ScramPublisher.<clinit>, ScramPublisher.edits, ScramPublisher.fail, .*ScramPublisher.throwing\.'
 done
 grep -c 'publisher.ScramPublisher.fail"' failures/FAULT-logged/failure.json
 
@@ -135,5 +135,4 @@ mkdir bin
 printf '#!/bin/sh\nexit 1\n' >bin/mvn
 chmod +x bin/mvn
 PATH=$work/bin:$PATH XDG_CACHE_HOME=$work/cache "$kraftsim" "${seeds[@]}" --baseline "$baseline" >out
-head -1 out | grep 'changed lines not measured'
-grep 'ASM .* cannot be fetched' out
+tr -s ' \n' ' ' <out | grep 'The changed lines were not measured.*ASM .* cannot be fetched'

@@ -211,7 +211,7 @@ fn the_program_and_the_library_generate_the_same_paths() {
     let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
     let line = "explore --profile latest --from 4.3.1 --to 4.4.0 --no-failures --seeds";
     let output = run_line(&format!("{line} {}", path.seed));
-    assert!(output.out.contains(&verdict.to_string()), "{}", output.out);
+    output.assert_out(0, &verdict.to_string());
 }
 
 #[test]

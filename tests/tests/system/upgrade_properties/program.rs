@@ -103,7 +103,8 @@ fn a_failed_path_is_shrunk_printed_once_and_written() {
             "explore {args} --with {MUTANT} --effort 2000000 --failures '{}'",
             folder.path().display()
         );
-        assert_eq!(run_line(&line).out.matches(" quorum of 1").count(), 1);
+        let printed = run_line(&format!("{line} --verbose")).out;
+        assert_eq!(printed.matches(" quorum of 1").count(), 1, "{printed}");
         let (status, result) = run_json(&line);
         let failure = &result["distinct"][0];
         assert!(
@@ -141,8 +142,18 @@ fn merged_shards_and_the_html_report_match_an_unsharded_run() {
         unsharded_output
     );
     let page = std::fs::read_to_string(format!("{folder}/page.html")).unwrap();
-    for line in unsharded_output.lines().take(8) {
-        assert_contains(&page, line);
+    let (label, _) = unsharded_output.split_once(": ").unwrap();
+    let rollback = unsharded_output
+        .lines()
+        .find(|line| line.contains(" roll back "));
+    for text in [
+        label,
+        "3.8.1,3.9.2 to kip-1170: no new failure in 8 paths",
+        rollback.unwrap(),
+        "Before the roll",
+    ] {
+        assert_contains(&unsharded_output, text);
+        assert_contains(&page, text);
     }
 }
 

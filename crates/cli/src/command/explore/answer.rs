@@ -1,5 +1,7 @@
 //! Builds the summary of a campaign, which the terminal and the HTML report both show.
 
+use std::collections::BTreeSet;
+
 use campaign::{Ledger, Replay, Seeds, StopReason, Summary};
 use engine::describe::counted;
 use engine::judge::RunResult;
@@ -58,7 +60,18 @@ impl Findings<'_> {
         let is_sample = summary.seed_count() > 1 && args.upgrade.steps.is_none();
         let sampled = table.as_ref().filter(|_| is_sample);
 
-        let mut answer = self.headline(hazards);
+        let failures = self.failures();
+        let evidence = failures
+            .iter()
+            .flat_map(|failure| failure.problem.blocks.clone());
+        let compared = comparison::blocks(args, summary, &evidence.collect::<Vec<_>>());
+        let (problems, named) = failure_blocks(failures, is_hazard);
+        let hit = |row: &HazardRow| self.hit(row.name, row.paths, row.first_seed);
+        let checklist = table
+            .as_ref()
+            .map(|table| Checklist::new(table, is_sample, &named));
+
+        let mut answer = self.headline(checklist.as_ref().map_or(0, Checklist::action_count));
         answer.extend(
             sampled
                 .zip(releases)
@@ -68,33 +81,13 @@ impl Findings<'_> {
                 }),
         );
         answer.extend(self.qualifications());
-        let failures = self.failures();
-        let evidence: Vec<Block> = failures
-            .iter()
-            .flat_map(|failure| failure.problem.blocks.clone())
-            .collect();
-        let (problems, named) = failure_blocks(failures, is_hazard);
-        answer.extend(problems);
-        answer.extend(comparison::blocks(args, summary, &evidence));
-        answer.extend(
-            args.baseline
-                .iter()
-                .flat_map(|_| changed_lines::blocks(summary)),
-        );
-        if let Some(table) = &table {
-            let hit = |row: &HazardRow| self.hit(row.name, row.paths, row.first_seed);
-            let pairs = args.upgrade.pairs(args.quorum);
-            answer.extend(
-                Checklist {
-                    table,
-                    pairs,
-                    is_sample,
-                    named: &named,
-                    hit: &hit,
-                }
-                .blocks(),
-            );
+        answer.extend(self.describe_bugs(hazards).map(Block::text));
+        answer.extend(problems.into_iter().chain(compared));
+        if args.baseline.is_some() {
+            answer.extend(changed_lines::blocks(summary));
         }
+        let pairs = args.upgrade.pairs(args.quorum);
+        answer.extend(checklist.iter().flat_map(|list| list.blocks(&pairs, &hit)));
         let accepted = summary
             .excused
             .iter()
@@ -107,9 +100,10 @@ impl Findings<'_> {
                 .map(|replay| details::single_run(args, replay)),
         );
         answer.extend(jars::blocks(args, summary));
-        if sampled.is_some() && args.latest.is_none() {
-            answer.push(Block::note("Not tested: a first activation on the new release, other options of format, and stored configs; --profile latest has them."));
-        }
+        answer.extend(sampled.map(|_| Block::note(match args.latest {
+            Some(_) => "More paths can find more bugs.",
+            None => "Not tested: a first activation on the new release, other options of format, and stored configs; --profile latest has them.",
+        })));
         answer.extend(args.acceptance_blocks(&args.known_bugs(summary)));
         answer.extend(sampled.map(|table| {
             Block::details("the table of rollbacks", [table.rollback_table(summary)])
@@ -119,7 +113,7 @@ impl Findings<'_> {
         answer.with(details::block(args, summary))
     }
 
-    fn headline(&self, hazards: &[HazardRow]) -> summary::Summary {
+    fn headline(&self, precautions: usize) -> summary::Summary {
         let Findings { args, summary, .. } = *self;
         let subject = match (args.upgrade.sources_and_targets(), args.kafka_argument()) {
             (Some((from, to)), _) => format!("{from} to {to}"),
@@ -133,10 +127,8 @@ impl Findings<'_> {
         };
         let mut parts = vec![self.describe_runs(unit)];
         parts.extend(
-            args.baseline
-                .is_none()
-                .then(|| self.describe_bugs(hazards))
-                .flatten(),
+            (precautions > 0)
+                .then(|| format!("take {}", counted(precautions as u64, "precaution"))),
         );
         let earlier = join(self.earlier_failures, " ");
         parts.extend(
@@ -147,7 +139,7 @@ impl Findings<'_> {
             match self.stop_reason {
                 StopReason::Time => parts.push(format!("out of time after {ran} of {requested}")),
                 StopReason::Interrupted => {
-                    parts.push(format!("interrupted after {ran} of {requested}"))
+                    parts.push(format!("interrupted after {ran} of {requested}"));
                 }
                 _ => {}
             }
@@ -189,33 +181,23 @@ impl Findings<'_> {
         }
     }
 
-    /// Counts the known bugs of the releases; `None` if no seed has hit one.
+    /// Counts the known bugs of the releases; `None` unless there are several, and for a comparison, which lists them.
     fn describe_bugs(&self, hazards: &[HazardRow]) -> Option<String> {
         let (bugs, injected) = (
             self.args.known_bugs(self.summary),
             self.args.override_args().injected_bugs(),
         );
         let hit = hazards.iter().filter(|row| row.paths > 0);
-        let mut names: std::collections::BTreeSet<&str> =
-            bugs.iter().map(|(name, _)| name).collect();
+        let mut names: BTreeSet<&str> = bugs.iter().map(|(name, _)| name).collect();
         names.extend(hit.clone().map(|row| row.name));
         names.retain(|name| !injected.contains(name));
         let own = hit.filter(|row| row.of_upgrade).count();
         let losses = names.iter().filter(|name| loses_data(name)).count();
-        let kinds = [
-            self.args
-                .upgrade
-                .sources_and_targets()
-                .map(|_| format!("{own} from this upgrade")),
-            (losses > 0).then(|| format!("{losses} can lose data")),
-        ];
-        let count = counted(names.len() as u64, "known bug");
-        (!names.is_empty()).then(|| {
-            join(
-                std::iter::once(count).chain(kinds.into_iter().flatten()),
-                ", ",
-            )
-        })
+        let own = (own > 0).then(|| format!(", {own} of them caused by this upgrade"));
+        let losses = (losses > 0).then(|| format!("; {losses} can lose or corrupt data"));
+        let (own, losses) = (own.unwrap_or_default(), losses.unwrap_or_default());
+        (names.len() > 1 && self.args.baseline.is_none())
+            .then(|| format!("{} known bugs occurred{own}{losses}.", names.len()))
     }
 
     /// What limits or overrules the headline.

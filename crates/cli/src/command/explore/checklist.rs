@@ -64,55 +64,30 @@ impl Action {
 const HEADINGS: [&str; 3] = ["Before the roll", "Before finalizing", "Afterwards"];
 
 pub(super) struct Checklist<'a> {
-    pub(super) table: &'a UpgradeTable,
-    /// The upgrades that the paths make.
-    pub(super) pairs: Vec<(Release, Release)>,
-    /// Whether the paths are a random sample, and not one that the user has selected.
-    pub(super) is_sample: bool,
-    /// The bugs that were described already, as the causes of failures.
-    pub(super) named: &'a [String],
-    /// The bug of a hazard, with its example.
-    pub(super) hit: &'a dyn Fn(&HazardRow) -> Hit,
+    /// The hazards, the most severe first.
+    rows: Vec<&'a HazardRow>,
+    actions: Vec<Action>,
 }
 
-impl Checklist<'_> {
-    pub(super) fn blocks(&self) -> Vec<Block> {
-        let is_open = |row: &&HazardRow| !self.named.iter().any(|name| name == row.name);
-        let mut rows: Vec<_> = self.table.hazards.iter().filter(is_open).collect();
-        rows.sort_by_cached_key(|row| Reverse(Action::of(row).severity));
-        let (own, others): (Vec<&HazardRow>, Vec<_>) = rows.iter().partition(|row| row.of_upgrade);
-        let actions = self.actions(&own);
-        let mut numbers = 1..;
-        let mut blocks = Vec::from(HEADINGS.map(|heading| {
-            let items = actions
-                .iter()
-                .filter(|action| action.heading() == heading)
-                .zip(&mut numbers);
-            let items = items
-                .map(|(action, number): (_, u32)| Block::step(format!("{number}."), action.text()));
-            Block::from(Summary::section(heading).with_all(items))
-        }));
-        blocks.extend(self.other_bugs(others));
-        let examples = rows.iter().filter(|row| row.paths > 0).map(|row| {
-            let mut section = (self.hit)(row).summary("known bug");
-            section
-                .blocks
-                .insert(1, Block::step("when", row.precondition));
-            section
-        });
-        blocks.push(Block::details("each bug with an example", examples));
-        blocks
-    }
+/// Finds the example of a hazard.
+type Examples<'a> = &'a dyn Fn(&HazardRow) -> Hit;
 
-    /// The actions, the most severe first. Hazards with the same workaround share one.
-    fn actions(&self, hazards: &[&HazardRow]) -> Vec<Action> {
-        let configs = if self.is_sample {
-            &self.table.stored_configs[..]
+impl<'a> Checklist<'a> {
+    /// Leaves out the bugs in `named`, which were described as the causes of failures. Stored configs are listed only for a sample of
+    /// paths, since a single path says what it stores.
+    pub(super) fn new(table: &'a UpgradeTable, is_sample: bool, named: &[String]) -> Self {
+        let is_open = |row: &&HazardRow| !named.iter().any(|name| name == row.name);
+        let mut rows: Vec<_> = table.hazards.iter().filter(is_open).collect();
+        rows.sort_by_cached_key(|row| Reverse(Action::of(row).severity));
+        let configs = if is_sample {
+            &table.stored_configs[..]
         } else {
             &[]
         };
         let mut actions = stored_configs::actions(configs);
-        for (row, new) in hazards.iter().map(|row| (row, Action::of(row))) {
+        for row in rows.iter().filter(|row| row.of_upgrade) {
+            let new = Action::of(row);
+            // Hazards with the same workaround share an action.
             let is_same = |old: &&mut Action| {
                 old.names.contains(&row.name)
                     || row.workaround == Some(&old.step) && old.heading() == new.heading()
@@ -123,27 +98,54 @@ impl Checklist<'_> {
                 None => actions.push(new),
             }
         }
-        if self.table.made_dynamic > 0 {
-            actions.push(Action {
-                occasion: Occasion::BeforeFinalizing,
-                severity: Severity::Medium,
-                step: "To keep a static quorum, run `kafka-features.sh upgrade` with --feature, not --release-version.".to_owned(),
-                risk: "The quorum becomes dynamic for good.",
-                names: vec!["KAFKA-21426"],
-            });
-        }
+        actions.extend((table.made_dynamic > 0).then(|| Action {
+            occasion: Occasion::BeforeFinalizing,
+            severity: Severity::Medium,
+            step: "To keep a static quorum, run `kafka-features.sh upgrade` with --feature, not --release-version.".to_owned(),
+            risk: "The quorum becomes dynamic for good.",
+            names: vec!["KAFKA-21426"],
+        }));
         actions.sort_by_key(|action| Reverse(action.severity));
-        actions
+        Checklist { rows, actions }
+    }
+
+    pub(super) fn action_count(&self) -> usize {
+        self.actions.len()
+    }
+
+    /// `pairs` has the upgrades that the paths make.
+    pub(super) fn blocks(&self, pairs: &[(Release, Release)], hit: Examples<'_>) -> Vec<Block> {
+        let Checklist { rows, actions } = self;
+        let mut numbers = 1..;
+        let mut blocks = Vec::from(HEADINGS.map(|heading| {
+            let items = actions
+                .iter()
+                .filter(|action| action.heading() == heading)
+                .zip(&mut numbers);
+            let items = items
+                .map(|(action, number): (_, u32)| Block::step(format!("{number}."), action.text()));
+            Block::from(Summary::section(heading).with_all(items))
+        }));
+        blocks.extend(self.other_bugs(pairs, hit));
+        let examples = rows.iter().filter(|row| row.paths > 0).map(|row| {
+            let mut section = hit(row).summary("known bug");
+            section
+                .blocks
+                .insert(1, Block::step("when", row.precondition));
+            section
+        });
+        blocks.push(Block::details("each bug with an example", examples));
+        blocks
     }
 
     /// A row for each bug that can lose data, and a line for each other kind.
-    fn other_bugs(&self, rows: Vec<&HazardRow>) -> [Block; 2] {
-        let (losses, rest): (Vec<_>, Vec<_>) =
-            rows.into_iter().partition(|row| loses_data(row.name));
+    fn other_bugs(&self, pairs: &[(Release, Release)], hit: Examples<'_>) -> [Block; 2] {
+        let rows = self.rows.iter().copied().filter(|row| !row.of_upgrade);
+        let (losses, rest): (Vec<_>, Vec<_>) = rows.partition(|row| loses_data(row.name));
         let losses = losses.into_iter().map(|hazard| {
-            let row = (self.hit)(hazard).row();
+            let row = hit(hazard).row();
             let is_fixed = KnownBug::named(hazard.name)
-                .is_ok_and(|bug| self.pairs.iter().all(|(_, to)| !bug.is_in(*to)));
+                .is_ok_and(|bug| pairs.iter().all(|(_, to)| !bug.is_in(*to)));
             let note = if is_fixed {
                 " The upgrade fixes this."
             } else {

@@ -38,7 +38,7 @@ pub(super) fn block(args: &ExploreArgs, summary: &Summary) -> Block {
             .into_iter()
             .map(Block::text),
     );
-    Block::details("the totals and the seeds", blocks)
+    Block::details("the totals", blocks)
 }
 
 fn totals(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {

@@ -17,7 +17,6 @@ use super::comparison::evidence;
 use super::failures::{FailureFile, SHRUNK_NAME, run_command, scenario_text, write_folder};
 use super::verdict::Failure;
 use crate::command::run::report::RunStatus;
-use crate::output::join;
 
 /// The id of a failure that no single invariant identifies.
 pub(super) const NO_INVARIANT: &str = "upgrade path";
@@ -194,18 +193,22 @@ impl FailedPath {
         record.signature.clone_from(&self.signature);
         let mut failure = Failure::new((args, summary), &record, self.seed_count);
         let (description, problem) = (&self.replay.description, &mut failure.problem);
-        if violation.is_none() {
-            // Only the description says how the path has ended.
-            problem.event = join(description.split_whitespace(), " ");
-        } else {
+        if violation.is_some() {
             problem
                 .blocks
                 .push(Block::step("path", self.steps.join("; ")));
-            problem.blocks.push(Block::details(
-                "how each path ended",
-                description.lines().map(|line| Block::text(line.trim())),
-            ));
+        } else {
+            // The first line of the description has the outcome and the steps.
+            description
+                .lines()
+                .next()
+                .unwrap_or_default()
+                .clone_into(&mut problem.event);
         }
+        let lines = description.lines().map(|line| Block::text(line.trim()));
+        problem
+            .blocks
+            .push(Block::details("how each path ended", lines));
         problem.blocks.extend(
             self.changed_methods
                 .iter()

@@ -85,7 +85,7 @@ pub(super) fn actions(rows: &[StoredConfigRow]) -> Vec<Action> {
         let subjects = rows.iter().filter(|row| row.fate == fate).map(StoredConfigRow::subject);
         let subjects = join(subjects, ", ");
         let step = match name {
-            Some(_) => format!("Remove from every topic, with `kafka-configs.sh --alter --delete-config`: {subjects}."),
+            Some(_) => format!("If a topic has {subjects}, remove that with `kafka-configs.sh --alter --delete-config`."),
             None => format!("Stop relying on {subjects}."),
         };
         (!subjects.is_empty()).then(|| Action { occasion: Occasion::BeforeRoll, severity, step, risk, names: Vec::from_iter(name) })

@@ -188,15 +188,21 @@ impl UpgradeTable {
             None if !failed.is_empty() => "Do not count on a rollback".to_owned(),
             None => "Too few rollbacks passed to tell until when you can roll back: run more seeds"
                 .to_owned(),
-            Some(Stage::PartialRoll) => "You can roll back until the roll is complete".to_owned(),
+            Some(Stage::PartialRoll) => {
+                "You can roll back at least until the roll is complete".to_owned()
+            }
+            Some(Stage::Finalization) if is_limited => {
+                "You can roll back unless you raise a feature beyond what the old release supports"
+                    .to_owned()
+            }
+            Some(Stage::Finalization) => {
+                "You can roll back at any step, even after finalizing".to_owned()
+            }
             // By default, the storage tool formats with the level that a finalization would set.
             Some(_) if is_limited => format!(
                 "You can roll back until you finalize, upgrade a feature, or format a disk with {to}"
             ),
-            Some(Stage::Finalization) => {
-                "You can roll back at any step, even after finalizing".to_owned()
-            }
-            Some(_) => "You can roll back until you finalize".to_owned(),
+            Some(_) => "You can roll back at least until you finalize".to_owned(),
         };
         if self.newer_format > 0 && last.is_some() && !is_limited {
             text = format!("{text}, unless you format a disk with {to}");

@@ -22,6 +22,8 @@ use crate::problems::{Problem, impact};
 const MAX_PROBLEMS: usize = 3;
 /// A table has this many rows of bugs that lose no data.
 const MAX_ROWS: usize = 5;
+/// The rest of a longer message needs `--verbose`.
+const MAX_EVENT_BYTES: usize = 190;
 
 /// What a failure with this id means in Kafka's terms.
 pub(super) fn meaning(id: &str) -> &'static str {
@@ -89,8 +91,16 @@ impl Failure {
                     .map(str::to_owned),
             )
         };
+        let event = format!("After {at}{}: {what}", node.unwrap_or_default());
+        // Stored messages keep their wording, which can quote whole records.
+        let start = (event.len() > MAX_EVENT_BYTES)
+            .then(|| &event[..event.floor_char_boundary(MAX_EVENT_BYTES)]);
+        let start = start.map(|text| text.rsplit_once(' ').map_or(text, |(words, _)| words));
         let problem = Problem {
-            event: format!("After {at}{}: {what}", node.unwrap_or_default()),
+            event: start.map_or_else(|| event.clone(), |words| format!("{words} […]")),
+            blocks: Vec::from_iter(
+                start.map(|_| Block::details("whole messages", [Block::text(&event)])),
+            ),
             invariants: Vec::from_iter(is_invariant.then(|| first.id.clone())),
             causes: first.known_bugs.clone(),
             explanation,
@@ -115,7 +125,7 @@ impl Failure {
         let Problem {
             invariants, blocks, ..
         } = &mut failure.problem;
-        *blocks = repeat;
+        blocks.extend(repeat);
         for record in group.failures.iter().map(|member| &member.violation) {
             if !invariants.contains(&record.id) && !record.is_logged_fault() {
                 invariants.push(record.id.clone());

@@ -1,1 +1,61 @@
 //! `explore` and `merge`.
+
+use super::{folder, snapshot};
+
+/// Seed 448 fails, and its neighbours pass.
+const INJECTED: &str = "explore --with KAFKA-20839 --seeds 447..450";
+
+#[test]
+fn seeds_that_pass() {
+    let line = "explore --profile tiny --seeds 1..4";
+    snapshot(&folder(), "explore-passed", line, 0);
+}
+
+#[test]
+fn a_failure_says_what_it_does_and_what_to_do() {
+    let line = format!("{INJECTED} --no-failures");
+    snapshot(&folder(), "explore-failed", &line, 1);
+    snapshot(&folder(), "explore-verbose", &(line + " --verbose"), 1);
+}
+
+#[test]
+fn an_accepted_bug_is_not_a_pass() {
+    let line = "explore --profile all --kafka 3.9.2 --seeds 3..5 --no-failures";
+    snapshot(&folder(), "explore-accepted", line, 0);
+}
+
+#[test]
+fn a_table() {
+    let line =
+        "explore --profile quorum --table --situation split --voters 3 --kafka 4.4.0 --seeds 1";
+    snapshot(&folder(), "explore-table", line, 0);
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn an_upgrade_is_a_checklist() {
+    let line = "explore --from 3.9.2 --to 4.4.0 --seeds 1..13 --no-failures";
+    snapshot(&folder(), "explore-upgrade", line, 0);
+}
+
+#[test]
+fn a_failed_upgrade_begins_with_its_failure() {
+    let line = "explore --from 3.9.2 --to 4.4.0 --seeds 4 --with MUTANT-UPGRADE-WITHOUT-MIN-ISR --no-failures";
+    snapshot(&folder(), "explore-upgrade-failed", line, 1);
+}
+
+#[test]
+fn a_bug_of_a_client_request_is_not_blamed_on_restarts() {
+    let line = "explore --profile latest --from 4.3.1 --to 4.4.0 --seeds 7310011";
+    snapshot(&folder(), "explore-request-bug", line, 0);
+}
+
+#[test]
+fn shards_and_their_merge() {
+    let dir = folder();
+    let line = "explore --profile tiny --seeds 1..3 --shard 1/1 --out passed.shard";
+    snapshot(&dir, "explore-shard", line, 0);
+    snapshot(&dir, "merge-passed", "merge passed.shard", 0);
+    dir.run(&format!("{INJECTED} --shard 1/1 --out failed.shard"));
+    snapshot(&dir, "merge-failed", "merge failed.shard --no-failures", 1);
+}
