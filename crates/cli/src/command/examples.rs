@@ -10,7 +10,8 @@ use files::new_folder::NewFolder;
 use files::scenarios;
 use scenario::nearest;
 use serde::Serialize;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use summary::{Block, Summary, Table, Tone, whole};
+use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 
 use super::run::{RunArgs, run_sources};
 use crate::output::strings;
@@ -72,27 +73,40 @@ pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandEr
         Some(Action::Write { dir, names }) => {
             let files = with_data_files(&select(names)?);
             write(dir, &files)?;
-            writeln!(console.out, "wrote {}", counted(files.len() as u64, "file"))?;
-            if files.iter().any(|(name, _)| is_scenario(name)) {
-                writeln!(console.out, "  kraftsim run {}", shell::path(dir))?;
-            }
-            if files.iter().any(|(name, _)| top_dir(name) == SAMPLE_DIR) {
-                let caveat = if std::path::absolute(dir)
-                    .is_ok_and(|root| root.to_string_lossy().contains(','))
-                {
-                    "log.dirs cannot contain a comma, so use the path files of the sample cluster instead of -c"
-                } else {
-                    "log.dirs of the sample cluster is absolute; in a moved or copied folder, use the path files instead of -c"
-                };
-                writeln!(console.err, "note: {caveat}")?;
-            }
-            for (name, _) in files.iter().filter(|(name, _)| is_upgrade_path(name)) {
-                let file = shell::path(dir.join(name));
-                writeln!(console.out, "  kraftsim rehearse --path {file}")?;
-            }
+            console.print(&written_summary(dir, &files), Detail::Brief)?;
             Ok(Exit::SUCCESS)
         }
     }
+}
+
+fn written_summary(dir: &Path, files: &[EmbeddedFile]) -> Summary {
+    let (count, folder) = (counted(files.len() as u64, "file"), shell::path(dir));
+    let mut summary = Summary::new(
+        Tone::Good,
+        "done",
+        format!("wrote {count} to {}", whole(&folder)),
+    );
+    if files.iter().any(|(name, _)| is_scenario(name)) {
+        summary.push(Block::command("run", format!("kraftsim run {folder}")));
+    }
+    for (name, _) in files.iter().filter(|(name, _)| is_upgrade_path(name)) {
+        let file = shell::path(dir.join(name));
+        summary.push(Block::command(
+            "rehearse",
+            format!("kraftsim rehearse --path {file}"),
+        ));
+    }
+    if files.iter().any(|(name, _)| top_dir(name) == SAMPLE_DIR) {
+        let has_comma =
+            std::path::absolute(dir).is_ok_and(|root| root.to_string_lossy().contains(','));
+        let caveat = if has_comma {
+            "log.dirs cannot contain a comma, so use the path files of the sample cluster instead of -c"
+        } else {
+            "log.dirs of the sample cluster is absolute; in a moved or copied folder, use the path files instead of -c"
+        };
+        summary.push(Block::step("note", caveat));
+    }
+    summary
 }
 
 fn is_scenario(name: &str) -> bool {
@@ -181,18 +195,21 @@ fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
         files::json::print(console, &Document { examples })?;
         return Ok(Exit::SUCCESS);
     }
+    let sample = format!("This includes the sample cluster in {SAMPLE_DIR}/three-controllers.");
+    let mut summary = Summary::section(counted(files.len() as u64, "example"))
+        .with(Block::command(
+            "run a folder or a file",
+            "kraftsim examples run kip-1170",
+        ))
+        .with(Block::command("write all", "kraftsim examples write DIR"))
+        .with(Block::step("", sample));
     for group in files.chunk_by(|file, other| top_dir(file.0) == top_dir(other.0)) {
-        let width = group.iter().map(|(name, _)| name.len()).fold(0, usize::max);
-        for (name, content) in group {
-            writeln!(console.out, "{name:width$}  {}", title(content))?;
-        }
-        writeln!(console.out)?;
+        let rows = group
+            .iter()
+            .map(|(name, content)| [(*name).to_owned(), title(content)]);
+        summary.push(Table::of_rows(rows));
     }
-    writeln!(
-        console.out,
-        "run a folder or a scenario: kraftsim examples run kip-1170\n\
-         write all, with the sample cluster in {SAMPLE_DIR}/three-controllers: kraftsim examples write DIR"
-    )?;
+    console.print(&summary, Detail::Brief)?;
     Ok(Exit::SUCCESS)
 }
 
@@ -263,31 +280,9 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
     }
     let exit = run_sources(args, sources, console)?;
     if exit == Exit::Failed {
-        writeln!(
-            console.err,
+        console.notify(&format!(
             "the temporary copy is removed; to repeat a scenario, {extract_advice}"
-        )?;
+        ))?;
     }
     Ok(exit)
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::command_line::testing::output;
-
-    #[test]
-    fn kip_1170_examples_print_their_bootstrap_sources() {
-        let text = output(&["examples", "run", "kip-1170"]);
-        assert!(text.starts_with("scenario in kip-1170 "), "{text}");
-        for (name, source) in [
-            ("state-0-dynamic-on-4.4.0", "  (no active controller)  "),
-            ("state-1-static-on-4.4.0", "  bootstrap.checkpoint  "),
-            ("state-3-static-on-4.3.1", "  the release's defaults  "),
-            ("state-3-static-on-4.4.0", "  the zero checkpoint  "),
-        ] {
-            let row = text.lines().find(|line| line.starts_with(name)).unwrap();
-            assert!(row.contains(source), "{row}");
-        }
-        assert!(!text.contains("not checked"), "{text}");
-    }
 }

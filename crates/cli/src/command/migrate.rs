@@ -4,17 +4,19 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::Args;
-use engine::describe::escape_unprintable;
+use engine::describe::counted;
 use engine::playback::Options;
 use engine::{migrate_scenario, with_expected_violations};
 use files::scenarios;
 use scenario::action::Declaration;
 use scenario::{Command, LineColumn, Statement, VERSION, with_version_line};
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use summary::{Block, Summary, Tone, whole};
+use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 
 use super::run::report::{RunReport, RunStatus, with_text};
-use super::run::{render, run_scenario};
+use super::run::{answer, findings, run_scenario};
 use crate::output::{overwrite, reject};
+use crate::problems::sentence;
 
 const AFTER_HELP: &str = "\
 A scenario without a `version` line gets version 1 and, if its transcript differs, the current transcript. This happens only if all its \
@@ -46,34 +48,84 @@ pub struct MigrateArgs {
     pub expect_violations: bool,
 }
 
-/// Runs the command.
-pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let mut exit = Exit::SUCCESS;
-    for source in scenarios::find(&args.paths)? {
-        match run_scenario(source, &Options::default()) {
-            Ok(run) => exit = exit.max(migrate(run, args, console)?),
-            Err(problem) => exit = exit.max(reject(console, &problem)?),
-        }
-    }
-    Ok(exit)
+/// What has happened to one file.
+enum Migration {
+    Written(Summary),
+    Unchanged(Summary),
+    NeedsDecision(Summary),
 }
 
-fn migrate(
-    mut run: RunReport,
-    args: &MigrateArgs,
-    console: &mut Console,
-) -> Result<Exit, CommandError> {
+/// Runs the command.
+pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let (mut exit, mut migrations) = (Exit::SUCCESS, Vec::new());
+    let sources = scenarios::find(&args.paths)?;
+    let total = sources.len();
+    let result = sources.into_iter().try_for_each(|source| {
+        match run_scenario(source, &Options::default()) {
+            Ok(run) => migrations.push(migrate(run, args)?),
+            Err(problem) => exit = reject(console, &problem)?,
+        }
+        Ok::<_, CommandError>(())
+    });
+    // The files that were written before an error are reported too.
+    let is_empty = migrations.is_empty();
+    let (summary, failed_count) = summary(migrations, total, args.to);
+    if !is_empty {
+        console.print(&summary, Detail::Verbose)?;
+    }
+    result.map(|()| exit.max(Exit::failed_if(failed_count as u64)))
+}
+
+/// The summary, and the number of files that need a decision.
+fn summary(migrations: Vec<Migration>, total: usize, version: u32) -> (Summary, usize) {
+    let skipped_count = total - migrations.len();
+    let (mut failed, mut written, mut unchanged) = (Vec::new(), Vec::new(), Vec::new());
+    for migration in migrations {
+        match migration {
+            Migration::NeedsDecision(file) => failed.push(file),
+            Migration::Written(file) => written.push(file),
+            Migration::Unchanged(file) => unchanged.push(file),
+        }
+    }
+    let (tone, label) = match (skipped_count, failed.len()) {
+        (0, 0) => (Tone::Good, "done"),
+        (0, _) => (Tone::Bad, "failed"),
+        _ => (Tone::Bad, "incomplete"),
+    };
+    let total = counted(total as u64, "scenario");
+    let mut parts = vec![format!(
+        "{} of {total} converted to version {version}",
+        written.len()
+    )];
+    for (count, state) in [
+        (failed.len(), "left for you to correct"),
+        (unchanged.len(), "up to date"),
+        (skipped_count, "skipped after an error"),
+    ] {
+        parts.extend((count > 0).then(|| format!("{count} {state}")));
+    }
+    let failed_count = failed.len();
+    let files = failed.into_iter().chain(written).chain(unchanged);
+    (
+        Summary::new(tone, label, parts.join(", ")).with_all(files),
+        failed_count,
+    )
+}
+
+fn migrate(mut run: RunReport, args: &MigrateArgs) -> Result<Migration, Diagnosis> {
     let reseed = args.reseed;
     let has_passed = run.status() == RunStatus::Passed;
-    let name = escape_unprintable(&run.source.name).into_owned();
     if let Some(version) = run.scenario.version().filter(|version| *version >= args.to) {
-        let state = if has_passed {
-            ""
-        } else {
-            ", and fails: see `kraftsim run`"
-        };
-        writeln!(console.out, "{name}: has version {version} already{state}")?;
-        return Ok(Exit::failed_if(u64::from(!has_passed)));
+        if !has_passed {
+            let advice = format!("It has version {version} already, and fails.");
+            return Ok(failure(&run, &advice));
+        }
+        let text = format!("{} has version {version} already", whole(&run.source.name));
+        return Ok(Migration::Unchanged(Summary::new(
+            Tone::Good,
+            "unchanged",
+            text,
+        )));
     }
     let mut message = if has_passed {
         "passes unchanged"
@@ -82,8 +134,8 @@ fn migrate(
     }
     .to_owned();
     if run.scenario.version() >= Some(2) && !run.outcome.mismatches.is_empty() {
-        let advice = "; its transcript differs, and `kraftsim run --bless` renews it";
-        return report_failure(&run, advice, console);
+        let advice = "Its transcript differs, and `kraftsim run --bless` renews it.";
+        return Ok(failure(&run, advice));
     }
     if !run.outcome.expectations_hold() && !is_fixed_by_conversion(args.to, &run) {
         // Another seed would only hide a violation.
@@ -94,11 +146,11 @@ fn migrate(
         else {
             run.outcome.ignore_transcript();
             let advice = if may_reseed && !reseed {
-                "; if it depended on its seed, try --reseed"
+                "It fails as it is. If it depended on its seed, try --reseed."
             } else {
-                ""
+                "It fails as it is. Correct it, and migrate it again."
             };
-            return report_failure(&run, advice, console);
+            return Ok(failure(&run, advice));
         };
         message = format!(
             "its expectations depend on the seed, and hold with seed {seed}; the transcript is updated"
@@ -108,43 +160,43 @@ fn migrate(
     let text = match args.to {
         1 if run.status() == RunStatus::Passed => with_version_line(&run.source.text),
         1 => with_version_line(&run.blessed()),
-        _ => return convert(&run, args, console),
+        _ => return convert(&run, args),
     };
-    write(&run, &text, &message, console)
+    write(&run, &text, [Block::text(sentence(&message))])
 }
 
-fn report_failure(
-    run: &RunReport,
-    advice: &str,
-    console: &mut Console,
-) -> Result<Exit, CommandError> {
-    render::print_details(console, run)?;
-    let name = escape_unprintable(&run.source.name);
-    writeln!(console.out, "{name}: NOT migrated{advice}")?;
-    Ok(Exit::Failed)
+/// Shows the worst problem of a scenario that keeps its text.
+fn failure(run: &RunReport, advice: &str) -> Migration {
+    let mut findings = findings::of(run, |_| None).into_iter();
+    let worst = findings.next().map(|mut finding| {
+        finding
+            .summary
+            .blocks
+            .retain(|block| !matches!(block, Block::Details(_)));
+        finding.summary
+    });
+    let more =
+        (findings.len() > 0).then(|| Block::command("all problems", run.repeat_command(None)));
+    let summary = Summary::new(Tone::Bad, "not migrated", whole(&run.source.name))
+        .with(Block::text(advice))
+        .with_all(worst)
+        .with_all(answer::warnings(run))
+        .with_all(more);
+    Migration::NeedsDecision(summary)
 }
 
 fn write(
     run: &RunReport,
     text: &str,
-    message: &str,
-    console: &mut Console,
-) -> Result<Exit, CommandError> {
+    changes: impl IntoIterator<Item = Block>,
+) -> Result<Migration, Diagnosis> {
     overwrite(&run.source, text, "migrate")?;
-    writeln!(
-        console.out,
-        "{}: {message}",
-        escape_unprintable(&run.source.name)
-    )?;
-    Ok(Exit::SUCCESS)
+    let summary = Summary::new(Tone::Good, "migrated", whole(&run.source.name));
+    Ok(Migration::Written(summary.with_all(changes)))
 }
 
 /// Converts to version 2 or later. The file is written only if the new text passes.
-fn convert(
-    old: &RunReport,
-    args: &MigrateArgs,
-    console: &mut Console,
-) -> Result<Exit, CommandError> {
+fn convert(old: &RunReport, args: &MigrateArgs) -> Result<Migration, Diagnosis> {
     let (mut new, version) = (convert_and_run(old, args.to)?, args.to);
     let violated: BTreeSet<&str> = new
         .outcome
@@ -156,22 +208,26 @@ fn convert(
     }
     if new.status() != RunStatus::Passed {
         let advice = if new.outcome.failures.is_empty() {
-            "; if that is intended, use --expect-violations"
+            " If that is intended, use --expect-violations."
         } else {
             ""
         };
-        let reason = format!(", because it fails in version {version}{advice}");
-        return report_failure(&new, &reason, console);
+        return Ok(failure(
+            &new,
+            &format!("It fails in version {version}.{advice}"),
+        ));
     }
-    let mut lines = vec![format!("has version {version} now")];
+    let mut lines = Vec::new();
     if !old.outcome.mismatches.is_empty() {
-        lines.push("its transcript differed, and is updated".to_owned());
+        lines.push(Block::text("Its transcript differed, and is updated."));
     }
     if (old.outcome.events, old.outcome.simulated) != (new.outcome.events, new.outcome.simulated) {
-        lines.push("its run has changed, because `roll` waits for the ISRs".to_owned());
+        lines.push(Block::text(
+            "Its run has changed, because `roll` waits for the ISRs.",
+        ));
     }
     lines.extend(changed_lines(old, &new));
-    write(old, &new.source.text, &lines.join("\n  "), console)
+    write(old, &new.source.text, lines)
 }
 
 /// Whether only `expect` lines fail, and they pass after conversion to `version`, e.g. because `roll` waits for the ISRs in version 3.
@@ -215,7 +271,7 @@ fn commands(run: &RunReport) -> impl Iterator<Item = &Statement> {
 }
 
 /// One message for each line that the conversion added or changed, for example by adding `try`. The user should review these lines.
-fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
+fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<Block> {
     let (mut old_commands, text) = (commands(old), new.display_text());
     let changed = commands(new).filter(|statement| {
         // `demand` is the outcome that the command expects, as set by a `try` or `refused` prefix.
@@ -228,7 +284,7 @@ fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
         let outcome_prefix = &statement.demand;
         let span = outcome_prefix.span.start..statement.command.span.end;
         let line = LineColumn::from_offset(&text, span.start).line;
-        format!("check line {line}: {}", escape_unprintable(&text[span]))
+        Block::text(format!("check line {line}: {}", &text[span]))
     });
     lines.collect()
 }

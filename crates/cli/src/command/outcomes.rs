@@ -41,6 +41,11 @@ impl<Run> Tally<Run> {
         self.checks.merge(outcome.judgement.checks());
     }
 
+    /// Each outcome with the first run that had it.
+    pub(crate) fn first_runs(&self) -> impl Iterator<Item = (&BootstrapOutcome, &Run)> {
+        self.counts.iter().map(|(outcome, (_, run))| (outcome, run))
+    }
+
     pub(crate) fn rows(&self, repeat_command: impl Fn(&Run) -> String) -> Vec<Row> {
         let rows = self.counts.iter().map(|(outcome, (count, run))| Row {
             outcome: outcome.clone(),

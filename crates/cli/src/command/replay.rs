@@ -1,13 +1,12 @@
 //! `kraftsim replay`: reruns a scenario with another Kafka release, set of known bugs or kraftsim build, and shows the first difference.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use determinism::Time;
 use disk::regular;
-use engine::describe::{counted, escape_unprintable};
+use engine::describe::counted;
 use engine::playback::Options;
 use files::json::Secrets;
 use files::limits::MAX_RECORDED_RUN_BYTES;
@@ -16,7 +15,7 @@ use releases::Release;
 use scenario::secrets::{is_same_output, output_without_secrets};
 use serde::{Deserialize, Serialize};
 use serde_json::error::Category;
-use terminal::console::Tone;
+use summary::{Block, Summary, Tone};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use world::TraceOptions;
 
@@ -24,7 +23,7 @@ use super::run;
 use super::run::document::{Include, document};
 use super::run::report::{RunReport, with_text};
 use crate::compat;
-use crate::output::{print_line, reject};
+use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::{OverrideArgs, release_parser};
 
@@ -161,7 +160,7 @@ pub(crate) fn run_with(
         let advice = "record it again with `kraftsim run --trace --json`";
         return Err(error.advice(advice).into());
     }
-    compare(&first, &second, args.output.format(), console)
+    compare(&first, &second, args, console)
 }
 
 impl RunTrace {
@@ -242,7 +241,7 @@ struct Comparison<'a> {
 fn compare(
     first: &RunTrace,
     second: &RunTrace,
-    format: OutputFormat,
+    args: &ReplayArgs,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let events = first.trace.iter().zip(&second.trace);
@@ -264,55 +263,73 @@ fn compare(
     let warnings = added(&first.warnings, &second.warnings);
     let failures = added(&first.failures, &second.failures);
     let exit = Exit::failed_if(u64::from(!identical));
-    if format == OutputFormat::Json {
-        let document = Comparison {
-            identical,
-            common_event_count: common,
-            release_differences: releases,
-            difference: (!identical).then_some([left, right]),
-            without_effect: warnings,
-            failures,
-        };
-        files::json::print(console, &document)?;
-        return Ok(exit);
-    }
-    if identical {
-        let common = counted(common as u64, "event");
-        let line = match releases.as_slice() {
-            [] => format!("identical: {common}, hash {}", first.hash),
-            _ => format!(
-                "the same {common}, hash {}; only the releases differ: {}",
-                first.hash,
-                releases.join(", ")
-            ),
-        };
-        print_line(console, Tone::Good, &line)?;
-        return Ok(exit);
-    }
-    let heading = match (left, right) {
-        (Some(left), Some(right)) => {
-            format!("event {} {}", common + 1, left.describe_difference(right))
-        }
-        (None, None) => "the same events, but messages or files differ".to_owned(),
-        _ => format!("one run has only {}", counted(common as u64, "event")),
+    let comparison = Comparison {
+        identical,
+        common_event_count: common,
+        release_differences: releases,
+        difference: (!identical).then_some([left, right]),
+        without_effect: warnings,
+        failures,
     };
-    print_line(console, Tone::Bad, &heading)?;
-    for event in &first.trace[common.saturating_sub(EVENTS_SHOWN_BEFORE_DIFFERENCE)..common] {
-        writeln!(console.out, "  both:    {event}")?;
-    }
-    for (name, event) in [("first: ", left), ("second:", right)] {
-        let text = event.map_or("no more events".to_owned(), ToString::to_string);
-        writeln!(console.out, "  {name}  {text}")?;
-    }
-    for problem in warnings.iter().chain(&failures) {
-        let message = escape_unprintable(&problem.message);
-        writeln!(
-            console.out,
-            "only in the second run, line {}: {message}",
-            problem.line
-        )?;
+    match args.output.format() {
+        OutputFormat::Json => files::json::print(console, &comparison)?,
+        OutputFormat::Text => {
+            console.print(&comparison.summary(first, args), args.output.detail())?
+        }
     }
     Ok(exit)
+}
+
+impl Comparison<'_> {
+    fn summary(&self, first: &RunTrace, args: &ReplayArgs) -> Summary {
+        let common = self.common_event_count;
+        let events = counted(common as u64, "event");
+        let releases = self.release_differences.iter();
+        let releases = releases.map(|pair| Block::step("releases", pair));
+        let Some([left, right]) = self.difference else {
+            let headline = format!("both runs have the same {events}, hash {}", first.hash);
+            return Summary::new(Tone::Good, "identical", headline).with_all(releases);
+        };
+        let headline = match (left, right) {
+            (Some(left), Some(right)) => {
+                let difference = left.describe_difference(right);
+                format!("after {events} in common, the next one {difference}")
+            }
+            (None, None) => "the same events, but messages or files differ".to_owned(),
+            _ => format!("one run has only {events}"),
+        };
+        let original = if args.recorded.is_some() {
+            "recorded"
+        } else {
+            "original"
+        };
+        let next = [(original, left), ("replayed", right)].map(|(name, event)| {
+            Block::step(
+                name,
+                event.map_or("no more events".to_owned(), TraceEvent::with_time),
+            )
+        });
+        let problems = self
+            .failures
+            .iter()
+            .chain(&self.without_effect)
+            .map(|problem| {
+                let LineMessage { line, message } = problem;
+                Block::step(
+                    "effect",
+                    format!("Only in the replayed run, line {line}: {message}"),
+                )
+            });
+        let before = &first.trace[common.saturating_sub(EVENTS_SHOWN_BEFORE_DIFFERENCE)..common];
+        let before = before.iter().map(|event| Block::text(event.with_time()));
+        let advice = "A difference need not be a failure. `kraftsim run` with the same options judges the replayed run.";
+        Summary::new(Tone::Bad, "different", headline)
+            .with_all(next)
+            .with_all(releases)
+            .with(Block::step("next", advice))
+            .with_all(problems)
+            .with(Summary::section("Before that, in both runs").with_all(before))
+    }
 }
 
 /// Lists the distinct pairs of releases for nodes that start on different releases in the two runs.
@@ -345,11 +362,8 @@ impl TraceEvent {
             "is another one"
         }
     }
-}
 
-impl fmt::Display for TraceEvent {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let time = Time::from_micros(self.at_us);
-        write!(f, "{time}  {}", escape_unprintable(&self.message))
+    fn with_time(&self) -> String {
+        format!("at {}: {}", Time::from_micros(self.at_us), self.message)
     }
 }

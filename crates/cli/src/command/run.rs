@@ -1,19 +1,20 @@
-//! Runs scenario files and prints a table of verdicts.
+//! Runs scenario files and prints a summary of their results.
 
+pub(crate) mod answer;
 pub(crate) mod baseline;
 mod distribution;
 pub(crate) mod document;
-mod failed_lines;
+pub(crate) mod findings;
 pub(crate) mod html;
 pub(crate) mod insertion;
 pub(crate) mod kafka_logs;
 pub(crate) mod keep;
+mod kip_states;
 mod measurements;
 pub(crate) mod render;
 pub(crate) mod report;
 mod seed_measurements;
 mod seeds;
-mod violations;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -27,14 +28,15 @@ use files::json::Secrets;
 use files::loader::Loader;
 use files::new_folder::{Access, check_different};
 use files::problems::LocatedProblem;
+use files::scenarios;
 use files::scenarios::ScenarioText;
-use files::{json, scenarios};
 use releases::Release;
 use scenario::{Scenario, parse};
 use search::{ScenarioInputs, cause_of_violation};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use world::{TraceOptions, Wire};
 
+use self::answer::Answer;
 use self::report::{RunReport, RunStatus};
 use super::outcomes;
 use crate::accept::AcceptArgs;
@@ -157,6 +159,11 @@ pub(crate) fn run_sources(
         Some(seeds) => seeds::run_all(&mut reports, seeds, args.jobs)?,
         None => false,
     };
+    if args.report.is_some() || args.output.format() == OutputFormat::Text {
+        for report in &mut reports {
+            seeds::add_examples(report, args.report.is_some());
+        }
+    }
     jars_args::check_drivers(args.jar_releases())?;
     jvm_guard.print_notes(console)?;
     let unused_rules = seeds::unused_rules(&reports, args.seeds.filter(|_| !is_interrupted));
@@ -185,23 +192,14 @@ pub(crate) fn run_sources(
     )
     .max(Exit::interrupted_if(is_interrupted))
     .max(Exit::bad_input_if(unreadable_count as u64));
-    let save_result = save_html(args, &options, (&reports, &unused_rules), exit, console);
-    match args.output.format() {
-        OutputFormat::Json => {
-            let include = document::Include {
-                trace: args.trace.is_on(),
-                transcript: args.transcript,
-            };
-            let document = document::document(&reports, unreadable_count, unused_rules, include);
-            json::print(console, &document)?;
-        }
-        OutputFormat::Text => {
-            for report in reports.iter().filter(|_| args.transcript) {
-                writeln!(console.out, "{}", report.transcript())?;
-            }
-            render::print(console, &reports, unreadable_count, args.trace.is_on())?;
-        }
-    }
+    let answer = Answer {
+        reports: &reports,
+        unreadable_count,
+        unused_rules: &unused_rules,
+        exit,
+    };
+    let save_result = save_html(args, &options, &answer, console);
+    render::print(args, &answer, console)?;
     keep_result?;
     save_result?;
     Ok(exit)
@@ -305,15 +303,14 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
 fn save_html(
     args: &RunArgs,
     options: &Options,
-    (reports, unused_rules): (&[RunReport], &[String]),
-    exit: Exit,
+    answer: &Answer<'_>,
     console: &mut Console,
 ) -> Result<(), CommandError> {
     let Some(file) = &args.report else {
         return Ok(());
     };
     // Write no partial report: it would look complete.
-    if exit == Exit::BadInput {
+    if answer.exit == Exit::BadInput {
         let earlier = crate::report_file::exists(file).then_some("; the earlier report remains");
         writeln!(
             console.err,
@@ -323,18 +320,23 @@ fn save_html(
         return Ok(());
     }
     let needs_command_line = options.release.is_some()
+        || args.seeds.is_some()
         || args.schedule.is_some()
         || args.insert.is_some()
         || options.wire.is_some()
         || !options.bug_overrides().is_empty();
     // `typed` is the command line as the user entered it.
     let command_line = needs_command_line.then(|| console.typed.clone());
+    let mut verdict = viewer::Verdict::from(answer.summary());
+    if answer.reports.len() == 1 && args.seeds.is_none() {
+        verdict = verdict.of_only_run();
+    }
     let html_options = html::HtmlOptions {
         command_line: command_line.as_deref(),
         secrets: Secrets::shown_if(args.show_secrets),
-        ..html::HtmlOptions::for_scenarios(exit, reports, unused_rules)
+        ..html::HtmlOptions::with_verdict(Some(verdict))
     };
-    html_options.save(file, reports)?.warn(file, console);
+    html_options.save(file, answer.reports)?.warn(file, console);
     Ok(())
 }
 
@@ -413,6 +415,7 @@ fn run_once(
         outcome.ignore_transcript();
     }
     Ok(RunReport {
+        seed,
         seed_runs: None,
         timing_lines: Vec::new(),
         inserted: None,

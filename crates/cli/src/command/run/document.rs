@@ -306,18 +306,19 @@ struct SeedRunsDocument<'a> {
 }
 
 fn seed_runs(report: &RunReport) -> Option<SeedRunsDocument<'_>> {
+    use RunResult::{AsExpected, Failed, KnownBug, Passed};
     let runs = report.seed_runs.as_ref()?;
     let failed = runs.failed.iter().map(|(seed, failure)| FailedSeed {
         seed: *seed,
         failure: &failure.message,
-        known_bugs: &failure.causes,
+        known_bugs: &failure.kind.causes,
     });
     Some(SeedRunsDocument {
         run_count: runs.run_count,
-        results: runs
-            .results
-            .iter()
-            .map(|(result, count)| (result.name(), *count))
+        results: [Passed, AsExpected, KnownBug, Failed]
+            .into_iter()
+            .map(|result| (result.name(), runs.results.count(result)))
+            .filter(|(_, count)| *count > 0)
             .collect(),
         checks: checks::document(&runs.outcomes.checks),
         outcomes: report.outcomes(),

@@ -3,14 +3,13 @@
 use std::io::{self, Write};
 use std::path::Path;
 
-use engine::judge::{Checks, RunResult, describe_causes, skip_notes};
+use engine::judge::{Checks, RunResult, skip_notes};
 use files::json::Secrets;
 use files::new_folder::Access;
-use scenario::Problem;
 use terminal::{Diagnosis, Exit};
 use viewer::{Embedding, Grid, Recording, Report, Status, Verdict};
 
-use super::report::{RunReport, RunStatus};
+use super::report::{RunReport, all_runs};
 
 pub(crate) const REPORT_FILE: &str = "report.html";
 
@@ -28,45 +27,6 @@ fn banner(exit: Exit, result: RunResult, failure: &str) -> Option<Verdict> {
         )),
         _ => Some(Verdict::new(Status::Failed, failure)),
     }
-}
-
-/// What the terminal says about a scenario, and the page of its first run does not: warnings, and the less visible reasons of a failure.
-fn remarks(report: &RunReport) -> Vec<String> {
-    let (name, text) = (&report.source.name, report.display_text());
-    let warning = |problem: &Problem| {
-        let line = problem.position(&text).line;
-        format!("{name}:{line}: warning: {}", problem.message)
-    };
-    let mut lines: Vec<String> = report.outcome.warnings.iter().map(warning).collect();
-    if let Some(seeds) = &report.seed_runs {
-        let printed = &report.outcome.warnings;
-        for (seed, problem, _) in seeds.warnings_by_offset.values() {
-            if printed
-                .iter()
-                .all(|old| old.span.start != problem.span.start)
-            {
-                lines.push(format!("{} (first with --seed {seed})", warning(problem)));
-            }
-        }
-        if let Some((seed, failure)) = seeds.failed.first() {
-            let (count, total, message) = (seeds.failed.len(), seeds.run_count, &failure.message);
-            lines.push(format!(
-                "{name}: fails in {count} of {total} seeds, first with --seed {seed}: {message}"
-            ));
-            if !failure.causes.is_empty() {
-                lines.push(format!("  {}", describe_causes(&failure.causes)));
-            }
-        }
-    }
-    if report.only_output_differs() {
-        lines.push(format!(
-            "{name}: only the transcript differs; all expectations and invariants hold"
-        ));
-    }
-    if report.has_denied_warnings() {
-        lines.push(format!("{name}: fails because of --deny-warnings"));
-    }
-    lines
 }
 
 pub(crate) struct HtmlOptions<'a> {
@@ -114,35 +74,6 @@ impl HtmlOptions<'_> {
     pub(crate) fn for_run(exit: Exit, details: Vec<String>, report: &RunReport) -> Self {
         let banner = banner(exit, report.result(), &report.source.name).map(Verdict::of_only_run);
         Self::with_banner(banner, details, &report.checks())
-    }
-
-    /// The options for the scenarios of `kraftsim run`.
-    pub(super) fn for_scenarios(
-        exit: Exit,
-        reports: &[RunReport],
-        unused_rules: &[String],
-    ) -> Self {
-        let unused = unused_rules
-            .iter()
-            .map(|id| format!("warning: {id} was not consulted, or changed nothing"));
-        let remarks = reports.iter().flat_map(remarks).chain(unused).collect();
-        let failed = RunStatus::Failed.count(reports);
-        let headline = match reports {
-            [report] if report.seed_runs.is_none() => return Self::for_run(exit, remarks, report),
-            [report] => report.source.name.clone(),
-            _ if failed == 0 => "because of --deny-warnings".to_owned(),
-            _ => format!("{failed} of {} scenarios", reports.len()),
-        };
-        let mut checks = Checks::default();
-        for report in reports {
-            checks.merge(report.checks());
-        }
-        let result = reports
-            .iter()
-            .map(RunReport::result)
-            .max()
-            .unwrap_or_default();
-        Self::with_banner(banner(exit, result, &headline), remarks, &checks)
     }
 
     fn with_banner(banner: Option<Verdict>, remarks: Vec<String>, checks: &Checks) -> Self {
@@ -210,12 +141,13 @@ fn repeat_command(command_line: &[String]) -> String {
 }
 
 fn write(out: &mut impl Write, reports: &[RunReport], options: &HtmlOptions<'_>) -> io::Result<()> {
-    let texts = reports.iter().map(|report| match options.secrets {
+    let runs = all_runs(reports);
+    let texts = runs.iter().map(|report| match options.secrets {
         Secrets::Shown => report.source.text.clone(),
         Secrets::Redacted => report.source.masked_text(),
     });
     let texts: Vec<String> = texts.collect();
-    let recordings = reports.iter().zip(&texts).map(|(report, text)| Recording {
+    let recordings = runs.iter().zip(&texts).map(|(report, text)| Recording {
         file: &report.source.name,
         text,
         scenario: &report.scenario,

@@ -1,19 +1,17 @@
 //! Summarizes the simulated times of `run --seeds`, as text, as JSON, and for the HTML report.
 
-use std::io;
-
-use engine::describe::{counted, escape_unprintable};
+use engine::describe::counted;
 use serde::Serialize;
-use terminal::Console;
-use terminal::console::Tone;
+use summary::{Block, Table};
 use viewer::{Bin, DistributionRow, DistributionTable};
 
 use super::distribution::Distribution;
 use super::report::{RunReport, SeedRuns};
-use crate::output::print_line;
 
 const MAX_BINS: u64 = 30;
-const HEADINGS: [&str; 6] = ["count", "failed", "min", "median", "p99", "max"];
+const HEADINGS: [&str; 6] = ["count", "not reached", "min", "median", "p99", "max"];
+/// The figure at the rank of a wait that has failed, or of a quorum that has not become writable.
+const NEVER: &str = "never";
 
 /// The number of seeds in which a command could not be executed. They have no measurements.
 fn unmeasured(seeds: &SeedRuns) -> u64 {
@@ -26,10 +24,10 @@ fn seconds(micros: u64) -> String {
     format!("{}.{:03}s", millis / 1000, millis % 1000)
 }
 
-fn row(label: String, values: &Distribution, format: fn(u64) -> String) -> DistributionRow {
+fn row((label, values, format): Measurement<'_>) -> DistributionRow {
     let counts = [values.count(), values.failed].map(|count| count.to_string());
     let figures = values.figures();
-    let figures = figures.map(|figure| figure.map_or_else(|| "failed".to_owned(), format));
+    let figures = figures.map(|figure| figure.map_or_else(|| NEVER.to_owned(), format));
     let bins = values.histogram(MAX_BINS).into_iter();
     let bins = bins.map(|(low, high, count)| Bin::new(format(low), format(high), count));
     let cells = counts.into_iter().chain(figures).collect();
@@ -39,22 +37,13 @@ fn row(label: String, values: &Distribution, format: fn(u64) -> String) -> Distr
 /// What a reader must know before trusting the figures.
 fn notes(seeds: &SeedRuns) -> Vec<String> {
     let measurements = &seeds.measurements;
-    let mut times = measurements
-        .waits
-        .values()
-        .chain([&measurements.first_writable]);
     let mut notes = Vec::new();
-    if times.any(|times| times.failed > 0) {
-        notes.push("failed: a wait failed or timed out, or the quorum did not become writable; this ranks above all times".to_owned());
+    if seeds.failed.len() as u64 > unmeasured(seeds) {
+        notes.push("The figures include the lines after a seed's failure.".to_owned());
     }
-    let unmeasured = unmeasured(seeds);
     for (count, note) in [
         (
-            seeds.failed.len() as u64 - unmeasured,
-            "failed or hit a known bug; the figures include all their lines, also those after the failure",
-        ),
-        (
-            unmeasured,
+            unmeasured(seeds),
             "could not be run to the end; the figures leave them out",
         ),
         (
@@ -68,13 +57,17 @@ fn notes(seeds: &SeedRuns) -> Vec<String> {
     notes
 }
 
-/// The figures of one scenario; `None` if no seed has run.
-pub(super) fn table(report: &RunReport) -> Option<DistributionTable> {
-    let seeds = report.seed_runs.as_ref()?;
+/// A label, its values, and their format.
+type Measurement<'a> = (String, &'a Distribution, fn(u64) -> String);
+
+fn measurements<'a>(report: &RunReport, seeds: &'a SeedRuns) -> Vec<Measurement<'a>> {
     let (measurements, text) = (&seeds.measurements, report.display_text());
     let lines = measurements.lines(&text).map(|(line, command, times)| {
-        let label = format!("line {line}: {}", escape_unprintable(command));
-        row(label, times, seconds)
+        (
+            format!("line {line}: {command}"),
+            times,
+            seconds as fn(u64) -> String,
+        )
     });
     let number: fn(u64) -> String = |count| count.to_string();
     let totals = [
@@ -95,37 +88,49 @@ pub(super) fn table(report: &RunReport) -> Option<DistributionTable> {
             number,
         ),
     ];
-    let totals = totals.map(|(label, values, format)| row(label.to_owned(), values, format));
+    let totals = totals.map(|(label, values, format)| (label.to_owned(), values, format));
+    lines.chain(totals).collect()
+}
+
+/// The figures of one scenario; `None` if no seed has run.
+pub(super) fn table(report: &RunReport) -> Option<DistributionTable> {
+    let seeds = report.seed_runs.as_ref()?;
     let title = format!(
         "{}: simulated time in {}",
-        escape_unprintable(&report.source.name),
+        report.source.name,
         counted(seeds.run_count, "seed")
     );
-    let rows = lines.chain(totals).collect();
+    let rows = measurements(report, seeds).into_iter().map(row).collect();
     (seeds.run_count > 0).then(|| DistributionTable::new(title, &HEADINGS, rows, notes(seeds)))
 }
 
-pub(super) fn print(console: &mut Console, report: &RunReport) -> io::Result<()> {
-    let Some(table) = table(report) else {
-        return Ok(());
+/// The [`table`] for a summary. The column `not reached` is left out if it has only zeros.
+pub(super) fn blocks(report: &RunReport) -> Vec<Block> {
+    let Some(seeds) = report
+        .seed_runs
+        .as_ref()
+        .filter(|seeds| seeds.run_count > 0)
+    else {
+        return Vec::new();
     };
-    let headings = HEADINGS.map(str::to_owned);
-    let rows = table.rows.iter().map(|row| (&*row.label, &row.cells[..]));
-    let rows: Vec<_> = std::iter::once(("", &headings[..])).chain(rows).collect();
-    let width = |column: usize| rows.iter().map(|(_, cells)| cells[column].len()).max();
-    let widths = (0..HEADINGS.len()).filter_map(width).collect::<Vec<_>>();
-    print_line(console, Tone::Strong, &table.title)?;
-    // The label comes last, because a command can be as long as the screen is wide.
-    for (label, cells) in rows {
-        let cells = cells.iter().zip(&widths);
-        let cells = cells
-            .map(|(cell, width)| format!("{cell:>width$}"))
-            .collect::<Vec<_>>();
-        let line = format!("  {}  {label}", cells.join("  "));
-        writeln!(console.out, "{}", line.trim_end())?;
+    let all = measurements(report, seeds).into_iter();
+    let (measured, unreached): (Vec<_>, Vec<_>) =
+        all.partition(|(_, values, _)| values.failed < values.count());
+    let has_unreached = measured.iter().any(|(_, values, _)| values.failed > 0);
+    let columns = (0..HEADINGS.len()).filter(|column| has_unreached || *column != 1);
+    let columns: Vec<usize> = columns.collect();
+    let headings = std::iter::once("simulated time").chain(columns.iter().map(|at| HEADINGS[*at]));
+    let rows = measured.into_iter().map(row).map(|row| {
+        let cells = columns.iter().map(move |at| row.cells[*at].clone());
+        std::iter::once(row.label).chain(cells)
+    });
+    let mut blocks = vec![Table::new(headings, rows).into()];
+    if !unreached.is_empty() {
+        let labels = crate::output::join(unreached.iter().map(|(label, ..)| label), "; ");
+        blocks.push(Block::text(format!("No seed has a time for: {labels}")));
     }
-    let mut notes = table.notes.iter();
-    notes.try_for_each(|note| print_line(console, Tone::Warning, &format!("  {note}")))
+    blocks.extend(notes(seeds).into_iter().map(Block::text));
+    blocks
 }
 
 /// A figure is `null` if its rank is a failure.

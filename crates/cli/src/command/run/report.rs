@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use campaign::ResultCounts;
 use campaign::runs_hash::RunsHash;
 use engine::describe::{escape_unprintable, shell};
 use engine::judge::{Checks, KnownBugsHit, RunResult};
@@ -28,6 +29,8 @@ pub(crate) struct RunReport {
     pub(crate) loaded: BTreeMap<String, Files>,
     /// The events that led to the first unexpected violation.
     pub(crate) causal_chain: Vec<JournalEntry>,
+    /// The seed of `--seed`, or of this run of `--seeds`.
+    pub(crate) seed: Option<u64>,
     pub(crate) seed_runs: Option<SeedRuns>,
     /// The line numbers of commands whose output on real nodes differs from the expected output only because of timing.
     pub(crate) timing_lines: Vec<usize>,
@@ -40,7 +43,7 @@ pub(crate) struct RunReport {
 }
 
 /// The runs of a scenario with other seeds.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct SeedRuns {
     pub(crate) run_count: u64,
     /// The distinct outcomes, each with its first seed.
@@ -49,20 +52,65 @@ pub(crate) struct SeedRuns {
     /// Whether Ctrl-C skipped some seeds.
     pub(crate) is_interrupted: bool,
     /// The number of seeds with each result.
-    pub(crate) results: BTreeMap<RunResult, u64>,
+    pub(crate) results: ResultCounts,
     pub(crate) known_bugs: KnownBugsHit,
     /// The seeds that give exit status 1, each with its first failure and its known causes.
     pub(crate) failed: Vec<(u64, SeedFailure)>,
+    /// The failed seeds, grouped by how they fail.
+    pub(crate) groups: BTreeMap<FailureKind, SeedGroup>,
+    /// For a report, one run of each outcome that no group has.
+    pub(crate) outcome_runs: Vec<RunReport>,
     pub(crate) warning_count: usize,
     /// Maps the byte offset of a command to the first seed with a warning, that warning, and the number of occurrences.
     pub(crate) warnings_by_offset: BTreeMap<usize, (u64, Problem, u64)>,
 }
 
+impl SeedRuns {
+    fn failed_runs(&self) -> impl Iterator<Item = &RunReport> {
+        self.groups.values().flat_map(|group| &group.run)
+    }
+
+    /// The seeds that were run once more, with all details.
+    pub(crate) fn runs(&self) -> impl Iterator<Item = &RunReport> {
+        self.failed_runs().chain(&self.outcome_runs)
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct SeedFailure {
-    pub(crate) result: RunResult,
     pub(crate) message: String,
+    pub(crate) kind: FailureKind,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct FailureKind {
     pub(crate) causes: Vec<&'static str>,
+    /// The first violated invariant.
+    pub(crate) invariant: Option<&'static str>,
+    /// Without a violation, the byte offset of the first failed line.
+    pub(crate) line: Option<usize>,
+}
+
+/// The seeds that fail in the same way.
+pub(crate) struct SeedGroup {
+    pub(crate) count: u64,
+    pub(crate) first_seed: u64,
+    pub(crate) message: String,
+    /// The run of the first seed; `None` if a command cannot be executed, or if only JSON is wanted.
+    pub(crate) run: Option<RunReport>,
+}
+
+/// The runs of an HTML report. The page opens the first one, so the failed seeds come first, by their number.
+pub(crate) fn all_runs(reports: &[RunReport]) -> Vec<&RunReport> {
+    let seeds = || reports.iter().flat_map(|report| &report.seed_runs);
+    let mut runs: Vec<&RunReport> = seeds().flat_map(SeedRuns::failed_runs).collect();
+    runs.sort_by_key(|run| run.seed);
+    runs.extend(
+        reports
+            .iter()
+            .chain(seeds().flat_map(|seeds| &seeds.outcome_runs)),
+    );
+    runs
 }
 
 /// What a scenario means for the exit status.
@@ -143,21 +191,30 @@ impl RunReport {
             .unwrap_or_else(|| with_version_line(&self.blessed()))
     }
 
-    /// The command that repeats the run with one seed of `--seeds`.
-    pub(crate) fn repeat_command(&self, seed: u64) -> String {
+    /// The command that repeats this run, or that with one seed of `--seeds`.
+    pub(crate) fn repeat_command(&self, seed: Option<u64>) -> String {
+        format!("kraftsim run {}", self.arguments(seed))
+    }
+
+    /// The options and the file that select the run, for `run`, `step` and `shrink`.
+    pub(crate) fn arguments(&self, seed: Option<u64>) -> String {
+        let seed = seed
+            .map(|seed| format!("--seed {seed}"))
+            .unwrap_or_default();
         let file = shell::path(&self.source.path);
         let inserted = self.inserted.as_ref().map(|commands| {
             let redacted: Vec<String> =
                 commands.split(';').map(scenario::without_secrets).collect();
             format!(" --insert {}", shell::path(redacted.join(";")))
         });
-        format!(
-            "kraftsim run --seed {seed}{}{}{}{} {file}",
+        let arguments = format!(
+            "{seed}{}{}{}{} {file}",
             inserted.unwrap_or_default(),
             self.accept_flag,
             outcomes::flags(&self.options),
             crate::jars_args::binding_flags(&self.jars)
-        )
+        );
+        arguments.trim_start().to_owned()
     }
 
     /// One table row for each distinct outcome of `--seeds`.
@@ -165,7 +222,7 @@ impl RunReport {
         let rows = self.seed_runs.iter().flat_map(|seeds| {
             seeds
                 .outcomes
-                .rows(|seed| format!("{} --transcript", self.repeat_command(*seed)))
+                .rows(|seed| format!("{} --transcript", self.repeat_command(Some(*seed))))
         });
         rows.collect()
     }
@@ -246,10 +303,11 @@ impl RunReport {
         if self.has_denied_warnings() || self.change == Some(Change::Introduced) {
             return RunResult::Failed;
         }
-        let of_seeds = self.seed_runs.iter().flat_map(|seeds| seeds.results.keys());
-        of_seeds
-            .copied()
-            .fold(self.outcome.judgement.result(), Ord::max)
+        let of_seeds = self
+            .seed_runs
+            .iter()
+            .filter_map(|seeds| seeds.results.worst());
+        of_seeds.fold(self.outcome.judgement.result(), Ord::max)
     }
 
     /// The known bugs of this run and of those of `--seeds`.

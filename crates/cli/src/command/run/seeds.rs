@@ -7,11 +7,12 @@ use campaign::jobs::Jobs;
 use engine::judge::{RunResult, Transcript};
 use engine::playback::{Files, Options, ScenarioOutcome, run};
 use engine::{Measurements, run_timed};
+use files::loader::Loader;
 use scenario::{Problem, Scenario};
 use search::ScenarioInputs;
 use terminal::Diagnosis;
 
-use super::report::{RunReport, SeedFailure, SeedRuns};
+use super::report::{FailureKind, RunReport, SeedFailure, SeedGroup, SeedRuns, with_text};
 use crate::command::outcomes;
 
 const MAX_SEEDS: u64 = 1_000_000;
@@ -46,16 +47,22 @@ pub(super) fn run_all(
             || true,
             run,
             |(seed, (failure, outcome))| {
-                seed_runs
-                    .failed
-                    .extend(failure.map(|failure| (seed, failure)));
+                if let Some(failure) = failure {
+                    let group = seed_runs.groups.entry(failure.kind.clone());
+                    let group = group.or_insert_with(|| SeedGroup {
+                        count: 0,
+                        first_seed: seed,
+                        message: failure.message.clone(),
+                        run: None,
+                    });
+                    group.count += 1;
+                    seed_runs.failed.push((seed, failure));
+                }
                 let result = outcome
                     .as_ref()
                     .map(|(outcome, _)| outcome.judgement.result());
-                *seed_runs
-                    .results
-                    .entry(result.unwrap_or(RunResult::Failed))
-                    .or_default() += 1;
+                let result = result.unwrap_or(RunResult::Failed);
+                seed_runs.results.merge([result].into_iter().collect());
                 let Some((outcome, measurements)) = outcome else {
                     return ControlFlow::Continue(());
                 };
@@ -141,16 +148,12 @@ fn run_seed(
     let (mut outcome, measurements) = match run_timed(&scenario, &options, &mut loader(report)) {
         Ok(results) => results,
         Err(problem) => {
-            let (message, causes) = (describe(&problem), Vec::new());
-            let result = RunResult::Failed;
-            return (
-                Some(SeedFailure {
-                    result,
-                    message,
-                    causes,
-                }),
-                None,
-            );
+            let kind = FailureKind {
+                line: Some(problem.span.start),
+                ..FailureKind::default()
+            };
+            let message = describe(&problem);
+            return (Some(SeedFailure { message, kind }), None);
         }
     };
     // Drop the journal and the final node states (`left`), because results are buffered until earlier seeds finish.
@@ -163,19 +166,58 @@ fn run_seed(
     ) = (Transcript::Ignored, false);
     ScenarioInputs::new(&scenario, &report.options, &report.loaded)
         .attribute(judgement, outcome.events);
-    let violation = judgement
-        .first_failure()
-        .map(|failure| failure.violation.to_string());
-    let message = violation.or_else(|| judgement.failed_lines().next().map(describe));
-    let (result, causes) = (judgement.result(), Vec::from_iter(judgement.causes()));
-    (
-        message.map(|message| SeedFailure {
-            result,
-            message,
-            causes,
-        }),
-        Some((outcome, measurements)),
+    let violation = judgement.first_failure().map(|failure| &failure.violation);
+    let line = judgement
+        .failed_lines()
+        .next()
+        .filter(|_| violation.is_none());
+    let message = violation.map(ToString::to_string).or(line.map(describe));
+    let kind = FailureKind {
+        causes: Vec::from_iter(judgement.causes()),
+        invariant: violation.map(|violation| violation.id),
+        line: line.map(|line| line.span.start),
+    };
+    let failure = message.map(|message| SeedFailure { message, kind });
+    (failure, Some((outcome, measurements)))
+}
+
+/// Runs the first seed of each kind of failure once more, with all details. For a report, it adds one seed of each other outcome.
+pub(super) fn add_examples(report: &mut RunReport, is_for_report: bool) {
+    let Some(mut seeds) = report.seed_runs.take() else {
+        return;
+    };
+    for group in seeds.groups.values_mut() {
+        group.run = example(report, group.first_seed);
+    }
+    for (outcome, seed) in seeds.outcomes.first_runs().filter(|_| is_for_report) {
+        if seeds.runs().all(|run| run.outcome.bootstrap != *outcome) {
+            seeds.outcome_runs.extend(example(report, *seed));
+        }
+    }
+    report.seed_runs = Some(seeds);
+}
+
+fn example(report: &RunReport, seed: u64) -> Option<RunReport> {
+    let source = with_text(&report.source, &report.source.text);
+    let mut loader = Loader::for_scenario(&source.path);
+    let input = (source, &report.jars[..]);
+    let mut run = super::run_once(
+        input,
+        &report.options,
+        &mut loader,
+        Some(seed),
+        report.secrets,
     )
+    .ok()?;
+    let policy = &mut run.outcome.judgement.policy;
+    policy.clone_from(&report.outcome.judgement.policy);
+    (policy.transcript, policy.denies_warnings) = (Transcript::Ignored, false);
+    super::find_causes(&mut run, loader);
+    run.inserted.clone_from(&report.inserted);
+    run.accept_flag.clone_from(&report.accept_flag);
+    let title = run.outcome.title.as_ref().unwrap_or(&run.source.name);
+    run.outcome.title = Some(format!("Seed {seed} ({}): {title}", run.result()));
+    Some(run)
 }
 
 /// Ignores differences in the transcript that only timing explains, because real nodes are scheduled differently from the model.

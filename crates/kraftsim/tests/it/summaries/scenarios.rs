@@ -1,1 +1,163 @@
 //! `run`, `examples`, `replay` and `migrate`.
+
+use super::{folder, snapshot};
+use crate::workdir::{Workdir, assert_contains};
+
+const START: &str = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+const FAILOVER: &str = "crash leader\nrun until writable\n";
+/// Only node 1 has the user, so the result depends on which node leads first.
+const ONE_USER: &str = "version 3\ncontrollers 1 2 3\nformat 1 scram admin\nformat 2 3\nstart all\n\
+                        run until stable\nexpect scram-user admin\n";
+const OLDER_SERVER: &str = "version 3\ncontrollers 1\nformat 1 with 4.4.0 metadata-version 4.0-IV3 scram alice\n\
+                            start 1 on 4.3.1\nrun until stable\n";
+
+fn with_scenario(text: &str) -> Workdir {
+    let dir = folder();
+    dir.write("a.scenario", text);
+    dir
+}
+
+#[test]
+fn one_scenario() {
+    let dir = with_scenario(&format!("{START}{FAILOVER}"));
+    snapshot(&dir, "run-passed", "run a.scenario", 0);
+    for (name, lines) in [
+        ("run-failed-expectation", "expect scram-user alice\n"),
+        (
+            "run-failed-wait",
+            "crash 1 2\nrun until writable within 5s\n",
+        ),
+        ("run-other-output", "voters\n| nobody\n"),
+    ] {
+        dir.write("a.scenario", format!("{START}{lines}"));
+        snapshot(&dir, name, "run a.scenario", 1);
+    }
+}
+
+#[test]
+fn a_dead_cluster_does_not_simply_pass() {
+    let dir = with_scenario(&format!("{START}crash all\n"));
+    snapshot(&dir, "run-dead-cluster", "run a.scenario", 0);
+}
+
+#[test]
+fn a_known_bug_leads_with_its_sentence() {
+    snapshot(
+        &with_scenario(OLDER_SERVER),
+        "run-known-bug",
+        "run a.scenario",
+        1,
+    );
+}
+
+#[test]
+fn lost_disks_are_the_cause_only_if_they_are_a_majority() {
+    let lines = "admin set-credential alice SCRAM-SHA-256\ncrash all\nformat 1 2 again\nstart 1 2\n\
+                 run until stable\nstart 3\nrun until stable\nexpect scram-user alice\n";
+    let dir = with_scenario(&format!("{START}{lines}"));
+    snapshot(&dir, "run-lost-disks", "run a.scenario", 1);
+    let lines = lines.replace("format 1 2 again", "format 1 again");
+    dir.write("a.scenario", format!("{START}{lines}"));
+    let output = String::from_utf8(dir.run("run a.scenario").stdout).unwrap();
+    assert!(!output.contains("lost its disks"), "{output}");
+}
+
+#[test]
+fn several_scenarios() {
+    let dir = with_scenario(START);
+    dir.write("b.scenario", OLDER_SERVER);
+    dir.write("c.scenario", format!("{START}expect down 1\n"));
+    snapshot(
+        &dir,
+        "run-several",
+        "run a.scenario b.scenario c.scenario",
+        1,
+    );
+}
+
+#[test]
+fn the_states_of_kip_1170() {
+    snapshot(&folder(), "run-kip-1170", "run simulations/kip-1170", 0);
+}
+
+#[test]
+fn seeds() {
+    let dir = with_scenario(&format!("{START}{FAILOVER}"));
+    snapshot(
+        &dir,
+        "run-seeds-passed",
+        "run a.scenario --seeds 3 --jobs 1",
+        0,
+    );
+    dir.write("a.scenario", ONE_USER);
+    snapshot(
+        &dir,
+        "run-seeds-failed",
+        "run a.scenario --seeds 6 --jobs 1",
+        1,
+    );
+}
+
+#[test]
+fn the_report_of_failed_seeds_opens_the_first_of_them() {
+    let dir = with_scenario(ONE_USER);
+    let result = dir.json("run a.scenario --seeds 6 --jobs 1 --report a.html");
+    let seed = &result["scenarios"][0]["seeds"]["failed"][0]["seed"];
+    let html = dir.read("a.html");
+    assert_contains(
+        &html,
+        &format!("<code>kraftsim run --seed {seed} a.scenario</code>"),
+    );
+    let runs: Vec<&str> = html.split("id=\"run-").skip(1).collect();
+    assert_eq!(
+        runs.len(),
+        3,
+        "a failed seed, the scenario itself, and a seed that passes"
+    );
+    assert_contains(
+        &html,
+        &format!("\"runs\":[{{\"title\":\"Seed {seed} (failed)"),
+    );
+}
+
+#[test]
+fn examples() {
+    let dir = folder();
+    snapshot(&dir, "examples-list", "examples upgrades", 0);
+    snapshot(&dir, "examples-write", "examples write demo upgrades", 0);
+    let line = "examples run kip-1170/state-3-static-on-4.3.1";
+    snapshot(&dir, "examples-run", line, 0);
+    snapshot(&dir, "examples-unknown", "examples kip-1171", 2);
+}
+
+#[test]
+fn replay() {
+    let dir = with_scenario(START);
+    dir.write("run.json", dir.run("run a.scenario --trace --json").stdout);
+    snapshot(
+        &dir,
+        "replay-identical",
+        "replay a.scenario --recorded run.json",
+        0,
+    );
+    snapshot(
+        &dir,
+        "replay-different",
+        "replay a.scenario --kafka 4.3.1",
+        1,
+    );
+}
+
+#[test]
+fn migrate() {
+    let old = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun until active\n";
+    let dir = with_scenario(old);
+    snapshot(&dir, "migrate-done", "migrate a.scenario --to 3", 0);
+    dir.write("b.scenario", format!("{old}expect down 1\n"));
+    snapshot(
+        &dir,
+        "migrate-failed",
+        "migrate a.scenario b.scenario --to 3",
+        1,
+    );
+}

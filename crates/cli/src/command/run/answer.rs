@@ -1,0 +1,463 @@
+//! The summary of `kraftsim run`, for the terminal and for the HTML report.
+
+use std::collections::BTreeSet;
+
+use campaign::ResultCounts;
+use engine::describe::{counted, nodes};
+use engine::judge::{Checks, KnownBugsHit, RunResult, Status, stop_warnings};
+use engine::observer::{EventData, JournalEvent};
+use releases::harm;
+use scenario::Problem;
+use summary::{Block, Cell, Summary, Table, Tone, whole};
+use terminal::Exit;
+
+use super::findings::{self, Finding};
+use super::kip_states::KipStates;
+use super::measurements;
+use super::render::warning_text;
+use super::report::{Change, RunReport, RunStatus, all_runs, hash};
+use crate::accept::describe_results;
+use crate::command::{checks, outcomes};
+use crate::output::join;
+use crate::problems::{acceptance_steps, headline, impact, known_bug_steps};
+
+/// The number of problems that are shown without `--verbose`. All violations of a single scenario are shown.
+const MAX_PROBLEMS: usize = 3;
+/// With more scenarios, the table leaves out those about which there is nothing to say.
+const MAX_ROWS: usize = 30;
+
+/// All that the command has found.
+pub(super) struct Answer<'a> {
+    pub(super) reports: &'a [RunReport],
+    pub(super) unreadable_count: usize,
+    pub(super) unused_rules: &'a [String],
+    pub(super) exit: Exit,
+}
+
+impl Answer<'_> {
+    pub(super) fn summary(&self) -> Summary {
+        let reports = self.reports;
+        let runs = all_runs(reports);
+        let index = |run: &RunReport| runs.iter().position(|other| std::ptr::eq(*other, run));
+        let findings = reports.iter().map(|report| findings::of(report, index));
+        let mut findings: Vec<Vec<Finding>> = findings.collect();
+        let states = KipStates::of(reports).filter(|_| findings.iter().all(Vec::is_empty));
+        let rows = reports.iter().zip(&findings);
+        let rows: Vec<_> = rows
+            .map(|(report, findings)| row(report, findings, index(report)))
+            .collect();
+        let mut summary = self.headline(&mut findings, states.as_ref());
+        let (problems, further_problems) = problems(findings);
+        summary.extend(problems);
+        let (mut checks, mut bugs) = (Checks::default(), KnownBugsHit::default());
+        for report in reports {
+            checks.merge(report.checks());
+            bugs.merge(&report.known_bugs());
+        }
+        summary.extend(acceptance_steps(&bugs));
+        summary.extend(reports.iter().flat_map(warnings));
+        if let [report] = reports {
+            summary.extend(measurements::blocks(report));
+            summary.extend(states.iter().flat_map(KipStates::blocks));
+            summary.extend(seed_outcomes(report, index));
+        } else {
+            match &states {
+                Some(states) => summary.extend(states.blocks()),
+                None => summary.push(table(reports, rows)),
+            }
+            let seeds = reports
+                .iter()
+                .flat_map(|report| seed_outcomes(report, index));
+            summary.extend(seeds);
+            let times = reports.iter().map(|report| {
+                Summary::section(whole(&report.source.name)).with_all(measurements::blocks(report))
+            });
+            summary.push(Block::details("the times of the seeds", times));
+        }
+        summary.push(further_problems);
+        summary.extend(real_node_notes(reports));
+        summary.push(Block::note(self.totals()));
+        summary.push(Block::details("titles and bootstrap", [overview(reports)]));
+        // The stopped checks are among the warnings.
+        summary.extend(checks::skip_blocks(&checks).last());
+        summary
+    }
+
+    fn headline(&self, findings: &mut [Vec<Finding>], states: Option<&KipStates<'_>>) -> Summary {
+        let reports = self.reports;
+        let mut result = reports
+            .iter()
+            .map(RunReport::result)
+            .max()
+            .unwrap_or_default();
+        let count = counted(reports.len() as u64, "scenario");
+        let losses = states.and_then(KipStates::losses);
+        let worst = findings.iter().flatten().min_by_key(|finding| finding.rank);
+        let mut parts = vec![match (reports, losses, RunStatus::Failed.count(reports)) {
+            (_, Some(losses), _) => {
+                result = result.max(RunResult::AsExpected);
+                losses
+            }
+            ([report], ..) => single_headline(report, findings[0].first_mut()),
+            (_, _, 0) => {
+                let counts: ResultCounts = reports.iter().map(RunReport::result).collect();
+                format!(
+                    "{count}: {}",
+                    describe_results(|result| counts.count(result))
+                )
+            }
+            (_, _, failed) => {
+                let worst = worst.map(|finding| format!("; the worst: {}", finding.gist));
+                format!("{failed} of {count}{}", worst.unwrap_or_default())
+            }
+        }];
+        let dead = reports
+            .iter()
+            .filter(|report| outage(report).is_some())
+            .count();
+        if reports.len() > 1 && dead > 0 && states.is_none() && self.exit == Exit::SUCCESS {
+            parts.push(format!("no controller is active at the end of {dead}"));
+        }
+        if self.unreadable_count > 0 {
+            parts.push(format!("{} more cannot run", self.unreadable_count));
+        }
+        parts.extend(outcomes::describe_unused(self.unused_rules));
+        let warning_count: usize = reports.iter().map(RunReport::warning_count).sum();
+        parts.extend((warning_count > 0).then(|| counted(warning_count as u64, "warning")));
+        headline(result, self.exit, parts.join("; "))
+    }
+
+    fn totals(&self) -> String {
+        let reports = self.reports;
+        let mut parts = Vec::new();
+        if reports.len() > 1 {
+            let finished = reports
+                .iter()
+                .filter(|report| matches!(report.status(), RunStatus::Passed | RunStatus::Failed));
+            let counts: ResultCounts = finished.map(RunReport::result).collect();
+            parts.push(describe_results(|result| counts.count(result)));
+            for (status, label) in [
+                (RunStatus::Shared, "shared with the baseline"),
+                (RunStatus::Interrupted, "interrupted"),
+            ] {
+                let count = status.count(reports);
+                parts.extend((count > 0).then(|| format!("{count} {label}")));
+            }
+        }
+        let events = reports.iter().map(|report| report.outcome.events).sum();
+        parts.push(format!(
+            "{}, hash {:016x}",
+            counted(events, "event"),
+            hash(reports)
+        ));
+        let mut seeds = ResultCounts::default();
+        for seed_runs in reports.iter().flat_map(|report| &report.seed_runs) {
+            seeds.merge(seed_runs.results);
+        }
+        match (
+            seeds.total(),
+            describe_results(|result| seeds.count(result)),
+        ) {
+            (0, _) => parts.join(", "),
+            (total, results) => {
+                format!(
+                    "{}: {results}. Without --seeds: {}",
+                    counted(total, "seed"),
+                    parts.join(", ")
+                )
+            }
+        }
+    }
+}
+
+/// A known bug's sentence moves from its problem into the headline.
+fn single_headline(report: &RunReport, worst: Option<&mut Finding>) -> String {
+    let mut parts = Vec::new();
+    if let Some(finding) = worst {
+        let bug = finding
+            .causes
+            .first()
+            .and_then(|name| Some((name, harm(name)?)));
+        parts.push(match bug.filter(|_| finding.causes.len() == 1) {
+            Some((name, harm)) => {
+                for block in &mut finding.summary.blocks {
+                    if known_bug_steps(name).next().as_ref() == Some(&*block) {
+                        *block = Block::step("cause", name);
+                    }
+                }
+                harm.sentence.trim_end_matches('.').to_owned()
+            }
+            None => finding.gist.clone(),
+        });
+    }
+    let is_clean = parts.is_empty() && report.result() == RunResult::Passed;
+    parts.extend(remarks(report, parts.is_empty()));
+    if is_clean {
+        let seeds = report.seed_runs.as_ref();
+        let seeds = seeds.map(|seeds| format!(" in {}", counted(seeds.run_count, "seed")));
+        parts.push(format!(
+            "all expectations and invariants hold{}",
+            seeds.unwrap_or_default()
+        ));
+    }
+    format!("{}: {}", whole(&report.source.name), parts.join("; "))
+}
+
+/// What the result of a scenario and its findings do not say. Without `is_quiet`, the findings have the reader's attention.
+fn remarks(report: &RunReport, is_quiet: bool) -> Vec<String> {
+    let mut parts = Vec::new();
+    if is_quiet {
+        let expected = report.outcome.judgement.with_status(Status::Expected);
+        for meaning in expected.map(|entry| impact(entry.violation.id).1) {
+            if !parts.contains(&meaning) {
+                parts.push(meaning);
+            }
+        }
+        parts.extend(outage(report));
+    }
+    parts.extend(report.change.map(|change| match change {
+        Change::Introduced => "introduced: the baseline does not have this failure",
+        Change::Fixed => "fixed: only the baseline fails",
+        Change::Shared => "shared: the baseline fails too",
+    }));
+    let is_model = !report.jar_releases().is_empty() && !report.has_real_node();
+    let is_excused = (report.status(), report.result()) == (RunStatus::Passed, RunResult::Failed);
+    let conditions = [
+        (
+            report.has_denied_warnings(),
+            "it fails because of --deny-warnings",
+        ),
+        (is_excused, "from version 3 on, its warnings are failures"),
+        (is_model, "only the model has run"),
+    ];
+    parts.extend(
+        conditions
+            .into_iter()
+            .filter_map(|(holds, text)| holds.then_some(text)),
+    );
+    parts.into_iter().map(str::to_owned).collect()
+}
+
+/// Says that the cluster is dead; `None` if a controller is active at the end.
+fn outage(report: &RunReport) -> Option<&'static str> {
+    let mut active = BTreeSet::new();
+    for entry in &report.outcome.journal {
+        match entry.what {
+            JournalEvent::Active(..) => _ = active.insert(entry.node),
+            JournalEvent::Renounced(_) | JournalEvent::Ended(_) => _ = active.remove(&entry.node),
+            _ => {}
+        }
+    }
+    if report.outcome.activations.is_empty() {
+        return Some("no controller becomes active");
+    }
+    active
+        .is_empty()
+        .then_some("no controller is active at the end")
+}
+
+/// The problems of all scenarios that are always shown, and the others.
+fn problems(findings: Vec<Vec<Finding>>) -> (Vec<Summary>, Block) {
+    let is_single = findings.len() == 1;
+    let mut findings: Vec<Finding> = findings.into_iter().flatten().collect();
+    findings.sort_by_key(|finding| finding.rank);
+    let (mut shown, mut rest) = (Vec::new(), Vec::new());
+    for finding in findings {
+        let is_shown = shown.len() < MAX_PROBLEMS || is_single && finding.is_violation;
+        if is_shown { &mut shown } else { &mut rest }.push(finding.summary);
+    }
+    (
+        shown,
+        Block::details(counted(rest.len() as u64, "more problem"), rest),
+    )
+}
+
+/// The cells `result` and `what happened` of a scenario.
+fn row(report: &RunReport, findings: &[Finding], run: Option<usize>) -> [Cell; 2] {
+    let exit = match report.status() {
+        RunStatus::Failed => Exit::Failed,
+        RunStatus::Interrupted => Exit::Interrupted,
+        RunStatus::Passed | RunStatus::Shared => Exit::SUCCESS,
+    };
+    let verdict = headline(report.result(), exit, "");
+    let mut result = Cell::new(verdict.tone, whole(verdict.label));
+    result.run = run;
+    let shown = findings.iter().enumerate();
+    let shown = shown.filter(|(at, finding)| *at == 0 || finding.is_violation);
+    let gists = shown.map(|(_, finding)| match &finding.causes[..] {
+        [] => finding.gist.clone(),
+        causes => format!("{} ({})", finding.gist, join(causes, ", ")),
+    });
+    [
+        result,
+        join(gists.chain(remarks(report, findings.is_empty())), "; ").into(),
+    ]
+}
+
+fn table(reports: &[RunReport], rows: Vec<[Cell; 2]>) -> Table {
+    let first = reports[0]
+        .source
+        .name
+        .rsplit_once('/')
+        .map(|(folder, _)| format!("{folder}/"));
+    let is_common = |folder: &String| {
+        reports
+            .iter()
+            .all(|report| report.source.name.starts_with(folder))
+    };
+    let folder = first.filter(is_common).unwrap_or_default();
+    let mut rows: Vec<_> = reports.iter().zip(rows).collect();
+    rows.retain(|(_, [_, event])| reports.len() <= MAX_ROWS || !event.text.is_empty());
+    rows.sort_by_key(|(report, _)| {
+        std::cmp::Reverse((report.status() == RunStatus::Failed, report.result()))
+    });
+    let has_events = rows.iter().any(|(_, [_, event])| !event.text.is_empty());
+    let rows = rows.into_iter().map(|(report, [result, event])| {
+        [
+            whole(&report.source.name[folder.len()..]).into(),
+            result,
+            event,
+        ]
+    });
+    let scenario = match folder.as_str() {
+        "" => "scenario".to_owned(),
+        folder => format!("scenario in {}", whole(folder)),
+    };
+    let event = if has_events { "what happened" } else { "" };
+    Table::new([scenario.as_str(), "result", event], rows)
+}
+
+fn overview(reports: &[RunReport]) -> Table {
+    let rows = reports.iter().map(|report| {
+        let (name, outcome) = (whole(&report.source.name), &report.outcome);
+        let title = outcome.title.clone().unwrap_or_default();
+        [
+            name,
+            report.result().to_string(),
+            title,
+            outcome.bootstrap.to_string(),
+        ]
+    });
+    Table::new(["scenario", "result", "title", "bootstrap"], rows)
+}
+
+/// The warnings of a scenario, and those that occur only in its other seeds.
+pub(crate) fn warnings(report: &RunReport) -> Vec<Block> {
+    let (name, outcome) = (whole(&report.source.name), &report.outcome);
+    let mut all = outcome.warnings.clone();
+    let seeds = report.seed_runs.iter();
+    for (seed, warning, count) in seeds.flat_map(|seeds| seeds.warnings_by_offset.values()) {
+        if outcome
+            .warnings
+            .iter()
+            .all(|old| old.span.start != warning.span.start)
+        {
+            let message = format!(
+                "{} (in {count} of the seeds, first with --seed {seed})",
+                warning.message
+            );
+            all.push(Problem::new(warning.span.clone(), message));
+        }
+    }
+    // All warnings about a whole run have the same position, so one can hide a stopped check of a seed.
+    for stop in stop_warnings(&report.checks()) {
+        if all
+            .iter()
+            .all(|warning| !warning.message.starts_with(&stop))
+        {
+            all.push(Problem::new(0..0, stop));
+        }
+    }
+    let text = report.display_text();
+    let all = all
+        .iter()
+        .map(|warning| warning_text(&name, &text, warning));
+    let mut blocks: Vec<Block> = all
+        .map(|text| Block::Text(Some(Tone::Warning), text))
+        .collect();
+    let is_reported = outcome
+        .violations
+        .iter()
+        .any(|violation| violation.id == "BOOT-4");
+    if !outcome.bootstrap.differences.is_empty()
+        && !has_edited_disk(report)
+        && !is_reported
+        && report.seed_runs.is_none()
+    {
+        let differences = outcome.bootstrap.describe_differences().join("; ");
+        blocks.push(Block::text(format!(
+            "{name}: the committed bootstrap records are not the formatted ones; {differences}"
+        )));
+    }
+    if let Some((forced, target)) = report.overridden_upgrade() {
+        blocks.push(Block::text(format!(
+            "{name}: note: no node is upgraded to {target}, because --kafka runs every process on {forced}"
+        )));
+    }
+    if report.change == Some(Change::Introduced) && !outcome.bootstrap.exited.is_empty() {
+        let exited = nodes(&outcome.bootstrap.exited);
+        blocks.push(Block::text(format!(
+            "{name}: exits that no command caused: {exited}; --trace shows why"
+        )));
+    }
+    blocks
+}
+
+/// After such an edit, the formatted records are not those on disk, so a difference from them is no loss.
+fn has_edited_disk(report: &RunReport) -> bool {
+    let mut events = report.outcome.journal.iter();
+    events.any(|entry| entry.what == JournalEvent::DiskChanged && entry.data != EventData::Format)
+}
+
+/// The bootstrap outcomes of the seeds. They need `--verbose` unless some seed loses formatted records.
+fn seed_outcomes(report: &RunReport, index: impl Fn(&RunReport) -> Option<usize>) -> Option<Block> {
+    let (seeds, rows) = (report.seed_runs.as_ref()?, report.outcomes());
+    let outcomes = rows.iter().map(|row| {
+        let mut summary = Summary::new(
+            Tone::Strong,
+            counted(row.count, "seed"),
+            row.outcome.to_string(),
+        );
+        let run = seeds
+            .runs()
+            .find(|run| run.outcome.bootstrap == row.outcome);
+        summary.run = run.and_then(&index);
+        summary.with(Block::command("repeat", &row.repeat_command))
+    });
+    let has_loss = rows.iter().any(|row| !row.outcome.differences.is_empty());
+    Some(if has_loss && !has_edited_disk(report) {
+        let heading = format!(
+            "Not every seed of {} commits the formatted bootstrap records",
+            whole(&report.source.name)
+        );
+        Summary::section(heading).with_all(outcomes).into()
+    } else {
+        Block::details("the outcomes of the seeds", outcomes)
+    })
+}
+
+fn real_node_notes(reports: &[RunReport]) -> Vec<Block> {
+    if reports
+        .iter()
+        .all(|report| report.jar_releases().is_empty())
+    {
+        return Vec::new();
+    }
+    let real_count = reports
+        .iter()
+        .filter(|report| report.has_real_node())
+        .count();
+    let total = counted(reports.len() as u64, "scenario");
+    let limits = crate::jars_args::limitations().join(" ");
+    let mut notes = vec![Block::text(format!(
+        "real nodes ran in {real_count} of {total}. {limits}"
+    ))];
+    let timing_count: usize = reports.iter().map(|report| report.timing_lines.len()).sum();
+    if timing_count > 0 {
+        let commands = counted(timing_count as u64, "command");
+        notes.push(Block::text(format!(
+            "timing: the output of {commands} differs, but only as it does between schedules of the model"
+        )));
+    }
+    notes
+}

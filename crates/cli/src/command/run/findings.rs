@@ -1,0 +1,324 @@
+//! What went wrong in one scenario and in its seeds, the most severe first.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use engine::describe::{counted, nodes, shell};
+use engine::judge::Status;
+use engine::observer::{CommandKind, EventData};
+use engine::playback::Mismatch;
+use releases::{Severity, harm};
+use scenario::action::Declaration;
+use scenario::{Command, LineColumn, Span};
+use summary::{Block, Summary, Tone, whole};
+
+use super::report::RunReport;
+use crate::output::join;
+use crate::problems::{Problem, known_bug_steps, sentence};
+
+/// The number of unchanged lines on each side of a difference.
+const CONTEXT_LINES: usize = 2;
+const MAX_CAUSAL_EVENTS: usize = 20;
+
+/// A violation with its consequences, a failed line, or a difference from the transcript.
+pub(crate) struct Finding {
+    pub(super) rank: (bool, Reverse<Severity>),
+    /// What happened, in a few words.
+    pub(super) gist: String,
+    /// The known bugs behind it.
+    pub(super) causes: Vec<String>,
+    pub(super) is_violation: bool,
+    pub(crate) summary: Summary,
+}
+
+impl Finding {
+    fn of_line(gist: String, summary: Summary) -> Self {
+        Finding {
+            // A violation is the likely reason of a failed line, so it comes first.
+            rank: (false, Reverse(Severity::Low)),
+            gist,
+            causes: Vec::new(),
+            is_violation: false,
+            summary,
+        }
+    }
+}
+
+/// The findings of a scenario. `run_index` gives the position of a run in the HTML report.
+pub(crate) fn of(
+    report: &RunReport,
+    run_index: impl Fn(&RunReport) -> Option<usize>,
+) -> Vec<Finding> {
+    let linked = |run: &RunReport| {
+        let mut findings = of_run(run);
+        for finding in &mut findings {
+            finding.summary.run = run_index(run);
+        }
+        findings
+    };
+    let (mut all, mut own) = (Vec::new(), linked(report));
+    if let Some(seeds) = &report.seed_runs {
+        for group in seeds.groups.values() {
+            let mut findings = group.run.as_ref().map(linked).unwrap_or_default();
+            if findings.is_empty() {
+                let summary = Summary::new(Tone::Bad, "error", &group.message);
+                let gist = "a command cannot be executed".to_owned();
+                findings.push(Finding::of_line(gist, summary));
+            }
+            own.retain(|own| findings.iter().all(|other| other.gist != own.gist));
+            let share = format!("in {} of {}", group.count, counted(seeds.run_count, "seed"));
+            let first = &mut findings[0];
+            first.gist = format!("{share}, {}", first.gist);
+            first.summary.label = format!("{}, {share}", first.summary.label);
+            let repeat = Block::command("repeat", report.repeat_command(Some(group.first_seed)));
+            first.summary.blocks.insert(0, repeat);
+            // The failed lines after the first finding are mostly its consequences, and the repeated run shows them.
+            let kept = findings.into_iter().enumerate();
+            all.extend(kept.filter_map(|(at, one)| (at == 0 || one.is_violation).then_some(one)));
+        }
+    }
+    all.extend(own);
+    // These bugs are accepted, and occur only in other seeds, or only as warnings.
+    for (name, _) in report.known_bugs().iter() {
+        let name = name.to_owned();
+        if all.iter().all(|finding| !finding.causes.contains(&name)) {
+            let severity = harm(&name).map_or(Severity::Medium, |harm| harm.severity);
+            let summary = Summary::new(
+                Tone::Warning,
+                format!("known bug, {severity} severity"),
+                &name,
+            );
+            all.push(Finding {
+                rank: (true, Reverse(severity)),
+                gist: "a known bug occurs".to_owned(),
+                summary: summary.with_all(known_bug_steps(&name)),
+                causes: vec![name],
+                is_violation: true,
+            });
+        }
+    }
+    all.sort_by_key(|finding| finding.rank);
+    all
+}
+
+fn of_run(report: &RunReport) -> Vec<Finding> {
+    let (outcome, text) = (&report.outcome, report.display_text());
+    let problems = Problem::all_of(&outcome.judgement).into_iter();
+    let mut all: Vec<Finding> = problems
+        .map(|problem| violation(report, &text, problem))
+        .collect();
+    if let Some(first) = all.first_mut() {
+        first.summary.push(causal_chain(report));
+    }
+    let mut seen = BTreeSet::new();
+    // A line in a loop can fail many times.
+    let failures = outcome.failures.iter();
+    let failures =
+        failures.filter(|failure| failure.span.is_empty() || seen.insert(failure.span.start));
+    all.extend(failures.map(|failure| failed_line(report, &text, failure)));
+    let mismatches = outcome.mismatches.iter();
+    all.extend(mismatches.map(|mismatch| difference(report, &text, mismatch)));
+    all.sort_by_key(|finding| finding.rank);
+    all
+}
+
+fn line_number(text: &str, span: &Span) -> usize {
+    LineColumn::from_offset(text, span.start).line
+}
+
+/// The file, the line and the command at `span`; `None` for a problem of the whole run.
+fn place(report: &RunReport, text: &str, span: &Span) -> Option<Block> {
+    let command = text.get(span.clone())?.lines().next()?;
+    let (name, line) = (whole(&report.source.name), line_number(text, span));
+    Some(Block::step("at", format!("{name}:{line}: {command}")))
+}
+
+fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
+    let outcome = &report.outcome;
+    let judgement = &outcome.judgement;
+    let entries = judgement
+        .failures()
+        .chain(judgement.with_status(Status::Accepted));
+    let violation = entries
+        .filter(|entry| {
+            problem.invariants[0] == entry.violation.id
+                && entry.causes.iter().flatten().eq(&problem.causes)
+        })
+        .map(|entry| &entry.violation)
+        .min_by_key(|violation| violation.at);
+    let event = violation.and_then(|violation| {
+        outcome.journal.iter().position(|entry| {
+            entry.at == violation.at
+                && match entry.data {
+                    EventData::Violation(id, _) => id == violation.id,
+                    EventData::Exit(Some(_)) => entry.node == violation.node,
+                    _ => false,
+                }
+        })
+    });
+    let statements = report.scenario.statements().zip(&outcome.began);
+    let statement = statements
+        .filter(|(_, began)| Some(**began) <= event)
+        .last();
+    let place = statement.and_then(|(statement, _)| place(report, text, &statement.command.span));
+    problem.blocks.extend(place);
+    let is_unexplained = problem.causes.is_empty() && problem.explanation.is_none();
+    let lost_majority = event
+        .filter(|_| is_unexplained && problem.severity() >= Severity::High)
+        .and_then(|event| lost_majority(report, event));
+    let label = problem.summary().label;
+    if let Some(explanation) = lost_majority {
+        problem.explanation = Some(explanation);
+        let advice = "Replace one disk at a time, and let the node catch up before the next.";
+        problem.blocks.insert(0, Block::step("to avoid", advice));
+        let ids = join(&problem.invariants, ", ");
+        problem.blocks.push(Block::step("violates", ids));
+    } else if is_unexplained {
+        let command = format!("kraftsim shrink {}", report.arguments(report.seed));
+        problem.blocks.push(Block::command("to reduce", command));
+    }
+    Finding {
+        rank: problem.rank(),
+        gist: problem.meaning().to_owned(),
+        is_violation: true,
+        summary: {
+            let mut summary = problem.summary();
+            summary.label = label;
+            summary
+        },
+        causes: problem.causes,
+    }
+}
+
+/// Says which voters have lost their disks together before the journal entry `event`, if they are a majority.
+fn lost_majority(report: &RunReport, event: usize) -> Option<String> {
+    let mut statements = report.scenario.statements();
+    let voters = statements.find_map(|statement| match &statement.command.value {
+        Command::Declaration(Declaration::Controllers(voters)) => Some(voters),
+        _ => None,
+    })?;
+    let (mut started, mut lost, mut majority) = (BTreeSet::new(), BTreeSet::new(), None);
+    for entry in &report.outcome.journal[..event] {
+        let voter = entry
+            .node
+            .filter(|id| voters.iter().any(|voter| voter.value == *id));
+        match (&entry.data, voter) {
+            // The declared voters are no longer the voters.
+            (EventData::Response(CommandKind::AddVoter | CommandKind::RemoveVoter, _), _) => {
+                return None;
+            }
+            (EventData::Start(_), Some(id)) => {
+                started.insert(id);
+                lost.remove(&id);
+            }
+            (EventData::Format, Some(id)) if started.contains(&id) => {
+                lost.insert(id);
+                if lost.len() * 2 > voters.len() {
+                    // If all are formatted, a new cluster begins.
+                    majority = (lost.len() < voters.len()).then(|| Vec::from_iter(lost.clone()));
+                }
+            }
+            _ => {}
+        }
+    }
+    let lost = nodes(&majority?);
+    Some(format!(
+        "a majority of the voters ({lost}) lost its disks, which Kafka does not tolerate"
+    ))
+}
+
+/// The last events that led to the first violation, after the latest commands before them.
+fn causal_chain(report: &RunReport) -> Block {
+    let lines = report.cause_lines();
+    let tail = lines.len().saturating_sub(MAX_CAUSAL_EVENTS);
+    let commands = (0..tail).filter(|at| report.causal_chain[*at].what.as_command().is_some());
+    let commands: Vec<&String> = commands.map(|at| &lines[at]).collect();
+    let commands = &commands[commands.len().saturating_sub(MAX_CAUSAL_EVENTS)..];
+    let omitted = tail - commands.len();
+    let gap = (omitted > 0).then(|| format!("{:14}({omitted} earlier ones; --json has all)", ""));
+    let shown = commands.iter().copied().chain(&gap).chain(&lines[tail..]);
+    Block::details("what led to it", [Block::lines(shown)])
+}
+
+fn failed_line(report: &RunReport, text: &str, failure: &scenario::Problem) -> Finding {
+    let mut statements = report.scenario.all_statements().into_iter();
+    let statement = statements.find(|line| line.command.span.contains(&failure.span.start));
+    let is_command = report
+        .outcome
+        .judgement
+        .failed_commands()
+        .any(|line| line == failure);
+    let line = line_number(text, &failure.span);
+    let (label, gist, advice) = match statement.map(|statement| &statement.command.value) {
+        _ if failure.span.is_empty() => ("error", "the run cannot be trusted".to_owned(), None),
+        Some(Command::Judging(_)) if !is_command => (
+            "failed expectation",
+            format!("the expectation in line {line} does not hold"),
+            Some("wait for it with `run until` if it only needs time, or correct the line"),
+        ),
+        Some(Command::Timing(_)) if !is_command => (
+            "failed wait",
+            format!("the cluster does not do what line {line} waits for"),
+            Some("remove what blocks the cluster, or allow more time with `within`"),
+        ),
+        _ => (
+            "failed command",
+            format!("the command in line {line} fails"),
+            None,
+        ),
+    };
+    let advice = failure.suggestion.as_deref().or(advice);
+    let trace = format!("{} --trace", report.repeat_command(report.seed));
+    let summary = Summary::new(Tone::Bad, label, &failure.message)
+        .with_all(place(report, text, &failure.span))
+        .with_all(advice.map(|advice| Block::step("to fix", sentence(advice))))
+        .with(Block::command("events", trace));
+    Finding::of_line(gist, summary)
+}
+
+fn difference(report: &RunReport, text: &str, mismatch: &Mismatch) -> Finding {
+    let (expected, printed) = (&mismatch.expected, &mismatch.printed);
+    let is_same = |(line, other): &(&String, &String)| line == other;
+    let head = expected.iter().zip(printed).take_while(is_same).count();
+    let ends = expected[head..]
+        .iter()
+        .rev()
+        .zip(printed[head..].iter().rev());
+    let tail = ends.take_while(is_same).count();
+    let end = expected.len() - tail;
+    let parts = [
+        (
+            None,
+            ' ',
+            &expected[head.saturating_sub(CONTEXT_LINES)..head],
+        ),
+        (Some(Tone::Bad), '-', &expected[head..end]),
+        (Some(Tone::Good), '+', &printed[head..printed.len() - tail]),
+        (None, ' ', &expected[end..end + tail.min(CONTEXT_LINES)]),
+    ];
+    let diff = parts.into_iter().flat_map(|(tone, sign, lines)| {
+        lines
+            .iter()
+            .map(move |line| (tone, format!("{sign} {line}")))
+    });
+    let advice = if report.has_real_node() {
+        Block::step("note", "Real nodes have printed the new lines.")
+    } else {
+        let file = shell::path(&report.source.path);
+        Block::command("if + is right", format!("kraftsim run --bless {file}"))
+    };
+    let headline = "lines with - are only in the scenario, lines with + were printed";
+    let summary = Summary::new(Tone::Bad, "other output", headline)
+        .with_all(place(report, text, &mismatch.span))
+        .with(advice)
+        .with(Block::Lines(diff.collect()));
+    let gist = if report.only_output_differs() {
+        "only the transcript differs; all expectations and invariants hold".to_owned()
+    } else {
+        format!(
+            "line {} prints other output",
+            line_number(text, &mismatch.span)
+        )
+    };
+    Finding::of_line(gist, summary)
+}
