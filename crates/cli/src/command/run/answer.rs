@@ -4,18 +4,17 @@ use std::collections::BTreeSet;
 
 use campaign::ResultCounts;
 use engine::describe::{counted, nodes};
-use engine::judge::{Checks, KnownBugsHit, RunResult, Status, stop_warnings};
-use engine::observer::{EventData, JournalEvent};
-use releases::harm;
+use engine::judge::{Checks, KnownBugsHit, RunResult, stop_warnings};
+use engine::observer::JournalEvent;
 use scenario::Problem;
 use summary::{Block, Cell, Summary, Table, Tone, whole};
 use terminal::Exit;
 
-use super::findings::{self, Finding};
+use super::findings::{self, Finding, bootstrap_loss};
 use super::kip_states::KipStates;
 use super::measurements;
 use super::render::warning_text;
-use super::report::{Change, RunReport, RunStatus, all_runs, hash};
+use super::report::{Change, RunReport, RunStatus, SeedRuns, all_runs, hash};
 use crate::accept::describe_results;
 use crate::command::{checks, outcomes};
 use crate::output::join;
@@ -41,7 +40,8 @@ impl Answer<'_> {
         let index = |run: &RunReport| runs.iter().position(|other| std::ptr::eq(*other, run));
         let findings = reports.iter().map(|report| findings::of(report, index));
         let mut findings: Vec<Vec<Finding>> = findings.collect();
-        let states = KipStates::of(reports).filter(|_| findings.iter().all(Vec::is_empty));
+        let is_quiet = findings.iter().all(Vec::is_empty);
+        let states = KipStates::of(reports).filter(|_| is_quiet);
         let rows = reports.iter().zip(&findings);
         let rows: Vec<_> = rows
             .map(|(report, findings)| row(report, findings, index(report)))
@@ -56,19 +56,18 @@ impl Answer<'_> {
         }
         summary.extend(acceptance_steps(&bugs));
         summary.extend(reports.iter().flat_map(warnings));
-        if let [report] = reports {
-            summary.extend(measurements::blocks(report));
-            summary.extend(states.iter().flat_map(KipStates::blocks));
-            summary.extend(seed_outcomes(report, index));
-        } else {
-            match &states {
-                Some(states) => summary.extend(states.blocks()),
-                None => summary.push(table(reports, rows)),
-            }
-            let seeds = reports
+        summary.extend(
+            reports
                 .iter()
-                .flat_map(|report| seed_outcomes(report, index));
-            summary.extend(seeds);
+                .flat_map(|report| seed_outcomes(report, index)),
+        );
+        summary.extend(states.iter().flat_map(KipStates::blocks));
+        if let [report] = reports {
+            let loss = bootstrap_loss(report, &report.outcome.bootstrap);
+            summary.extend(loss.filter(|_| is_quiet && states.is_none()));
+            summary.extend(measurements::blocks(report));
+        } else if states.is_none() {
+            summary.push(table(reports, rows));
             let times = reports.iter().map(|report| {
                 Summary::section(whole(&report.source.name)).with_all(measurements::blocks(report))
             });
@@ -90,27 +89,21 @@ impl Answer<'_> {
             .map(RunReport::result)
             .max()
             .unwrap_or_default();
-        let count = counted(reports.len() as u64, "scenario");
-        let losses = states.and_then(KipStates::losses);
-        let worst = findings.iter().flatten().min_by_key(|finding| finding.rank);
-        let mut parts = vec![match (reports, losses, RunStatus::Failed.count(reports)) {
-            (_, Some(losses), _) => {
+        let worst = findings
+            .iter_mut()
+            .flatten()
+            .min_by_key(|finding| finding.rank);
+        let mut parts = match (reports, states.and_then(KipStates::losses)) {
+            (_, Some(losses)) => {
                 result = result.max(RunResult::AsExpected);
-                losses
+                vec![losses]
             }
-            ([report], ..) => single_headline(report, findings[0].first_mut()),
-            (_, _, 0) => {
-                let counts: ResultCounts = reports.iter().map(RunReport::result).collect();
-                format!(
-                    "{count}: {}",
-                    describe_results(|result| counts.count(result))
-                )
+            ([report], _) => vec![single_headline(report, worst)],
+            _ => {
+                let worst = worst.map(|finding| format!("the worst: {}", finding.gist));
+                std::iter::once(counts(reports)).chain(worst).collect()
             }
-            (_, _, failed) => {
-                let worst = worst.map(|finding| format!("; the worst: {}", finding.gist));
-                format!("{failed} of {count}{}", worst.unwrap_or_default())
-            }
-        }];
+        };
         let dead = reports
             .iter()
             .filter(|report| outage(report).is_some())
@@ -124,71 +117,70 @@ impl Answer<'_> {
         parts.extend(outcomes::describe_unused(self.unused_rules));
         let warning_count: usize = reports.iter().map(RunReport::warning_count).sum();
         parts.extend((warning_count > 0).then(|| counted(warning_count as u64, "warning")));
-        headline(result, self.exit, parts.join("; "))
+        let mut summary = headline(result, self.exit, parts.join("; "));
+        if let [report] = reports {
+            mark_outage(&mut summary, report);
+        }
+        summary
     }
 
     fn totals(&self) -> String {
         let reports = self.reports;
-        let mut parts = Vec::new();
-        if reports.len() > 1 {
-            let finished = reports
-                .iter()
-                .filter(|report| matches!(report.status(), RunStatus::Passed | RunStatus::Failed));
-            let counts: ResultCounts = finished.map(RunReport::result).collect();
-            parts.push(describe_results(|result| counts.count(result)));
-            for (status, label) in [
-                (RunStatus::Shared, "shared with the baseline"),
-                (RunStatus::Interrupted, "interrupted"),
-            ] {
-                let count = status.count(reports);
-                parts.extend((count > 0).then(|| format!("{count} {label}")));
-            }
-        }
-        let events = reports.iter().map(|report| report.outcome.events).sum();
-        parts.push(format!(
-            "{}, hash {:016x}",
-            counted(events, "event"),
-            hash(reports)
-        ));
+        let events = counted(
+            reports.iter().map(|report| report.outcome.events).sum(),
+            "event",
+        );
+        let totals = format!("{events}, hash {:016x}", hash(reports));
         let mut seeds = ResultCounts::default();
         for seed_runs in reports.iter().flat_map(|report| &report.seed_runs) {
             seeds.merge(seed_runs.results);
         }
-        match (
-            seeds.total(),
-            describe_results(|result| seeds.count(result)),
-        ) {
-            (0, _) => parts.join(", "),
-            (total, results) => {
-                format!(
-                    "{}: {results}. Without --seeds: {}",
-                    counted(total, "seed"),
-                    parts.join(", ")
-                )
-            }
+        if seeds.total() == 0 {
+            return totals;
         }
+        let results = describe_results(|result| seeds.count(result));
+        format!(
+            "{}: {results}. Without --seeds: {totals}",
+            counted(seeds.total(), "seed")
+        )
     }
+}
+
+fn counts(reports: &[RunReport]) -> String {
+    let is_finished =
+        |report: &&RunReport| matches!(report.status(), RunStatus::Passed | RunStatus::Failed);
+    let counts: ResultCounts = reports
+        .iter()
+        .filter(is_finished)
+        .map(RunReport::result)
+        .collect();
+    let mut parts = vec![describe_results(|result| counts.count(result))];
+    for (status, label) in [
+        (RunStatus::Shared, "shared with the baseline"),
+        (RunStatus::Interrupted, "interrupted"),
+    ] {
+        let count = status.count(reports);
+        parts.extend((count > 0).then(|| format!("{count} {label}")));
+    }
+    format!(
+        "of {}, {}",
+        counted(reports.len() as u64, "scenario"),
+        parts.join(", ")
+    )
 }
 
 /// A known bug's sentence moves from its problem into the headline.
 fn single_headline(report: &RunReport, worst: Option<&mut Finding>) -> String {
     let mut parts = Vec::new();
     if let Some(finding) = worst {
-        let bug = finding
-            .causes
-            .first()
-            .and_then(|name| Some((name, harm(name)?)));
-        parts.push(match bug.filter(|_| finding.causes.len() == 1) {
-            Some((name, harm)) => {
-                for block in &mut finding.summary.blocks {
-                    if known_bug_steps(name).next().as_ref() == Some(&*block) {
-                        *block = Block::step("cause", name);
-                    }
-                }
-                harm.sentence.trim_end_matches('.').to_owned()
+        parts.push(finding.gist.clone());
+        if let [name] = &finding.causes[..] {
+            let cause = known_bug_steps(name).next();
+            let mut blocks = finding.summary.blocks.iter_mut();
+            if let Some(block) = blocks.find(|block| cause.as_ref() == Some(&**block)) {
+                *block = Block::step("cause", name);
             }
-            None => finding.gist.clone(),
-        });
+        }
     }
     let is_clean = parts.is_empty() && report.result() == RunResult::Passed;
     parts.extend(remarks(report, parts.is_empty()));
@@ -207,13 +199,19 @@ fn single_headline(report: &RunReport, worst: Option<&mut Finding>) -> String {
 fn remarks(report: &RunReport, is_quiet: bool) -> Vec<String> {
     let mut parts = Vec::new();
     if is_quiet {
-        let expected = report.outcome.judgement.with_status(Status::Expected);
+        let judgement = &report.outcome.judgement;
+        let expected = judgement.violations();
+        let expected = expected.filter(|entry| judgement.result_of(entry) == RunResult::AsExpected);
         for meaning in expected.map(|entry| impact(entry.violation.id).1) {
             if !parts.contains(&meaning) {
                 parts.push(meaning);
             }
         }
         parts.extend(outage(report));
+        let loss = impact("BOOT-4").1;
+        if bootstrap_loss(report, &report.outcome.bootstrap).is_some() && !parts.contains(&loss) {
+            parts.push(loss);
+        }
     }
     parts.extend(report.change.map(|change| match change {
         Change::Introduced => "introduced: the baseline does not have this failure",
@@ -236,6 +234,17 @@ fn remarks(report: &RunReport, is_quiet: bool) -> Vec<String> {
             .filter_map(|(holds, text)| holds.then_some(text)),
     );
     parts.into_iter().map(str::to_owned).collect()
+}
+
+/// A dead cluster can fulfil all expectations, but must not read as a plain success.
+fn mark_outage(verdict: &mut Summary, report: &RunReport) {
+    if verdict.tone == Tone::Good
+        && report.result() == RunResult::Passed
+        && outage(report).is_some()
+    {
+        verdict.tone = Tone::Warning;
+        verdict.label += ", quorum down";
+    }
 }
 
 /// Says that the cluster is dead; `None` if a controller is active at the end.
@@ -279,7 +288,8 @@ fn row(report: &RunReport, findings: &[Finding], run: Option<usize>) -> [Cell; 2
         RunStatus::Interrupted => Exit::Interrupted,
         RunStatus::Passed | RunStatus::Shared => Exit::SUCCESS,
     };
-    let verdict = headline(report.result(), exit, "");
+    let mut verdict = headline(report.result(), exit, "");
+    mark_outage(&mut verdict, report);
     let mut result = Cell::new(verdict.tone, whole(verdict.label));
     result.run = run;
     let shown = findings.iter().enumerate();
@@ -295,17 +305,14 @@ fn row(report: &RunReport, findings: &[Finding], run: Option<usize>) -> [Cell; 2
 }
 
 fn table(reports: &[RunReport], rows: Vec<[Cell; 2]>) -> Table {
-    let first = reports[0]
-        .source
-        .name
-        .rsplit_once('/')
-        .map(|(folder, _)| format!("{folder}/"));
-    let is_common = |folder: &String| {
+    let first = &reports[0].source.name;
+    let mut folders = first.rmatch_indices('/').map(|(at, _)| &first[..=at]);
+    let is_common = |folder: &&str| {
         reports
             .iter()
             .all(|report| report.source.name.starts_with(folder))
     };
-    let folder = first.filter(is_common).unwrap_or_default();
+    let folder = folders.find(is_common).unwrap_or_default();
     let mut rows: Vec<_> = reports.iter().zip(rows).collect();
     rows.retain(|(_, [_, event])| reports.len() <= MAX_ROWS || !event.text.is_empty());
     rows.sort_by_key(|(report, _)| {
@@ -313,13 +320,14 @@ fn table(reports: &[RunReport], rows: Vec<[Cell; 2]>) -> Table {
     });
     let has_events = rows.iter().any(|(_, [_, event])| !event.text.is_empty());
     let rows = rows.into_iter().map(|(report, [result, event])| {
+        let name = &report.source.name[folder.len()..];
         [
-            whole(&report.source.name[folder.len()..]).into(),
+            whole(name.strip_suffix(".scenario").unwrap_or(name)).into(),
             result,
             event,
         ]
     });
-    let scenario = match folder.as_str() {
+    let scenario = match folder {
         "" => "scenario".to_owned(),
         folder => format!("scenario in {}", whole(folder)),
     };
@@ -375,20 +383,6 @@ pub(crate) fn warnings(report: &RunReport) -> Vec<Block> {
     let mut blocks: Vec<Block> = all
         .map(|text| Block::Text(Some(Tone::Warning), text))
         .collect();
-    let is_reported = outcome
-        .violations
-        .iter()
-        .any(|violation| violation.id == "BOOT-4");
-    if !outcome.bootstrap.differences.is_empty()
-        && !has_edited_disk(report)
-        && !is_reported
-        && report.seed_runs.is_none()
-    {
-        let differences = outcome.bootstrap.describe_differences().join("; ");
-        blocks.push(Block::text(format!(
-            "{name}: the committed bootstrap records are not the formatted ones; {differences}"
-        )));
-    }
     if let Some((forced, target)) = report.overridden_upgrade() {
         blocks.push(Block::text(format!(
             "{name}: note: no node is upgraded to {target}, because --kafka runs every process on {forced}"
@@ -403,37 +397,31 @@ pub(crate) fn warnings(report: &RunReport) -> Vec<Block> {
     blocks
 }
 
-/// After such an edit, the formatted records are not those on disk, so a difference from them is no loss.
-fn has_edited_disk(report: &RunReport) -> bool {
-    let mut events = report.outcome.journal.iter();
-    events.any(|entry| entry.what == JournalEvent::DiskChanged && entry.data != EventData::Format)
-}
-
-/// The bootstrap outcomes of the seeds. They need `--verbose` unless some seed loses formatted records.
-fn seed_outcomes(report: &RunReport, index: impl Fn(&RunReport) -> Option<usize>) -> Option<Block> {
-    let (seeds, rows) = (report.seed_runs.as_ref()?, report.outcomes());
-    let outcomes = rows.iter().map(|row| {
-        let mut summary = Summary::new(
-            Tone::Strong,
-            counted(row.count, "seed"),
-            row.outcome.to_string(),
-        );
-        let run = seeds
-            .runs()
-            .find(|run| run.outcome.bootstrap == row.outcome);
-        summary.run = run.and_then(&index);
-        summary.with(Block::command("repeat", &row.repeat_command))
-    });
-    let has_loss = rows.iter().any(|row| !row.outcome.differences.is_empty());
-    Some(if has_loss && !has_edited_disk(report) {
-        let heading = format!(
-            "Not every seed of {} commits the formatted bootstrap records",
-            whole(&report.source.name)
-        );
-        Summary::section(heading).with_all(outcomes).into()
-    } else {
-        Block::details("the outcomes of the seeds", outcomes)
-    })
+/// A warning for each loss of bootstrap records that no failed seed shows, and all outcomes of the seeds as details.
+fn seed_outcomes(report: &RunReport, index: impl Fn(&RunReport) -> Option<usize>) -> Vec<Block> {
+    let (mut blocks, mut all) = (Vec::new(), Vec::new());
+    let seeds = || report.seed_runs.iter();
+    for row in report.outcomes() {
+        let has_outcome = |run: &&RunReport| run.outcome.bootstrap == row.outcome;
+        let label = format!("{} of {}", counted(row.count, "seed"), report.source.name);
+        let mut summary = Summary::new(Tone::Warning, label, row.outcome.to_string())
+            .with(Block::command("repeat", &row.repeat_command));
+        summary.run = seeds()
+            .flat_map(SeedRuns::runs)
+            .find(has_outcome)
+            .and_then(&index);
+        let is_shown = seeds()
+            .flat_map(SeedRuns::failed_runs)
+            .any(|run| has_outcome(&run));
+        if !is_shown && bootstrap_loss(report, &row.outcome).is_some() {
+            blocks.push(summary.into());
+        } else {
+            summary.tone = Tone::Strong;
+            all.push(summary);
+        }
+    }
+    blocks.push(Block::details("the outcomes of the seeds", all));
+    blocks
 }
 
 fn real_node_notes(reports: &[RunReport]) -> Vec<Block> {

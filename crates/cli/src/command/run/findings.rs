@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 
 use engine::describe::{counted, nodes, shell};
 use engine::judge::Status;
-use engine::observer::{CommandKind, EventData};
+use engine::observer::{BootstrapOutcome, CommandKind, Difference, EventData, JournalEvent};
 use engine::playback::Mismatch;
+use invariants::Violation;
 use releases::{Severity, harm};
 use scenario::action::Declaration;
 use scenario::{Command, LineColumn, Span};
@@ -68,7 +69,7 @@ pub(crate) fn of(
             own.retain(|own| findings.iter().all(|other| other.gist != own.gist));
             let share = format!("in {} of {}", group.count, counted(seeds.run_count, "seed"));
             let first = &mut findings[0];
-            first.gist = format!("{share}, {}", first.gist);
+            first.gist = format!("{share}: {}", first.gist);
             first.summary.label = format!("{}, {share}", first.summary.label);
             let repeat = Block::command("repeat", report.repeat_command(Some(group.first_seed)));
             first.summary.blocks.insert(0, repeat);
@@ -90,7 +91,9 @@ pub(crate) fn of(
             );
             all.push(Finding {
                 rank: (true, Reverse(severity)),
-                gist: "a known bug occurs".to_owned(),
+                gist: harm_of(std::slice::from_ref(&name))
+                    .unwrap_or("a known bug occurs")
+                    .to_owned(),
                 summary: summary.with_all(known_bug_steps(&name)),
                 causes: vec![name],
                 is_violation: true,
@@ -107,19 +110,74 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
     let mut all: Vec<Finding> = problems
         .map(|problem| violation(report, &text, problem))
         .collect();
-    if let Some(first) = all.first_mut() {
-        first.summary.push(causal_chain(report));
-    }
+    // Most lines fail after a violation, or after a refused `format`, which leaves a node without its files.
+    let first = outcome.judgement.first_failure();
+    let violated = first.and_then(|entry| locate(report, &entry.violation)?.1);
+    let formats = outcome
+        .ineffective
+        .iter()
+        .filter(|command| command.is_refused_format());
+    let formats = formats.map(|command| command.problem.span.clone());
+    let formats = formats.filter(|span| {
+        outcome
+            .failures
+            .iter()
+            .any(|line| line.span.start == span.start)
+    });
+    let origin = formats.chain(violated).map(|span| span.end).min();
     let mut seen = BTreeSet::new();
-    // A line in a loop can fail many times.
-    let failures = outcome.failures.iter();
-    let failures =
-        failures.filter(|failure| failure.span.is_empty() || seen.insert(failure.span.start));
-    all.extend(failures.map(|failure| failed_line(report, &text, failure)));
-    let mismatches = outcome.mismatches.iter();
-    all.extend(mismatches.map(|mismatch| difference(report, &text, mismatch)));
+    let (later, failures): (Vec<_>, Vec<_>) = (outcome.failures.iter())
+        // A line in a loop can fail many times.
+        .filter(|failure| failure.span.is_empty() || seen.insert(failure.span.start))
+        .partition(|failure| origin.is_some_and(|origin| failure.span.start >= origin));
+    all.extend(
+        failures
+            .into_iter()
+            .map(|failure| failed_line(report, &text, failure)),
+    );
+    let mut mismatches: Vec<&Mismatch> = outcome.mismatches.iter().collect();
+    mismatches.sort_by_key(|mismatch| mismatch.expected.is_empty());
+    all.extend(
+        mismatches
+            .into_iter()
+            .map(|mismatch| difference(report, &text, mismatch)),
+    );
     all.sort_by_key(|finding| finding.rank);
+    if let Some(Finding { summary, .. }) = all.first_mut() {
+        summary
+            .blocks
+            .splice(..0, bootstrap_loss(report, &outcome.bootstrap));
+        if let Some(first) = later.first() {
+            let line = line_number(&text, &first.span);
+            let more = (later.len() > 1).then(|| format!(", and {} more", later.len() - 1));
+            let text = format!(
+                "Line {line} fails{}: {}",
+                more.unwrap_or_default(),
+                first.message
+            );
+            // The last block says where to read more.
+            summary
+                .blocks
+                .insert(summary.blocks.len() - 1, Block::step("later", text));
+        }
+        let later = later
+            .iter()
+            .skip(1)
+            .map(|line| failed_line(report, &text, line).summary);
+        summary.push(Block::details("the other failed lines", later));
+        summary.push(causal_chain(report));
+    }
     all
+}
+
+/// Says which formatted bootstrap records are not committed. After an edit of a disk, the formatted ones may not be on it.
+pub(super) fn bootstrap_loss(report: &RunReport, outcome: &BootstrapOutcome) -> Option<Block> {
+    let mut events = report.outcome.journal.iter();
+    let is_edited = events
+        .any(|entry| entry.what == JournalEvent::DiskChanged && entry.data != EventData::Format);
+    let is_lost = |difference: &Difference| !matches!(difference, Difference::Added(_));
+    let has_loss = !is_edited && outcome.differences.iter().any(is_lost);
+    has_loss.then(|| Block::step("bootstrap", outcome.describe_differences().join("; ")))
 }
 
 fn line_number(text: &str, span: &Span) -> usize {
@@ -133,35 +191,40 @@ fn place(report: &RunReport, text: &str, span: &Span) -> Option<Block> {
     Some(Block::step("at", format!("{name}:{line}: {command}")))
 }
 
+/// The index of a violation in the journal, and the command during which it occurred.
+fn locate(report: &RunReport, violation: &Violation) -> Option<(usize, Option<Span>)> {
+    let event = report.outcome.journal.iter().position(|entry| {
+        entry.at == violation.at
+            && match entry.data {
+                EventData::Violation(id, _) => id == violation.id,
+                EventData::Exit(Some(_)) => entry.node == violation.node,
+                _ => false,
+            }
+    })?;
+    let statements = report.scenario.statements().zip(&report.outcome.began);
+    let statement = statements.filter(|(_, began)| **began <= event).last();
+    Some((
+        event,
+        statement.map(|(statement, _)| statement.command.span.clone()),
+    ))
+}
+
 fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
-    let outcome = &report.outcome;
-    let judgement = &outcome.judgement;
+    let judgement = &report.outcome.judgement;
     let entries = judgement
         .failures()
         .chain(judgement.with_status(Status::Accepted));
-    let violation = entries
-        .filter(|entry| {
-            problem.invariants[0] == entry.violation.id
-                && entry.causes.iter().flatten().eq(&problem.causes)
-        })
-        .map(|entry| &entry.violation)
-        .min_by_key(|violation| violation.at);
-    let event = violation.and_then(|violation| {
-        outcome.journal.iter().position(|entry| {
-            entry.at == violation.at
-                && match entry.data {
-                    EventData::Violation(id, _) => id == violation.id,
-                    EventData::Exit(Some(_)) => entry.node == violation.node,
-                    _ => false,
-                }
-        })
+    let entries = entries.filter(|entry| {
+        problem.invariants[0] == entry.violation.id
+            && entry.causes.iter().flatten().eq(&problem.causes)
     });
-    let statements = report.scenario.statements().zip(&outcome.began);
-    let statement = statements
-        .filter(|(_, began)| Some(**began) <= event)
-        .last();
-    let place = statement.and_then(|(statement, _)| place(report, text, &statement.command.span));
-    problem.blocks.extend(place);
+    let first = entries.min_by_key(|entry| entry.violation.at);
+    let (event, span) = first
+        .and_then(|entry| locate(report, &entry.violation))
+        .unzip();
+    problem
+        .blocks
+        .extend(span.flatten().and_then(|span| place(report, text, &span)));
     let is_unexplained = problem.causes.is_empty() && problem.explanation.is_none();
     let lost_majority = event
         .filter(|_| is_unexplained && problem.severity() >= Severity::High)
@@ -177,17 +240,23 @@ fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
         let command = format!("kraftsim shrink {}", report.arguments(report.seed));
         problem.blocks.push(Block::command("to reduce", command));
     }
+    let mut summary = problem.summary();
+    summary.label = label;
     Finding {
         rank: problem.rank(),
-        gist: problem.meaning().to_owned(),
-        is_violation: true,
-        summary: {
-            let mut summary = problem.summary();
-            summary.label = label;
-            summary
-        },
+        gist: harm_of(&problem.causes)
+            .unwrap_or(problem.meaning())
+            .to_owned(),
         causes: problem.causes,
+        is_violation: true,
+        summary,
     }
+}
+
+/// The sentence of the only known bug, without its full stop.
+fn harm_of(causes: &[String]) -> Option<&'static str> {
+    let [name] = causes else { return None };
+    Some(harm(name)?.sentence.trim_end_matches('.'))
 }
 
 /// Says which voters have lost their disks together before the journal entry `event`, if they are a majority.
@@ -268,11 +337,13 @@ fn failed_line(report: &RunReport, text: &str, failure: &scenario::Problem) -> F
         ),
     };
     let advice = failure.suggestion.as_deref().or(advice);
-    let trace = format!("{} --trace", report.repeat_command(report.seed));
     let summary = Summary::new(Tone::Bad, label, &failure.message)
         .with_all(place(report, text, &failure.span))
         .with_all(advice.map(|advice| Block::step("to fix", sentence(advice))))
-        .with(Block::command("events", trace));
+        .with(Block::step(
+            "more",
+            "`--trace` lists the events of the run.",
+        ));
     Finding::of_line(gist, summary)
 }
 

@@ -7,7 +7,7 @@ use invariants::SourceKind;
 use releases::Release;
 use scenario::Command;
 use scenario::action::Declaration;
-use summary::{Block, Cell, Table, Tone};
+use summary::{Block, Cell, Summary, Table, Tone};
 
 use super::report::{RunReport, RunStatus};
 use crate::output::join;
@@ -116,7 +116,7 @@ impl<'a> KipStates<'a> {
         let parts = states.iter().map(|(release, states)| {
             let plural = if states.len() == 1 { "" } else { "s" };
             format!(
-                "{release} loses bootstrap records in state{plural} {}",
+                "Kafka {release} loses bootstrap records in state{plural} {} of KIP-1170",
                 join(states, " and ")
             )
         });
@@ -151,12 +151,13 @@ impl<'a> KipStates<'a> {
                 }
             }
         }
-        let headings = releases
-            .iter()
-            .map(|release| format!("{release} takes them from"));
-        blocks.push(Table::new(std::iter::once("state".to_owned()).chain(headings), rows).into());
+        let headings = releases.iter().map(ToString::to_string);
+        let table = Table::new(std::iter::once("state".to_owned()).chain(headings), rows);
+        let heading = "Where each release takes the bootstrap records from";
+        blocks.push(Summary::section(heading).with(table).into());
         if self.losses().is_some() {
-            let text = "The zero checkpoint's records are ignored. Format with the release that will start the node.";
+            let text =
+                "The zero checkpoint is ignored. Format with the release that will start the node.";
             blocks.push(Block::step("LOST", text));
         }
         if self

@@ -50,8 +50,13 @@ pub(super) fn print(
 }
 
 pub(super) fn warning_text(name: &str, text: &str, warning: &Problem) -> String {
-    let line = warning.position(text).line;
-    format!("{name}:{line}: warning: {}", warning.message)
+    // A warning about the whole run has no line.
+    let line = (warning.span != (0..0)).then(|| format!(":{}", warning.position(text).line));
+    format!(
+        "{name}{}: warning: {}",
+        line.unwrap_or_default(),
+        warning.message
+    )
 }
 
 pub(crate) fn print_warnings(

@@ -66,7 +66,7 @@ pub(crate) struct SeedRuns {
 }
 
 impl SeedRuns {
-    fn failed_runs(&self) -> impl Iterator<Item = &RunReport> {
+    pub(super) fn failed_runs(&self) -> impl Iterator<Item = &RunReport> {
         self.groups.values().flat_map(|group| &group.run)
     }
 

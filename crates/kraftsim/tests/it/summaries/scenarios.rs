@@ -4,7 +4,7 @@ use super::{folder, snapshot};
 use crate::workdir::{Workdir, assert_contains};
 
 const START: &str = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
-const FAILOVER: &str = "crash leader\nrun until writable\n";
+const FAILOVER: &str = "crash leader\nrun until writable within 20s\n";
 /// Only node 1 has the user, so the result depends on which node leads first.
 const ONE_USER: &str = "version 3\ncontrollers 1 2 3\nformat 1 scram admin\nformat 2 3\nstart all\n\
                         run until stable\nexpect scram-user admin\n";
@@ -27,11 +27,15 @@ fn one_scenario() {
             "run-failed-wait",
             "crash 1 2\nrun until writable within 5s\n",
         ),
-        ("run-other-output", "voters\n| nobody\n"),
     ] {
         dir.write("a.scenario", format!("{START}{lines}"));
         snapshot(&dir, name, "run a.scenario", 1);
     }
+    dir.write(
+        "a.scenario",
+        "version 3\ncontrollers 1\nformat 1\n| other\n",
+    );
+    snapshot(&dir, "run-other-output", "run a.scenario", 1);
 }
 
 #[test]
@@ -114,10 +118,8 @@ fn the_report_of_failed_seeds_opens_the_first_of_them() {
         3,
         "a failed seed, the scenario itself, and a seed that passes"
     );
-    assert_contains(
-        &html,
-        &format!("\"runs\":[{{\"title\":\"Seed {seed} (failed)"),
-    );
+    let first = format!(r#""runs":[{{"file":"a.scenario","title":"Seed {seed} (failed)"#);
+    assert_contains(&html, &first);
 }
 
 #[test]
@@ -150,7 +152,7 @@ fn replay() {
 
 #[test]
 fn migrate() {
-    let old = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun until active\n";
+    let old = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun until active within 10s\n";
     let dir = with_scenario(old);
     snapshot(&dir, "migrate-done", "migrate a.scenario --to 3", 0);
     dir.write("b.scenario", format!("{old}expect down 1\n"));
