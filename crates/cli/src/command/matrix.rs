@@ -1,5 +1,6 @@
 //! `kraftsim matrix`: shows which bootstrap records a controller writes, by the release that formatted its disk and the one that it runs.
 
+mod answer;
 mod document;
 mod report;
 mod scenarios;
@@ -10,16 +11,15 @@ use std::path::PathBuf;
 
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
-use engine::describe::escape_unprintable;
 use rayon::prelude::*;
 use releases::{Release, RuleChange};
-use terminal::diagnosis::MAX_LISTED;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use summary::Block;
+use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 use upgrade::matrix::{CellOutcome, Matrix};
 
-use self::table::CellFormat;
 use self::verdicts::Verdicts;
 use super::outcomes;
+use super::run::html::HtmlOptions;
 use crate::accept::AcceptArgs;
 use crate::builds::{self, Builds};
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -36,7 +36,7 @@ Exit status: with --accept, 1 if a cell fails or hits a known bug that is not ac
 #[command(after_help = AFTER_HELP)]
 #[command(arg = crate::output_args::verbose_flag())]
 pub struct MatrixArgs {
-    /// Compare only these releases, rule-set files and jars:DIR, and print descriptions instead of codes
+    /// Compare only these releases, rule-set files and jars:DIR, and show the metadata.version of each cell
     #[arg(long, alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = release_or_jars_parser())]
     pub kafka: Vec<Release>,
     /// Compare each release of --kafka, or else the newest one, with itself under this rule
@@ -80,11 +80,13 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     let verdicts = jobs.install(|| Verdicts::of(&matrix, builds.releases(), accepted.as_ref()));
     builds.check()?;
     let verdicts = verdicts?;
-    let failures = verdicts.failures();
-    let exit = Exit::failed_if(failures.len() as u64);
-    let summary = [vec![verdicts.headline()], verdicts.details()].concat();
+    let exit = Exit::failed_if(verdicts.failures().len() as u64);
+    let mut summary = answer::answer(&matrix, &verdicts, exit);
+    if !builds.is_empty() {
+        summary.push(Block::note(crate::jars_args::limitations().join(" ")));
+    }
     if let Some(path) = &args.report {
-        let mut html = report::options(&verdicts, exit);
+        let mut html = HtmlOptions::answering(&summary);
         html.command_line = Some(command_line);
         jobs.install(|| {
             report::save(
@@ -100,31 +102,17 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     match args.output.format() {
         _ if args.csv => {
             table::csv(&matrix, console.out)?;
-            writeln!(console.err, "{}", summary.join("\n"))?;
+            let layout = Layout::new(Style::Plain).with_detail(args.output.detail());
+            write!(console.err, "{}", layout.summary(&summary))?;
         }
         OutputFormat::Json => {
             let document = document::document(&matrix, builds.caveats(), &verdicts);
             files::json::print(console, &document)?;
         }
         OutputFormat::Text => {
-            let format = if selected.is_empty() {
-                CellFormat::Codes
-            } else {
-                CellFormat::Descriptions
-            };
-            table::print(console, (&matrix, &verdicts), format)?;
-            writeln!(console.out, "{}", summary.join("\n"))?;
-            super::checks::print_skip_notes(console, &verdicts.checks())?;
-            if !builds.is_empty() {
-                builds.print_limitations(console)?;
-            }
+            summary.extend(table::sections(&matrix, &verdicts));
+            console.print(&summary, args.output.detail())?;
         }
-    }
-    for failure in failures.iter().take(MAX_LISTED) {
-        writeln!(console.err, "not accepted: {}", escape_unprintable(failure))?;
-    }
-    if let more @ 1.. = failures.len().saturating_sub(MAX_LISTED) {
-        writeln!(console.err, "and {more} more, which --json lists")?;
     }
     Ok(exit)
 }

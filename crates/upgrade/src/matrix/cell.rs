@@ -108,45 +108,6 @@ impl CellOutcome {
             (PhaseVerdict::Active, SourceKind::Configured) => "configuration",
         }
     }
-
-    /// A multi-line description, which needs no legend.
-    pub fn description(&self) -> String {
-        let version = self
-            .metadata_version
-            .filter(|_| self.verdict == PhaseVerdict::Active);
-        let first = version.map_or_else(
-            || self.label().to_owned(),
-            |version| format!("{}, {version}", self.label()),
-        );
-        let notes = [
-            self.loses_formatted_records
-                .then_some("loses formatted records"),
-            self.deletes_legacy_file
-                .then_some("deletes the legacy file"),
-        ];
-        notes
-            .into_iter()
-            .flatten()
-            .fold(first, |all, line| format!("{all}\n{line}"))
-    }
-
-    /// A short code for the cell. The legend of the table explains it.
-    pub fn code(&self) -> String {
-        let letter = match (self.verdict, self.source) {
-            (PhaseVerdict::Exited, _) => return "x".to_owned(),
-            (PhaseVerdict::NoLeader, _) => return "o".to_owned(),
-            (_, SourceKind::None) => return "-".to_owned(),
-            (_, SourceKind::LegacyFile) => 'L',
-            (_, SourceKind::ZeroCheckpoint) => 'Z',
-            (_, SourceKind::Default) => 'D',
-            (_, SourceKind::Configured) => 'C',
-        };
-        let suffix = match self.write {
-            Some(WriteMode::Transaction) => "t",
-            Some(WriteMode::AtomicBatch) | None => "",
-        };
-        format!("{letter}{}{suffix}", self.record_count)
-    }
 }
 
 fn has_transaction(disk: &SimDisk) -> bool {

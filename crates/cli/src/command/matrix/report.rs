@@ -2,18 +2,18 @@
 
 use std::path::Path;
 
-use engine::judge::{RunResult, skip_notes};
 use engine::observer::{JournalEntry, JournalEvent};
 use invariants::SourceKind;
 use rayon::prelude::*;
 use rehearse::PhaseVerdict;
 use releases::{Release, RuleSet};
 use scenario::action::QuorumKind;
-use terminal::{Diagnosis, Exit};
-use upgrade::matrix::{Cell, CellOutcome, DirectoryState, Matrix, WriteMode, releases_supporting};
+use terminal::Diagnosis;
+use upgrade::matrix::{Cell, CellOutcome, DirectoryState, Matrix, releases_supporting};
 use viewer::{Grid, GridCell, GridRow};
 
 use super::scenarios::Row;
+use super::table::written_records;
 use super::verdicts::{CellVerdict, Verdicts};
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::report::RunReport;
@@ -26,21 +26,6 @@ struct ShownCell<'a> {
     outcome: &'a CellOutcome,
     verdict: &'a CellVerdict,
     server: Release,
-}
-
-/// The summary of all cells. It is a banner only for a failure, so that the page otherwise shows the result of the open cell.
-pub(super) fn options(verdicts: &Verdicts, exit: Exit) -> HtmlOptions<'static> {
-    let not_checked = skip_notes(&verdicts.checks(), "--json");
-    let result = verdicts.results().worst().unwrap_or_default();
-    if exit == Exit::SUCCESS && result != RunResult::Failed {
-        let mut options = HtmlOptions::with_verdict(None);
-        options.notes = [vec![verdicts.headline()], verdicts.details(), not_checked].concat();
-        return options;
-    }
-    let banner = viewer::Verdict::new(result.into(), verdicts.headline());
-    HtmlOptions::with_verdict(Some(
-        banner.details(verdicts.details()).not_checked(not_checked),
-    ))
 }
 
 /// Writes the HTML report. If `selected` is empty, shows the latest patch of each minor release that supports dynamic quorums.
@@ -169,20 +154,18 @@ impl ShownCell<'_> {
         let run = *next_run_index;
         *next_run_index += 1;
         let outcome = self.outcome;
-        let write = outcome.write.map(|write| match write {
-            WriteMode::Transaction => "in a transaction",
-            WriteMode::AtomicBatch => "in one batch",
-        });
-        let records = write.map(|write| {
+        let records = written_records(outcome).map(|records| {
             let version = outcome.metadata_version.unwrap_or("no metadata.version");
-            format!("{version}, {} records {write}", outcome.record_count)
+            format!("{version}, {records}")
         });
+        let below = match outcome.verdict {
+            _ if outcome.loses_formatted_records => Some("records LOST"),
+            PhaseVerdict::Active => outcome.metadata_version,
+            _ => None,
+        };
         GridCell {
             text: outcome.label(),
-            below: outcome
-                .metadata_version
-                .filter(|_| outcome.verdict == PhaseVerdict::Active)
-                .unwrap_or(""),
+            below: below.unwrap_or(""),
             detail: join(
                 [self.verdict.note(), outcome.exit_reason.clone().or(records)]
                     .iter()

@@ -1,214 +1,250 @@
-//! Prints the matrix as tables or as comma-separated values.
+//! The matrix as tables or as comma-separated values.
 
 use std::io;
 
-use comfy_table::{Cell as TableCell, CellAlignment, Color, Table, presets};
+use engine::describe::counted;
+use engine::judge::RunResult;
 use rehearse::PhaseVerdict;
 use releases::Release;
 use scenario::action::QuorumKind;
-use terminal::console::Tone;
-use terminal::{Console, Style};
-use upgrade::matrix::{
-    Cell, CellOutcome, DirectoryState, Matrix, WriteMode, metadata_versions, releases_supporting,
-};
+use summary::{Block, Summary, Table, Tone};
+use upgrade::matrix::{Cell, CellOutcome, DirectoryState, Matrix, WriteMode};
 
 use super::verdicts::{CellVerdict, Verdicts};
+use crate::output::join;
 
-const LEGEND: &str = "\
-L  from the legacy file, bootstrap.checkpoint     -  active, and no bootstrap records are written
-Z  from the zero checkpoint                       x  the process exits
-D  from no file: the release's default            o  no controller becomes active
-C  from no file: what 3.9's configuration implies
-!  an invariant is violated, and not by an exit that Kafka makes by design
-The number counts the bootstrap records; t: in a metadata transaction, else in one atomic batch.
---json and --csv have the metadata.version that is activated, and why a process exits. --kafka A,B compares some in words.
-";
+const LOST: &str = "LOST";
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum CellFormat {
-    /// Short codes with a legend. Adjacent releases with equal outcomes share a row or a column.
-    Codes,
-    Descriptions,
+/// How much a cell says. Each variant adds to the one before it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Wording {
+    /// Only whether records are lost.
+    Loss,
+    /// Whether the server starts.
+    Outcome,
+    /// The source of the bootstrap records.
+    Source,
+    /// Their metadata.version.
+    Version,
+    /// How they are written, and the violated invariants.
+    Full,
 }
 
-/// A row or column, or several identical ones merged: the first and last label (equal if unmerged), and each cell's text and verdict.
-type RowOrColumn = ([String; 2], Vec<(String, PhaseVerdict)>);
-
-/// Prints two tables per quorum kind: one with a row per release that formatted the disk, and one with a row per directory state.
-pub(super) fn print(
-    console: &mut Console,
-    (matrix, verdicts): (&Matrix, &Verdicts),
-    format: CellFormat,
-) -> io::Result<()> {
-    let print_title = |console: &mut Console, heading: &str, quorum: QuorumKind| {
-        let title = console.paint(
-            Tone::Strong,
-            &format!("{heading}, {} quorum", quorum.name()),
-        );
-        let cells = if format == CellFormat::Descriptions {
-            "; cells: the source of the bootstrap records, and their metadata.version"
-        } else {
-            ""
-        };
-        writeln!(
-            console.out,
-            "{title} (columns: the release of the server{cells})"
-        )
+/// The tables of the releases that formatted the disk and of the directory states.
+pub(super) fn sections(matrix: &Matrix, verdicts: &Verdicts) -> [Block; 3] {
+    // The table of all formatters has eight columns, so it has room for only one word in each.
+    let wordings = if matrix.releases == Release::ALL {
+        [Wording::Outcome, Wording::Source]
+    } else {
+        [Wording::Version; 2]
     };
-    let kinds =
-        QuorumKind::ALL.map(|quorum| (quorum, releases_supporting(&matrix.releases, quorum)));
-    let kinds = kinds.iter().filter(|(_, releases)| !releases.is_empty());
-    for (quorum, releases) in kinds.clone() {
-        print_title(console, "Formatted by", *quorum)?;
-        let rows = releases.iter().map(|row| {
-            row_of(
-                label(*row),
-                (&matrix.formatter_cells, &verdicts.formatter_cells),
-                (row, *quorum),
-                format,
-            )
-        });
-        print_table(
-            console,
-            merge_adjacent(rows.collect(), format),
-            releases,
-            format,
-        )?;
-    }
-    for (quorum, releases) in kinds {
-        print_title(console, "State of KIP-1170", *quorum)?;
-        let rows = DirectoryState::ALL.iter().map(|row| {
-            let files = [
-                "no file",
-                "legacy file",
-                "legacy file,\nzero checkpoint without records",
-                "zero checkpoint",
-                "both files",
-            ][usize::from(row.number())];
-            let name = if format == CellFormat::Descriptions {
-                format!("state {}: {files}", row.number())
-            } else {
-                format!("state {}", row.number())
-            };
-            row_of(
-                name,
-                (&matrix.state_cells, &verdicts.state_cells),
-                (row, *quorum),
-                format,
-            )
-        });
-        print_table(console, rows.collect(), releases, format)?;
-    }
-    if format == CellFormat::Descriptions {
-        return Ok(());
-    }
-    for state in DirectoryState::ALL {
-        let files = state.describe_files(Release::V3_9_0);
-        writeln!(console.out, "state {}: {files}", state.number())?;
-    }
-    let [legacy, zero] = metadata_versions(Release::V3_7_2);
-    writeln!(
-        console.out,
-        "For 3.7 and 3.8, the files have {legacy} and {zero}.\n\n{LEGEND}"
-    )
+    let [formatters, _] = Grid::both(matrix, verdicts, wordings[0]);
+    let [_, states] = Grid::both(matrix, verdicts, wordings[1]);
+    let mut full = Vec::from(Grid::both(matrix, verdicts, Wording::Full).map(|grid| grid.table()));
+    let newest = matrix.releases.last().copied().unwrap_or(Release::V4_4_0);
+    let files = DirectoryState::ALL.map(|state| [state_label(state), state.describe_files(newest)]);
+    full.push(Table::new(
+        ["state".to_owned(), format!("files for {newest}")],
+        files,
+    ));
+    let note = "Rows apply to static and dynamic quorums unless they say otherwise. The legacy file is bootstrap.checkpoint. \
+        An exit that is not marked is by design: --json has its reason.";
+    [
+        Summary::section("The formatted bootstrap records, by the server's release (columns)")
+            .with(formatters.table())
+            .into(),
+        Summary::section("The source of the bootstrap records in the directory states of KIP-1170")
+            .with(states.table())
+            .with(Block::note(note))
+            .into(),
+        Block::details("the records of each cell", full),
+    ]
 }
 
-/// The release name, followed by one line for each changed rule.
+/// A table with a column for each server. Adjacent releases that behave alike share a row.
+pub(super) struct Grid<'a> {
+    /// The words before the label of each row.
+    heading: &'static str,
+    servers: &'a [Release],
+    rows: Vec<(String, Vec<summary::Cell>)>,
+}
+
+impl<'a> Grid<'a> {
+    /// The grid of the formatters, and that of the directory states.
+    pub(super) fn both(matrix: &'a Matrix, verdicts: &Verdicts, wording: Wording) -> [Self; 2] {
+        let servers = &matrix.releases[..];
+        let mut grids = ["formatted by", "state"].map(|heading| Grid {
+            heading,
+            servers,
+            rows: Vec::new(),
+        });
+        let cells = (&matrix.formatter_cells[..], &verdicts.formatter_cells[..]);
+        let rows = servers
+            .iter()
+            .map(|row| (*row, row_of(row, servers, cells, wording)));
+        let rows: Vec<_> = rows.collect();
+        for group in rows.chunk_by(|a, b| a.1 == b.1) {
+            let formatters: Vec<Release> = group.iter().map(|(release, _)| *release).collect();
+            grids[0].add(&names(&formatters, servers), group[0].1.clone());
+        }
+        let cells = (&matrix.state_cells[..], &verdicts.state_cells[..]);
+        for state in DirectoryState::ALL {
+            grids[1].add(&state_label(state), row_of(&state, servers, cells, wording));
+        }
+        grids
+    }
+
+    /// Adds one row if the kind of the quorum makes no difference, and otherwise two.
+    fn add(&mut self, label: &str, [fixed, dynamic]: [Vec<summary::Cell>; 2]) {
+        let mut pairs = fixed.iter().zip(&dynamic);
+        if pairs.all(|(fixed, dynamic)| dynamic.tone.is_none() || fixed == dynamic) {
+            self.rows.push((label.to_owned(), fixed));
+        } else {
+            self.rows.push((format!("{label}, static"), fixed));
+            self.rows.push((format!("{label}, dynamic"), dynamic));
+        }
+    }
+
+    /// For each row with a loss, the disk and the servers.
+    pub(super) fn losses(&self) -> impl Iterator<Item = String> {
+        self.rows.iter().filter_map(|(label, cells)| {
+            let cells = self.servers.iter().zip(cells);
+            let lossy = cells.filter(|(_, cell)| cell.tone == Some(Tone::Bad));
+            let servers: Vec<Release> = lossy.map(|(server, _)| *server).collect();
+            let (heading, names) = (self.heading, names(&servers, self.servers));
+            (!servers.is_empty()).then(|| format!("{heading} {label}, started on {names}"))
+        })
+    }
+
+    /// Adjacent servers that behave alike share a column.
+    fn table(&self) -> Table {
+        let indexes: Vec<usize> = (0..self.servers.len()).collect();
+        let are_alike = |a: &usize, b: &usize| self.rows.iter().all(|(_, row)| row[*a] == row[*b]);
+        let columns: Vec<&[usize]> = indexes.chunk_by(are_alike).collect();
+        let headings = columns
+            .iter()
+            .map(|group| names(&self.servers[group[0]..][..group.len()], self.servers));
+        let rows = self.rows.iter().map(|(label, cells)| {
+            let cells = columns.iter().map(|group| cells[group[0]].clone());
+            std::iter::once(label.as_str().into()).chain(cells)
+        });
+        Table::new(
+            std::iter::once(self.heading.to_owned()).chain(headings),
+            rows,
+        )
+    }
+}
+
+fn state_label(state: DirectoryState) -> String {
+    let files = match state {
+        DirectoryState::Neither => "no file",
+        DirectoryState::LegacyOnly => "legacy file",
+        DirectoryState::LegacyAndControl => "legacy file, control records",
+        DirectoryState::ZeroOnly => "zero checkpoint",
+        DirectoryState::Both => "both files",
+    };
+    format!("{} ({files})", state.number())
+}
+
+/// Names some of the compared releases. A range or a line such as `4.0` is used only if each of its releases is meant.
+fn names(releases: &[Release], compared: &[Release]) -> String {
+    if compared != Release::ALL {
+        return join(releases.iter().copied().map(label), ", ");
+    }
+    let mut names = Vec::new();
+    for group in releases.chunk_by(|a, b| a.rule_set() == b.rule_set()) {
+        let line = group[0].rule_set();
+        let patches = compared.iter().filter(|release| release.rule_set() == line);
+        if patches.count() == group.len() {
+            names.push(line.name());
+        } else {
+            names.extend(group.iter().map(|release| release.name()));
+        }
+    }
+    match &names[..] {
+        [first, _, .., last] if compared.windows(releases.len()).any(|run| run == releases) => {
+            format!("{first} to {last}")
+        }
+        _ => names.join(", "),
+    }
+}
+
+/// The release name, followed by each changed rule.
 fn label(release: Release) -> String {
     if release.runs_on_jars() {
         return release.to_string();
     }
     let changes = release.changes().iter();
     changes.fold(release.base().to_string(), |all, change| {
-        format!("{all}\n+{}={}", change.name, change.behaviour)
+        format!("{all} +{}={}", change.name, change.behaviour)
     })
 }
 
+/// The cells of a row with a static and with a dynamic quorum. A cell has no tone if a release lacks that kind of quorum.
 fn row_of<T: PartialEq>(
-    name: String,
-    (cells, verdicts): (&[Cell<T>], &[CellVerdict]),
-    (row, quorum): (&T, QuorumKind),
-    format: CellFormat,
-) -> RowOrColumn {
-    let row_cells = cells
-        .iter()
-        .zip(verdicts)
-        .filter(|(cell, _)| cell.quorum == quorum && cell.row == *row);
-    let texts = row_cells.map(|(cell, verdict)| {
-        let text = match (format, verdict.note()) {
-            (CellFormat::Codes, None) => cell.outcome.code(),
-            (CellFormat::Codes, Some(_)) => cell.outcome.code() + "!",
-            (CellFormat::Descriptions, None) => cell.outcome.description(),
-            (CellFormat::Descriptions, Some(note)) => {
-                format!("{}\n{note}", cell.outcome.description())
-            }
-        };
-        (text, cell.outcome.verdict)
-    });
-    ([name.clone(), name], texts.collect())
-}
-
-fn merge_adjacent(mut lines: Vec<RowOrColumn>, format: CellFormat) -> Vec<RowOrColumn> {
-    lines.dedup_by(|([_, name], next), ([_, last], cells)| {
-        let is_same = format == CellFormat::Codes && next == cells;
-        if is_same {
-            last.clone_from(name);
-        }
-        is_same
-    });
-    lines
-}
-
-fn print_table(
-    console: &mut Console,
-    rows: Vec<RowOrColumn>,
+    row: &T,
     servers: &[Release],
-    format: CellFormat,
-) -> io::Result<()> {
-    let columns = servers.iter().enumerate().map(|(at, server)| {
-        (
-            [label(*server), label(*server)],
-            rows.iter().map(|(_, cells)| cells[at].clone()).collect(),
-        )
-    });
-    let columns = merge_adjacent(columns.collect(), format);
-    let range = |[first, last]: &[String; 2], gap: &str| {
-        if first == last {
-            first.clone()
-        } else {
-            format!("{first} to{gap}{last}")
-        }
-    };
-    let mut table = Table::new();
-    table.load_style(presets::NOTHING);
-    match console.style {
-        Style::Plain => table.force_no_tty(),
-        Style::Colour => table.enforce_styling(),
-    };
-    table.set_header(
-        std::iter::once(String::new()).chain(columns.iter().map(|(names, _)| range(names, "\n"))),
-    );
-    for (at, (names, _)) in rows.into_iter().enumerate() {
-        let cells = columns.iter().map(|(_, cells)| coloured_cell(&cells[at]));
-        table.add_row(std::iter::once(TableCell::new(range(&names, " "))).chain(cells));
-    }
-    for column in table.column_iter_mut() {
-        column.set_padding((0, 2));
-    }
-    if let Some(first) = table.column_mut(0) {
-        first.set_padding((2, 2));
-        first.set_cell_alignment(CellAlignment::Left);
-    }
-    writeln!(console.out, "{}\n", table.trim_fmt())
+    (cells, verdicts): (&[Cell<T>], &[CellVerdict]),
+    wording: Wording,
+) -> [Vec<summary::Cell>; 2] {
+    [QuorumKind::Static, QuorumKind::Dynamic].map(|quorum| {
+        let cell_of = |server: &Release| {
+            let mut cells = cells.iter().zip(verdicts);
+            let found = cells
+                .find(|(cell, _)| (&cell.row, cell.quorum, cell.server) == (row, quorum, *server));
+            found.map_or_else(
+                || "n/a".into(),
+                |(cell, verdict)| describe(&cell.outcome, verdict, wording),
+            )
+        };
+        servers.iter().map(cell_of).collect()
+    })
 }
 
-fn coloured_cell((text, verdict): &(String, PhaseVerdict)) -> TableCell {
-    let colour = match verdict {
-        PhaseVerdict::Active => Color::Green,
-        PhaseVerdict::NoLeader => Color::Yellow,
-        PhaseVerdict::Exited => Color::Red,
+fn describe(outcome: &CellOutcome, verdict: &CellVerdict, wording: Wording) -> summary::Cell {
+    let (is_lost, is_active) = (
+        outcome.loses_formatted_records,
+        outcome.verdict == PhaseVerdict::Active,
+    );
+    if wording == Wording::Loss {
+        return summary::Cell::new(if is_lost { Tone::Bad } else { Tone::Good }, "");
+    }
+    let mut parts = vec![match wording {
+        Wording::Outcome if is_lost => LOST.to_owned(),
+        Wording::Outcome if is_active => "kept".to_owned(),
+        _ if is_lost => format!("{LOST}: {}", outcome.label()),
+        _ => outcome.label().to_owned(),
+    }];
+    if wording >= Wording::Version && is_active {
+        parts.extend(outcome.metadata_version.map(str::to_owned));
+    }
+    if outcome.deletes_legacy_file && wording >= Wording::Source {
+        parts.push("deletes the legacy file".to_owned());
+    }
+    if wording == Wording::Full {
+        parts.extend(written_records(outcome).into_iter().chain(verdict.note()));
+    }
+    let (tone, mark) = match verdict.judgement.result() {
+        RunResult::Failed => (Tone::Bad, " (fails)"),
+        _ if is_lost => (Tone::Bad, ""),
+        RunResult::KnownBug => (Tone::Bad, " (bug)"),
+        _ if is_active => (Tone::Good, ""),
+        _ => (Tone::Warning, ""),
     };
-    TableCell::new(text).fg(colour)
+    let mark = if wording == Wording::Full { "" } else { mark };
+    summary::Cell::new(tone, parts.join(", ") + mark)
+}
+
+/// How many bootstrap records the controller wrote, and how; `None` if it wrote none.
+pub(super) fn written_records(outcome: &CellOutcome) -> Option<String> {
+    let manner = match outcome.write? {
+        WriteMode::Transaction => "in a transaction",
+        WriteMode::AtomicBatch => "in one batch",
+    };
+    Some(format!(
+        "{} {manner}",
+        counted(outcome.record_count as u64, "record")
+    ))
 }
 
 pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {

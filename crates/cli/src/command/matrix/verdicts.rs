@@ -17,13 +17,13 @@ use terminal::Diagnosis;
 use upgrade::matrix::{Cell, Matrix};
 
 use super::scenarios::{CellScenario, Row};
-use crate::command::explore::describe_counts;
 use crate::command::run::{self, report::RunReport};
 
 /// The scenario of a cell, and the verdict on its run.
 pub(super) struct CellVerdict {
     pub(super) scenario: CellScenario,
     pub(super) judgement: Judgement,
+    pub(super) loses_records: bool,
     /// The violations that give the exit status 1.
     failures: Vec<String>,
 }
@@ -69,7 +69,7 @@ impl Verdicts {
         })
     }
 
-    fn cells(&self) -> impl Iterator<Item = &CellVerdict> {
+    pub(super) fn cells(&self) -> impl Iterator<Item = &CellVerdict> {
         self.formatter_cells.iter().chain(&self.state_cells)
     }
 
@@ -104,48 +104,28 @@ impl Verdicts {
             .collect()
     }
 
-    pub(super) fn headline(&self) -> String {
-        let results = self.results();
-        let failing = self
-            .cells()
-            .filter(|cell| !cell.failures.is_empty())
-            .count() as u64;
-        format!(
-            "{}: {}",
-            counted(results.total(), "cell"),
-            describe_counts(results, failing)
-        )
+    /// Whether a cell has failed without an effect on the exit status.
+    pub(super) fn tolerates_a_failure(&self) -> bool {
+        let mut cells = self.cells();
+        cells.any(|cell| cell.judgement.result() == RunResult::Failed && cell.failures.is_empty())
     }
 
-    /// A line for each violated invariant and cause, and then those of the known bugs.
-    pub(super) fn details(&self) -> Vec<String> {
+    /// A sentence for each violated invariant and its causes, with the number of cells and an example.
+    pub(super) fn violation_counts(&self) -> impl Iterator<Item = String> {
         let mut groups = BTreeMap::<_, Vec<&str>>::new();
         for cell in self.cells() {
             for entry in cell.violations() {
                 let (violation, causes) = (&entry.violation, entry.causes.as_deref());
-                let is_known = cell.judgement.result_of(entry) == RunResult::KnownBug;
                 let causes = describe_causes_of(violation, causes.unwrap_or_default());
-                let names = groups.entry((is_known, violation.id, causes)).or_default();
+                let names = groups.entry((violation.id, causes)).or_default();
                 names.push(&cell.scenario.name);
                 names.dedup();
             }
         }
-        let groups = groups.into_iter().flat_map(|((_, id, causes), names)| {
+        groups.into_iter().map(|((id, causes), names)| {
             let cells = counted(names.len() as u64, "cell");
-            [
-                format!("{id}, {cells}: {causes}"),
-                format!("  such as: {}", names[0]),
-            ]
-        });
-        let mut lines: Vec<String> = groups.collect();
-        lines.extend(crate::accept::known_bug_lines(&self.known_bugs()));
-        let is_tolerated = |cell: &CellVerdict| {
-            cell.judgement.result() == RunResult::Failed && cell.failures.is_empty()
-        };
-        if self.cells().any(is_tolerated) {
-            lines.push("by default, these failures do not change the exit status; with --accept all or none, they do".to_owned());
-        }
-        lines
+            format!("{id} in {cells}, such as {}: {causes}", names[0])
+        })
     }
 }
 
@@ -189,6 +169,7 @@ fn judge<T: Row>(
             .map(|failure| format!("{}: {failure}", scenario.name));
         Ok(CellVerdict {
             failures: failures.collect(),
+            loses_records: cell.outcome.loses_formatted_records,
             scenario,
             judgement,
         })

@@ -1,0 +1,132 @@
+//! The answer of the matrix: which combinations of a disk and a server lose records, and what to do.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use engine::describe::counted;
+use engine::judge::RunResult;
+use rehearse::PhaseVerdict;
+use summary::{Block, Summary, Tone};
+use terminal::Exit;
+use upgrade::matrix::{CellOutcome, Matrix};
+
+use super::table::{Grid, Wording};
+use super::verdicts::Verdicts;
+use crate::accept::describe_results;
+use crate::command::checks::skip_blocks;
+use crate::output::join;
+use crate::problems::{Problem, acceptance_steps, headline, sentence};
+
+/// Everything but the tables, which a report shows as grids.
+pub(super) fn answer(matrix: &Matrix, verdicts: &Verdicts, exit: Exit) -> Summary {
+    let formatted = matrix.formatter_cells.iter().map(|cell| &cell.outcome);
+    let states = matrix.state_cells.iter().map(|cell| &cell.outcome);
+    let outcomes: Vec<&CellOutcome> = formatted.chain(states).collect();
+    let losses = outcomes.iter().filter(|cell| cell.loses_formatted_records);
+    let mut summary = status(losses.count(), verdicts, exit);
+    summary.extend(loss_steps(matrix, verdicts));
+    let dead = [
+        (PhaseVerdict::Exited, "the server exits"),
+        (PhaseVerdict::NoLeader, "no controller becomes active"),
+    ];
+    let dead = dead.into_iter().filter_map(|(verdict, text)| {
+        let count = outcomes.iter().filter(|cell| cell.verdict == verdict);
+        let count = count.count();
+        (count > 0).then(|| format!("in {} {text}", counted(count as u64, "combination")))
+    });
+    let dead = join(dead, ", and ");
+    if !dead.is_empty() {
+        summary.push(Block::step("no quorum", sentence(&dead)));
+    }
+    summary.extend(skip_blocks(&verdicts.checks()));
+    summary.extend(problems(verdicts).iter().map(Problem::summary));
+    summary.extend(acceptance_steps(&verdicts.known_bugs()));
+    if verdicts.tolerates_a_failure() {
+        summary.push(Block::step(
+            "to fail",
+            "Only with `--accept all` or `--accept none` do these failures change the exit status.",
+        ));
+    }
+    let results = verdicts.results();
+    let counts = describe_results(|result| results.count(result));
+    let lines = std::iter::once(counts).chain(verdicts.violation_counts());
+    let lines = lines.chain(verdicts.failures());
+    summary.with(Block::details(
+        "the results of the checks",
+        lines.map(Block::text),
+    ))
+}
+
+fn status(losses: usize, verdicts: &Verdicts, exit: Exit) -> Summary {
+    let results = verdicts.results();
+    let total = format!("{} combinations of disk and server", results.total());
+    let records = match losses {
+        0 => format!("none of {total} loses bootstrap records"),
+        1 => format!("1 of {total} loses bootstrap records"),
+        _ => format!("{losses} of {total} lose bootstrap records"),
+    };
+    let worst = results.worst().unwrap_or_default();
+    let text = match (results.failed, results.count(RunResult::KnownBug)) {
+        (failed @ 1.., _) => format!("{records}; a check fails in {failed}"),
+        (_, bugs @ 1..) if losses == 0 => format!("{records}, but {bugs} hit a known bug"),
+        _ => records,
+    };
+    // A server can prefer the wrong one of two files without violating an invariant, but that is no success.
+    if losses > 0 && exit == Exit::SUCCESS && worst < RunResult::KnownBug {
+        return Summary::new(Tone::Warning, "warning", text);
+    }
+    headline(worst, exit, text)
+}
+
+/// The disks and servers with a loss, and what avoids it according to the other cells.
+fn loss_steps(matrix: &Matrix, verdicts: &Verdicts) -> Vec<Block> {
+    let grids = Grid::both(matrix, verdicts, Wording::Loss);
+    let losses: Vec<String> = grids.iter().flat_map(Grid::losses).collect();
+    if losses.is_empty() {
+        return Vec::new();
+    }
+    let labels = std::iter::once("lost").chain(std::iter::repeat(""));
+    let steps = labels
+        .zip(losses)
+        .map(|(label, loss)| Block::step(label, loss));
+    let mut own_disks = matrix.formatter_cells.iter();
+    let loses_own =
+        own_disks.any(|cell| cell.row == cell.server && cell.outcome.loses_formatted_records);
+    let advice = if loses_own {
+        "Choose a server that does not lose them in the tables below."
+    } else {
+        "Format an empty directory with the release that will start the node."
+    };
+    let harm =
+        "The feature levels and SCRAM users that `format` wrote do not reach the metadata log.";
+    let end = [Block::step("harm", harm), Block::step("to do", advice)];
+    steps.chain(end).collect()
+}
+
+/// One problem for each cause, with an example: if possible, a cell that loses records.
+fn problems(verdicts: &Verdicts) -> Vec<Problem> {
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    for cell in verdicts.cells() {
+        let lines = cell.judgement.failed_lines().map(|line| Problem {
+            event: line.message.clone(),
+            ..Problem::default()
+        });
+        for problem in Problem::all_of(&cell.judgement).into_iter().chain(lines) {
+            let is_new = problem.causes.is_empty();
+            let invariant = problem.invariants.first().filter(|_| is_new).cloned();
+            let key = (problem.causes.clone(), invariant, problem.is_accepted);
+            groups.entry(key).or_default().push((cell, problem));
+        }
+    }
+    let examples = groups.into_values().filter_map(|group| {
+        let cells = counted(group.len() as u64, "combination");
+        let examples = group.into_iter();
+        let (cell, mut problem) = examples.min_by_key(|(cell, _)| Reverse(cell.loses_records))?;
+        let place = format!("{cells}; this one is {}.", cell.scenario.name);
+        problem.blocks = vec![Block::step("in", place)];
+        Some(problem)
+    });
+    let mut problems: Vec<Problem> = examples.collect();
+    problems.sort_by_key(Problem::rank);
+    problems
+}
