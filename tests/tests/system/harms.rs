@@ -100,8 +100,8 @@ fn explain_shows_the_harm_under_the_canonical_name() {
             assert_eq!(entry["severity"], harm.severity.name());
             assert_eq!(entry["harm"], harm.sentence);
         }
-        for args in [&["explain", typed][..], &["explain"]] {
-            assert!(run_cli(args).out.contains(harm.sentence), "{args:?}");
+        for topic in [typed, "bugs"] {
+            run_cli(&["explain", topic]).assert_out(0, harm.sentence);
         }
     }
 }

@@ -20,14 +20,17 @@ fn releases_md_matches_the_output_of_explain() {
 
 #[test]
 fn the_manual_defines_every_invariant_as_explain_does() {
-    let (exit, out, err) = run_captured(&["explain", "invariants"]);
+    let (exit, out, err) = run_captured(&["explain", "invariants", "--json"]);
     assert_eq!(exit, Exit::SUCCESS, "{err}");
     let page = std::fs::read_to_string(repository::root().join("docs/invariants.md")).unwrap();
     for kind in [CheckKind::Promise, CheckKind::Conformance] {
-        let entries = out.lines().map(|line| line.split_once(": ").unwrap());
+        let document: serde_json::Value = serde_json::from_str(&out).unwrap();
+        let entries = document["invariants"].as_array().unwrap().iter();
+        let entries =
+            entries.map(|entry| ["invariant", "sentence"].map(|key| entry[key].as_str().unwrap()));
         let rows: String = entries
-            .filter(|(id, _)| Invariants::kind(id) == Some(kind))
-            .map(|(id, definition)| ["| ", id, " | ", definition, " |\n"].concat())
+            .filter(|[id, _]| Invariants::kind(id) == Some(kind))
+            .map(|[id, definition]| ["| ", id, " | ", definition, " |\n"].concat())
             .collect();
         let table = format!("|---|---|\n{rows}\n");
         assert!(page.contains(&table), "docs/invariants.md lacks\n{rows}");

@@ -1,37 +1,38 @@
-//! Explains releases, rules (named points at which the behaviour of releases differs), known bugs, invariants and Kafka's errors.
+//! Explains releases, rules (named points at which the behaviour of releases differs), known bugs, invariants, Kafka's errors and
+//! the commands of scenarios.
 
+mod commands;
 mod compare;
 mod conditions;
 mod document;
 mod errors;
 mod harms;
+mod index;
 mod markdown;
+mod pages;
+mod refusals;
 mod terms;
 mod tickets;
-
-use std::io;
 
 use clap::Args;
 use invariants::known_failures::findings;
 use invariants::{Invariants, Skip};
-use releases::{KNOWN_BUGS, KnownBug, Mutant, Release, RuleRow, Rules, history};
-use terminal::console::Tone;
+use releases::{KnownBug, Mutant, Release, RuleRow, Rules};
+use summary::Summary;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-use self::document::{Name, Summary, releases_with};
-use self::harms::HarmDocument;
+use self::document::{Description, List, Name};
+use self::index::Kind;
 use self::tickets::Ticket;
-use crate::output::print_line;
 use crate::output_args::{OutputArgs, OutputFormat};
 
 /// Arguments of `kraftsim explain`.
 #[derive(Clone, Debug, Args)]
 #[command(arg = crate::output_args::verbose_flag())]
 pub struct ExplainArgs {
-    /// A release (4.0.2) or a rule-set file, `activation`, `KIP-1170`, a rule (`controller.empty_log_test`, or `empty_log_test`), a
-    /// known bug (KAFKA-20839), an invariant (LOG-1), or `invariants` for all of them; an error code, an exception or a line of
-    /// Kafka's log, a cause of diagnose, or `errors` for all of them; a condition of scenarios, or `conditions`; a kind of recovery
-    /// procedure or of --assume, or a reason for unknown messages. The default is an index
+    /// A release (4.0.2), a rule-set file, a rule (empty_log_test), a known bug (KAFKA-20839), an invariant (LOG-1), an error code, a
+    /// line of Kafka's log, a scenario command or condition (roll), a term that another command prints, `activation` or `KIP-1170`.
+    /// The default is an index of the kinds of names
     #[arg(value_name = "RELEASE|RULE|BUG|INVARIANT|ERROR")]
     pub subject: Option<String>,
     /// A second release or rule-set file: only the rules in which both differ are listed
@@ -47,17 +48,20 @@ pub struct ExplainArgs {
 
 enum Topic {
     Index,
+    /// All names of one kind.
+    List(Kind),
     Release(Release),
     Rule(Vec<RuleRow>),
     Activation(Vec<RuleRow>),
     /// An optional introduction, and the rules that differ.
     Comparison(Option<&'static str>, compare::Comparison),
     KnownBug(&'static KnownBug),
-    Summary(Summary),
+    Description(Description),
     Ticket(Ticket),
     Invariants(Vec<InvariantEntry>),
     Errors(errors::Explanation),
     Conditions(conditions::Explanation),
+    Commands(Vec<commands::Command>),
     Definition(terms::Definition),
 }
 
@@ -79,7 +83,15 @@ pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandErr
     };
     match args.output.format() {
         OutputFormat::Json => print_json(&topic, console)?,
-        OutputFormat::Text => print(&topic, console)?,
+        OutputFormat::Text => {
+            let mut page = page(&topic);
+            // A command can share its name with something else, as `observers` does with an assumption.
+            if !matches!(topic, Topic::Commands(_)) {
+                let commands = args.subject.as_deref().and_then(commands::named);
+                page.extend(commands.as_deref().map(commands::page));
+            }
+            console.print(&page, args.output.detail())?;
+        }
     }
     Ok(Exit::SUCCESS)
 }
@@ -88,6 +100,9 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
     let Some(name) = query else {
         return Ok(Topic::Index);
     };
+    if let Some(kind) = Kind::named(name) {
+        return Ok(Topic::List(kind));
+    }
     match name.parse::<Release>() {
         Ok(release) => return Ok(Topic::Release(release)),
         Err(unknown)
@@ -114,7 +129,7 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
     if let Ok(bug) = KnownBug::named(name) {
         return Ok(Topic::KnownBug(bug));
     }
-    let summary = |name, summary| Ok(Topic::Summary(Summary::new(name, summary)));
+    let summary = |name, summary| Ok(Topic::Description(Description::new(name, summary)));
     if let Some(mutant) = Mutant::named(name) {
         return summary(Name::Mutant(mutant.name()), mutant.summary());
     }
@@ -126,9 +141,7 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
         return summary(Name::Skipped(skip.name()), skip.reason());
     }
     let mut invariants = Invariants::catalogue();
-    if !is_match("invariants") {
-        invariants.retain(|(id, ..)| is_match(id));
-    }
+    invariants.retain(|(id, ..)| is_match(id));
     if !invariants.is_empty() {
         return Ok(Topic::Invariants(invariants));
     }
@@ -146,6 +159,9 @@ fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
     if let Some(definition) = terms::find(name) {
         return Ok(Topic::Definition(definition));
     }
+    if let Some(commands) = commands::find(name) {
+        return Ok(Topic::Commands(commands));
+    }
     tickets::find(name)
         .map(Topic::Ticket)
         .ok_or_else(|| unknown_name_error(name))
@@ -156,27 +172,25 @@ fn is_log_line(text: &str) -> bool {
 }
 
 fn unknown_name_error(name: &str) -> Diagnosis {
-    if is_log_line(name) {
+    let nearest = index::nearest_names(name);
+    if nearest.is_empty() && is_log_line(name) {
         return Diagnosis::new("this line contains no known error")
             .found(name)
             .advice("`kraftsim explain errors` lists the known ones");
     }
-    let rows = reference_rules().rows();
-    let full_names: Vec<String> = rows.iter().map(RuleRow::full_name).collect();
-    let mut names: Vec<&str> = full_names.iter().map(String::as_str).collect();
-    names.extend(rows.iter().map(|row| row.name));
-    names.extend(Release::ALL.map(Release::name));
-    names.extend(KNOWN_BUGS.iter().map(|bug| bug.id));
-    names.extend(Invariants::catalogue().iter().map(|(id, ..)| *id));
-    names.extend(["invariants", "conditions", "activation", "KIP-1170"]);
-    names.extend(findings().map(|(name, _)| name));
-    names.append(&mut terms::names().collect::<Vec<_>>());
-    names.extend(tickets::all().map(|ticket| ticket.id));
-    names.append(&mut errors::names().collect::<Vec<_>>());
-    let hint = scenario::nearest(name, names).map(|nearest| format!("did you mean `{nearest}`? "));
-    Diagnosis::new("no release, rule, known bug, invariant or error has this name")
-        .found(name)
-        .advice(hint.unwrap_or_default() + "`kraftsim explain` lists all names")
+    let hint = if nearest.is_empty() {
+        String::new()
+    } else {
+        format!("did you mean `{}`? ", nearest.join("`, `"))
+    };
+    Diagnosis::new(
+        "no release, rule, known bug, invariant, error or scenario command has this name",
+    )
+    .found(name)
+    .advice(format!(
+        "{hint}`kraftsim explain KIND` lists all names of a kind: {}",
+        index::kinds().join(", ")
+    ))
 }
 
 /// The rules of an arbitrary release, for listing rule names and descriptions, which are the same in all releases.
@@ -184,202 +198,36 @@ fn reference_rules() -> Rules {
     Release::V4_4_0.rules()
 }
 
-fn print(topic: &Topic, console: &mut Console) -> io::Result<()> {
+fn page(topic: &Topic) -> Summary {
     match topic {
-        Topic::Index => print_index(console),
-        Topic::Release(release) => print_release(*release, console),
-        Topic::Rule(rows) => rows.iter().try_for_each(|row| print_rule(row, console)),
-        Topic::Activation(rows) => {
-            writeln!(console.out, "{}\n", compare::ACTIVATION)?;
-            rows.iter().try_for_each(|row| print_rule(row, console))
-        }
-        Topic::Comparison(introduction, comparison) => {
-            if let Some(text) = introduction {
-                writeln!(console.out, "{text}\n")?;
-            }
-            comparison.print(console)
-        }
-        Topic::KnownBug(bug) => print_known_bug(bug, console),
-        Topic::Summary(summary) => print_summary(summary, console),
-        Topic::Ticket(Ticket { id, summary, see }) => {
-            writeln!(console.out, "{id}\n  {summary}\n  see {see}")?;
-            writeln!(console.out, "  --with and --without cannot switch it")
-        }
-        Topic::Invariants(invariants) => print_invariants(invariants, console),
-        Topic::Conditions(conditions) => conditions.print(console),
-        Topic::Errors(errors) => errors.print(console),
-        Topic::Definition(definition) => definition.print(console),
-    }
-}
-
-fn print_summary(summary: &Summary, console: &mut Console) -> io::Result<()> {
-    let text = summary.summary;
-    let (name, note) = match summary.name {
-        Name::Skipped(name) => return writeln!(console.out, "{name}: a skipped check. {text}"),
-        Name::Mutant(name) => (name, "no release has it; --with adds it"),
-        Name::Finding(name) => (name, "--with and --without do not take this name"),
-    };
-    print_line(console, Tone::Strong, name)?;
-    writeln!(console.out, "  {text}")?;
-    if let Some(harm) = summary.harm {
-        writeln!(console.out, "{harm}")?;
-    }
-    writeln!(console.out, "  {note}")
-}
-
-fn print_invariants(invariants: &[InvariantEntry], console: &mut Console) -> io::Result<()> {
-    for (id, description, source) in invariants {
-        let name = console.paint(Tone::Strong, id);
-        writeln!(console.out, "{name}: {description}")?;
-        if let ([_], Some(kind)) = (invariants, Invariants::kind(id)) {
-            writeln!(console.out, "  kind: {}", kind.name())?;
-            writeln!(console.out, "  source: {source}")?;
-        }
-    }
-    Ok(())
-}
-
-fn print_index(console: &mut Console) -> io::Result<()> {
-    print_line(console, Tone::Strong, "releases")?;
-    let releases = Release::ALL.map(Release::name).join(" ");
-    writeln!(console.out, "  {releases}")?;
-    print_line(console, Tone::Strong, "rules")?;
-    for row in reference_rules().rows() {
-        writeln!(console.out, "  {:<44} {}", row.full_name(), row.question)?;
-    }
-    print_line(console, Tone::Strong, "known bugs")?;
-    for bug in KNOWN_BUGS {
-        let releases = affected_releases(bug);
-        writeln!(console.out, "  {:<12} {releases}: {}", bug.id, bug.summary)?;
-        writeln!(console.out, "    {}", bug.harm)?;
-    }
-    print_line(
-        console,
-        Tone::Strong,
-        "known bugs that --with and --without do not take",
-    )?;
-    for name in harms::finding_names() {
-        if let Some(harm) = releases::harm(name) {
-            writeln!(console.out, "  {name}, {harm}")?;
-        }
-    }
-    print_line(console, Tone::Strong, "side effects of upgrades")?;
-    writeln!(
-        console.out,
-        "  {}",
-        upgrade::Hazard::MIN_ISR_OVERRIDDEN.name
-    )?;
-    print_line(console, Tone::Strong, "invariants")?;
-    for (id, description, _) in Invariants::catalogue() {
-        writeln!(console.out, "  {id}: {description}")?;
-    }
-    print_line(console, Tone::Strong, "errors")?;
-    for name in errors::names() {
-        writeln!(console.out, "  {name}")?;
-    }
-    Ok(())
-}
-
-fn print_release(release: Release, console: &mut Console) -> io::Result<()> {
-    let rules = release.rules();
-    print_line(console, Tone::Strong, &release.title())?;
-    let features = rules.features;
-    let name = |version| markdown::version_name(&rules, version);
-    writeln!(
-        console.out,
-        "metadata.version {} to {}, {} at most for production",
-        name(features.minimum_supported),
-        name(features.latest_testing),
-        name(features.latest_production)
-    )?;
-    let mut component = "";
-    for row in rules.rows() {
-        if row.component() != component {
-            component = row.component();
-            writeln!(console.out, "\n{}", console.paint(Tone::Strong, component))?;
-        }
-        writeln!(console.out, "  {}", row.question)?;
-        let (description, behaviour) = (row.behaviour.description(), row.behaviour.name);
-        writeln!(console.out, "    {description} ({}={behaviour})", row.name)?;
-    }
-    let bugs: Vec<&KnownBug> = rules.active_bugs().collect();
-    if !bugs.is_empty() {
-        writeln!(console.out)?;
-        print_line(console, Tone::Strong, "known bugs")?;
-        for bug in bugs {
-            writeln!(
-                console.out,
-                "  {}: {}\n    {}",
-                bug.id, bug.summary, bug.harm
-            )?;
-        }
-    }
-    Ok(())
-}
-
-fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
-    let name = console.paint(Tone::Strong, &row.full_name());
-    writeln!(console.out, "{name}: {}", row.question)?;
-    for behaviour in row.behaviours {
-        let release_names = join_releases(&releases_with(row, behaviour));
-        writeln!(console.out, "  {} ({release_names})", behaviour.name)?;
-        writeln!(console.out, "    {}", behaviour.description())?;
-    }
-    for bug in KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name()) {
-        let releases = affected_releases(bug);
-        writeln!(console.out, "  {} ({releases}) {}", bug.id, bug.summary)?;
-        writeln!(console.out, "    {}", bug.harm)?;
-    }
-    for entry in history::of_rule(&row.full_name()) {
-        writeln!(console.out, "  {entry}")?;
-    }
-    writeln!(console.out, "  source: {}", row.source)
-}
-
-fn print_known_bug(bug: &KnownBug, console: &mut Console) -> io::Result<()> {
-    print_line(console, Tone::Strong, bug.id)?;
-    writeln!(console.out, "  {}", bug.summary)?;
-    writeln!(console.out, "{}", HarmDocument::from(bug.harm))?;
-    let releases = affected_releases(bug);
-    writeln!(console.out, "  releases that have it: {releases}")?;
-    writeln!(console.out, "  it decides {}", bug.field)?;
-    writeln!(console.out, "  source: {}", bug.source)?;
-    if let Some(commit) = bug.fix().and_then(|fix| fix.commit) {
-        writeln!(console.out, "  fixed by commit {commit}")?;
-    }
-    if let Some(workaround) = bug.workaround {
-        writeln!(console.out, "  workaround: {workaround}")?;
-    }
-    if bug.is_pedantic() {
-        writeln!(console.out, "  {}", super::outcomes::NEEDS_PEDANTIC)?;
-    }
-    if let Some(scenario) = bug.scenario {
-        writeln!(console.out, "  reproduced by {scenario}")?;
-    }
-    writeln!(
-        console.out,
-        "  removed with --without {0}, added to other releases with --with {0}",
-        bug.id
-    )
-}
-
-fn affected_releases(bug: &KnownBug) -> String {
-    let names: Vec<&str> = bug.affects.iter().map(|release| release.name()).collect();
-    join_releases(&names)
-}
-
-fn join_releases(names: &[&str]) -> String {
-    if names.is_empty() {
-        "no release".to_owned()
-    } else {
-        names.join(" ")
+        Topic::Index => index::page(),
+        Topic::List(kind) => kind.page(),
+        Topic::Release(release) => pages::release(*release),
+        Topic::Rule(rows) => pages::combined(rows.iter().map(pages::rule)),
+        Topic::Activation(rows) => pages::activation(rows),
+        Topic::Comparison(introduction, comparison) => comparison.page(*introduction),
+        Topic::KnownBug(bug) => pages::known_bug(bug),
+        Topic::Description(description) => pages::description(description),
+        Topic::Ticket(ticket) => pages::ticket(ticket),
+        Topic::Invariants(entries) => pages::combined(entries.iter().map(pages::invariant)),
+        Topic::Conditions(conditions) => conditions.page(),
+        Topic::Commands(commands) => commands::page(commands),
+        Topic::Errors(errors) => errors.page(),
+        Topic::Definition(definition) => definition.page(),
     }
 }
 
 fn print_json(topic: &Topic, console: &mut Console) -> Result<(), CommandError> {
     use files::json::print;
     match topic {
-        Topic::Index => print(console, &document::index(&reference_rules())),
+        Topic::List(Kind::Invariants) => {
+            print(console, &document::invariants(&Invariants::catalogue()))
+        }
+        Topic::List(Kind::Conditions) => print(console, &conditions::all().document()),
+        Topic::List(Kind::Errors) => print(console, &errors::all().document()),
+        Topic::List(Kind::Commands) => print(console, &List::Commands(commands::all())),
+        Topic::Commands(commands) => print(console, &List::Commands(commands.clone())),
+        Topic::Index | Topic::List(_) => print(console, &document::index(&reference_rules())),
         Topic::Release(release) => print(console, &document::release(*release)),
         Topic::KnownBug(bug) => print(console, &document::known_bug(bug)),
         Topic::Conditions(conditions) => print(console, &conditions.document()),
@@ -389,6 +237,6 @@ fn print_json(topic: &Topic, console: &mut Console) -> Result<(), CommandError> 
         Topic::Definition(definition) => print(console, definition),
         Topic::Invariants(invariants) => print(console, &document::invariants(invariants)),
         Topic::Rule(rows) | Topic::Activation(rows) => print(console, &document::rules(rows)),
-        Topic::Summary(summary) => print(console, summary),
+        Topic::Description(description) => print(console, description),
     }
 }

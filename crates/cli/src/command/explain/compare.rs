@@ -1,15 +1,16 @@
 //! Compares releases rule by rule. A rule is a named point at which the behaviour of Kafka releases differs.
 
-use std::io;
+use std::cmp::Reverse;
 use std::iter::zip;
 
+use engine::describe::counted;
 use releases::{Harm, KNOWN_BUGS, Release, RuleRow, Rules};
 use serde::Serialize;
-use terminal::Console;
-use terminal::console::Tone;
+use summary::{Summary, Table};
 use upgrade::Hazard;
 
 use super::harms::HarmDocument;
+use super::pages::{behaviour_step, titled};
 use super::terms::{self, Definition};
 use crate::output::join;
 
@@ -135,36 +136,36 @@ impl Comparison {
         comparison
     }
 
-    pub(super) fn print(&self, console: &mut Console) -> io::Result<()> {
+    pub(super) fn page(&self, introduction: Option<&str>) -> Summary {
         let names = &self.release_names;
-        if self.rows.is_empty() && self.other_diffs.is_empty() {
-            writeln!(
-                console.out,
-                "no rule differs between {}",
-                names.join(" and ")
-            )?;
-        }
-        for row in &self.rows {
-            let name = console.paint(Tone::Strong, &row[0].full_name());
-            writeln!(console.out, "{name}: {}", row[0].question)?;
+        let mut others: Vec<_> = self.other_diffs.iter().collect();
+        others.sort_by_key(|(.., harm)| harm.map(|harm| Reverse(harm.severity)));
+        let bugs = others.iter().filter(|(.., harm)| harm.is_some()).count();
+        let counts = [(self.rows.len(), "rule"), (bugs, "known bug")];
+        let counts = join(
+            counts.map(|(count, noun)| counted(count as u64, noun)),
+            " and ",
+        );
+        let mut page = match introduction {
+            Some(text) => titled("KIP-1170", text),
+            None if self.rows.is_empty() && others.is_empty() => {
+                Summary::section(format!("no rule differs between {}", names.join(" and ")))
+            }
+            None => Summary::section(format!("{} differ in {counts}", names.join(" and "))),
+        };
+        page.extend(self.side_effects.iter().map(Definition::page));
+        let rows = others.into_iter().map(|(label, values, harm)| {
+            let harm = harm.map_or(String::new(), |harm| harm.to_string());
+            [vec![label.clone()], values.clone(), vec![harm]].concat()
+        });
+        page.push(Table::new([&[""], &names[..], &["harm"]].concat(), rows));
+        page.with_all(self.rows.iter().map(|row| {
             let behaviours: Vec<_> = zip(names, row.iter().map(|rule| rule.behaviour)).collect();
-            for group in behaviours.chunk_by(|entry, next| entry.1 == next.1) {
-                let releases = join(group.iter().map(|(name, _)| name), ", ");
-                let (_, behaviour) = group[0];
-                writeln!(console.out, "  {} ({releases})", behaviour.name)?;
-                writeln!(console.out, "    {}", behaviour.description())?;
-            }
-        }
-        for (label, values, harm) in &self.other_diffs {
-            let columns = zip(names, values).map(|(name, value)| format!("{name}: {value}"));
-            let heading = console.paint(Tone::Strong, label);
-            writeln!(console.out, "{heading}\n  {}", join(columns, "; "))?;
-            if let Some(harm) = harm {
-                writeln!(console.out, "  {harm}")?;
-            }
-        }
-        let mut side_effects = self.side_effects.iter();
-        side_effects.try_for_each(|definition| definition.print(console))
+            let groups = behaviours.chunk_by(|entry, next| entry.1 == next.1);
+            titled(&row[0].full_name(), row[0].question).with_all(groups.map(|group| {
+                behaviour_step(&group[0].1, &join(group.iter().map(|(name, _)| name), ", "))
+            }))
+        }))
     }
 
     pub(super) fn document(&self) -> impl Serialize {

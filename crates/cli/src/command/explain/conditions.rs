@@ -2,13 +2,13 @@
 
 use scenario::condition_table::{CONDITIONS, OLDER_NAMES, standard_name};
 use serde::Serialize;
-use terminal::Console;
-use terminal::console::Tone;
+use summary::{Block, Summary};
 
 use super::document::List;
+use super::pages::{combined, titled};
 
-const OPERATORS_HELP: &str = "\
-`no` negates a condition, and `and` combines two. A COUNT is `7`, `at-least 7` or `at-most 7`.
+pub(super) const OPERATORS_HELP: &str = "\
+`no` negates a condition, and `and` combines two. A COUNT is `7`, `at-least 7` or `at-most 7`. \
 A group of nodes can follow `any of` or `all of`, as in `never fenced any of brokers`.";
 
 /// The `(syntax, meaning)` of each condition that matches a query.
@@ -28,11 +28,19 @@ fn older_name(syntax: &str) -> Option<&'static str> {
     })
 }
 
-/// Looks up a condition by name. The query `conditions` selects all of them.
+pub(super) fn names() -> impl Iterator<Item = &'static str> {
+    CONDITIONS.iter().flat_map(|(syntax, _)| keywords(syntax))
+}
+
+pub(super) fn all() -> Explanation {
+    Explanation(CONDITIONS.to_vec())
+}
+
+/// Looks up a condition by name.
 pub(super) fn find(query: &str) -> Option<Explanation> {
     let query = standard_name(query).unwrap_or(query);
     let mut rows = CONDITIONS.to_vec();
-    rows.retain(|(syntax, _)| query == "conditions" || keywords(syntax).any(|name| name == query));
+    rows.retain(|(syntax, _)| keywords(syntax).any(|name| name == query));
     (!rows.is_empty()).then_some(Explanation(rows))
 }
 
@@ -45,12 +53,11 @@ struct Entry {
 }
 
 impl Explanation {
-    pub(super) fn print(&self, console: &mut Console) -> std::io::Result<()> {
-        for (syntax, meaning) in &self.0 {
-            let syntax = console.paint(Tone::Strong, syntax);
-            writeln!(console.out, "{syntax}\n  {meaning}")?;
-        }
-        writeln!(console.out, "\n{OPERATORS_HELP}")
+    pub(super) fn page(&self) -> Summary {
+        let pages = self.0.iter().map(|(syntax, meaning)| {
+            titled("condition", syntax).with(Block::step("true if", *meaning))
+        });
+        combined(pages).with(Block::note(OPERATORS_HELP))
     }
 
     pub(super) fn document(&self) -> impl Serialize {

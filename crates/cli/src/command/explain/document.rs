@@ -5,13 +5,14 @@ use releases::history::{self, HistoryEntry, Purpose};
 use releases::{Behaviour, KNOWN_BUGS, KnownBug, Release, RuleRow, Rules};
 use serde::Serialize;
 
-use super::errors;
 use super::harms::{self, HarmDocument, HarmsByName};
+use super::{commands, conditions, errors, terms};
 
 /// A document that has only a list. The variant determines the JSON key.
 #[derive(Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum List<T> {
+    Commands(Vec<T>),
     Conditions(Vec<T>),
     Invariants(Vec<T>),
     Rules(Vec<T>),
@@ -26,6 +27,9 @@ struct Index {
     harms: HarmsByName,
     invariants: Vec<&'static str>,
     errors: Vec<&'static str>,
+    commands: Vec<&'static str>,
+    conditions: Vec<&'static str>,
+    terms: Vec<&'static str>,
 }
 
 pub(super) fn index(rules: &Rules) -> impl Serialize {
@@ -42,6 +46,9 @@ pub(super) fn index(rules: &Rules) -> impl Serialize {
         ),
         invariants: Invariants::catalogue().iter().map(|(id, ..)| *id).collect(),
         errors: errors::names().collect(),
+        commands: commands::names(),
+        conditions: conditions::names().collect(),
+        terms: terms::names().collect(),
     }
 }
 
@@ -215,11 +222,7 @@ pub(super) enum Name {
 }
 
 #[derive(Serialize)]
-#[expect(
-    clippy::struct_field_names,
-    reason = "the field is a released JSON key"
-)]
-pub(super) struct Summary {
+pub(super) struct Description {
     #[serde(flatten)]
     pub(super) name: Name,
     pub(super) summary: &'static str,
@@ -227,13 +230,13 @@ pub(super) struct Summary {
     pub(super) harm: Option<HarmDocument>,
 }
 
-impl Summary {
+impl Description {
     pub(super) fn new(name: Name, summary: &'static str) -> Self {
         let harm = match name {
             Name::Finding(finding) => HarmDocument::of(finding),
             Name::Skipped(_) | Name::Mutant(_) => None,
         };
-        Summary {
+        Description {
             name,
             summary,
             harm,

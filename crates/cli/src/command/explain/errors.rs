@@ -1,49 +1,161 @@
 //! Explains the error codes, exceptions and messages of Kafka, and the causes that they correspond to.
 
-use std::io;
-
 use files::symptom::Symptom;
+use protocol::message::Errors;
 use rehearse::diagnose::Cause;
 use serde::Serialize;
-use terminal::Console;
-use terminal::console::Tone;
+use summary::{Block, Summary, Table};
+
+use super::pages::{combined, titled};
+use super::refusals::{self, Refusal};
+use crate::problems::sentence;
 
 /// The errors that match a query. `cause` is set if the query is the name of a cause that `diagnose` reports.
 pub(super) struct Explanation {
     cause: Option<Cause>,
-    errors: Vec<&'static Symptom>,
+    errors: Vec<Entry>,
+    /// The known reasons for the error code, if the query has none of their messages.
+    reasons: Vec<Entry>,
+    /// Whether the query has a message, of which only the error code or the exception is known.
+    has_unknown_message: bool,
 }
 
-pub(super) fn names() -> impl Iterator<Item = &'static str> {
-    Symptom::all().iter().map(|error| error.names[0])
-}
-
-/// Finds errors by name, error code, cause, or a log line that contains the name. Returns `None` if nothing matches.
-pub(super) fn find(text: &str) -> Option<Explanation> {
-    let code = text.strip_prefix("errorCode=").unwrap_or(text).parse().ok();
-    let is_match = |error: &&Symptom| {
-        text == "errors"
-            || code.is_some() && error.code == code
-            || error
-                .names
-                .iter()
-                .any(|name| name.eq_ignore_ascii_case(text))
-            || error.causes.contains(&text)
-            || error.name_in(text).is_some()
-    };
-    let errors: Vec<_> = Symptom::all().iter().filter(is_match).collect();
-    let cause = Cause::all().find(|cause| cause.name() == text);
-    (cause.is_some() || !errors.is_empty()).then_some(Explanation { cause, errors })
-}
-
+/// An error in a server's log, or a refusal.
 #[derive(Serialize)]
-struct ErrorDocument<'a> {
+struct Entry {
     error: &'static str,
     code: Option<i16>,
     #[serde(rename = "also")]
-    aliases: &'a [&'static str],
+    aliases: Vec<&'static str>,
     meaning: &'static str,
-    causes: &'a [&'static str],
+    causes: &'static [&'static str],
+    advice: Option<&'static str>,
+}
+
+impl From<&Symptom> for Entry {
+    fn from(symptom: &Symptom) -> Self {
+        Entry {
+            error: symptom.names[0],
+            code: symptom.code,
+            aliases: symptom.names[1..].to_vec(),
+            meaning: symptom.meaning,
+            causes: symptom.causes,
+            advice: None,
+        }
+    }
+}
+
+impl From<Refusal> for Entry {
+    fn from(refusal: Refusal) -> Self {
+        let mut names = refusal.names();
+        Entry {
+            error: names.remove(0),
+            code: refusal
+                .code
+                .filter(|_| refusal.is_general())
+                .map(|code| code.0),
+            aliases: names,
+            meaning: refusal.meaning,
+            causes: &[],
+            advice: Some(refusal.advice),
+        }
+    }
+}
+
+/// The errors of logs, and then the error codes that only requests get.
+fn general_entries() -> impl Iterator<Item = Entry> {
+    let codes = refusals::all().filter(Refusal::is_general).map(Entry::from);
+    Symptom::all().iter().map(Entry::from).chain(codes)
+}
+
+pub(super) fn names() -> impl Iterator<Item = &'static str> {
+    general_entries().map(|entry| entry.error)
+}
+
+pub(super) fn all() -> Explanation {
+    let specific = refusals::all().filter(|refusal| !refusal.is_general());
+    Explanation {
+        cause: None,
+        errors: general_entries().chain(specific.map(Entry::from)).collect(),
+        reasons: Vec::new(),
+        has_unknown_message: false,
+    }
+}
+
+/// Finds errors by name, error code, cause, or a line that contains the name. Returns `None` if nothing matches.
+///
+/// A known message takes precedence over an error code or an exception, because Kafka uses those for unrelated causes.
+pub(super) fn find(text: &str) -> Option<Explanation> {
+    let is_logged = |symptom: &&Symptom| {
+        let mut messages = symptom.names.iter().filter(|name| name.contains(' '));
+        symptom.name_in(text).is_some() && messages.any(|message| text.contains(message))
+    };
+    let logged = Symptom::all().iter().filter(is_logged).map(Entry::from);
+    let mut errors: Vec<Entry> = logged.collect();
+    let named: Vec<Entry> = general_entries()
+        .filter(|entry| entry.is_named_in(text))
+        .collect();
+    // An exception without an error code, such as `ConfigException`, is not a refusal.
+    if errors.is_empty() && named.iter().all(|entry| entry.code.is_some()) {
+        errors.extend(refusals::with_message(text).map(Entry::from));
+    }
+    let mut reasons = Vec::new();
+    let is_general = errors.is_empty();
+    if is_general {
+        errors = named;
+        let has_code = |code: i16| errors.iter().any(|entry| entry.code == Some(code));
+        let specific = refusals::all().filter(|refusal| !refusal.is_general());
+        let specific = specific.filter(|refusal| refusal.code.is_some_and(|code| has_code(code.0)));
+        reasons.extend(specific.map(Entry::from));
+    }
+    let cause = Cause::all().find(|cause| cause.name() == text);
+    (cause.is_some() || !errors.is_empty()).then_some(Explanation {
+        cause,
+        errors,
+        reasons,
+        has_unknown_message: is_general && text.contains(": "),
+    })
+}
+
+impl Entry {
+    fn is_named_in(&self, text: &str) -> bool {
+        let code = text.strip_prefix("errorCode=").unwrap_or(text).parse().ok();
+        let words = text.split(|ch: char| !ch.is_alphanumeric() && ch != '_');
+        let is_match = |name: &&str| {
+            name.eq_ignore_ascii_case(text)
+                || words.clone().any(|word| word == *name)
+                || name.contains('.') && text.contains(name)
+        };
+        code.is_some() && self.code == code
+            || self.causes.contains(&text)
+            || self.aliases.iter().chain([&self.error]).any(is_match)
+    }
+
+    fn page(&self) -> Summary {
+        let code = self.code.map(Errors);
+        let label = code.map_or("meaning", Errors::name);
+        let names = [&self.error].into_iter().chain(&self.aliases).copied();
+        let names: Vec<&str> = names.filter(|name| *name != label).collect();
+        let causes = self.causes.join(", ");
+        let diagnose = "To find the cause, run `kraftsim collect` on each node, and give the archives to `kraftsim diagnose`.";
+        let steps = [
+            (
+                "to do",
+                self.advice
+                    .or((!causes.is_empty()).then_some(diagnose))
+                    .unwrap_or(""),
+            ),
+            ("causes", &causes),
+            (
+                "code",
+                &code.map_or(String::new(), |code| code.0.to_string()),
+            ),
+            ("known by", &names.join("; ")),
+        ];
+        let steps = steps.into_iter().filter(|(_, text)| !text.is_empty());
+        titled(label, sentence(self.meaning))
+            .with_all(steps.map(|(label, text)| Block::step(label, text)))
+    }
 }
 
 #[derive(Serialize)]
@@ -55,54 +167,35 @@ struct CauseDocument {
 #[derive(Serialize)]
 struct Document<'a> {
     cause: Option<CauseDocument>,
-    errors: Vec<ErrorDocument<'a>>,
+    errors: &'a [Entry],
+    reasons: &'a [Entry],
 }
 
 impl Explanation {
-    pub(super) fn print(&self, console: &mut Console) -> io::Result<()> {
-        if let Some(cause) = self.cause {
-            let name = console.paint(Tone::Strong, cause.name());
-            writeln!(console.out, "{name}: {}", cause.description())?;
+    pub(super) fn page(&self) -> Summary {
+        let errors = self.errors.iter().map(Entry::page);
+        let mut page = match self.cause {
+            Some(cause) => titled(cause.name(), cause.description()).with_all(errors),
+            None => combined(errors),
+        };
+        if self.has_unknown_message {
+            let text = "kraftsim knows only the error code or the exception of this line. Its message can mean something else.";
+            page.blocks.insert(0, Block::warning(text));
         }
-        for error in &self.errors {
-            let code = error.code.map(|code| format!(" (error code {code})"));
-            let name = console.paint(Tone::Strong, error.names[0]);
-            writeln!(
-                console.out,
-                "{name}{}\n  {}",
-                code.unwrap_or_default(),
-                error.meaning
-            )?;
-            for (label, names) in [
-                ("also logged as", &error.names[1..]),
-                ("causes", error.causes),
-            ] {
-                if !names.is_empty() {
-                    writeln!(console.out, "  {label}: {}", names.join(", "))?;
-                }
-            }
-        }
-        writeln!(
-            console.out,
-            "kraftsim diagnose looks for the cause in the nodes' files: see docs/upgrades.md"
-        )
+        let reasons = self.reasons.iter();
+        let reasons = reasons.map(|entry| [entry.meaning, entry.advice.unwrap_or("")]);
+        page.with(Table::new(["possible reason", "to do"], reasons))
     }
 
     pub(super) fn document(&self) -> impl Serialize {
-        let errors = self.errors.iter().map(|error| ErrorDocument {
-            error: error.names[0],
-            code: error.code,
-            aliases: &error.names[1..],
-            meaning: error.meaning,
-            causes: error.causes,
-        });
         let cause = self.cause.map(|cause| CauseDocument {
             name: cause.name(),
             meaning: cause.description(),
         });
         Document {
             cause,
-            errors: errors.collect(),
+            errors: &self.errors,
+            reasons: &self.reasons,
         }
     }
 }

@@ -1,12 +1,13 @@
 //! Shows the severity and the harm of known bugs.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use releases::Harm;
 use serde::Serialize;
+use summary::Block;
+use upgrade::Hazard;
 
-/// The keys `severity` and `harm` in JSON. As text, it is two indented lines.
+/// The keys `severity` and `harm` in JSON.
 #[derive(Clone, Copy, Serialize)]
 pub(super) struct HarmDocument {
     severity: &'static str,
@@ -29,12 +30,6 @@ impl HarmDocument {
     }
 }
 
-impl fmt::Display for HarmDocument {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "  severity: {}\n  harm: {}", self.severity, self.harm)
-    }
-}
-
 /// The value of the key `harms` of a document that lists known bugs.
 pub(super) type HarmsByName = BTreeMap<&'static str, HarmDocument>;
 
@@ -47,4 +42,15 @@ pub(super) fn by_name(names: impl Iterator<Item = &'static str>) -> HarmsByName 
 pub(super) fn finding_names() -> impl Iterator<Item = &'static str> {
     let findings = invariants::known_failures::findings().map(|(name, _)| name);
     findings.chain(invariants::bugs_of_real_nodes())
+}
+
+/// The harm and the workaround of a known bug or a side effect.
+pub(super) fn steps(name: &str) -> impl Iterator<Item = Block> + use<> {
+    let harm = releases::harm(name);
+    let recorded = Hazard::named(name).and_then(|hazard| hazard.workaround);
+    let workaround = recorded.or(harm.map(|_| "None is recorded."));
+    let harm = harm.map(|harm| format!("{} Severity: {}.", harm.sentence, harm.severity));
+    let harm = harm.map(|text| Block::step("harm", text));
+    harm.into_iter()
+        .chain(workaround.map(|text| Block::step("workaround", text)))
 }

@@ -1,15 +1,13 @@
 //! Defines the names that other commands print or accept, such as the kinds of recovery procedures.
 
-use std::io;
-
 use rehearse::UnknownReason;
 use rehearse::diagnose::ProcedureKind;
 use serde::Serialize;
-use terminal::Console;
-use terminal::console::Tone;
+use summary::{Block, Summary};
 use upgrade::Hazard;
 
-use super::harms::HarmDocument;
+use super::harms::{self, HarmDocument};
+use super::pages::titled;
 
 const KNOWN_BUG: &str = "A bug of Kafka that kraftsim recognises as the cause of a failure. Rust and JSON also call it a hazard.";
 
@@ -50,6 +48,10 @@ pub(super) struct Definition {
     workaround: Option<&'static str>,
 }
 
+pub(super) fn meanings() -> impl Iterator<Item = [&'static str; 2]> {
+    listed().map(|(_, name, meaning)| [name, meaning])
+}
+
 fn listed() -> impl Iterator<Item = (Kind, &'static str, &'static str)> {
     let procedures = ProcedureKind::DESCRIPTIONS.iter();
     let procedures = procedures.map(|(kind, text)| (Kind::Procedure, kind.name(), *text));
@@ -60,7 +62,6 @@ fn listed() -> impl Iterator<Item = (Kind, &'static str, &'static str)> {
     TERMS.iter().copied().chain(procedures).chain([side_effect])
 }
 
-/// The names to suggest for a typo.
 pub(super) fn names() -> impl Iterator<Item = &'static str> {
     listed().map(|(_, name, _)| name)
 }
@@ -83,21 +84,16 @@ pub(super) fn find(query: &str) -> Option<Definition> {
 }
 
 impl Definition {
-    pub(super) fn print(&self, console: &mut Console) -> io::Result<()> {
+    pub(super) fn page(&self) -> Summary {
         let kind = match self.kind {
-            Kind::Term => "",
-            Kind::RealNodeBug => ": a known bug that only real nodes have",
-            Kind::Assumption => ": an assumption that --assume confirms",
-            Kind::Procedure => ": a kind of recovery procedure",
-            Kind::UnknownReason => ": a reason why the messages of a replica are unknown",
-            Kind::SideEffect => ": a side effect of an upgrade",
+            Kind::Term => "a term of kraftsim",
+            Kind::RealNodeBug => "a known bug that only real nodes have",
+            Kind::Assumption => "an assumption that --assume confirms",
+            Kind::Procedure => "a kind of recovery procedure",
+            Kind::UnknownReason => "a reason why the messages of a replica are unknown",
+            Kind::SideEffect => "a side effect of an upgrade",
         };
-        let name = console.paint(Tone::Strong, &self.name);
-        writeln!(console.out, "{name}{kind}\n  {}", self.summary)?;
-        if let Some(harm) = self.harm {
-            writeln!(console.out, "{harm}")?;
-        }
-        let mut workaround = self.workaround.iter();
-        workaround.try_for_each(|text| writeln!(console.out, "  workaround: {text}"))
+        let page = titled(&self.name, &self.summary).with_all(harms::steps(&self.name));
+        page.with(Block::step("kind", kind))
     }
 }
