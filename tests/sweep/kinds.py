@@ -34,7 +34,8 @@ def without_keys(kind):
 
 
 def of_kraftsim(output):
-    return first(output, 2)
+    # kraftsim wraps long messages.
+    return first(" ".join(output.splitlines()), 2)
 
 
 def same(kafka, ours):

@@ -6,6 +6,7 @@ use std::ffi::OsString;
 use std::fmt::Write as _;
 
 use clap::{Arg, ArgAction, Command};
+use terminal::{Layout, PIPE_WIDTH, Style};
 
 struct Group {
     heading: &'static str,
@@ -78,8 +79,6 @@ const EXAMPLES: &str = "  kraftsim examples run kip-1170
 /// The only command that needs the WebAssembly build of the simulator.
 const PLAYGROUND: &str = "playground";
 
-const WIDTH: usize = 100;
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Listing {
     Main,
@@ -146,8 +145,9 @@ pub(crate) fn grouped(root: Command, listing: Listing) -> Command {
         .map(|command| command.get_name().len())
         .max()
         .unwrap_or(0);
+    let width = Layout::new(Style::Plain).width().min(PIPE_WIDTH);
     let indent = " ".repeat(name_width + 4);
-    let options = textwrap::Options::new(WIDTH).subsequent_indent(&indent);
+    let options = textwrap::Options::new(width).subsequent_indent(&indent);
     for (group, commands) in groups.iter().filter(|(_, commands)| !commands.is_empty()) {
         let rows = commands.iter().map(|command| {
             let about = command.get_about().expect("each command has a description");
@@ -155,7 +155,7 @@ pub(crate) fn grouped(root: Command, listing: Listing) -> Command {
             textwrap::fill(&row, &options)
         });
         let note = group.note.map(|note| {
-            let filled = textwrap::fill(note, WIDTH - 2);
+            let filled = textwrap::fill(note, width - 2);
             format!("\n{}", textwrap::indent(&filled, "  "))
         });
         let lines = rows.chain(note).collect::<Vec<_>>().join("\n");
@@ -163,7 +163,7 @@ pub(crate) fn grouped(root: Command, listing: Listing) -> Command {
             .expect("writing to a string does not fail");
     }
     let hint = match listing {
-        Listing::Main => "`kraftsim --help-all` lists all commands. ",
+        Listing::Main => "`kraftsim --help-all` lists all commands.\n",
         Listing::All => "",
     };
     root.help_template(format!(
@@ -235,7 +235,7 @@ mod tests {
                 .find_subcommand(name)
                 .unwrap()
                 .clone()
-                .term_width(WIDTH);
+                .term_width(PIPE_WIDTH);
             let long = output(&[name, "--help"]);
             for arg in command.get_arguments().filter(|arg| !arg.is_hide_set()) {
                 assert!(arg.get_help_heading().is_some(), "{}", arg.get_id());

@@ -165,7 +165,7 @@ fn diff_compares_two_directories() {
     );
     let (exit, out, _) = inspect(&[&first, "--diff", &first]);
     assert_eq!(exit, Exit::SUCCESS);
-    assert!(!out.contains("differs"), "{out}");
+    assert_contains(&out, "no difference");
     let (exit, out, _) = inspect(&[&first, "--diff", &other, "--json"]);
     assert_eq!(exit, Exit::Failed);
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
@@ -305,7 +305,11 @@ fn an_invalid_last_offset_delta_is_reported_as_damage() {
     let (exit, intact_output, _) = inspect(&[path, "--brief"]);
     assert_eq!(exit, Exit::SUCCESS, "{intact_output}");
     let offsets = |text: &str| {
-        let rest = text.split("offsets ").nth(1).expect("offsets are printed");
+        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let rest = text
+            .split("batches, offsets ")
+            .nth(1)
+            .expect("offsets are printed");
         rest.split(',').next().map(str::to_owned)
     };
     for delta in [-9, i32::MIN, i32::MAX, 1] {

@@ -121,7 +121,16 @@ fn format_output_matches_its_snapshot() {
     format(&mut session, &unformatted_config, "4.4.0", &options);
     session.run(&["info", "-c", &unformatted_config, "--kafka", "4.4.0"]);
     format(&mut session, &config, "4.3.9", &[]);
-    assert_snapshot("format", session.finish());
+    // Where a message is wrapped depends on the length of the temporary path.
+    let mut lines: Vec<String> = session.finish().lines().map(str::to_owned).collect();
+    lines.dedup_by(|next, line| {
+        let rest = next
+            .strip_prefix("stderr: ")
+            .filter(|_| line.starts_with("stderr: "));
+        rest.map(|rest| *line = format!("{} {}", line.trim_end(), rest.trim()))
+            .is_some()
+    });
+    assert_snapshot("format", lines.join("\n") + "\n");
 }
 
 #[test]

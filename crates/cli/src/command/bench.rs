@@ -10,6 +10,7 @@ use engine::describe::counted;
 use releases::Release;
 use search::explore::{BugOverrides, DEFAULT_VOTERS, Exploration, RunMetrics, Workload};
 use serde::Serialize;
+use summary::{Block, Summary, Tone};
 use terminal::{CommandError, Console, Exit};
 use upgrade::{Brokers, Generator};
 
@@ -189,13 +190,14 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
         };
         for voters in voters {
             let result = measure((benchmark, *voters), runs, args.times);
-            let line = match args.output.format() {
+            match args.output.format() {
                 OutputFormat::Json => {
-                    serde_json::to_string(&result).map_err(std::io::Error::from)?
+                    let line = serde_json::to_string(&result).map_err(std::io::Error::from)?;
+                    writeln!(console.out, "{line}")?;
                 }
-                OutputFormat::Text => format_measurement(benchmark, &result),
-            };
-            writeln!(console.out, "{line}")?;
+                // Each result is printed at once, because a benchmark can take minutes.
+                OutputFormat::Text => console.print_blocks(&[describe(benchmark, &result)])?,
+            }
             console.out.flush()?;
         }
     }
@@ -233,7 +235,7 @@ fn measure((benchmark, voters): (Benchmark, u64), runs: u64, repetitions: u64) -
     }
 }
 
-fn format_measurement(benchmark: Benchmark, measurement: &Measurement) -> String {
+fn describe(benchmark: Benchmark, measurement: &Measurement) -> Block {
     let median = measurement.cpu_us;
     let (fastest, slowest) = (measurement.min_cpu_us, measurement.max_cpu_us);
     let nonzero_cpu_us = median.max(1);
@@ -249,18 +251,23 @@ fn format_measurement(benchmark: Benchmark, measurement: &Measurement) -> String
         None | Some(DEFAULT_VOTERS) => String::new(),
         Some(voters) => format!("{}, ", counted(voters, "controller")),
     };
-    format!(
-        "{:<10} {voters}{}, {} events, {} messages, {} ms{spread} of CPU, {} MiB at most: {} runs/s, {} events/s, {} x real time, \
-         hash {}",
-        benchmark.label(),
-        counted(measurement.runs, "run"),
-        measurement.events,
-        measurement.messages,
-        median / 1_000,
-        peak_mib,
+    let speed = format!(
+        "{} runs/s, {} events/s, {} x real time",
         measurement.runs * 1_000_000 / nonzero_cpu_us,
         measurement.events * 1_000_000 / nonzero_cpu_us,
         measurement.simulated_us / nonzero_cpu_us,
-        measurement.hash
-    )
+    );
+    let Measurement {
+        events,
+        messages,
+        hash,
+        ..
+    } = measurement;
+    let (runs, cpu_ms) = (counted(measurement.runs, "run"), median / 1_000);
+    let work = format!(
+        "{voters}{runs}, {events} events, {messages} messages, {cpu_ms} ms{spread} of CPU, {peak_mib} MiB at most, hash {hash}"
+    );
+    Summary::new(Tone::Strong, benchmark.label(), speed)
+        .with(Block::text(work))
+        .into()
 }

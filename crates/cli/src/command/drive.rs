@@ -4,11 +4,15 @@ use std::io;
 
 use clap::Args;
 use drive::schedule::{MAX_LINE_BYTES, ScheduleLines, ScheduleSession};
+use engine::judge::{Exits, Judgement, Policy, RunResult, Status, stop_warnings};
+use invariants::{CheckSummary, likely_causes};
 use releases::Release;
+use summary::{Block, Summary};
 use terminal::diagnosis::MAX_LISTED;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 
 use crate::log_args::LogArgs;
+use crate::problems::{Problem, headline};
 
 /// Arguments of `kraftsim drive`.
 #[derive(Clone, Debug, Args)]
@@ -44,8 +48,13 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
             errors.extend((error_count <= MAX_LISTED).then(|| format!("line {number}: {reason}")));
         }
     }
-    for violation in session.all_violations() {
-        writeln!(console.err, "{violation}")?;
+    if let Some(invariants) = session.invariants() {
+        let judgement = judge(invariants.check_summary(), args.kafka);
+        // A schedule that was not understood must not look like a success.
+        if error_count == 0 || judgement.first_failure().is_some() {
+            let text = Layout::new(Style::Plain).summary(&summary(&judgement));
+            write!(console.err, "{text}")?;
+        }
     }
     if error_count == 0 {
         return Ok(Exit::SUCCESS);
@@ -57,4 +66,36 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
         "one JSON command per line in UTF-8, beginning with `init`; oracle/README.md lists them",
     );
     Err(errors.into_iter().fold(error, Diagnosis::found).into())
+}
+
+fn judge(checks: CheckSummary, release: Release) -> Judgement {
+    let mut policy = Policy::default();
+    policy.exits = Exits::Violations;
+    let mut judgement = Judgement::new(checks.clone(), policy);
+    // The schedule came from a stream, so no rerun can confirm a cause.
+    judgement.attribute(Status::Failed, &[], |violations| {
+        let causes = |violation| likely_causes(violation, &checks, &[release]);
+        violations.iter().map(causes).collect()
+    });
+    judgement
+}
+
+fn summary(judgement: &Judgement) -> Summary {
+    let problems = Problem::all_of(judgement);
+    let summary = match problems.first() {
+        None => headline(
+            RunResult::Passed,
+            Exit::SUCCESS,
+            "no invariant was violated",
+        )
+        .with(Block::note(
+            "`ok` in each response says whether its command was executed.",
+        )),
+        Some(worst) => headline(judgement.result(), Exit::Failed, worst.meaning())
+            .with_all(problems.iter().map(Problem::summary))
+            .with(Block::note(
+                "Violations do not change the exit status of drive.",
+            )),
+    };
+    summary.with_all(stop_warnings(&judgement.checks()).map(Block::warning))
 }

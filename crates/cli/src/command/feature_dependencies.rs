@@ -41,7 +41,7 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
     match lookup_result {
         Err(reason) => {
             console.out.flush()?;
-            writeln!(console.err, "{reason}")?;
+            console.notify(&reason.to_string())?;
             Ok(Exit::Failed)
         }
         Ok(()) => Ok(Exit::SUCCESS),

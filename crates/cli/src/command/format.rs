@@ -227,7 +227,7 @@ fn print_refusal(
             let release = args.release.kafka.name();
             files::json::print(console, &Refusal { release, refusal })?;
         }
-        OutputFormat::Text => writeln!(console.err, "not formatted: {refusal}")?,
+        OutputFormat::Text => console.notify(&format!("not formatted: {refusal}"))?,
     }
     Ok(Exit::Failed)
 }
@@ -240,7 +240,10 @@ fn print(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     for (directory, problem) in &plan.unreadable {
-        writeln!(console.err, "{directory} is left alone: {problem}")?;
+        console.notify(&format!(
+            "{} is left alone: {problem}",
+            summary::whole(directory)
+        ))?;
     }
     match args.output.format() {
         OutputFormat::Json => files::json::print(console, &document(rules, plan, disk))?,

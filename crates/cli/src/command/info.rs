@@ -41,7 +41,7 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
     let config = match read_config(&rules, &args.config)? {
         Ok(config) => config,
         Err(error) => {
-            writeln!(console.err, "{}: {error}", args.config.display())?;
+            console.notify(&format!("{}: {error}", args.config.display()))?;
             return Ok(Exit::Failed);
         }
     };

@@ -13,7 +13,8 @@ use node::Termination;
 use node_input::config_file::read_config;
 use node_input::system_draws::random_uuid;
 use releases::Release;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use summary::{Block, Summary, Tone};
+use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 use tracing::level_filters::LevelFilter;
 
 use crate::output::check_output_file;
@@ -70,6 +71,7 @@ fn serve(
     let mut options = Options::default();
     (options.allow_remote, options.allow_foreign_log) = (args.allow_remote, args.allow_foreign_log);
     let ignored = IgnoredProperties::from_config(&config);
+    let id = config.node_id;
     let node = LiveNode::open(config, options).map_err(live_error)?;
     let record_file = args
         .record
@@ -80,26 +82,39 @@ fn serve(
     (start.kafka, start.with, start.without) =
         (release.name().to_owned(), overrides.with, overrides.without);
     start.seed = u128::from_be_bytes(*random_uuid().as_bytes()) as u64;
-    writeln!(console.err, "{LAB_WARNING}")?;
+    console.notify(LAB_WARNING)?;
     if !ignored.names.is_empty() {
-        writeln!(
-            console.err,
-            "warning: the live node ignores these properties: {}",
-            ignored.names.join(", ")
-        )?;
+        let names = ignored.names.join(", ");
+        console.notify(&format!(
+            "warning: the live node ignores these properties: {names}"
+        ))?;
     }
-    if ignored.unnamed > 0 {
-        writeln!(
-            console.err,
-            "warning: ignored lines that are not shown, because they may be parts of a password: {}",
-            ignored.unnamed
-        )?;
+    if let count @ 1.. = ignored.unnamed {
+        console.notify(&format!(
+            "warning: ignored lines that are not shown, because they may be parts of a password: {count}"
+        ))?;
     }
     if let Some(file) = &args.record {
         Access::OwnerOnly.warn(file, console);
     }
     console.err.flush()?;
     let exit = node.run(rules, start, record_file).map_err(live_error)?;
-    writeln!(console.err, "{exit}")?;
-    Ok(Exit::failed_if((exit != Termination::Stopped).into()))
+    let is_stopped = exit == Termination::Stopped;
+    let summary = if is_stopped {
+        Summary::new(
+            Tone::Good,
+            "stopped",
+            format!("node {id} has shut down on request"),
+        )
+    } else {
+        let advice = "Keep its directories. `kraftsim diagnose` looks for the cause in them.";
+        Summary::new(Tone::Bad, "failed", format!("node {id} exits: {exit}"))
+            .with(Block::step("to do", advice))
+    };
+    write!(
+        console.err,
+        "{}",
+        Layout::new(Style::Plain).summary(&summary)
+    )?;
+    Ok(Exit::failed_if((!is_stopped).into()))
 }

@@ -40,7 +40,8 @@ impl ScheduleSession {
             .flat_map(Invariants::all_violations)
     }
 
-    pub(crate) fn invariants(&self) -> Option<&Invariants> {
+    /// The checks of the run; `None` before `init`.
+    pub fn invariants(&self) -> Option<&Invariants> {
         Some(self.drive.as_ref()?.observer().invariants())
     }
 

@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use engine::describe::escape_unprintable;
+use engine::describe::counted;
 use serde::Serialize;
 use serde_json::Value;
-use terminal::console::Tone;
-use terminal::diagnosis::list_unreadable;
-use terminal::{CommandError, Console};
+use summary::{Block, Summary, Tone, whole};
+use terminal::{CommandError, Console, Detail};
 
 use super::document::{batch_json, content, damage_json, skipped_entries_json};
 use super::file_report::{Content, PositionedBatch};
 use super::same_records::have_same_records;
 use super::source::SourceKind;
+use super::text::incomplete;
 use super::{FileReport, InspectReport};
 use crate::json::Secrets;
 use crate::limits::MAX_DIFFERENCES;
@@ -270,50 +270,44 @@ pub fn print(
     files: &[FileDiff],
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    if !are_complete(left, right) {
-        let heading =
-            "NOT READ COMPLETELY: do not draw conclusions from equal or missing files below";
-        writeln!(console.out, "{}", console.paint(Tone::Bad, heading))?;
+    let differing = files.iter().filter(|file| file.status.is_difference());
+    let total = counted(files.len() as u64, "file");
+    let mut summary = match differing.count() {
+        _ if !are_complete(left, right) => incomplete("equal or missing files", [left, right]),
+        0 => Summary::new(Tone::Good, "passed", format!("no difference in {total}")),
+        count => Summary::new(Tone::Bad, "different", format!("{count} of {total}")),
+    };
+    summary.push(Block::command("first (-)", &left.source.path));
+    summary.push(Block::command("second (+)", &right.source.path));
+    for (status, label) in LABELS {
+        let files = files.iter().filter(|file| file.status == status);
+        let paths: Vec<String> = files.map(|file| whole(&file.path)).collect();
+        summary.extend((!paths.is_empty()).then(|| Block::step(label, paths.join(", "))));
     }
-    for report in [left, right] {
-        for line in list_unreadable(&report.source.not_read) {
-            let line = escape_unprintable(&format!("{}: {line}", report.source.path)).into_owned();
-            writeln!(console.out, "  {}", console.paint(Tone::Bad, &line))?;
+    summary.extend(files.iter().map(differences));
+    Ok(console.print(&summary, Detail::Brief)?)
+}
+
+/// The statuses, the most important first.
+const LABELS: [(Status, &str); 7] = [
+    (Status::NotRead, "not read"),
+    (Status::Differs, "other content"),
+    (Status::OnlyLeft, "only in the first"),
+    (Status::OnlyRight, "only in the second"),
+    (Status::SameRecords, "same records"),
+    (Status::NotCompared, "same size, not compared"),
+    (Status::Same, "same"),
+];
+
+fn differences(file: &FileDiff) -> Summary {
+    let mut lines = Vec::new();
+    for difference in file.differences.iter().take(MAX_PRINTED_PER_FILE) {
+        lines.push(difference.at.clone());
+        for (sign, value) in [("-", &difference.left), ("+", &difference.right)] {
+            lines.extend(value.as_ref().map(|value| format!("  {sign} {value}")));
         }
     }
-    for file in files {
-        let (tone, label) = match file.status {
-            Status::Same => (Tone::Faint, "same"),
-            Status::SameRecords => (
-                Tone::Faint,
-                "the same records, in another order or written at another time",
-            ),
-            Status::Differs => (Tone::Bad, "differs"),
-            Status::OnlyLeft => (Tone::Warning, "only in the first"),
-            Status::OnlyRight => (Tone::Warning, "only in the second"),
-            Status::NotCompared => (
-                Tone::Faint,
-                "the same size; not compared, since no controller reads it",
-            ),
-            Status::NotRead => (
-                Tone::Bad,
-                "could not be read completely on at least one side",
-            ),
-        };
-        let name = console.paint(Tone::Strong, &escape_unprintable(&file.path));
-        writeln!(console.out, "{name}: {}", console.paint(tone, label))?;
-        for difference in file.differences.iter().take(MAX_PRINTED_PER_FILE) {
-            writeln!(console.out, "  {}", escape_unprintable(&difference.at))?;
-            for (sign, value) in [("-", &difference.left), ("+", &difference.right)] {
-                if let Some(value) = value {
-                    writeln!(console.out, "    {sign} {value}")?;
-                }
-            }
-        }
-        let more = file.differences.len().saturating_sub(MAX_PRINTED_PER_FILE) + file.more;
-        if more > 0 {
-            writeln!(console.out, "  and {more} more differences")?;
-        }
-    }
-    Ok(())
+    let more = file.differences.len().saturating_sub(MAX_PRINTED_PER_FILE) + file.more;
+    lines.extend((more > 0).then(|| format!("and {more} more differences")));
+    Summary::section(whole(&file.path)).with(Block::lines(lines))
 }

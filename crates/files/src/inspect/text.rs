@@ -1,13 +1,13 @@
 //! Prints a report as text.
 
 use config::java_date;
-use engine::describe::{batch_lines, escape_unprintable};
+use engine::describe::{batch_lines, counted, escape_unprintable};
 use raft_log::FileKind;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use serde_json::Value;
-use terminal::console::Tone;
-use terminal::diagnosis::list_unreadable;
-use terminal::{CommandError, Console};
+use summary::{Block, Summary, Tone, whole};
+use terminal::diagnosis::{MAX_LISTED, list_unreadable};
+use terminal::{CommandError, Console, Detail};
 
 use super::InspectReport;
 use super::document::content;
@@ -27,50 +27,75 @@ pub enum Verbosity {
     Full,
 }
 
-/// Prints the report.
+/// Prints whether anything is damaged, and then each file.
 pub fn print(
     report: &InspectReport,
     verbosity: Verbosity,
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    if !report.is_complete() {
-        let heading = "NOT READ COMPLETELY: do not draw conclusions from missing records below";
-        writeln!(console.out, "{}", console.paint(Tone::Bad, heading))?;
-        for line in list_unreadable(&report.source.not_read) {
-            writeln!(
-                console.out,
-                "  {}",
-                console.paint(Tone::Bad, &escape_unprintable(&line))
-            )?;
-        }
-    }
-    for line in &report.source.in_use {
-        let line = console.paint(Tone::Warning, &escape_unprintable(line));
-        writeln!(console.out, "{line}")?;
-    }
+    console.print(&answer(report), Detail::Brief)?;
+    writeln!(console.out)?;
     for file in &report.files {
         print_file(file, verbosity, secrets, console)?;
     }
-    if let count @ 1.. = report.source.topic_folders {
-        writeln!(
-            console.out,
-            "partition folders of topics, not inspected: {count}"
-        )?;
-    }
-    let total = match report.files.len() {
-        1 => "1 file".to_owned(),
-        count => format!("{count} files"),
-    };
-    let (tone, verdict) = match (report.damaged_count(), report.source.not_read.len()) {
-        (0, 0) => (Tone::Good, "no damage".to_owned()),
-        (0, not_read) => (Tone::Bad, format!("and {not_read} not read")),
-        (damaged, 0) => (Tone::Bad, format!("{damaged} damaged")),
-        (damaged, not_read) => (Tone::Bad, format!("{damaged} damaged; {not_read} not read")),
-    };
-    let verdict = console.paint(tone, &verdict);
-    writeln!(console.out, "{total}, {verdict}")?;
     Ok(())
+}
+
+fn answer(report: &InspectReport) -> Summary {
+    let total = counted(report.files.len() as u64, "file");
+    let damaged = report.files.iter().filter(|file| !file.damage.is_empty());
+    let mut answer = match report.damaged_count() {
+        _ if !report.is_complete() => incomplete("missing records", [report]),
+        0 => Summary::new(Tone::Good, "passed", format!("no damage in {total}")),
+        count => Summary::new(Tone::Bad, "failed", format!("{count} damaged of {total}")),
+    };
+    answer.extend(report.source.in_use.iter().map(Block::warning));
+    if report.damaged_count() > 0 {
+        let advice = "Keep a copy. To learn whether the node starts and how to recover, run `kraftsim collect` on each node, \
+            and give the archives to `kraftsim diagnose`.";
+        answer.push(Block::step("to do", advice));
+    }
+    answer.extend(damaged.take(MAX_LISTED).map(|file| {
+        Summary::new(Tone::Bad, "damaged", whole(&file.path)).with_all(remarks(file, 1))
+    }));
+    if let count @ 1.. = report.source.topic_folders {
+        answer.push(Block::note(format!(
+            "partition folders of topics, not inspected: {count}"
+        )));
+    }
+    answer
+}
+
+/// The headline for sources that were not read completely, and their unread parts. `evidence` is what cannot be trusted.
+pub(super) fn incomplete<const N: usize>(evidence: &str, reports: [&InspectReport; N]) -> Summary {
+    let warning = format!("do not draw conclusions from {evidence} below");
+    let mut summary = Summary::new(Tone::Bad, "NOT READ COMPLETELY", warning);
+    for source in reports.map(|report| &report.source) {
+        let place = if N > 1 {
+            format!("{}: ", whole(&source.path))
+        } else {
+            String::new()
+        };
+        let lines = list_unreadable(&source.not_read).into_iter();
+        summary.extend(lines.map(|line| Block::Text(Some(Tone::Bad), format!("{place}{line}"))));
+    }
+    summary
+}
+
+/// The first `limit` places of damage in a file, and its notes.
+fn remarks(file: &FileReport, limit: usize) -> impl Iterator<Item = Block> {
+    let damage = file.damage.iter().take(limit).map(|damage| {
+        let (at, expected, found) = (damage.position, &damage.expected, &damage.found);
+        (
+            Tone::Bad,
+            format!("damage at byte {at}: expected {expected}, found {found}"),
+        )
+    });
+    let notes = file.notes.iter().map(|note| (Tone::Warning, note.clone()));
+    damage
+        .chain(notes)
+        .map(|(tone, text)| Block::Text(Some(tone), text))
 }
 
 fn print_file(
@@ -79,31 +104,19 @@ fn print_file(
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    let name = console.paint(Tone::Strong, &escape_unprintable(&file.path));
-    writeln!(
-        console.out,
-        "{name}: {}, {} bytes{}",
+    let description = format!(
+        "{}, {} bytes{}",
         kind_label(file.kind),
         file.size,
         summary(file)
-    )?;
-    if verbosity == Verbosity::Full {
-        match &file.content {
-            Content::Batches(batches) => print_batches(batches, secrets, console)?,
-            other => print_fields(other, secrets, console)?,
-        }
+    );
+    let heading = Summary::new(Tone::Strong, &file.path, description);
+    console.print_blocks(&[heading.with_all(remarks(file, usize::MAX)).into()])?;
+    match &file.content {
+        _ if verbosity == Verbosity::Brief => Ok(()),
+        Content::Batches(batches) => print_batches(batches, secrets, console),
+        other => print_fields(other, secrets, console),
     }
-    for damage in &file.damage {
-        let (at, expected, found) = (damage.position, &damage.expected, &damage.found);
-        let line = format!("damage at byte {at}: expected {expected}, found {found}");
-        let line = console.paint(Tone::Bad, &escape_unprintable(&line));
-        writeln!(console.out, "  {line}")?;
-    }
-    for note in &file.notes {
-        let note = console.paint(Tone::Warning, &escape_unprintable(note));
-        writeln!(console.out, "  {note}")?;
-    }
-    Ok(())
 }
 
 /// The kind of a file in text output. JSON keeps the stable value of [`FileKind::name`].

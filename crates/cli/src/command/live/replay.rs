@@ -14,14 +14,13 @@ use live::recording::{Reader, RecordedStep, RecordingError, Start};
 use node::{NodeStart, Termination};
 use scenario::Scenario;
 use server::{Input, Server};
-use terminal::console::Tone;
-use terminal::{CommandError, Console, Diagnosis, Exit};
-use viewer::{Recording, Report, Status, Verdict};
+use summary::{Block, Summary, Tone};
+use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
+use viewer::{Recording, Report, Verdict};
 
 use super::args::LiveArgs;
-use crate::output::print_line;
 
-const NOT_CHECKED_NOTE: &str = "Invariants: they need the state of all nodes, and a recording has only the messages of the others.";
+const NOT_CHECKED_NOTE: &str = "Invariants are not checked: they need the state of all nodes, and a recording has only the messages of the others.";
 
 #[derive(Default)]
 struct ReplayResult {
@@ -69,41 +68,32 @@ pub(super) fn run(
     );
     outcome.title = Some(format!("Live node {id} on {release}"));
     let steps = counted(result.matching_steps, "step");
-    let (tone, status, headline) = match &result.difference {
-        None => (
-            Tone::Good,
-            Status::Passed,
-            format!(
-                "the same outputs: {steps} in {}, hash {:016x}",
-                outcome.simulated, outcome.hash
-            ),
-        ),
+    let mut summary = match &result.difference {
+        None => {
+            let (time, hash) = (outcome.simulated, outcome.hash);
+            let text = format!("the same outputs: {steps} in {time}, hash {hash:016x}");
+            Summary::new(Tone::Good, "passed", text)
+        }
         Some((line, RecordedStep { at, input, .. })) => {
+            let input = input.parts().0;
             let text = format!(
-                "other outputs at line {line} (`{}` at {at}), after {steps} with the same",
-                input.parts().0
+                "other outputs at line {line} (`{input}` at {at}), after {steps} with the same"
             );
-            (Tone::Bad, Status::Failed, text)
+            let advice = "To get the recorded outputs, use the release, the options and the build of kraftsim that made the recording.";
+            Summary::new(Tone::Bad, "failed", text).with(Block::text(advice))
         }
     };
-    let exit_note = match (&result.termination, &result.difference) {
-        (Some(exit), _) => Some(format!(
-            "node {id} exits: {}",
-            escape_unprintable(&exit.to_string())
-        )),
-        (None, None) => Some(format!(
+    match (&result.termination, &result.difference) {
+        (Some(exit), _) => summary.push(Block::text(format!("node {id} exits: {exit}"))),
+        (None, None) => summary.push(Block::text(format!(
             "node {id} has not exited: it was killed or still runs, or the recording is truncated"
-        )),
-        (None, Some(_)) => None,
-    };
-    print_line(console, tone, &headline)?;
-    exit_note
-        .iter()
-        .try_for_each(|line| writeln!(console.out, "{line}"))?;
+        ))),
+        (None, Some(_)) => {}
+    }
+    summary.push(Block::note(NOT_CHECKED_NOTE));
+    console.print(&summary, Detail::Brief)?;
     if let Some(report_path) = &args.report {
-        let verdict = Verdict::new(status, headline)
-            .details(exit_note)
-            .not_checked([NOT_CHECKED_NOTE.to_owned()]);
+        let verdict = Verdict::from(summary);
         write_report(report_path, path, &verdict, &outcome, files)?;
         writeln!(console.err, "wrote {}", report_path.display())?;
     }

@@ -51,7 +51,7 @@ fn three_nodes_keep_their_writes_through_a_kill_and_a_shutdown() {
     for recording in ["1", "2", "3", "again"] {
         let (code, output) = cluster.run(&format!("live --replay {recording}.jsonl"));
         assert!(
-            code == 0 && output.starts_with("the same outputs"),
+            code == 0 && output.starts_with("passed: the same outputs"),
             "{output}"
         );
     }
@@ -71,7 +71,7 @@ fn a_replay_detects_changed_inputs_and_rules() {
         "node 1 exits: stopped",
     );
     let report = fs::read_to_string(cluster.path("a.html")).unwrap();
-    assert!(report.contains("Passed</strong> the same outputs"));
+    assert!(report.contains("passed:</strong> the same outputs"));
     cluster.expect(
         "live --replay a.jsonl --kafka 4.3.1",
         1,
