@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use files::new_folder::{Access, check_new_file, discard_partial_file, write_error};
 use node_input::collect::{Checksums, Collector, Report};
+use summary::{Block, Summary, Tone, whole};
 use terminal::diagnosis::MAX_LISTED;
-use terminal::{CommandError, Console, Diagnosis, Exit, Interrupt};
+use terminal::{CommandError, Console, Diagnosis, Exit, Interrupt, Layout, Style};
 
 /// The number of partition folders to read between two progress lines. A progress bar needs a TTY, which `kubectl exec` may lack.
 const PROGRESS_INTERVAL: usize = 4000;
@@ -85,7 +86,9 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
     } else {
         collector.write(console.out, &mut progress)?
     };
-    print_summary(&report, console.err)?;
+    // Standard output may be the archive.
+    let text = Layout::new(Style::Plain).summary(&summary(&report));
+    console.err.write_all(text.as_bytes())?;
     Ok(Exit::SUCCESS)
 }
 
@@ -121,50 +124,55 @@ fn check_outside_log_dirs(path: &Path, dirs: &[String]) -> Result<(), Diagnosis>
     Ok(())
 }
 
-fn print_summary(report: &Report, err: &mut dyn Write) -> io::Result<()> {
+fn summary(report: &Report) -> Summary {
     let state = if report.collection.was_running {
         "running"
     } else {
         "not running"
     };
-    writeln!(
-        err,
-        "collected node {} ({state}); replicas: {}",
-        report.node, report.replicas
-    )?;
-    for dir in report
-        .configured
+    let replicas = engine::describe::counted(report.replicas as u64, "partition replica");
+    let node = format!("node {} ({state}), with {replicas}", report.node);
+    let mut summary = if report.missing.is_empty() && report.unknown.is_empty() {
+        Summary::new(Tone::Good, "collected", node)
+    } else {
+        Summary::new(Tone::Warning, "collected with warnings", node)
+    };
+    let mut add = |label: &str, text: String| summary.push(Block::step(label, text));
+    for dir in report.missing.iter().map(whole) {
+        add(
+            "warning",
+            format!(
+                "{dir} does not exist, and is recorded as lost; if it is not, collect in the container and the working directory of the server"
+            ),
+        );
+    }
+    let more = report.unknown.len().saturating_sub(MAX_LISTED);
+    let unknown = report
+        .unknown
         .iter()
-        .filter(|dir| !report.missing.contains(dir))
-    {
-        writeln!(err, "packed {dir}")?;
+        .take(MAX_LISTED)
+        .map(ToString::to_string);
+    for what in unknown.chain((more > 0).then(|| format!("{more} more"))) {
+        add("warning", format!("recorded as unknown: {what}"));
     }
-    for dir in &report.found {
-        writeln!(
-            err,
-            "packed {dir}, which is not configured, and seems to belong to this node; --exclude leaves it out"
-        )?;
+    let configured = report.configured.iter();
+    for dir in configured.filter(|dir| !report.missing.contains(dir)) {
+        add("packed", whole(dir));
     }
-    for dir in &report.missing {
-        writeln!(
-            err,
-            "warning: {dir} does not exist, and is recorded as lost; if it is not, collect in the container and the working directory of the server"
-        )?;
+    for dir in report.found.iter().map(whole) {
+        add(
+            "packed",
+            format!(
+                "{dir}, which is not configured, and seems to belong to this node; --exclude leaves it out"
+            ),
+        );
     }
-    for unreadable in report.unknown.iter().take(MAX_LISTED) {
-        writeln!(err, "warning: recorded as unknown: {unreadable}")?;
-    }
-    if let more @ 1.. = report.unknown.len().saturating_sub(MAX_LISTED) {
-        writeln!(err, "warning: recorded as unknown: {more} more")?;
-    }
+    let secrets = "the archive has no messages, but its metadata log can hold secrets, such as SCRAM keys and the passwords in dynamic configs";
+    add("secrets", secrets.to_owned());
     if report.has_checksums {
-        writeln!(
-            err,
-            "note: the archive has checksums of the accounts between the nodes, which help to guess a weak password; --no-checksums omits them"
-        )?;
+        let checksums = "the archive has checksums of the accounts between the nodes, which help to guess a weak password; --no-checksums omits them";
+        add("secrets", checksums.to_owned());
     }
-    writeln!(
-        err,
-        "note: the archive has no messages, but its metadata log can hold secrets, such as SCRAM keys and the passwords in dynamic configs"
-    )
+    let next = "collect the other nodes, then run `kraftsim diagnose --on RELEASE ARCHIVE...`";
+    summary.with(Block::step("next", next))
 }

@@ -1,17 +1,19 @@
 //! `kraftsim diagnose`: explains why a quorum has no leader, and which data each recovery procedure would lose.
 
+mod answer;
 mod deployment;
-mod render;
 mod script;
 
 use std::path::PathBuf;
 
 use clap::Args;
+use engine::describe::counted;
 use files::json;
 use rehearse::Runs;
 use rehearse::recovery::Diagnosis;
 use rehearse::verdict::ProblemKind;
-use terminal::{CommandError, Console, Exit};
+use summary::Block;
+use terminal::{CommandError, Console, Detail, Exit};
 
 use self::deployment::NodeFiles;
 use super::rehearse::runner::Runner;
@@ -82,8 +84,27 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     }
     match (args.output.format(), args.procedure) {
         (OutputFormat::Json, _) => json::print(console, &diagnosis)?,
-        (OutputFormat::Text, Some(number)) => render::print_procedure(console, &diagnosis, number)?,
-        (OutputFormat::Text, None) => render::print(console, &diagnosis, args.verbose)?,
+        (OutputFormat::Text, Some(number)) => {
+            console.print_blocks(&[commands(&diagnosis, number)?])?
+        }
+        (OutputFormat::Text, None) => {
+            let summary = answer::summary(&cluster, &diagnosis);
+            console.print(&summary, Detail::verbose_if(args.verbose))?;
+        }
     }
     Ok(exit_status(&diagnosis.verdict))
+}
+
+/// The commands of the procedure `number`, counted from 1. Number 0 is the backup alone.
+fn commands(diagnosis: &Diagnosis, number: usize) -> Result<Block, terminal::Diagnosis> {
+    match number.checked_sub(1).map(|at| diagnosis.procedures.get(at)) {
+        None => Ok(script::of_backup(diagnosis)),
+        Some(Some(procedure)) => Ok(script::of_procedure(diagnosis, procedure)),
+        Some(None) => Err(
+            terminal::Diagnosis::new(format!("there is no procedure {number}"))
+                .at("--procedure")
+                .found(counted(diagnosis.procedures.len() as u64, "procedure"))
+                .advice("without this option, diagnose lists them; 0 is the backup alone"),
+        ),
+    }
 }

@@ -1,23 +1,21 @@
 //! `kraftsim rehearse`: simulates a start and upgrade steps on copies of real node directories, and reports the result.
 
-mod advice;
+mod answer;
 mod args;
 pub(super) mod cluster;
-pub(super) mod descriptions;
+mod descriptions;
 mod document;
 mod export;
+pub(super) mod issues;
 mod jars;
 mod junit;
-mod known_bugs;
 mod logs;
 mod markdown;
 pub(crate) mod path_file;
+mod phases;
 pub(super) mod runner;
 mod steps;
-pub(super) mod summary;
-pub(super) mod text;
-pub(super) mod tool_outputs;
-mod verbose;
+pub(super) mod verbose;
 
 use files::json;
 use files::json::Secrets;
@@ -29,16 +27,14 @@ use rehearse::planning::StepArg;
 use rehearse::verdict::Verdict;
 use rehearse::{RunSettings, Runs};
 use scenario::moment;
-use terminal::console::Tone;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use summary::Summary;
+use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 
 use self::args::ReportFormat;
 pub use self::args::{CopiesArgs, RehearseArgs};
 use self::runner::{Runner, unused_rules};
-use self::summary::{COUNTS_NOTE, Summary};
 use super::outcomes;
 use crate::builds::Builds;
-use crate::output::print_line;
 
 /// Runs the command.
 pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandError> {
@@ -77,19 +73,26 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     if exit_status(&verdicts[0]) == Exit::SUCCESS {
         builds.check_jars_ran()?;
     }
-    let summaries: Vec<Summary> = verdicts
-        .iter()
-        .map(|verdict| Summary::new(&cluster, verdict, &runs, args.verbose))
-        .collect();
+    let mut summary = answer::summary(&cluster, &runs, &verdicts);
     // Write errors are returned only after the results have been printed.
-    let write_result = write_outputs(args, console, (&cluster, &builds), &runs, &summaries[0]);
-    if args.output.format() == ReportFormat::Json {
-        let secrets = Secrets::shown_if(args.show_secrets);
-        let verdict = &verdicts[0];
-        let document = document::document(&cluster, &runs, verdict, unused_rules, &builds, secrets);
-        json::print(console, &document)?;
-    } else {
-        print(args, console, &cluster, &runs, &summaries)?;
+    let write_result = write_outputs(args, console, (&cluster, &builds), &runs, &summary);
+    match args.output.format() {
+        ReportFormat::Json => {
+            let secrets = Secrets::shown_if(args.show_secrets);
+            let verdict = &verdicts[0];
+            let document =
+                document::document(&cluster, &runs, verdict, unused_rules, &builds, secrets);
+            json::print(console, &document)?;
+        }
+        ReportFormat::JUnit => junit::print(console, &cluster, &runs, &verdicts)?,
+        ReportFormat::Markdown => write!(console.out, "{}", markdown::render(&summary))?,
+        ReportFormat::Text => {
+            // These sections read every log again, so they are built only on request.
+            if args.verbose {
+                summary.extend(verbose::sections(&cluster.sources, &runs.first));
+            }
+            console.print(&summary, Detail::verbose_if(args.verbose))?;
+        }
     }
     write_result?;
     Ok(exit_status(&verdicts[0]))
@@ -133,7 +136,7 @@ fn write_outputs(
         command_line.extend(["--now".to_owned(), moment::format(plans[0].clock_ms)]);
     }
     let html = export::HtmlSettings {
-        verdict: &summary.for_html(),
+        summary,
         secrets: Secrets::shown_if(args.show_secrets),
         command_line: &command_line,
         jar_releases: builds.releases(),
@@ -153,45 +156,8 @@ fn write_outputs(
     Ok(write_result.and(report_result).and(keep_result)?)
 }
 
-fn print(
-    args: &RehearseArgs,
-    console: &mut Console,
-    cluster: &LoadedCluster,
-    runs: &Runs,
-    summaries: &[Summary],
-) -> std::io::Result<()> {
-    let note = (runs.per_plan[0].count() > 1).then_some(COUNTS_NOTE);
-    match args.output.format() {
-        ReportFormat::JUnit => junit::print(console, summaries),
-        ReportFormat::Markdown => {
-            summaries
-                .iter()
-                .try_for_each(|summary| markdown::print(console, summary))?;
-            note.map_or(Ok(()), |note| writeln!(console.out, "* {note}"))
-        }
-        ReportFormat::Text | ReportFormat::Json => {
-            summaries
-                .iter()
-                .try_for_each(|summary| text::print(console, summary))?;
-            if args.verbose {
-                verbose::print(console, &cluster.sources, &runs.first)?;
-            }
-            let clock = format!(
-                "clock {}",
-                moment::format(cluster.inputs.plans()[0].clock_ms)
-            );
-            let hash = format!("hash {:016x}", runs.first.hash);
-            let mut lines = note.into_iter().chain([clock.as_str(), &hash]);
-            lines.try_for_each(|line| print_line(console, Tone::Faint, line))
-        }
-    }
-}
-
 pub(super) fn report_interruption(console: &mut Console) -> Result<Exit, CommandError> {
-    writeln!(
-        console.err,
-        "interrupted before the first run ended: there is no result"
-    )?;
+    console.notify("interrupted before the first run ended: there is no result")?;
     Ok(Exit::Interrupted)
 }
 

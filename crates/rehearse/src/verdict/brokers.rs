@@ -27,6 +27,17 @@ impl Unavailable {
         })
     }
 
+    #[doc(hidden)]
+    pub fn partitions(&self) -> &Availability {
+        &self.partitions
+    }
+
+    /// Whether the partitions are still unavailable at the end of the step.
+    #[doc(hidden)]
+    pub fn is_lasting(&self) -> bool {
+        self.period == OutagePeriod::AtEnd
+    }
+
     pub(super) fn headline(&self, step: usize) -> String {
         let state = if self.partitions.offline.count > 0 {
             "offline"

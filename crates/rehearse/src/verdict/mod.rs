@@ -210,6 +210,12 @@ impl<'a> Verdict<'a> {
         Claim::of(&self.obligations, &self.messages, &self.problems)
     }
 
+    /// What is known about the metadata and the messages, in a few words. It omits lost messages, which are a [`Problem`].
+    #[doc(hidden)]
+    pub fn describe_data(&self) -> String {
+        self.claim().text()
+    }
+
     /// Whether the metadata is kept, lost or unknown. Unlike [`Self::is_lossless`], `Kept` requires every node to be in the input.
     pub fn metadata(&self) -> MetadataState {
         self.claim().metadata
@@ -323,7 +329,7 @@ impl<'a> Verdict<'a> {
         Some(root_cause.unwrap_or(worst)).filter(|problem| problem.kind.status() > Status::Passed)
     }
 
-    /// The first line that `kraftsim rehearse` prints.
+    /// The result in one line, as in `kraftsim rehearse --json`.
     pub fn headline(&self) -> String {
         let results = self.results();
         let frequency = text::frequency(results.count(), results);

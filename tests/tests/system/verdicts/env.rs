@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use kraftsim_tests::cli::{CliOutput, run_cli, unpack_history};
+use kraftsim_tests::cli::{CliOutput, run_cli, unpack_history, unwrapped};
 use kraftsim_tests::repository::root;
 use serde_json::Value;
 use tempfile::TempDir;
@@ -31,13 +31,14 @@ pub(super) fn edit_file(file: &Path, edit: impl FnOnce(&mut Vec<u8>)) {
     fs::write(file, bytes).unwrap();
 }
 
-/// Asserts the exit status, and that stdout contains `parts` in order.
+/// Asserts the exit status, and that stdout contains `parts` in order, wherever its lines break.
 #[track_caller]
 pub(super) fn assert_output(output: &CliOutput, code: u8, parts: &[&str]) {
     assert_eq!(output.code, code, "{}{}", output.out, output.err);
-    let mut rest = output.out.as_str();
+    let text = unwrapped(&output.out);
+    let mut rest = text.as_str();
     for part in parts {
-        let split = rest.split_once(part);
+        let split = rest.split_once(&unwrapped(part));
         rest = split
             .unwrap_or_else(|| panic!("no `{part}` at its place in:\n{}", output.out))
             .1;

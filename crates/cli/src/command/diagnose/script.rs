@@ -6,11 +6,11 @@
 
 use std::collections::BTreeSet;
 
-use engine::describe::{self, escape_unprintable};
-use rehearse::recovery::{Action, Instruction, Tool};
-use terminal::console::Tone;
+use engine::describe;
+use rehearse::recovery::{Action, Diagnosis, Instruction, Procedure, Tool};
+use summary::{Block, Tone};
 
-use crate::command::rehearse::summary::{SummaryLine, line};
+type Line = (Option<Tone>, String);
 
 const WHERE_TO_RUN: &str = "# Paste the next command on every host, and each block on the named node's host, as Kafka's user,";
 const IN_ANY_FOLDER: &str = "in a folder on persistent storage outside the log directories.";
@@ -19,12 +19,38 @@ const TOOLS_ON_PATH: &str = "# Kafka's bin folder must be on the PATH.";
 const AFTER_A_FAILURE: &str = "# If a block fails after its backup, keep the backup folder: it can hold the only copy of a file. Fix the cause, then paste \"(set -e\" and the rest of the block from the failed command on.";
 const UNKNOWN_CLUSTER: &str = "# The cluster id is unknown, so this block would also run on a node with the same id in another cluster. Check the host yourself.";
 
+fn line(tone: Tone, text: impl Into<String>) -> Line {
+    (Some(tone), text.into())
+}
+
+pub(super) fn title(procedure: &Procedure) -> String {
+    match &procedure.only_if {
+        Some(condition) => format!("only if {condition}: {}", procedure.title),
+        None => procedure.title.clone(),
+    }
+}
+
+/// The commands of a procedure, after its result, its assumptions and its warnings as comments.
+pub(super) fn of_procedure(diagnosis: &Diagnosis, procedure: &Procedure) -> Block {
+    let assumptions = diagnosis.verdict.assumptions();
+    let comments = [title(procedure), procedure.outcome()]
+        .into_iter()
+        .chain(assumptions.map(|assumption| format!("It is assumed that {assumption}.")))
+        .chain(procedure.warnings());
+    let comments = comments.map(|text| line(Tone::Warning, format!("# {text}")));
+    Block::Lines(comments.chain(script_lines(&procedure.commands)).collect())
+}
+
+pub(super) fn of_backup(diagnosis: &Diagnosis) -> Block {
+    Block::Lines(script_lines(&diagnosis.backup))
+}
+
 /// Kafka's tools that the instructions call.
 fn tools(steps: &[Instruction]) -> BTreeSet<Tool> {
     steps.iter().filter_map(|step| step.tool).collect()
 }
 
-fn header(steps: &[Instruction]) -> Vec<SummaryLine> {
+fn header(steps: &[Instruction]) -> Vec<Line> {
     let is_relative = steps.iter().any(|step| step.relative_directory.is_some());
     let folder = if is_relative {
         IN_WORKING_DIRECTORY
@@ -53,7 +79,7 @@ fn has_command(step: &Instruction) -> bool {
 }
 
 /// Everything but the commands is a comment.
-pub(super) fn script_lines(instructions: &[Instruction]) -> Vec<SummaryLine> {
+fn script_lines(instructions: &[Instruction]) -> Vec<Line> {
     let mut lines = header(instructions);
     // An earlier procedure may have left the variable set.
     lines.push(line(Tone::Strong, "unset DONE"));
@@ -90,7 +116,7 @@ fn stage_length(steps: &[Instruction]) -> usize {
 }
 
 /// The instructions of one node. Unless `done` is 0, the commands run only if `DONE` has that value.
-fn block(steps: &[Instruction], done: usize) -> Vec<SummaryLine> {
+fn block(steps: &[Instruction], done: usize) -> Vec<Line> {
     let first = steps.iter().position(has_command);
     let (Some(first), Some(last)) = (first, steps.iter().rposition(has_command)) else {
         return commented(steps);
@@ -105,12 +131,8 @@ fn block(steps: &[Instruction], done: usize) -> Vec<SummaryLine> {
     }
     if let Some(node) = steps[first].node {
         let dir = steps[first].relative_directory.as_deref();
-        let folder = dir.map(|dir| {
-            format!(
-                ", in the folder from which {} is its log directory",
-                escape_unprintable(dir)
-            )
-        });
+        let folder =
+            dir.map(|dir| format!(", in the folder from which {dir} is its log directory"));
         let heading = format!(
             "# on the host of node {node}{}:",
             folder.unwrap_or_default()
@@ -119,7 +141,7 @@ fn block(steps: &[Instruction], done: usize) -> Vec<SummaryLine> {
     }
     lines.push(line(Tone::Strong, "(set -e"));
     if let Some(check) = &steps[first].host_check {
-        let check = format!("{} || exit", escape_unprintable(check));
+        let check = format!("{check} || exit");
         lines.push(line(Tone::Faint, check));
     }
     if done > 0 {
@@ -140,7 +162,7 @@ fn block(steps: &[Instruction], done: usize) -> Vec<SummaryLine> {
     lines
 }
 
-fn commented(instructions: &[Instruction]) -> Vec<SummaryLine> {
+fn commented(instructions: &[Instruction]) -> Vec<Line> {
     let share_comment = |a: &Instruction, b: &Instruction| {
         a.text == b.text && (a.node == b.node || a.shell.is_none())
     };
@@ -151,7 +173,7 @@ fn commented(instructions: &[Instruction]) -> Vec<SummaryLine> {
         let location = nodes
             .first()
             .map(|_| format!("on {}: ", describe::nodes(&nodes)));
-        let text = escape_unprintable(&group[0].text);
+        let text = &group[0].text;
         lines.push(line(
             Tone::Faint,
             format!("# {}{text}", location.unwrap_or_default()),
@@ -163,7 +185,7 @@ fn commented(instructions: &[Instruction]) -> Vec<SummaryLine> {
             } else {
                 shell
             };
-            lines.push(line(Tone::Strong, escape_unprintable(shell)));
+            lines.push(line(Tone::Strong, shell.as_str()));
         }
     }
     lines

@@ -1,7 +1,13 @@
 //! Reads the nodes that the arguments name.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use engine::describe::nodes;
+use node_input::given::InputNode;
 use node_input::rehearsal::{ClusterFiles, LoadedCluster};
+use records::NodeId;
 use rehearse::planning::StepArg;
+use summary::Block;
 use terminal::{CommandError, Console};
 
 use super::args::CopiesArgs;
@@ -28,7 +34,34 @@ pub(in crate::command) fn read(
     let mut warnings = Vec::new();
     let cluster = LoadedCluster::read(&files, &mut warnings);
     for warning in warnings {
-        writeln!(console.err, "warning: {warning}")?;
+        console.notify(&format!("warning: {warning}"))?;
     }
     Ok(cluster?)
+}
+
+/// The nodes whose archives record that Kafka was not running.
+pub(in crate::command) fn stopped_nodes(cluster: &LoadedCluster) -> Vec<NodeId> {
+    let sources = cluster.sources.iter();
+    let stopped = sources.filter(|source| source.collection.is_some_and(|it| !it.was_running));
+    let ids: BTreeSet<NodeId> = stopped.map(InputNode::node).collect();
+    Vec::from_iter(ids)
+}
+
+/// Which nodes were running when their files were copied. Only an archive records that.
+pub(in crate::command) fn running_nodes(cluster: &LoadedCluster) -> Block {
+    let mut states: BTreeMap<&str, BTreeSet<NodeId>> = BTreeMap::new();
+    for source in &cluster.sources {
+        let state = match source.collection {
+            Some(collection) if collection.was_running => "running",
+            Some(_) => "not running",
+            None if cluster.copied_while_running => "assumed to be running",
+            None if source.has_lock_file => "running or killed, assumed killed (see --live-copies)",
+            None => "unknown, assumed stopped (see --live-copies)",
+        };
+        states.entry(state).or_default().insert(source.node());
+    }
+    let states = states
+        .into_iter()
+        .map(|(state, ids)| format!("{}: {state}", nodes(&Vec::from_iter(ids))));
+    Block::step("when copied", crate::output::join(states, "; "))
 }

@@ -15,6 +15,7 @@ use rehearse::Runs;
 use rehearse::{Plan, PlannedNode, Rehearsal, RunGroup};
 use scenario::action::DiskAction;
 use scenario::{Command, Scenario, ScenarioLine, Spanned, Statement};
+use summary::{Block, Summary};
 use terminal::{Console, Diagnosis};
 
 use super::descriptions;
@@ -27,7 +28,7 @@ use crate::command::run::report::RunReport;
 const INPUT_DIR: &str = "found";
 
 pub(super) struct HtmlSettings<'a> {
-    pub(super) verdict: &'a viewer::Verdict,
+    pub(super) summary: &'a Summary,
     pub(super) secrets: Secrets,
     /// The command line that repeats the rehearsal.
     pub(super) command_line: &'a [String],
@@ -177,7 +178,7 @@ fn directories(plan: &Plan) -> impl Iterator<Item = (&PlannedNode, String, Strin
 }
 
 /// Converts each outcome's example run to a scenario, and runs it on in-memory copies of the nodes' directories.
-/// A scenario that fails to reproduce its run is omitted, with a note in the verdict of the returned options.
+/// A scenario that fails to reproduce its run is omitted, with a warning in the summary of the returned options.
 fn replay_outcomes<'a>(
     plans: &[Plan],
     runs: &Runs,
@@ -195,7 +196,7 @@ fn replay_outcomes<'a>(
         input_files.insert(name, files);
         shared.extend(&node.disk.shared_files());
     }
-    let (mut reports, mut verdict) = (Vec::new(), html.verdict.clone());
+    let (mut reports, mut summary) = (Vec::new(), html.summary.clone());
     for (number, plan, group) in numbered_outcomes(plans, runs) {
         let name = format!("ending-{number}.scenario");
         let source = ScenarioText {
@@ -218,13 +219,13 @@ fn replay_outcomes<'a>(
             };
         let note = format!("outcome {number} cannot be shown as a scenario: {reason}");
         // A closed standard error must not keep the result from being printed.
-        let _ = writeln!(console.err, "warning: {note}");
-        verdict = verdict.details([note]);
+        let _ = console.notify(&format!("warning: {note}"));
+        summary.push(Block::warning(note));
     }
     let options = HtmlOptions {
         command_line: Some(html.command_line),
         secrets: html.secrets,
-        ..HtmlOptions::with_verdict(Some(verdict))
+        ..HtmlOptions::answering(&summary)
     };
     (reports, options)
 }

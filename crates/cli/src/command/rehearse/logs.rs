@@ -1,13 +1,10 @@
-//! Prints the metadata logs after a rehearsal phase: one node's log in detail, and how the other logs differ from it.
-
-use std::io;
+//! Lists the metadata logs after a rehearsal phase: one node's log in detail, and how the other logs differ from it.
 
 use engine::describe;
 use engine::observer::LogBatches;
 use node_input::given::node_files::{indexed_log, shown_batches};
 use node_input::given::subject::InputNode;
 use rehearse::PhaseOutcome;
-use terminal::Console;
 
 /// A node's log before and after a phase (the first start, or one upgrade step).
 struct Log<'a> {
@@ -34,28 +31,27 @@ fn logs<'a>(
     sources.iter().filter_map(log_of).collect()
 }
 
-/// Prints the leader's log (without a leader, the longest) from the first batch that changed in this phase, and how the others differ.
-pub(super) fn print(
-    console: &mut Console,
+/// The leader's log (without a leader, the longest) from the first batch that changed in this phase, and how the others differ.
+pub(super) fn lines(
     sources: &[InputNode],
     before: Option<&PhaseOutcome>,
     phase: &PhaseOutcome,
-) -> io::Result<()> {
+) -> Vec<String> {
     let logs = logs(sources, before, phase);
     let leader_log = logs
         .iter()
         .find(|log| phase.leader == Some(log.source.node()));
     let Some(shown) = leader_log.or(logs.iter().max_by_key(|log| log.after.len())) else {
-        return Ok(());
+        return Vec::new();
     };
-    print_log_changes(console, shown)?;
+    let mut lines = changes(shown);
     for other in logs
         .iter()
         .filter(|log| log.source.node() != shown.source.node())
     {
         let common_len = other.after.common_len(0, &shown.after, 0);
         if common_len < other.after.len() {
-            print_log_changes(console, other)?;
+            lines.extend(changes(other));
             continue;
         }
         let description = match other.after.last() {
@@ -63,16 +59,17 @@ pub(super) fn print(
             Some(last) => format!("the same, up to offset {}", last.last_offset()),
             None => "empty".to_owned(),
         };
-        let node = other.source.node();
-        writeln!(console.out, "  log of node {node}: {description}")?;
+        lines.push(format!(
+            "log of node {}: {description}",
+            other.source.node()
+        ));
     }
-    Ok(())
+    lines
 }
 
-fn print_log_changes(console: &mut Console, log: &Log) -> io::Result<()> {
+fn changes(log: &Log) -> Vec<String> {
     let (batches, before) = (&log.after, &log.before);
     let unchanged = batches.common_len(0, before, 0);
-    let node = log.source.node();
     let last_common = unchanged
         .checked_sub(1)
         .and_then(|last| Some(batches.get(last)?.last_offset()));
@@ -82,30 +79,22 @@ fn print_log_changes(console: &mut Console, log: &Log) -> io::Result<()> {
         Some(offset) if unchanged == batches.len() => format!(": as before, up to offset {offset}"),
         Some(offset) => format!(": as before up to offset {offset}, then"),
     };
-    writeln!(console.out, "  log of node {node}{suffix}")?;
-    if let (Some(first_removed), Some(last)) = (before.get(unchanged), before.last()) {
-        let (from, to) = (first_removed.base_offset(), last.last_offset());
-        writeln!(
-            console.out,
-            "    offsets {from} to {to} of epoch {} are gone",
-            last.leader_epoch()
-        )?;
+    let mut lines = vec![format!("log of node {}{suffix}", log.source.node())];
+    if let (Some(first), Some(last)) = (before.get(unchanged), before.last()) {
+        let (from, to, epoch) = (first.base_offset(), last.last_offset(), last.leader_epoch());
+        lines.push(format!(
+            "  offsets {from} to {to} of epoch {epoch} are gone"
+        ));
     }
     let shown = shown_batches(batches, unchanged);
     let omitted = batches.len() - unchanged - shown.len();
-    if omitted > 0 {
-        writeln!(console.out, "    earlier batches not shown: {omitted}")?;
-    }
+    lines.extend((omitted > 0).then(|| format!("  earlier batches not shown: {omitted}")));
     for batch in shown {
         let mut epoch = format!("epoch {}", batch.leader_epoch());
         for line in describe::batch_lines(batch) {
-            writeln!(
-                console.out,
-                "    {:>6}  {epoch:<9}  {}",
-                line.offset, line.text
-            )?;
+            lines.push(format!("  {:>6}  {epoch:<9}  {}", line.offset, line.text));
             epoch.clear();
         }
     }
-    Ok(())
+    lines
 }

@@ -1,47 +1,53 @@
-//! Prints the summary of a rehearsal as Markdown.
+//! Renders a summary as Markdown. Its details are folded.
 
-use std::io;
+use summary::{Block, Cell, GLUE, Summary, Tone};
 
-use terminal::Console;
+use crate::output::join;
 
-use super::summary::Summary;
+pub(super) fn render(summary: &Summary) -> String {
+    format!("### {}\n\n{}", headline(summary), blocks(&summary.blocks))
+}
 
-pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> {
-    let out = &mut console.out;
-    writeln!(out, "### {}\n", escape(&summary.headline.text))?;
-    for detail in &summary.details {
-        writeln!(out, "* {}", escape(&detail.text))?;
+fn headline(summary: &Summary) -> String {
+    match summary.label.as_str() {
+        "" => escape(&summary.headline),
+        label => escape(&format!("{label}: {}", summary.headline)),
     }
-    for unchecked in &summary.not_checked {
-        writeln!(out, "* not checked: {}", escape(unchecked))?;
-    }
-    writeln!(out, "\n| | step | controller | |\n|--:|---|---|---|")?;
-    for (at, phase) in summary.phases.iter().enumerate() {
-        let lines = phase.lines.iter().map(|line| escape(&line.text));
-        let lines = lines.collect::<Vec<_>>().join("<br>");
-        let prefix = if phase.failure.is_some() {
-            "**failed**: "
-        } else {
-            ""
-        };
-        writeln!(
-            out,
-            "| {} | {} | {prefix}{} | {lines} |",
-            at + 1,
-            escape(&phase.full_title()),
-            escape(&phase.active_controller)
-        )?;
-    }
-    writeln!(out)?;
-    for line in summary.outcomes.iter().chain(&summary.advice) {
-        writeln!(out, "* {}", escape(line.trim_start()))?;
-    }
-    Ok(())
+}
+
+fn blocks(all: &[Block]) -> String {
+    let cell = |cell: &Cell| match cell.tone {
+        Some(Tone::Bad) => format!("**{}**", escape(&cell.text)),
+        _ => escape(&cell.text),
+    };
+    let render = |block: &Block| match block {
+        Block::Text(_, text) => format!("* {}\n", escape(text)),
+        Block::Step(label, text) | Block::Command(label, text) => {
+            format!("* {}: {}\n", escape(label), escape(text))
+        }
+        Block::Table(table) => {
+            let rows = table
+                .rows
+                .iter()
+                .map(|row| join(row.iter().map(cell), " | "));
+            let rule = vec!["---"; table.headings.len()].join(" | ");
+            let rows = [table.headings.join(" | "), rule].into_iter().chain(rows);
+            format!("\n{}\n", join(rows.map(|row| format!("| {row} |\n")), ""))
+        }
+        Block::Nested(part) => format!("\n**{}**\n\n{}", headline(part), blocks(&part.blocks)),
+        Block::Details(part) => format!(
+            "\n<details><summary>{}</summary>\n\n{}\n</details>\n\n",
+            headline(part),
+            blocks(&part.blocks)
+        ),
+        _ => String::new(),
+    };
+    all.iter().map(render).collect()
 }
 
 fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
+    for c in engine::describe::escape_unprintable(&text.replace(GLUE, " ")).chars() {
         if r"|*_`<>[]\#&~".contains(c) {
             out.push('\\');
         }

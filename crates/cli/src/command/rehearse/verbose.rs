@@ -1,203 +1,109 @@
-//! Prints the details of `rehearse --verbose`: the input files, each phase, and the files that changed.
-
-use std::io;
+//! What `rehearse --verbose` shows of the first seed: the input files, each phase, and the files that changed.
 
 use engine::describe;
-use engine::describe::escape_unprintable;
 use invariants::SourceKind;
 use node_input::given::node_files::{NodeFile, files};
 use node_input::given::subject::InputNode;
-use rehearse::diagnose::deduplicate;
-use rehearse::{ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal};
-use terminal::Console;
-use terminal::console::Tone;
+use records::NodeId;
+use rehearse::{ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, Rehearsal, ToolOutput};
+use summary::{Block, Summary, Tone, whole};
 
-use super::{logs, tool_outputs};
+use super::logs;
 
-pub(super) fn print(
-    console: &mut Console,
-    sources: &[InputNode],
-    rehearsal: &Rehearsal,
-) -> io::Result<()> {
-    let phases = &rehearsal.phases;
+pub(super) fn sections(sources: &[InputNode], run: &Rehearsal) -> Vec<Summary> {
+    let mut sections = Vec::new();
     for source in sources {
-        print_inputs(console, source)?;
+        let title = format!("node {}: {}", source.node(), whole(&source.config_path));
+        let notes = source.loaded.notes.iter();
+        let section = Summary::section(title).with(list_files(source.found.iter().collect()));
+        sections.push(section.with_all(notes.map(|note| Block::step("note", note))));
     }
-    for (at, outcome) in phases.iter().enumerate() {
-        writeln!(console.out)?;
-        let before = at.checked_sub(1).map(|before| &phases[before]);
-        print_phase(console, sources, before, outcome)?;
-    }
-    for violation in rehearsal.all_violations() {
-        let violation = console.paint(Tone::Bad, &escape_unprintable(&violation.to_string()));
-        writeln!(console.out, "  {violation}")?;
-    }
-    for source in sources {
-        let last = phases.last();
-        if let Some(node) = last.and_then(|last| last.nodes.get(&source.node())) {
-            print_changed_files(console, source, node)?;
+    for (index, phase) in run.phases.iter().enumerate() {
+        let mut title = format!("step {} under seed {}", index + 1, run.seed);
+        if phase.end == PhaseEnd::TimeLimit {
+            let seconds = phase.took.as_micros() / 1_000_000;
+            title = format!("{title} (ended after {seconds} s of simulated time)");
         }
+        let nodes = phase.nodes.iter();
+        let section = Summary::section(title)
+            .with_all(nodes.flat_map(|(id, node)| describe_node(*id, phase, node)))
+            .with(Block::lines(logs::lines(
+                sources,
+                run.phases[..index].last(),
+                phase,
+            )));
+        sections.push(section.with_all(tool_outputs(&phase.tools)));
     }
-    Ok(())
+    for source in sources {
+        let (id, last) = (source.node(), run.phases.last());
+        let Some(node) = last.and_then(|last| last.nodes.get(&id)) else {
+            continue;
+        };
+        let all = files(&mut node.disk.clone(), source.server(), &source.config_path);
+        let changed = all.iter().filter(|file| !source.found.contains(file));
+        let title = format!("node {id}: files that a real start would have changed or made");
+        sections.push(Summary::section(title).with(list_files(changed.collect())));
+    }
+    sections
 }
 
-fn print_inputs(console: &mut Console, source: &InputNode) -> io::Result<()> {
-    let title = console.paint(Tone::Strong, &format!("node {}", source.node()));
-    writeln!(
-        console.out,
-        "{title}: {}",
-        escape_unprintable(&source.config_path)
-    )?;
-    if source.found.is_empty() {
-        writeln!(console.out, "  no file")?;
-    }
-    print_files(console, &source.found.iter().collect::<Vec<_>>())?;
-    for note in &source.loaded.notes {
-        let label = console.paint(Tone::Warning, "note");
-        writeln!(console.out, "  {label}: {}", escape_unprintable(note))?;
-    }
-    Ok(())
+/// What Kafka's command-line tools would print. Their columns are padded, so a space can replace a tab.
+pub(in crate::command) fn tool_outputs(outputs: &[ToolOutput]) -> impl Iterator<Item = Summary> {
+    outputs.iter().map(|output| {
+        let lines = output.lines.iter().map(|line| line.replace('\t', " "));
+        Summary::section(output.command).with(Block::lines(lines))
+    })
 }
 
-fn print_files(console: &mut Console, files: &[&NodeFile]) -> io::Result<()> {
-    let mut files = files.to_vec();
+fn list_files(mut files: Vec<&NodeFile>) -> Block {
+    fn folder(name: &str) -> &str {
+        name.rfind('/').map_or("", |at| &name[..=at])
+    }
     files.sort_by_key(|file| (folder(&file.name), &file.name));
+    let mut lines = Vec::from_iter(files.is_empty().then(|| "no file".to_owned()));
     for group in files.chunk_by(|a, b| folder(&a.name) == folder(&b.name)) {
         let dir = folder(&group[0].name);
-        let name = |file: &NodeFile| escape_unprintable(&file.name[dir.len()..]).into_owned();
-        let widths = group.iter().map(|file| name(file).chars().count());
+        let widths = group
+            .iter()
+            .map(|file| file.name[dir.len()..].chars().count());
         let width = widths.max().unwrap_or(0);
-        if !dir.is_empty() {
-            writeln!(console.out, "  {}", escape_unprintable(dir))?;
-        }
-        for file in group {
+        lines.extend((!dir.is_empty()).then(|| dir.to_owned()));
+        lines.extend(group.iter().map(|file| {
             let description = describe::file(&file.name, &file.content);
-            writeln!(console.out, "    {:width$}  {description}", name(file))?;
-        }
+            format!("  {:width$}  {description}", &file.name[dir.len()..])
+        }));
     }
-    Ok(())
+    Block::lines(lines)
 }
 
-fn folder(name: &str) -> &str {
-    name.rfind('/').map_or("", |at| &name[..=at])
-}
-
-fn print_phase(
-    console: &mut Console,
-    sources: &[InputNode],
-    before: Option<&PhaseOutcome>,
-    phase: &PhaseOutcome,
-) -> io::Result<()> {
-    let action = if before.is_none() {
-        "start"
-    } else {
-        "clean stop, then start"
-    };
-    let title = console.paint(
-        Tone::Strong,
-        &format!("{action} on {}", release_names(phase)),
-    );
-    let verdict = match (phase.verdict, phase.leader) {
-        (PhaseVerdict::Active, Some(leader)) => console.paint(
-            Tone::Good,
-            &format!("node {leader} is the active controller"),
-        ),
-        (PhaseVerdict::Active, None) => console.paint(Tone::Good, "a node is active"),
-        (PhaseVerdict::NoLeader, _) => console.paint(Tone::Warning, "no node is active"),
-        (PhaseVerdict::Exited, _) => console.paint(Tone::Bad, "every process exited"),
-    };
-    writeln!(console.out, "{title}: {verdict}{}", timeout_note(phase))?;
-    for source in sources {
-        if let Some(outcome) = phase.nodes.get(&source.node()) {
-            print_node(console, source, phase, outcome)?;
-        }
-    }
-    for finding in deduplicate(&phase.findings) {
-        writeln!(
-            console.out,
-            "  why: {}",
-            escape_unprintable(finding.description())
-        )?;
-    }
-    logs::print(console, sources, before, phase)?;
-    tool_outputs::print(console, &phase.tools)
-}
-
-fn release_names(phase: &PhaseOutcome) -> String {
-    let mut names: Vec<&str> = phase
-        .nodes
-        .values()
-        .map(|node| node.release.name())
-        .collect();
-    names.dedup();
-    if let [name] = names.as_slice() {
-        return (*name).to_owned();
-    }
-    let nodes = phase.nodes.iter();
-    let nodes = nodes.map(|(id, node)| format!("{} (node {id})", node.release));
-    nodes.collect::<Vec<_>>().join(", ")
-}
-
-fn timeout_note(phase: &PhaseOutcome) -> String {
-    match phase.end {
-        PhaseEnd::Quiet => String::new(),
-        PhaseEnd::TimeLimit => format!(
-            " (after {} s of simulated time)",
-            phase.took.as_micros() / 1_000_000
-        ),
-    }
-}
-
-fn print_node(
-    console: &mut Console,
-    source: &InputNode,
-    phase: &PhaseOutcome,
-    node: &NodeOutcome,
-) -> io::Result<()> {
-    let name = console.paint(Tone::Strong, &format!("node {}", source.node()));
+fn describe_node(id: NodeId, phase: &PhaseOutcome, node: &NodeOutcome) -> Vec<Block> {
+    let mut blocks = Vec::new();
     for activation in &node.activations {
-        writeln!(
-            console.out,
-            "  {name} became active in epoch {}: {}",
-            activation.epoch,
-            describe_bootstrap(activation)
-        )?;
-        for record in &activation.records {
-            writeln!(console.out, "      {}", describe::record(record))?;
-        }
-        let text = console.paint(Tone::Faint, &escape_unprintable(&activation.text));
-        writeln!(console.out, "      {text}")?;
+        let (epoch, records) = (activation.epoch, describe_bootstrap(activation));
+        let title = format!("node {id} became active in epoch {epoch}: {records}");
+        let records = activation.records.iter().map(describe::record);
+        let section = Summary::section(title).with(Block::lines(records));
+        blocks.push(section.with(Block::note(&activation.text)).into());
     }
-    for warning in &node.warnings {
-        let label = console.paint(Tone::Warning, "warns");
-        writeln!(
-            console.out,
-            "  {name} {label}: {}",
-            escape_unprintable(warning)
-        )?;
-    }
-    if let Some(reason) = &node.hangs {
-        let description = console.paint(Tone::Bad, reason);
-        return writeln!(console.out, "  {name} hangs: {description}");
-    }
-    match &node.refusal {
-        None if phase.audit.stopped.contains(&source.node()) => {
-            writeln!(console.out, "  {name} is stopped")
-        }
-        Some(exit_reason) => {
-            let reason = console.paint(Tone::Bad, &escape_unprintable(exit_reason));
-            writeln!(console.out, "  {name} exited: {reason}")
-        }
-        None if !node.activations.is_empty() => Ok(()),
-        None => match node.leader {
-            None => writeln!(console.out, "  {name} is running, and has no leader"),
-            leader if leader == phase.leader => writeln!(console.out, "  {name} is a follower"),
-            Some(id) => writeln!(
-                console.out,
-                "  {name} follows node {id}, which is not active"
-            ),
-        },
-    }
+    let warnings = node.warnings.iter();
+    blocks.extend(
+        warnings.map(|text| Block::Text(Some(Tone::Warning), format!("node {id} warns: {text}"))),
+    );
+    let state = match (&node.hangs, &node.refusal, node.leader) {
+        (Some(reason), ..) => format!("hangs: {reason}"),
+        (_, Some(reason), _) => format!("exited: {reason}"),
+        _ if phase.audit.stopped.contains(&id) => "is stopped".to_owned(),
+        _ if phase.leader == Some(id) => "is the active controller".to_owned(),
+        (.., None) => "is running, and has no leader".to_owned(),
+        (.., leader) if leader == phase.leader => "is a follower".to_owned(),
+        (.., Some(leader)) => format!("follows node {leader}, which is not active"),
+    };
+    let tone = node.is_down().then_some(Tone::Bad);
+    blocks.push(Block::Text(
+        tone,
+        format!("on {}, node {id} {state}", node.release),
+    ));
+    blocks
 }
 
 fn describe_bootstrap(activation: &ActivationOutcome) -> String {
@@ -210,26 +116,4 @@ fn describe_bootstrap(activation: &ActivationOutcome) -> String {
         SourceKind::Configured => "from no file: what the configuration implies",
     };
     format!("{count} {origin}")
-}
-
-fn print_changed_files(
-    console: &mut Console,
-    source: &InputNode,
-    node: &NodeOutcome,
-) -> io::Result<()> {
-    let mut disk = node.disk.clone();
-    let final_files = files(&mut disk, source.server(), &source.config_path);
-    let changed: Vec<&NodeFile> = final_files
-        .iter()
-        .filter(|file| !source.found.contains(file))
-        .collect();
-    let name = console.paint(Tone::Strong, &format!("node {}", source.node()));
-    if changed.is_empty() {
-        return writeln!(console.out, "\n{name}: no file would have changed");
-    }
-    writeln!(
-        console.out,
-        "\n{name}: files that a real start would have changed or made"
-    )?;
-    print_files(console, &changed)
 }

@@ -1,1 +1,65 @@
 //! `rehearse`, `diagnose` and `collect`.
+
+use super::{folder, snapshot};
+use crate::workdir::{Workdir, repo_root};
+
+const QUICK: &str = "--now 2026-12-17 --seeds 1";
+
+/// A copy of a cluster in `tests/operators`.
+fn cluster(name: &str) -> Workdir {
+    let (dir, source) = (folder(), repo_root().join("tests/operators").join(name));
+    dir.shell(&format!("cp -R '{}'/. .", source.display()));
+    dir
+}
+
+/// The archives `1.tar.gz` to `3.tar.gz` of three stopped controllers.
+fn collected() -> Workdir {
+    let dir = Workdir::new();
+    let text = "version 3\nseed 1000\ncontrollers 1 2 3\nformat all\nstart all\nrun 5s\nstop all\n";
+    dir.write("a.scenario", text);
+    dir.run_ok("run a.scenario --bless --keep kept");
+    for id in 1..=3 {
+        dir.run_ok(&format!(
+            "collect -c kept/a/node-{id}/server.properties -o {id}.tar.gz"
+        ));
+    }
+    dir
+}
+
+#[test]
+fn a_rehearsal_begins_with_its_status() {
+    let line = "rehearse 1.tar.gz 2.tar.gz 3.tar.gz --on 4.4.0 --seeds 1 --kill 1";
+    snapshot(&collected(), "rehearse-passed", line, 0);
+    let line = "rehearse --path simulations/upgrades/to-4.4.path --seeds 1";
+    snapshot(&folder(), "rehearse-warning", line, 0);
+}
+
+#[test]
+fn a_failed_rehearsal_names_the_cause_and_the_action() {
+    let line = format!("rehearse -c 1.properties --on 3.9.2 --roll 4.4.0 {QUICK}");
+    snapshot(
+        &cluster("small-segments-upgrade"),
+        "rehearse-exit",
+        &line,
+        0,
+    );
+    let line = format!("rehearse -c 1.properties --on 3.9.2 {QUICK}");
+    snapshot(&cluster("damaged-log"), "rehearse-loss", &line, 1);
+}
+
+#[test]
+fn a_diagnosis_begins_with_the_cause_and_one_action() {
+    let line = "diagnose 1.tar.gz 2.tar.gz 3.tar.gz --on 4.4.0 --seeds 1";
+    snapshot(&collected(), "diagnose-stopped", line, 0);
+    let line = format!("diagnose -c 1.properties --on 3.9.2 {QUICK}");
+    snapshot(&cluster("changed-node-id"), "diagnose-node-id", &line, 1);
+    snapshot(&cluster("damaged-log"), "diagnose-loss", &line, 1);
+}
+
+#[test]
+fn a_collection_says_what_is_missing() {
+    let (dir, line) = (cluster("two-voters"), "collect -c 1.properties -o 1.tar.gz");
+    snapshot(&dir, "collect-complete", line, 0);
+    dir.shell("rm -r 1.tar.gz; echo log.dirs=data-1,lost >>1.properties");
+    snapshot(&dir, "collect-incomplete", line, 0);
+}

@@ -1,0 +1,311 @@
+//! The answer of `diagnose`: the cause and one action, then the other causes, the risks, and the other recovery procedures.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use engine::describe::{self, counted};
+use node_input::rehearsal::LoadedCluster;
+use records::NodeId;
+use rehearse::diagnose::{Cause, Finding, NodeFacts};
+use rehearse::level_name;
+use rehearse::recovery::Diagnosis;
+use rehearse::verdict::{ProblemKind as Kind, Status};
+use summary::{Block, Summary, Tone};
+
+use super::script;
+use crate::command::rehearse::issues::{self, Issue, TO_DO};
+use crate::command::rehearse::{cluster, verbose};
+use crate::output::join;
+
+/// How many more causes and procedures than the first need no `--verbose`.
+const MAX_OTHER_CAUSES: usize = 5;
+const MAX_OTHER_PROCEDURES: usize = 2;
+
+pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary {
+    let verdict = &diagnosis.verdict;
+    let (mut findings, mut risks) = (Vec::from_iter(&diagnosis.findings), risks(diagnosis));
+    let (status, stopped) = (verdict.status(), cluster::stopped_nodes(cluster));
+    let is_broken = status >= Status::Unhealthy;
+    // Neither a mere warning nor a remark on the replicas of fenced brokers explains a cluster that does not work.
+    let is_outage = verdict.worst().is_some_and(|it| it.kind.is_broker_outage());
+    let cause = findings
+        .iter()
+        .position(|it| !is_broken || !is_warning(diagnosis, it));
+    let cause = cause.filter(|_| status > Status::Passed && !is_outage);
+    let cause = cause.map(|index| findings.remove(index));
+    let has_lead = cause.is_none() && status > Status::Passed && !risks.is_empty();
+    let lead = has_lead.then(|| risks.remove(0));
+    let title = match (cause, &lead) {
+        (Some(finding), _) => finding.to_string(),
+        (_, Some(issue)) if matches!(issue.kind(), Kind::Assumption(_)) => {
+            format!("no fault was found, but {}", issue.title)
+        }
+        (_, Some(issue)) => issue.title.clone(),
+        _ if status > Status::Passed => diagnosis.headline(),
+        _ if stopped.is_empty() => "no fault was found in the given files".to_owned(),
+        _ => format!(
+            "no fault was found in the files, but Kafka was not running on {}",
+            describe::nodes(&stopped)
+        ),
+    };
+    let [facts, actions] = lead.as_ref().map(Issue::blocks).unwrap_or_default();
+    let mut summary = issues::headline(verdict, title)
+        .with(Block::step("prediction", diagnosis.first_line()))
+        .with(cluster::running_nodes(cluster));
+    if is_broken || !diagnosis.procedures.is_empty() || !diagnosis.unread_replicas.is_empty() {
+        summary.extend(recovery(diagnosis));
+    } else if !actions.is_empty() {
+        summary.extend(actions);
+    } else if status == Status::Warning {
+        let text =
+            "settle this before you start or restart a node; no recovery procedure is needed";
+        summary.push(Block::step(TO_DO, text));
+    } else if !stopped.is_empty() {
+        summary.push(Block::step(
+            TO_DO,
+            format!("start {}", describe::nodes(&stopped)),
+        ));
+    }
+    summary.extend([facts, issues::known_causes(verdict)].concat());
+    let (losses, others): (Vec<_>, Vec<_>) = risks.iter().partition(|it| it.kind().is_loss());
+    summary.extend(losses.into_iter().map(Issue::summary));
+    summary.extend(other_findings(diagnosis, findings));
+    summary.extend(others.into_iter().map(Issue::summary));
+    summary.extend(issues::accepted_bugs(verdict));
+    summary.push(other_procedures(diagnosis));
+    summary.extend(issues::limits(verdict));
+    summary.with_all(details(diagnosis))
+}
+
+fn is_warning(diagnosis: &Diagnosis, finding: &Finding) -> bool {
+    let is_same = |kind: &Kind| matches!(kind, Kind::Irregularity(other) if other.description() == finding.description());
+    diagnosis.verdict.has(is_same)
+}
+
+fn other_findings(diagnosis: &Diagnosis, findings: Vec<&Finding>) -> Vec<Summary> {
+    let (warnings, causes): (Vec<_>, Vec<_>) = findings
+        .into_iter()
+        .partition(|it| is_warning(diagnosis, it));
+    let mut causes: Vec<Block> = causes
+        .iter()
+        .map(|it| Block::step("-", it.description()))
+        .collect();
+    if causes.len() > MAX_OTHER_CAUSES {
+        let rest = causes.split_off(MAX_OTHER_CAUSES);
+        causes.push(Block::details(
+            counted(rest.len() as u64, "more finding"),
+            rest,
+        ));
+    }
+    let warnings = warnings
+        .iter()
+        .map(|it| Summary::new(Tone::Warning, "warning", it.description()));
+    let causes = Summary::section("Other findings").with_all(causes);
+    [causes].into_iter().chain(warnings).collect()
+}
+
+/// The problems that neither the findings nor the prediction report.
+fn risks<'a>(diagnosis: &'a Diagnosis) -> Vec<Issue<'a>> {
+    let has_findings = !diagnosis.findings.is_empty();
+    Issue::all(&diagnosis.verdict, |kind| match kind {
+        Kind::Fault(_) | Kind::Irregularity(_) | Kind::EntryPoint(..) => false,
+        Kind::Violation(_) => !has_findings,
+        Kind::MajorityBehind(_) if diagnosis.verdict.worst().is_some_and(|it| it.kind == *kind) => {
+            !has_findings
+        }
+        Kind::Damage(_) => {
+            kind.status() < Status::Failed || !has_cause(diagnosis, Cause::DamagedFile)
+        }
+        kind => !(has_findings && issues::is_symptom(kind)),
+    })
+}
+
+/// The one action: the least destructive procedure, or what to do without one.
+fn recovery(diagnosis: &Diagnosis) -> Vec<Block> {
+    let is_unsafe =
+        |kind: &Kind| matches!(kind, Kind::Fault(finding) if finding.cause == Cause::UnsafeRestart);
+    let first = diagnosis.verdict.has(is_unsafe).then_some(
+        "do not stop a running node before you have done what the finding about its restart says",
+    );
+    let Some(procedure) = diagnosis.procedures.first() else {
+        let backup =
+            "back up all nodes before any start or change; `--procedure 0` prints the commands";
+        return match first {
+            Some(text) => vec![Block::step(TO_DO, text)],
+            None => vec![
+                Block::step(TO_DO, no_procedure_message(diagnosis)),
+                Block::step("backup", backup),
+            ],
+        };
+    };
+    let mut blocks = Vec::from_iter(first.map(|text| Block::step("first", text)));
+    blocks.extend([
+        Block::step(TO_DO, script::title(procedure)),
+        Block::step("result", procedure.outcome()),
+        Block::step(
+            "commands",
+            "add `--procedure 1` to print them, host by host",
+        ),
+    ]);
+    let withheld = withholding_reason(diagnosis);
+    blocks.extend(
+        withheld.map(|why| Block::warning(format!("another procedure is withheld: {why}"))),
+    );
+    blocks
+}
+
+fn other_procedures(diagnosis: &Diagnosis) -> Summary {
+    let others = (1..)
+        .zip(&diagnosis.procedures)
+        .skip(1)
+        .take(MAX_OTHER_PROCEDURES);
+    let steps = others.flat_map(|(number, procedure)| {
+        [
+            Block::step(format!("{number}."), script::title(procedure)),
+            Block::step("", format!("result: {}", procedure.outcome())),
+        ]
+    });
+    Summary::section("Other recovery procedures, the least destructive first; take only one")
+        .with_all(steps)
+}
+
+fn details(diagnosis: &Diagnosis) -> [Block; 2] {
+    let procedures = (1..).zip(&diagnosis.procedures).map(|(number, procedure)| {
+        Summary::section(format!("procedure {number}"))
+            .with(script::of_procedure(diagnosis, procedure))
+    });
+    let mut procedures: Vec<Summary> = procedures.collect();
+    let heading = match procedures.len() {
+        0 => "the commands of a backup".to_owned(),
+        count => format!("the commands of {}", counted(count as u64, "procedure")),
+    };
+    if procedures.is_empty() && diagnosis.verdict.status() >= Status::Unhealthy {
+        procedures.push(Summary::section("procedure 0").with(script::of_backup(diagnosis)));
+    }
+    let mut nodes: Vec<Block> = diagnosis.facts.iter().flat_map(describe_node).collect();
+    if diagnosis.facts.len() > 1 && diagnosis.facts.iter().any(|facts| facts.log.1 > 0) {
+        let offsets = match diagnosis.majority_end() {
+            0 => "no offset".to_owned(),
+            1 => "offset 0".to_owned(),
+            end => format!("offsets 0 to {}", end - 1),
+        };
+        nodes.push(Block::text(format!(
+            "known to be held by a majority of the voters: {offsets}"
+        )));
+    }
+    nodes.extend(diagnosis.findings.iter().filter_map(|finding| {
+        Some(Block::text(format!(
+            "{}: see {}",
+            finding.cause.name(),
+            finding.evidence.as_ref()?
+        )))
+    }));
+    nodes.extend(verbose::tool_outputs(diagnosis.tools()).map(Block::from));
+    [
+        Block::details(heading, procedures),
+        Block::details("the state of each node", nodes),
+    ]
+}
+
+/// Why recovery procedures are withheld, and what to do about it; `None` if no replica is in their way.
+fn withholding_reason(diagnosis: &Diagnosis) -> Option<String> {
+    let describe = |replicas: &BTreeMap<NodeId, BTreeSet<String>>| {
+        let partitions: BTreeSet<&String> = replicas.values().flatten().collect();
+        let example = partitions.first()?;
+        Some(format!(
+            "{} (such as {example}) on {}",
+            counted(partitions.len() as u64, "partition"),
+            describe::nodes(&replicas.keys().copied().collect::<Vec<_>>()),
+        ))
+    };
+    // Another collection would show the same damage.
+    let mut missing = diagnosis.unread_replicas.clone();
+    missing.retain(|id, partitions| {
+        if let Some(damaged) = diagnosis.damaged_replicas.get(id) {
+            partitions.retain(|name| !damaged.contains(name));
+        }
+        !partitions.is_empty()
+    });
+    let damaged = describe(&diagnosis.damaged_replicas).map(|replicas| format!(
+        "the logs of {replicas} are damaged or unreadable, and no order of starts lets an intact replica lead each of them first; a damaged leader makes the other replicas truncate their logs, so repair or restore those folders before any broker starts"
+    ));
+    let missing = describe(&missing).map(|replicas| format!(
+        "the given files do not show the log ends of {replicas}; stop these brokers, and run `kraftsim collect` on them"
+    ));
+    let reasons = damaged.into_iter().chain(missing);
+    reasons.reduce(|first, second| format!("{first}; {second}"))
+}
+
+fn no_procedure_message(diagnosis: &Diagnosis) -> String {
+    let (verdict, facts) = (&diagnosis.verdict, &diagnosis.facts);
+    let has_facts = |id: &NodeId| facts.iter().any(|facts| facts.node == *id);
+    let hint = if verdict.has(|kind| matches!(kind, Kind::Interrupted)) {
+        return "the search for a recovery procedure was interrupted".to_owned();
+    } else if let Some(instruction) = withholding_reason(diagnosis) {
+        &format!(": {instruction}")
+    } else if has_cause(diagnosis, Cause::Configuration) || verdict.has(Kind::is_start_script_exit)
+    {
+        ": correct the configuration, and diagnose again"
+    } else if has_cause(diagnosis, Cause::LogElsewhere) {
+        ": put the misplaced directories back, and diagnose again"
+    } else if verdict.has(Kind::is_broker_outage) {
+        ": start the fenced brokers, or give them too"
+    } else if !facts
+        .iter()
+        .all(|facts| facts.voter_ids().iter().all(has_facts))
+    {
+        ": give the other voters too"
+    } else if verdict.has(|kind| match kind {
+        Kind::Loss { missing, ranges } => {
+            !ranges.is_empty()
+                || missing
+                    .iter()
+                    .any(|entity| !matches!(entity, rehearse::Entity::PartitionFolder { .. }))
+        }
+        kind => matches!(kind, Kind::Damage(_)),
+    }) {
+        ": look for a whole __cluster_metadata-0 in a backup, or on a node that is not given"
+    } else {
+        ": after a backup, remove the cause by hand, and diagnose again"
+    };
+    format!("no safe recovery procedure is known{hint}")
+}
+
+fn has_cause(diagnosis: &Diagnosis, cause: Cause) -> bool {
+    diagnosis
+        .findings
+        .iter()
+        .any(|finding| finding.cause == cause)
+}
+
+fn describe_node(facts: &NodeFacts) -> Vec<Block> {
+    let mut parts = vec![match (facts.log, facts.last_epoch) {
+        ((_, 0), _) | (_, None) => "log empty".to_owned(),
+        ((start, end), Some(epoch)) => {
+            format!("log {start} to {}, last epoch {epoch}", end - 1)
+        }
+    }];
+    if let Some((_, level)) = facts.finalized_metadata_version() {
+        parts.push(format!(
+            "metadata.version {}",
+            level_name("metadata.version", *level)
+        ));
+    }
+    parts.push(format!("kraft.version {}", facts.kraft_version));
+    let voters = facts.voter_ids();
+    if !voters.is_empty() {
+        parts.push(format!("voters {}", join(&voters, ", ")));
+    }
+    if let Some((key, epoch)) = &facts.vote {
+        parts.push(format!("voted for {} in epoch {epoch}", key.id));
+    }
+    if let Some(id) = &facts.cluster_id {
+        parts.push(format!("cluster {id}"));
+    }
+    if let Some(id) = facts.directory_id {
+        parts.push(format!("directory {id}"));
+    }
+    let damage = facts.damage.iter();
+    let damage = damage.map(|(location, reason)| Block::step("", format!("{location}: {reason}")));
+    let state = Block::step(format!("node {}", facts.node), parts.join("; "));
+    [state].into_iter().chain(damage).collect()
+}

@@ -1,0 +1,208 @@
+//! The answer of `rehearse`: its status, the worst problem and what to do about it, the other problems, and the steps.
+
+use std::collections::BTreeSet;
+
+use node_input::rehearsal::LoadedCluster;
+use rehearse::Runs;
+use rehearse::diagnose::Cause;
+use rehearse::verdict::{ProblemKind as Kind, Status, Verdict};
+use scenario::moment;
+use summary::{Block, Summary};
+
+use super::issues::{self, Issue, in_step, is_symptom};
+use super::{cluster, phases};
+use crate::output::join;
+
+/// How many facts of the worst problem may come before its action, and how many characters they may have together.
+const OPENING_FACTS: usize = 2;
+const OPENING_CHARS: usize = 360;
+const MAX_TITLES_IN_HEADLINE: usize = 3;
+const BACKUP: &str = "copy every node's directories";
+
+/// `verdicts` has one entry for each order of a roll, the worst first.
+pub(super) fn summary(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]) -> Summary {
+    let mut summary = of_plan(cluster, runs, &verdicts[0]);
+    for verdict in &verdicts[1..] {
+        let (mut other, steps) = (of_plan(cluster, runs, verdict), &verdict.plan.steps);
+        let all = std::mem::take(&mut other.blocks);
+        other.push(Block::step("with the steps", join(steps, "; ")));
+        summary.push(other.with(Block::details("the other orders", all)));
+    }
+    let clock = moment::format(verdicts[0].plan.clock_ms);
+    let hash = format!("{:016x}", runs.first.hash);
+    let identity = [Block::step("clock", clock), Block::step("hash", hash)];
+    summary.with(Block::details("the hash", identity))
+}
+
+pub(super) fn of_plan(cluster: &LoadedCluster, runs: &Runs, verdict: &Verdict) -> Summary {
+    let mut all = issues(cluster, verdict);
+    let is_broken = all.first().map(|issue| issue.kind().status()) >= Some(Status::Unhealthy);
+    let mut summary = issues::headline(verdict, headline(verdict, &all, is_broken));
+    let (nodes, causes) = (
+        cluster::running_nodes(cluster),
+        issues::known_causes(verdict),
+    );
+    if is_broken {
+        let mut lead = all.remove(0);
+        let mut room = OPENING_CHARS;
+        let fits = |(_, text): &mut (_, String)| {
+            room.checked_sub(text.len())
+                .map(|rest| room = rest)
+                .is_some()
+        };
+        let opening = lead.facts.extract_if(.., fits).take(OPENING_FACTS);
+        summary.extend(opening.map(|(label, text)| Block::step(label, text)));
+        let [facts, actions] = lead.blocks();
+        summary.extend([actions, vec![nodes], causes, facts].concat());
+    } else {
+        summary.extend(
+            all.iter()
+                .any(is_doubt)
+                .then(|| Block::step("data", verdict.describe_data())),
+        );
+        summary.extend([vec![nodes], causes].concat());
+    }
+    let (downtimes, others): (Vec<_>, Vec<_>) = all.iter().partition(|issue| issue.is_downtime());
+    summary.extend(others.into_iter().map(Issue::summary));
+    summary.extend(issues::accepted_bugs(verdict));
+    summary.push(phases::table(verdict, runs));
+    let downtimes = downtimes.iter().flat_map(|issue| &issue.facts);
+    summary.extend(downtimes.map(|(_, text)| Block::step("downtime", text)));
+    summary.extend(rollback_advice(verdict, runs).map(|text| Block::step("rollback", text)));
+    summary.extend(phases::outcomes(verdict.results()));
+    if verdict.status() == Status::Unhealthy {
+        let text = "0; with `--require healthy` this result fails";
+        summary.extend((verdict.exit_status() == 0).then(|| Block::step("exit status", text)));
+    }
+    let differences = differences(cluster, verdict).into_iter();
+    let differences = differences.filter(|_| !loses_at_start(verdict));
+    summary.extend(differences.map(|text| Block::step("note", text)));
+    summary.extend(issues::limits(verdict));
+    summary.with(phases::details(verdict, runs))
+}
+
+/// Whether the issue belongs in the headline. The verdict's own headline names the assumptions.
+fn is_doubt(issue: &Issue) -> bool {
+    issue.kind().status() > Status::Passed && !matches!(issue.kind(), Kind::Assumption(_))
+}
+
+fn headline(verdict: &Verdict, all: &[Issue], is_broken: bool) -> String {
+    let doubts: Vec<&Issue> = all.iter().filter(|issue| is_doubt(issue)).collect();
+    let count = if is_broken { 1 } else { MAX_TITLES_IN_HEADLINE };
+    let mut parts: Vec<String> = Vec::new();
+    for (index, issue) in doubts.iter().enumerate() {
+        if index < count || matches!(issue.kind(), Kind::DynamicQuorum { .. }) {
+            parts.push(issue.title.clone());
+        }
+    }
+    if parts.len() < doubts.len() && !is_broken {
+        parts.push(format!("{} more below", doubts.len() - parts.len()));
+    }
+    let unmet = verdict.problems.iter();
+    let unmet: Vec<_> = unmet
+        .filter(|it| matches!(it.kind, Kind::Unmet(..)))
+        .collect();
+    if is_broken {
+        parts.extend(unmet.iter().map(|it| it.headline(verdict.results())));
+        parts.join("; ")
+    } else if !unmet.is_empty() {
+        join(unmet.iter().flat_map(|it| it.kind.details()), "; ")
+    } else if parts.is_empty() {
+        verdict.headline()
+    } else if verdict.status() == Status::Warning {
+        format!(
+            "a controller is active at the end, but {}",
+            parts.join("; ")
+        )
+    } else {
+        parts.join("; ")
+    }
+}
+
+/// The issues of a plan, with the reasons that its runs show, and what to do about each.
+pub(super) fn issues<'a>(cluster: &LoadedCluster, verdict: &'a Verdict) -> Vec<Issue<'a>> {
+    let (mut all, mut given_advice) = (Issue::all(verdict, |_| true), BTreeSet::new());
+    for issue in &mut all {
+        let shown_step = issue.problems[0].step;
+        let mut reasons: Vec<String> = Vec::new();
+        if is_symptom(issue.kind()) {
+            let mut seen = Vec::new();
+            for step in issue.problems.iter().filter_map(|problem| problem.step) {
+                for reason in phases::reasons(verdict.results(), step) {
+                    if !seen.contains(&reason) {
+                        reasons.push(in_step(
+                            Some(step).filter(|_| Some(step) != shown_step),
+                            &reason,
+                        ));
+                        seen.push(reason);
+                    }
+                }
+            }
+        }
+        let reasons = reasons.into_iter().map(|reason| ("why", reason));
+        issue.facts.splice(..0, reasons);
+        if issue.kind().is_loss() && shown_step == Some(0) {
+            let differences = differences(cluster, verdict).into_iter();
+            issue.facts.extend(differences.map(|text| ("why", text)));
+        }
+        let advice =
+            advice(verdict, issue).filter(|_| issue.actions.is_empty() || issue.kind().is_loss());
+        issue
+            .actions
+            .extend(advice.filter(|text| given_advice.insert(text.clone())));
+    }
+    all
+}
+
+fn loses_at_start(verdict: &Verdict) -> bool {
+    let mut problems = verdict.problems.iter();
+    problems.any(|problem| problem.kind.is_loss() && problem.step == Some(0))
+}
+
+/// How the given logs differ. That is normal for running nodes, unless it causes a loss.
+fn differences(cluster: &LoadedCluster, verdict: &Verdict) -> Vec<String> {
+    let differences = cluster.inputs.inventory().differences().into_iter();
+    differences
+        .filter(|_| !cluster.copied_while_running || !verdict.is_lossless())
+        .map(|text| format!("before the start, {text}"))
+        .collect()
+}
+
+fn advice(verdict: &Verdict, issue: &Issue) -> Option<String> {
+    let diagnose = "`kraftsim diagnose` looks for a recovery procedure";
+    let steps = issue.problems.iter().filter_map(|problem| problem.step);
+    let (kind, step) = (issue.kind(), steps.min().unwrap_or(0) + 1);
+    let named = format!("step {step} ({})", phases::title(verdict, step - 1));
+    Some(match kind {
+        _ if kind.status() < Status::Unhealthy => return None,
+        Kind::Fault(finding) if finding.cause == Cause::UnsafeRestart => {
+            "do not restart any node before you have done that".to_owned()
+        }
+        Kind::Violation(_) => format!("{BACKUP} before any change; `--report FILE` shows the run"),
+        _ if step > 1 && kind.is_loss() => format!(
+            "do not take {named} unless you can do without what it loses; {BACKUP} before it"
+        ),
+        _ if step > 1 => {
+            format!("do not take {named} yet: remove the cause, and rehearse again")
+        }
+        _ => format!("{BACKUP} before any start; {diagnose}"),
+    })
+}
+
+/// The first step that cannot be undone by starting an earlier release.
+pub(super) fn rollback_advice(verdict: &Verdict, runs: &Runs) -> Option<String> {
+    let mut problems = verdict.problems.iter();
+    let (index, release) = problems.find_map(|problem| match problem.kind {
+        Kind::NoRollback(release) => Some((problem.step?, release)),
+        _ => None,
+    })?;
+    let mut tried = runs.first.phases[index].rollbacks().iter();
+    let obstacle = tried.find_map(|it| it.obstacle().filter(|_| it.release == release));
+    let obstacle = obstacle
+        .map(|text| format!(" ({text})"))
+        .unwrap_or_default();
+    let step = index + 1;
+    Some(format!(
+        "{BACKUP} before step {step}: after it, you cannot roll back to {release}{obstacle}"
+    ))
+}

@@ -1,0 +1,331 @@
+//! What both `rehearse` and `diagnose` say about a verdict: its status, its problems, and its limits.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use engine::judge::{Acceptance, RunResult};
+use invariants::known_failures::KnownFailure;
+use rehearse::entity_list;
+use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Verdict};
+use summary::{Block, Summary, Tone};
+
+use crate::output::join;
+use crate::problems::{impact, known_bug_steps};
+
+pub(in crate::command) const TO_DO: &str = "what to do";
+pub(in crate::command) const COUNTS_NOTE: &str =
+    "counts are possibilities, not probabilities: real timing differs";
+
+/// How many facts of an issue need no `--verbose`, unless it is a loss.
+const MAX_FACTS: usize = 5;
+
+/// Problems that an operator sees as one: the same problem in several steps, or all the symptoms of a cluster that does not work.
+pub(in crate::command) struct Issue<'a> {
+    /// The most severe comes first.
+    pub(in crate::command) problems: Vec<&'a Problem>,
+    pub(in crate::command) title: String,
+    /// Each with its label.
+    pub(in crate::command) facts: Vec<(&'static str, String)>,
+    pub(in crate::command) actions: Vec<String>,
+}
+
+/// Whether the problem shows that a step fails, and leaves the reason to the findings and responses of that step.
+pub(in crate::command) fn is_symptom(kind: &Kind) -> bool {
+    matches!(
+        kind,
+        Kind::NoController
+            | Kind::NoMetadataVersion
+            | Kind::RollStopped
+            | Kind::NodesDown(_)
+            | Kind::BrokersDown(_)
+            | Kind::NotCompared
+            | Kind::Refused
+            | Kind::Degraded(_)
+            | Kind::Unstable(_)
+    )
+}
+
+/// Sorts by status. Among warnings, an outage and an irreversible change come first.
+fn rank(problem: &Problem) -> impl Ord + use<> {
+    let (class, offline) = match &problem.kind {
+        Kind::Partitions(unavailable) => (1, unavailable.partitions().offline.count),
+        Kind::OfflineNow(_) | Kind::Outage(_) | Kind::DynamicQuorum { .. } => (1, 0),
+        Kind::OldBrokers { .. } | Kind::IgnoredProperty(_) | Kind::Leftover(_) => (2, 0),
+        Kind::Assumption(_) | Kind::FencedBrokers { offline: 0, .. } => (3, 0),
+        _ => (0, 0),
+    };
+    let status = problem.kind.status();
+    let within = (status == Status::Warning).then_some((class, Reverse(offline)));
+    (Reverse(status), within)
+}
+
+impl<'a> Issue<'a> {
+    /// Groups the selected problems, the most severe first. A violation is left out if a loss or a fault explains it.
+    pub(in crate::command) fn all(
+        verdict: &'a Verdict,
+        is_selected: impl Fn(&Kind) -> bool,
+    ) -> Vec<Self> {
+        let is_explained = verdict.has(|kind| kind.is_loss() || matches!(kind, Kind::Fault(_)));
+        let mut problems: Vec<&Problem> = verdict.problems.iter().collect();
+        problems.retain(|problem| match &problem.kind {
+            Kind::Violation(_) if is_explained => false,
+            Kind::Unmet(..) | Kind::NoRollback(_) | Kind::KnownBug(..) => false,
+            kind => is_selected(kind),
+        });
+        problems.sort_by_key(|problem| rank(problem));
+        let key = |problem: &Problem| {
+            let mut general = problem.clone();
+            (general.step, general.runs) = (None, None);
+            let title = || (general.kind.status(), general.headline(verdict.results()));
+            (!is_symptom(&problem.kind)).then(title)
+        };
+        let mut groups: Vec<Vec<&Problem>> = Vec::new();
+        for problem in problems {
+            match groups
+                .iter_mut()
+                .find(|group| key(group[0]) == key(problem))
+            {
+                Some(group) => group.push(problem),
+                None => groups.push(vec![problem]),
+            }
+        }
+        // An exit is best told by what it does to the cluster. Otherwise the verdict knows the root cause.
+        let is_lead = |problem: &&Problem| match verdict.worst() {
+            Some(Problem {
+                kind: Kind::Violation(violation),
+                ..
+            }) if violation.id == "EXIT-1" => is_symptom(&problem.kind),
+            Some(worst) => {
+                worst.kind.status() >= Status::Unhealthy && std::ptr::eq(worst, *problem)
+            }
+            None => false,
+        };
+        groups.sort_by_key(|group| !group.iter().any(is_lead));
+        let issues = groups.into_iter().map(|group| Issue::of(verdict, group));
+        issues.collect()
+    }
+
+    fn of(verdict: &Verdict, problems: Vec<&'a Problem>) -> Self {
+        let mut issue = Issue {
+            title: title(verdict, problems[0]),
+            facts: Vec::new(),
+            actions: Vec::new(),
+            problems: problems.clone(),
+        };
+        let (mut later_symptoms, mut seen) = (Vec::new(), BTreeSet::new());
+        for problem in &problems {
+            let step = problem.step.filter(|_| problem.step != problems[0].step);
+            for (label, fact) in facts(&problem.kind) {
+                if fact != issue.title && seen.insert(fact.clone()) {
+                    issue.facts.push((label, in_step(step, &fact)));
+                }
+            }
+            let remedy = problem.kind.remedy().or(advice(problem));
+            let remedy = remedy.filter(|remedy| !issue.actions.contains(remedy));
+            issue.actions.extend(remedy);
+            let title = title(verdict, problem);
+            if is_symptom(&problem.kind) && title != issue.title && seen.insert(title.clone()) {
+                later_symptoms.push(title);
+            }
+        }
+        let steps = problems
+            .iter()
+            .filter(|other| other.step != problems[0].step);
+        let steps: BTreeSet<usize> = steps.filter_map(|other| Some(other.step? + 1)).collect();
+        if !later_symptoms.is_empty() {
+            issue.facts.push(("also", later_symptoms.join("; ")));
+        } else if !steps.is_empty() {
+            let plural = if steps.len() == 1 { "" } else { "s" };
+            issue.title = format!("{} (and step{plural} {})", issue.title, join(steps, ", "));
+        }
+        issue
+    }
+
+    pub(in crate::command) fn kind(&self) -> &'a Kind {
+        &self.problems[0].kind
+    }
+
+    /// The blocks of the facts, and those of the actions.
+    pub(in crate::command) fn blocks(&self) -> [Vec<Block>; 2] {
+        let facts = self.facts.iter();
+        let mut facts: Vec<Block> = facts
+            .map(|(label, fact)| Block::step(*label, fact))
+            .collect();
+        if facts.len() > MAX_FACTS + 1 && !self.kind().is_loss() {
+            let rest = facts.split_off(MAX_FACTS);
+            facts.push(Block::step("and", format!("{} more", rest.len())));
+            facts.push(Block::details("the rest of long lists", rest));
+        }
+        let actions = self.actions.iter().map(|action| Block::step(TO_DO, action));
+        [facts, actions.collect()]
+    }
+
+    /// Whether it only describes a step that stops all nodes, as the user has requested.
+    pub(super) fn is_downtime(&self) -> bool {
+        self.kind().status() == Status::Passed && !matches!(self.kind(), Kind::DynamicQuorum { .. })
+    }
+
+    pub(in crate::command) fn summary(&self) -> Summary {
+        let (tone, label) = match self.kind().status() {
+            Status::Passed => (Tone::Strong, "note"),
+            status => (tone(status), status.name()),
+        };
+        Summary::new(tone, label, &self.title).with_all(self.blocks().concat())
+    }
+}
+
+pub(super) fn in_step(index: Option<usize>, text: &str) -> String {
+    index.map_or_else(
+        || text.to_owned(),
+        |index| format!("step {}: {text}", index + 1),
+    )
+}
+
+fn title(verdict: &Verdict, problem: &Problem) -> String {
+    let headline = problem.headline(verdict.results());
+    let step = problem.step.filter(|_| !verdict.plan.steps.is_empty());
+    match &problem.kind {
+        kind @ (Kind::Loss { .. } | Kind::Messages(_)) if kind.status() == Status::Failed => {
+            match problem.step {
+                Some(index @ 1..) => format!("step {} causes a {headline}", index + 1),
+                _ => format!("a start causes a {headline}"),
+            }
+        }
+        Kind::Messages(_) | Kind::Refused | Kind::RollStopped => in_step(step, &headline),
+        Kind::Partitions(_) if step.is_none() => {
+            "partitions are unavailable after a start".to_owned()
+        }
+        Kind::Violation(violation) => impact(violation.id).1.to_owned(),
+        Kind::Assumption(_) => problem.kind.details().concat(),
+        _ => headline,
+    }
+}
+
+fn facts(kind: &Kind) -> Vec<(&'static str, String)> {
+    let label = match kind {
+        Kind::Loss { missing, ranges } => {
+            let entities = missing.first().map(|_| ("lost", entity_list(missing)));
+            let ranges = ranges.iter().map(|range| ("metadata", range.to_string()));
+            return entities.into_iter().chain(ranges).collect();
+        }
+        Kind::Violation(violation) => {
+            let check = format!("`kraftsim explain {}`", violation.id);
+            return vec![("event", violation.message()), ("check", check)];
+        }
+        Kind::Messages(_) | Kind::Partitions(_) => "which",
+        Kind::DynamicQuorum { .. } | Kind::RemovedConfigs(_) | Kind::OverriddenConfigs { .. } => {
+            "effect"
+        }
+        _ => "why",
+    };
+    let details = kind.details().into_iter();
+    details.map(|text| (label, text)).collect()
+}
+
+/// What to do about a warning that has no remedy of its own, and whose details give none.
+fn advice(problem: &Problem) -> Option<String> {
+    let text = match &problem.kind {
+        kind if kind.status() == Status::Passed => return None,
+        Kind::Partitions(unavailable) if !unavailable.is_lasting() => {
+            "first give these partitions more in-sync replicas (kafka-reassign-partitions.sh), or plan for the outage"
+        }
+        Kind::Partitions(_) | Kind::OfflineNow(_) => {
+            "find the brokers with their replicas (kafka-topics.sh --describe), and bring them back"
+        }
+        Kind::Outage(_) => "run at least three voters, or plan for the outage",
+        Kind::OldBrokers { .. } => {
+            "upgrade the brokers first; `--roll-brokers RELEASE` rehearses that"
+        }
+        Kind::IgnoredProperty(_) => "remove it from server.properties",
+        Kind::UnknownLogs(_) => "keep a copy of the directories of these nodes before any start",
+        Kind::Interrupted => "run the command again, and let it finish",
+        _ => return None,
+    };
+    Some(text.to_owned())
+}
+
+pub(in crate::command) fn tone(status: Status) -> Tone {
+    match status {
+        Status::Passed => Tone::Good,
+        Status::Warning | Status::Incomplete => Tone::Warning,
+        _ => Tone::Bad,
+    }
+}
+
+/// The first line. A run with an accepted known bug has not passed, although its status says so.
+pub(in crate::command) fn headline(verdict: &Verdict, text: String) -> Summary {
+    match (verdict.status(), verdict.result()) {
+        (Status::Passed, Some(RunResult::KnownBug)) => {
+            Summary::new(Tone::Warning, "known bug (accepted)", text)
+        }
+        (status, _) => Summary::new(tone(status), status.name(), text),
+    }
+}
+
+/// The known bugs behind the violations and the exits that are not accepted, each with its sentence and its workaround.
+pub(in crate::command) fn known_causes(verdict: &Verdict) -> Vec<Block> {
+    let bugs = verdict.known_bugs();
+    let failing = bugs.iter().filter(|(_, state)| !state.is_accepted());
+    let mut names: BTreeSet<&str> = failing.map(|(name, _)| name).collect();
+    // As for violations, an injected bug or real jars can imitate a finding.
+    let is_stock = verdict.plan.bug_overrides().with.is_empty();
+    for run in verdict
+        .results()
+        .groups()
+        .iter()
+        .map(|group| &group.example)
+    {
+        let mut nodes = run.phases.iter().flat_map(|phase| phase.nodes.values());
+        if !is_stock || nodes.any(|node| node.release.runs_on_jars()) {
+            continue;
+        }
+        for exit in &run.check_summary.process_exits {
+            let (at, breach) = (exit.violation.at, &exit.violation.breach);
+            let held = run.check_summary.preconditions_at(at, breach.exit_reason());
+            let row = KnownFailure::observed(breach.symptom(), breach.exit_reason(), &held);
+            names.extend(row.and_then(|row| Some(row.finding?.0)));
+        }
+    }
+    names.into_iter().flat_map(known_bug_steps).collect()
+}
+
+pub(in crate::command) fn accepted_bugs(verdict: &Verdict) -> Vec<Summary> {
+    let bugs = verdict.known_bugs();
+    let accepted = bugs.iter();
+    let accepted = accepted.filter(|(_, state)| *state == Acceptance::ByDefault);
+    let to_fail = "rehearse with `--require no-known-bug`";
+    let summary = |(name, _): (&str, _)| {
+        let title = format!("{name} occurs, and is accepted by default");
+        Summary::new(Tone::Warning, "known bug", title)
+            .with_all(known_bug_steps(name))
+            .with(Block::step("to fail", to_fail))
+    };
+    accepted.map(summary).collect()
+}
+
+/// What the files record, how they were read, and what was not checked.
+pub(in crate::command) fn limits(verdict: &Verdict) -> Vec<Block> {
+    let (mut shown, mut general) = (Vec::new(), Vec::new());
+    let mut add = |is_shown: bool, label: &str, text: String| {
+        let list = if is_shown { &mut shown } else { &mut general };
+        list.push(Block::step(label, text));
+    };
+    let labels = ["recorded", "compared"];
+    for (label, answer) in labels.into_iter().zip(verdict.observations()) {
+        add(answer.status > Status::Passed, label, answer.text);
+    }
+    for note in verdict.notes.iter().chain(&verdict.minor_notes) {
+        add(verdict.notes.contains(note), "note", note.clone());
+    }
+    for part in &verdict.not_checked {
+        add(!part.is_general(), "not checked", part.to_string());
+    }
+    for problem in verdict.problems.iter().filter(|it| it.kind.is_violation()) {
+        add(false, "violation", problem.kind.details().concat());
+    }
+    if verdict.results().count() > 1 {
+        add(false, "note", COUNTS_NOTE.to_owned());
+    }
+    shown.push(Block::details("general notes", general));
+    shown
+}

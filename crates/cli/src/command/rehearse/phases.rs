@@ -1,0 +1,216 @@
+//! What the runs show about each phase of a rehearsal. Phase 0 is the first start, which is printed as step 1.
+
+use std::collections::BTreeMap;
+
+use engine::observer::ResponseCode;
+use records::NodeId;
+use rehearse::diagnose::deduplicate;
+use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, run_noun};
+use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, Rollback, RunResults, Runs};
+use summary::{Block, Cell, Summary, Table, Tone};
+
+use super::descriptions;
+use super::issues::{COUNTS_NOTE, tone};
+use crate::output::join;
+
+/// The problems of a phase, the most severe first. One without a step is attributed to the first start.
+pub(super) fn problems<'a>(
+    verdict: &'a Verdict,
+    index: usize,
+) -> impl Iterator<Item = &'a Problem> {
+    let problems = verdict.problems.iter();
+    problems.filter(move |problem| problem.step.unwrap_or(0) == index)
+}
+
+/// The step, after the roll of the brokers that the simulator inserts if the user has omitted it.
+pub(super) fn title(verdict: &Verdict, index: usize) -> String {
+    let step = index.checked_sub(1).map(|step| &verdict.plan.steps[step]);
+    let implied_roll = verdict.results().groups().iter().find_map(|group| {
+        let audit = &group.example.phases[index].audit;
+        let mut ids: Vec<NodeId> = audit.old_brokers.iter().map(|broker| broker.id).collect();
+        ids.sort_unstable();
+        let (brokers, release) = (named_brokers(&ids), audit.brokers.implied_roll?);
+        Some(format!("roll {brokers} to {release} (implied), then "))
+    });
+    implied_roll.unwrap_or_default() + &descriptions::phase(verdict.plan, step)
+}
+
+pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
+    let count = verdict.results().active.len();
+    let has_rollbacks = (0..count).any(|index| !rollbacks(verdict, runs, index).is_empty());
+    let columns = 4 + usize::from(has_rollbacks);
+    let row = |index: usize| {
+        // Only a fault of the input is known to belong to the first start.
+        let own = problems(verdict, index).filter(|it| {
+            it.step.is_some()
+                || count == 1
+                || it.kind.status() >= Status::Unhealthy && !it.kind.is_violation()
+        });
+        let result = match own.map(|it| (it.kind.is_loss(), it.kind.status())).next() {
+            Some((true, Status::Failed)) => Cell::new(Tone::Bad, "LOSS"),
+            Some((_, status)) if status > Status::Passed => Cell::new(tone(status), status.name()),
+            _ if verdict.has(|kind| matches!(kind, ProblemKind::Violation(_))) => {
+                "see above".into()
+            }
+            _ => Cell::new(Tone::Good, "ok"),
+        };
+        let active = verdict.results().active[index].keys();
+        let active = join(
+            active.map(|id| id.map_or("none".to_owned(), |id| id.to_string())),
+            " or ",
+        );
+        let tried = rollbacks(verdict, runs, index);
+        let possible = tried.iter().filter(|it| it.obstacle().is_none());
+        let rollback = match join(possible.map(|it| it.release), ", ") {
+            releases if releases.is_empty() && !tried.is_empty() => {
+                Cell::new(Tone::Warning, "impossible")
+            }
+            releases => releases.into(),
+        };
+        let (number, step) = (format!("{}.", index + 1), title(verdict, index));
+        [number.into(), step.into(), result, active.into(), rollback]
+            .into_iter()
+            .take(columns)
+    };
+    let headings = ["", "step", "result", "active node", "rollback to"].into_iter();
+    Table::new(headings.take(columns), (0..count).map(row))
+}
+
+/// The rollbacks that were tried after a phase. If a container without a volume is replaced, the real node loses what the model keeps.
+fn rollbacks<'a>(verdict: &Verdict, runs: &'a Runs, index: usize) -> &'a [Rollback] {
+    if verdict.has(|kind| matches!(kind, ProblemKind::NoVolume { is_replaced, .. } if *is_replaced))
+    {
+        return &[];
+    }
+    runs.first.phases[index].rollbacks()
+}
+
+pub(super) fn details(verdict: &Verdict, runs: &Runs) -> Block {
+    let section = |index: usize| {
+        let active = describe_active(verdict.results(), index);
+        Summary::section(format!(
+            "{}. {}: {active}",
+            index + 1,
+            title(verdict, index)
+        ))
+        .with_all(lines(verdict, runs, index).into_iter().map(Block::text))
+    };
+    let sections = (0..verdict.results().active.len()).map(section);
+    // A section without blocks would be left out.
+    Block::details(
+        "each step",
+        sections.map(|section| match &section.blocks[..] {
+            [] => Block::text(section.headline),
+            _ => section.into(),
+        }),
+    )
+}
+
+/// Everything about a phase: how the quorum changes, what goes wrong, and which rollbacks work.
+pub(super) fn lines(verdict: &Verdict, runs: &Runs, index: usize) -> Vec<String> {
+    let example = verdict.results().groups().first();
+    let changes = example
+        .map(|group| &group.example.phases)
+        .and_then(|phases| {
+            descriptions::quorum_changes(phases[..index].last(), phases[index].facts.as_ref()?)
+        });
+    let mut lines = Vec::from_iter(changes);
+    lines.extend(reasons(verdict.results(), index));
+    let own = problems(verdict, index).filter(|problem| problem.step.is_some());
+    for line in own.flat_map(|problem| problem.kind.details()) {
+        if !lines.contains(&line) {
+            lines.push(line);
+        }
+    }
+    lines.extend(
+        rollbacks(verdict, runs, index)
+            .iter()
+            .map(|it| match it.obstacle() {
+                None => format!("can roll back to {}", it.release),
+                Some(reason) => format!("cannot roll back to {}: {reason}", it.release),
+            }),
+    );
+    lines
+}
+
+/// The findings and error responses of a phase, each with its number of runs unless all have it.
+pub(super) fn reasons(results: &RunResults, index: usize) -> Vec<String> {
+    let mut counts: Vec<(String, usize)> = Vec::new();
+    for group in results.groups() {
+        for reason in reasons_of_run(&group.example.phases[index]) {
+            match counts.iter_mut().find(|(known, _)| *known == reason) {
+                Some((_, count)) => *count += group.runs.len(),
+                None => counts.push((reason, group.runs.len())),
+            }
+        }
+    }
+    let (total, unit) = (results.count(), run_noun(results));
+    let describe = |(reason, count)| match count {
+        count if count < total => format!("{reason} ({count} of {total} {unit})"),
+        _ => reason,
+    };
+    counts.into_iter().map(describe).collect()
+}
+
+fn reasons_of_run(phase: &PhaseOutcome) -> impl Iterator<Item = String> {
+    let responses = phase.answers.iter().zip(&phase.codes);
+    let errors = responses.filter_map(|((command, response), code)| match *code {
+        ResponseCode::NONE => None,
+        ResponseCode::DISCONNECTED => Some(format!(
+            "`{command}` got {response}; it may or may not have been applied"
+        )),
+        _ => Some(format!("`{command}` is refused: {response}")),
+    });
+    let findings = deduplicate(&phase.findings).into_iter();
+    let stop = phase.stopped_after.map(|id| {
+        format!("the roll stops after node {id}: it does not run, it stays fenced, or no controller is active")
+    });
+    errors.chain(findings.map(|it| it.to_string())).chain(stop)
+}
+
+fn describe_active(results: &RunResults, index: usize) -> String {
+    let name =
+        |id: Option<NodeId>| id.map_or("no controller".to_owned(), |id| format!("node {id}"));
+    let mut counts = Vec::from_iter(&results.active[index]);
+    counts.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
+    match counts.as_slice() {
+        [] => String::new(),
+        [(id, _)] => format!("{} is active", name(**id)),
+        [(id, count), others @ ..] => {
+            let others = others
+                .iter()
+                .map(|(id, count)| format!("{} in {count}", name(**id)));
+            let (total, unit, others) = (results.count(), run_noun(results), join(others, ", "));
+            format!(
+                "{} is active in {count} of {total} {unit}, {others}",
+                name(**id)
+            )
+        }
+    }
+}
+
+/// If the runs end in several ways, each of these with its count and a way to reproduce it.
+pub(super) fn outcomes(results: &RunResults) -> Vec<Block> {
+    let mut kinds: BTreeMap<&str, (usize, &Rehearsal)> = BTreeMap::new();
+    for group in results.groups() {
+        let ending = match group.example.phases.last().map(|phase| phase.verdict) {
+            _ if group.example.has_losses() => "records are lost",
+            Some(PhaseVerdict::Active) => "a controller is active at the end",
+            Some(PhaseVerdict::Exited) => "every process exits",
+            _ => "no controller is active at the end",
+        };
+        kinds.entry(ending).or_insert((0, &group.example)).0 += group.runs.len();
+    }
+    if kinds.len() < 2 {
+        return Vec::new();
+    }
+    let steps = kinds.into_iter().map(|(ending, (count, run))| {
+        let example = match run.crash {
+            None => format!("`--seed {} --seeds 1`", run.seed),
+            Some(point) => format!("killed {}", descriptions::crash_point(point)),
+        };
+        let label = format!("{count} of {}", results.count());
+        Block::step(label, format!("{ending}, such as {example}"))
+    });
+    steps.chain([Block::step("note", COUNTS_NOTE)]).collect()
+}
