@@ -30,12 +30,18 @@ impl LastError {
             _ => None,
         };
         if let Some(error) = first_error(payload) {
-            let is_about_leader = matches!(
-                raft_response,
-                Some(
-                    Vote(_) | BeginQuorumEpoch(_) | EndQuorumEpoch(_) | Fetch(_) | FetchSnapshot(_)
-                )
-            );
+            let is_about_leader = [Errors::NOT_LEADER_OR_FOLLOWER, Errors::FENCED_LEADER_EPOCH]
+                .contains(&error)
+                || matches!(
+                    raft_response,
+                    Some(
+                        Vote(_)
+                            | BeginQuorumEpoch(_)
+                            | EndQuorumEpoch(_)
+                            | Fetch(_)
+                            | FetchSnapshot(_)
+                    )
+                );
             *last = Some(LastError {
                 at,
                 from,
@@ -49,7 +55,8 @@ impl LastError {
             // Only one node accepts a request for the leader, so its success supersedes the errors of all others.
             let is_same_request = last.response == Some(payload.kind())
                 && (last.from == from || !last.is_about_leader);
-            is_same_request || last.is_about_leader && matches!(raft_response, Some(Fetch(_)))
+            let follows_or_leads = matches!(raft_response, Some(Fetch(_) | BeginQuorumEpoch(_)));
+            is_same_request || last.is_about_leader && follows_or_leads
         });
     }
 

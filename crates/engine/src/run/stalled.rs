@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use raft::Role;
+use raft::message::Errors;
 use records::NodeId;
 use scenario::Condition;
 use world::{LastError, Machine};
@@ -36,8 +38,14 @@ impl Run {
     /// The node that keeps a condition from holding, if it has an outstanding error. While no controller is active, that is any node.
     pub fn stalled_node(&self, condition: &Condition) -> Option<StalledNode> {
         let stalled = |machine: &Machine| {
-            let (node, last_error) = (machine.process()?.id(), machine.last_error()?);
-            Some(StalledNode { node, last_error })
+            let (node, last_error) = (machine.process()?, machine.last_error()?);
+            // A leader does not fetch, so no success supersedes the errors of its search for a leader.
+            let is_obsolete =
+                node.role() == Role::Leader && last_error.error == Errors::NOT_LEADER_OR_FOLLOWER;
+            (!is_obsolete).then_some(StalledNode {
+                node: node.id(),
+                last_error,
+            })
         };
         match self.subject_of(condition) {
             Some(id) => stalled(self.machine(id)?),

@@ -57,7 +57,8 @@ fn a_failed_wait_names_the_last_error_but_its_transcript_does_not() {
 fn an_error_that_is_obsolete_or_unrelated_is_not_named() {
     let healthy = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
     for text in [
-        format!("{healthy}run until down all within 1s\n"),
+        format!("{healthy}run until down 1 within 1s\n"),
+        format!("{healthy}run until down 2 within 1s\n"),
         format!("{FOREIGN_NODE}run until active\nrun until down 1 within 1s\n"),
     ] {
         let result = result(&with_scenario(&text), "--trace");
