@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::describe::escape_unprintable;
+use engine::observer::JournalEvent;
 use engine::playback::inspect;
 use engine::run::Run;
 use records::NodeId;
@@ -14,24 +15,8 @@ use super::replay::Replay;
 
 /// The lines of the detail panel. Here and below, `stop` is an index into [`Replay::stops`].
 pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
+    // The result and the violations come first, because the panel may be too small for the rest.
     let mut lines = Vec::new();
-    if replay.begins_command(stop) {
-        lines.extend(preceding_comments(replay, stop));
-        lines.push(format!("> {}", replay.command_text(stop)));
-    }
-    lines.extend(
-        replay
-            .entries(stop)
-            .iter()
-            .map(|entry| replay.describe(entry)),
-    );
-    lines.extend(added_state_lines(replay, stop));
-    // Omit the output of a command that advances time, because it only repeats the events.
-    let advances_time = matches!(replay.statement(stop).command.value, Command::Timing(_));
-    if replay.ends_command(stop) && !advances_time {
-        let printed = &replay.history.outcome().printed[replay.stops()[stop].statement];
-        lines.extend(printed.iter().map(|line| format!("| {line}")));
-    }
     if stop + 1 == replay.stops().len() {
         let verdict = format!("Result: {}", replay.judgement);
         lines.extend(
@@ -39,6 +24,23 @@ pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
                 .lines()
                 .map(|line| escape_unprintable(line).into_owned()),
         );
+    }
+    let (violations, events): (Vec<_>, Vec<_>) = replay
+        .entries(stop)
+        .iter()
+        .partition(|entry| matches!(entry.what, JournalEvent::Violation(_)));
+    lines.extend(violations.iter().map(|entry| replay.describe(entry)));
+    if replay.begins_command(stop) {
+        lines.extend(preceding_comments(replay, stop));
+        lines.push(format!("> {}", replay.command_text(stop)));
+    }
+    lines.extend(events.iter().map(|entry| replay.describe(entry)));
+    lines.extend(added_state_lines(replay, stop));
+    // Omit the output of a command that advances time, because it only repeats the events.
+    let advances_time = matches!(replay.statement(stop).command.value, Command::Timing(_));
+    if replay.ends_command(stop) && !advances_time {
+        let printed = &replay.history.outcome().printed[replay.stops()[stop].statement];
+        lines.extend(printed.iter().map(|line| format!("| {line}")));
     }
     lines
 }

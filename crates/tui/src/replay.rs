@@ -12,6 +12,7 @@ use scenario::command::Command;
 use scenario::document::Statement;
 use scenario::{LineColumn, Problem, Scenario, parse, without_secrets};
 use search::ScenarioInputs;
+use world::TraceEvent;
 
 use super::lanes::Lanes;
 
@@ -131,10 +132,15 @@ impl Replay {
     pub(super) fn headline(&self, stop: usize) -> (Option<NodeId>, String) {
         let entries = self.entries(stop);
         // Reverse, so that the first of several equally important entries wins: `max_by_key` returns the last.
-        let top_entry = entries.iter().rev().max_by_key(|entry| importance(entry));
+        let top_entry = entries
+            .iter()
+            .rev()
+            .max_by_key(|entry| (importance(entry), is_error(entry)));
         let command = &self.statement(stop).command.value;
         let mut text = match top_entry {
-            Some(entry) if matches!(command, Command::Timing(_)) => self.describe(entry),
+            Some(entry) if matches!(command, Command::Timing(_)) => {
+                short_message(entry).unwrap_or_else(|| self.describe(entry))
+            }
             _ => self.command_text(stop),
         };
         if entries.len() > 1 && matches!(command, Command::Timing(_)) {
@@ -154,10 +160,27 @@ impl Replay {
     }
 }
 
+/// A message without its node, which the lanes mark, so that its content fits beside them.
+fn short_message(entry: &JournalEntry) -> Option<String> {
+    let detail = entry.detail_text()?;
+    match entry.what.as_trace()? {
+        TraceEvent::Sent { to, kind, .. } => Some(format!("{kind} to {to}: {detail}")),
+        TraceEvent::Arrived { from, kind } => Some(format!("{kind} from {from}: {detail}")),
+        TraceEvent::Lost { .. } | TraceEvent::Disk { .. } => None,
+    }
+}
+
+fn is_error(entry: &JournalEntry) -> bool {
+    entry
+        .message_summary()
+        .is_some_and(|summary| summary.error().is_some())
+}
+
 fn importance(entry: &JournalEntry) -> u8 {
     match (&entry.what, entry.what.importance()) {
         (JournalEvent::Violation(_), _) => 3,
         (_, Importance::Headline) => 2,
+        _ if entry.is_restart_or_fencing() => 2,
         (event, _) if event.as_trace().is_some() => 0,
         (_, Importance::Detail) => 1,
     }

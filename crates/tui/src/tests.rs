@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use engine::playback::{Options, run};
-use expect_test::expect;
+use expect_test::{expect, expect_file};
 use files::scenarios::ScenarioText;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -314,4 +314,43 @@ fn a_failed_save_is_explained_in_full() {
     assert!(screen(&stepper, 80, 24).contains("type a file name"));
     stepper.message = "a long error ".repeat(12) + "END";
     assert!(screen(&stepper, 80, 24).contains("END"));
+}
+
+#[test]
+fn a_passed_run_shows_fencing_restarts_and_its_result() {
+    let text = "version 3\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\nrun until stable\ncrash 11\n\
+                run until stable\nrestart 12\nrun until stable\n";
+    let mut stepper = stepper(text);
+    submit(&mut stepper, 'u', "down 11 and fenced 11");
+    let fenced = screen(&stepper, 80, 24);
+    assert!(fenced.contains("broker 11 is fenced"), "{fenced}");
+    let replay = &stepper.replay;
+    let mut details = (0..replay.stops().len()).flat_map(|stop| replay.entries(stop));
+    assert!(details.any(|entry| replay.describe(entry).starts_with("node 12 restarts on ")));
+    press(&mut stepper, KeyCode::End);
+    expect_file!["snapshots/passed.txt"].assert_eq(&(fenced + &screen(&stepper, 80, 24)));
+}
+
+#[test]
+fn a_failed_run_shows_error_codes_and_its_result() {
+    let text = "version 3\ncontrollers 1 2 3\nformat 1 2\nformat 3 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart all\n\
+                run until stable within 5s\n";
+    let mut stepper = stepper(text);
+    press(&mut stepper, KeyCode::Char('m'));
+    press(&mut stepper, KeyCode::End);
+    let last = screen(&stepper, 80, 24);
+    assert!(last.contains("INCONSISTENT_CLUSTER_ID"), "{last}");
+    expect_file!["snapshots/failed.txt"].assert_eq(&last);
+}
+
+#[test]
+fn a_violation_is_the_first_line_of_its_event() {
+    let mut stepper = open_scenario("museum/KAFKA-20839.scenario");
+    press(&mut stepper, KeyCode::Char('v'));
+    let violation = &stepper.replay.history.outcome().violations[0];
+    let lines = super::changes::detail_lines(&stepper.replay, stepper.cursor);
+    assert_eq!(
+        lines[0],
+        format!("VIOLATION of {}: {}", violation.id, violation.message())
+    );
 }

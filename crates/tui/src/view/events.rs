@@ -29,7 +29,11 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     stops.push(stepper.cursor);
     stops.extend(after.into_iter().take(rows - 1 - rows_above));
     let mut table = vec![heading(stepper, lanes.clone())];
-    table.extend(stops.iter().map(|stop| row(stepper, *stop, lanes.clone())));
+    table.extend(
+        stops
+            .iter()
+            .map(|stop| row(stepper, *stop, lanes.clone(), area.width.into())),
+    );
     frame.render_widget(Paragraph::new(table), area);
 }
 
@@ -57,7 +61,7 @@ fn heading(stepper: &Stepper, lanes: Range<usize>) -> Line<'static> {
 }
 
 /// The row of one stop, a point at which the debugger can pause. `lanes` is the range of node indexes that fit on the screen.
-fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
+fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>, width: usize) -> Line<'static> {
     let replay = &stepper.replay;
     let (node, text) = replay.headline(stop);
     let marker = if stop == stepper.cursor { '>' } else { ' ' };
@@ -71,7 +75,8 @@ fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
         let cell = format!("{dot}{state}");
         spans.push(Span::styled(format!("{cell:<LANE_WIDTH$}"), colour(&state)));
     }
-    let text = Span::raw(text);
+    let room = width.saturating_sub(TIME_WIDTH + lanes.len() * LANE_WIDTH);
+    let text = Span::raw(shortened(text, room));
     spans.push(if replay.has_violation(stop) {
         text.red().bold()
     } else {
@@ -83,6 +88,17 @@ fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
     } else {
         line
     }
+}
+
+/// Marks a cut, so that half an offset is not read as a whole one. The panel below has the full text.
+fn shortened(text: String, width: usize) -> String {
+    if text.chars().count() <= width {
+        return text;
+    }
+    text.chars()
+        .take(width.saturating_sub(1))
+        .chain(['…'])
+        .collect()
 }
 
 fn colour(node_state: &str) -> Style {
