@@ -63,16 +63,17 @@ const START = "version 3\ncontrollers 1 2 3\nset 1 controller.quorum.election.ti
 test("a single run has its own heading, and a change of a disk is among its causes", async (t) => {
   const wipe = "isolate 3\nset-credential alice SCRAM-SHA-256\nrun until response NONE within 10s\ncrash 2\nformat 2 again\ncrash 1\nheal\nstart 2\n";
   const page = await opened(t, reportOf(`${START}${wipe}run until writable within 30s\n`));
-  assert.match(await page.innerText("#result h1"), /^✗ Failed\s*given\.scenario$/);
+  assert.match(await page.innerText("#result.failed h1"), /^failed:.*given\.scenario/);
   assert.match(await page.innerText("#summary"), /^✗ failed/);
   assert.match(await page.innerText(".why"), /crash 2[\s\S]*node 2's disk is changed from outside[\s\S]*node 2 is formatted[\s\S]*crash 1/);
 });
 
 test("a run that passed warns of a safety check that stopped, and of nothing else", async (t) => {
+  const headOf = async (one) => (await one.locator("#result, header").allInnerTexts()).join("\n");
   const complete = await opened(t, reportOf(START));
-  assert.doesNotMatch(await complete.innerText("header"), /not checked|warning/);
+  assert.doesNotMatch(await headOf(complete), /not checked|warning/);
   const page = await opened(t, reportOf(`${START}crash all\nremove 1:__cluster_metadata-0\nremove 2:__cluster_metadata-0\nremove 3:__cluster_metadata-0\nstart all\nrun 5s\n`));
-  assert.match(await page.innerText("header"), /a safety check stopped.*LOG-1\/changed-files/);
+  assert.match(await headOf(page), /a safety check stopped.*LOG-1\/changed-files/is);
   assert.ok(await page.isHidden("#unchecked"));
 });
 
@@ -88,11 +89,11 @@ test("the times of many seeds are drawn", async (t) => {
 });
 
 test("a hazard opens its run", async (t) => {
-  const page = await opened(t, "hazards.html"), link = page.locator("#result a").first();
-  const [name] = (await link.innerText()).split(":");
-  assert.ok(!(await page.innerText("#title")).includes(name));
+  const page = await opened(t, "hazards.html"), link = page.locator("#result a:not([href='#run=0']):visible").first();
+  const number = (await link.getAttribute("href")).split("=")[1];
+  assert.equal(await page.inputValue("#run"), "0");
   await link.click();
-  await page.locator("#title", { hasText: name }).waitFor();
+  await page.waitForFunction((wanted) => by("run").value === wanted && by("title").getBoundingClientRect().top < innerHeight, number);
 });
 
 test("the decision that differs between releases is marked", async (t) => {

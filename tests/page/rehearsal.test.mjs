@@ -7,8 +7,8 @@ import { opened } from "./chromium.mjs";
 test("a failed rehearsal has its verdict on top, and no tick", async (t) => {
   const ticks = async (page) => (await page.locator(".good, .passed").count()) + (await page.innerText("body")).split("✓").length - 1;
   const page = await opened(t, "rehearsal.html");
-  assert.match(await page.innerText("body"), /^✗ Failed/);
-  assert.match(await page.title(), /^✗ Failed/);
+  const headline = await page.innerText("body > #result.failed:first-child > h1");
+  assert.ok((await page.title()).startsWith(headline), headline);
   assert.match(await page.innerText("#omissions"), /masked/);
   assert.equal(await ticks(page), 0);
   assert.notEqual(await ticks(await opened(t, "state-4.html")), 0);

@@ -125,7 +125,7 @@ const BROKERS = "version 3\ncontrollers 1 2 3\nbrokers 11 12\nformat all\nstart 
 
 test("a dense timeline hides routine arrows until one zooms in, and says so", async (t) => {
   const page = await opened(t, reportOf(`${BROKERS}run 3min\n`));
-  const hasHint = async () => (await drawnTexts(page)).some(({ text }) => /hidden: zoom in/.test(text));
+  const hasHint = () => page.isVisible("#dense");
   // Only heartbeats and other requests to the controller are dotted.
   const dottedCount = () => page.evaluate(() => /<path d="([^"]*)"[^>]*stroke-dasharray="2 2"/.exec(timeline.picture(selected))?.[1].split("M").length ?? 0);
   const showEnd = (share) => page.evaluate((one) => { timeline.whole(); zoom(one, timeline.axis.length); }, share);

@@ -63,6 +63,8 @@ function rescale() {
 function drawTimeline() {
   timeline.draw(selected);
   beside?.drawLike(timeline, Math.min(beside.axis.at(timeline.axis.of(selected)), beside.run.events.length - 1));
+  // The note keeps its room, so that the timeline does not move while the reader zooms.
+  by("dense").style.visibility = timeline.hiddenCount || beside?.hiddenCount ? "visible" : "hidden";
 }
 
 // Opens an event of another run. The two runs change their places.

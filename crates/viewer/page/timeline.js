@@ -104,23 +104,18 @@ class Timeline {
   picture(selected) {
     const painter = new SvgPainter(new CanvasPainter(document.createElement("canvas"), 1));
     this.paint(painter, selected);
-    return painter.picture(this.width, this.height(), ink("ground"));
+    if (this.hiddenCount) painter.text(by("dense").textContent, LABEL, this.height() + 12, ink("soft"));
+    return painter.picture(this.width, this.height() + (this.hiddenCount ? 16 : 0), ink("ground"));
   }
 
   paint(painter, selected) {
     this.paintChapter(painter, selected);
     this.paintPhases(painter, selected);
     this.paintBands(painter);
-    const hiddenCount = this.paintMessages(painter, selected);
+    this.hiddenCount = this.paintMessages(painter, selected);
     this.paintReleases(painter);
     this.paintMarks(painter, selected);
     this.paintNames(painter, selected);
-    if (hiddenCount) this.paintHint(painter, hiddenCount);
-  }
-
-  paintHint(painter, count) {
-    const texts = [`${count} fetches and heartbeats without an error are hidden: zoom in to see them`, "Routine arrows are hidden: zoom in"];
-    this.tag(painter, texts.find((text) => painter.width(text) < this.width - LABEL - 8) ?? texts[1], LABEL, this.height() - 15, this.width, ink("soft"));
   }
 
   // The current step of the story has another ground.

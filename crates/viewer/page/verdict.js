@@ -102,7 +102,8 @@ function showVerdict(run, go) {
   document.title = `${by("result")?.querySelector("h1").textContent ?? title} – kraftsim`;
   const isOther = run.request && !run.violations.length;
   // The scenario of a rehearsal expects nothing, so it "holds" even if every node is down.
-  const example = run.request ? "A changed run, which the result above does not cover" : "One of the runs behind the result above";
+  const outcome = run.violations.length ? "it has a violation" : run.failures.length ? "a line of it fails" : "it violates no invariant";
+  const example = `${run.request ? "A changed run, which the result above does not cover" : "One of the runs behind the result above"}: ${outcome}`;
   const isExample = by("result") && (run.request || !("onlyRun" in by("result").dataset));
   const verdict = isExample ? example : element("strong", ...resultLabel(run));
   by("summary").replaceChildren(verdict, ` · ${run.events.length} listed events in ${seconds(run.simulated)} · hash `, element("code", run.hash));
