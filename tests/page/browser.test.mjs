@@ -89,7 +89,8 @@ test("the times of many seeds are drawn", async (t) => {
 });
 
 test("a hazard opens its run", async (t) => {
-  const page = await opened(t, "hazards.html"), link = page.locator("#result a:not([href='#run=0']):visible").first();
+  const page = await opened(t, "hazards.html"), link = page.locator("#result a:not([href='#run=0'])").first();
+  await page.evaluate(() => { for (const one of document.querySelectorAll("#result details")) one.open = true; });
   const number = (await link.getAttribute("href")).split("=")[1];
   assert.equal(await page.inputValue("#run"), "0");
   await link.click();

@@ -59,7 +59,7 @@ fn an_error_that_is_obsolete_or_unrelated_is_not_named() {
     for text in [
         format!("{healthy}run until down 1 within 1s\n"),
         format!("{healthy}run until down 2 within 1s\n"),
-        format!("{FOREIGN_NODE}run until active\nrun until down 1 within 1s\n"),
+        format!("{FOREIGN_NODE}run until active within 10s\nrun until down 2 within 1s\n"),
     ] {
         let result = result(&with_scenario(&text), "--trace");
         assert_eq!(result["passed"], false);
