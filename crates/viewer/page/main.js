@@ -349,6 +349,8 @@ async function follow(asked, compared) {
 }
 
 async function begin() {
+  // A wide table scrolls, also with the keyboard.
+  for (const one of document.querySelectorAll("#result table")) one.tabIndex = 0;
   // The report of a rehearsal can consist of its verdict alone.
   if (!ABOUT.runs.length && by("result")) return;
   by("keys").querySelector("dl").append(...KEYS.flatMap(([key, what]) => [element("dt", key), element("dd", what)]));
