@@ -145,7 +145,7 @@ fn merged_shards_and_the_html_report_match_an_unsharded_run() {
     let (label, _) = unsharded_output.split_once(": ").unwrap();
     let rollback = unsharded_output
         .lines()
-        .find(|line| line.contains(" roll back "));
+        .find(|line| line.contains("roll back"));
     for text in [
         label,
         "3.8.1,3.9.2 to kip-1170: no new failure in 8 paths",

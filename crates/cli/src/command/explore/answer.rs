@@ -101,7 +101,7 @@ impl Findings<'_> {
         );
         answer.extend(jars::blocks(args, summary));
         answer.extend(sampled.map(|_| Block::note(match args.latest {
-            Some(_) => "More paths can find more bugs.",
+            Some(_) => "More paths can find more bugs. `kraftsim explain NAME` describes a bug and its workaround.",
             None => "Not tested: a first activation on the new release, other options of format, and stored configs; --profile latest has them.",
         })));
         answer.extend(args.acceptance_blocks(&args.known_bugs(summary)));
@@ -127,7 +127,7 @@ impl Findings<'_> {
         };
         let mut parts = vec![self.describe_runs(unit)];
         parts.extend(
-            (precautions > 0)
+            (precautions > 0 && summary.failed == 0)
                 .then(|| format!("take {}", counted(precautions as u64, "precaution"))),
         );
         let earlier = join(self.earlier_failures, " ");
