@@ -9,8 +9,8 @@ const LINES = {
   fetch: { colour: "soft", width: 0.6, dash: [], of: /^fetch/ },
   other: { colour: "soft", width: 1, dash: [2, 2], of: /./ },
 };
-// With fewer pixels than this for each arrow, the timeline hides the routine ones.
-const PIXELS_PER_ARROW = 5;
+// With fewer pixels than this for each arrow, the timeline hides the routine ones. Those that led to a violation are thicker.
+const PIXELS_PER_ARROW = 5, PIXELS_PER_CAUSE = 20;
 
 const LINE_OF = {};
 function lineOf(kind) {
@@ -212,8 +212,9 @@ class Timeline {
     const isChosen = (one) => one.left === selected || one.came === selected;
     const hidden = /send|receive|lose/.test(this.run.events[selected]?.[2]) && !this.arrows.some(isChosen) && this.messages.find(isChosen);
     const visible = (hidden && this.lanes.has(hidden.to) ? [hidden, ...this.arrows] : this.arrows).filter((one) => one.left <= last && (one.came ?? one.left) >= first);
-    const isRoutine = (one) => this.run.events[one.left][7] === ROUTINE && !one.lost && !isChosen(one) && !this.cause.has(one.came);
-    const arrows = visible.length * PIXELS_PER_ARROW > this.width ? visible.filter((one) => !isRoutine(one)) : visible;
+    const isRoutine = (one) => this.run.events[one.left][7] === ROUTINE && !one.lost && !isChosen(one);
+    const room = visible.reduce((sum, one) => sum + (this.cause.has(one.came) ? PIXELS_PER_CAUSE : PIXELS_PER_ARROW), 0);
+    const arrows = room > this.width ? visible.filter((one) => !isRoutine(one)) : visible;
     for (const one of arrows) {
       const chosen = isChosen(one), causes = this.cause.has(one.came);
       const [start, end] = [this.lanes.get(one.from), this.lanes.get(one.to)], down = end > start;
@@ -251,7 +252,8 @@ class Timeline {
     const disk = this.ticks.filter(seen);
     if (disk.length < MOST_MARKS) painter.lines(disk.flatMap((place) => [this.x(place), this.lanes.get(this.run.events[place][1]) + 48, this.x(place), this.lanes.get(this.run.events[place][1]) + 54]), ink("ink"));
     for (const place of this.cause) {
-      if (seen(place) && this.run.events[place][2] !== "receive") painter.circle(this.x(place), this.lanes.get(this.run.events[place][1]) + 6, 4, ink("ink"));
+      const { 2: kind, 7: messageClass } = this.run.events[place];
+      if (seen(place) && kind !== "receive" && !(this.hiddenCount && messageClass === ROUTINE)) painter.circle(this.x(place), this.lanes.get(this.run.events[place][1]) + 6, 4, ink("ink"));
     }
     this.paintAxis(painter);
     this.paintCommands(painter, seen);
