@@ -41,7 +41,7 @@ fn rehearse(configs: &[String], data: &[String]) -> CliOutput {
 }
 
 fn assert_metadata_kept(output: &CliOutput) {
-    assert_contains(output.out.lines().next().unwrap(), METADATA_KEPT);
+    assert_contains(output.out.split("\n\n").next().unwrap(), METADATA_KEPT);
     output.assert_code(0);
 }
 

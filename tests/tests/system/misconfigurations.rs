@@ -7,7 +7,7 @@ use std::path::Path;
 use kraftsim_tests::cli::{run_cli, unpack_golden, unpack_history};
 
 use crate::support::{
-    Workdir, get_property, run_format, run_with_configs, set_property, split_args,
+    Workdir, assert_contains, get_property, run_format, run_with_configs, set_property, split_args,
 };
 
 const CLUSTER: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
@@ -53,7 +53,7 @@ fn a_node_of_another_cluster_is_reported() {
     }
     let printed = rehearse(&configs, "4.1.2");
     let reason = "node 3 has no leader, because its cluster id differs from that of nodes 1 and 2";
-    assert!(printed.contains(reason), "{printed}");
+    assert_contains(&printed, reason);
     assert!(!printed.contains("node 3 is a follower"), "{printed}");
 }
 
@@ -68,7 +68,7 @@ fn an_unreachable_voter_is_reported() {
     }
     let printed = rehearse(&configs, "4.0.1");
     let reason = "voter 2 is expected at c2.example:9094, and no configuration given has a controller listener there";
-    assert!(printed.contains(reason), "{printed}");
+    assert_contains(&printed, reason);
     let sole_config = fixture.write_voter_config(
         1,
         "listeners=CONTROLLER://c1.example:9093",
@@ -76,7 +76,7 @@ fn an_unreachable_voter_is_reported() {
     );
     let printed = rehearse(&[sole_config], "4.0.1");
     let reason = "1 of 3 voters is given and running, and 2 are needed";
-    assert!(printed.contains(reason), "{printed}");
+    assert_contains(&printed, reason);
 }
 
 /// With Docker port mapping or a Kubernetes `NodePort`, the bound port differs from the advertised port.
@@ -92,7 +92,8 @@ fn voters_with_mapped_ports_elect_a_leader() {
     let printed = rehearse(&configs, "4.1.2");
     assert!(
         printed.contains("; assumed: ")
-            && printed.starts_with("a controller is active at the end in each of 32 seeds"),
+            && printed
+                .starts_with("warning: a controller is active at the end in each of 32 seeds"),
         "{printed}"
     );
 }
@@ -165,16 +166,13 @@ fn a_misspelled_property_is_reported_and_ignored_as_in_kafka() {
     let line = misspelled.lines().count();
     fs::write(&config, misspelled).unwrap();
     let printed = rehearse(std::slice::from_ref(&config), "4.4.0");
-    assert!(printed.contains("node 1 is active"), "{printed}");
-    let warnings: Vec<&str> = printed
-        .lines()
-        .filter(|line| line.starts_with("warning"))
-        .collect();
+    assert_contains(&printed, "a controller is active at the end");
+    assert_eq!(printed.matches("warning").count(), 1, "{printed}");
     let expected = format!(
         "warning: {config}:{line}: Kafka ignores `metadata.max.idle.intreval.ms`, which is not a property of any release; did \
          you mean `metadata.max.idle.interval.ms`?"
     );
-    assert_eq!(warnings, [expected]);
+    assert_contains(&printed, &expected);
 }
 
 #[test]
@@ -321,6 +319,6 @@ fn each_kind_of_damage_is_reported() {
             .filter_map(|(config, id)| nodes.contains(id).then_some(config));
         let args = split_args("rehearse --seeds 1 --now 2026-12-17", &["--on", release]);
         let printed = run_with_configs(&args, &included.collect::<Vec<_>>()).out;
-        assert!(printed.contains(reason), "{history}, {reason}: {printed}");
+        assert_contains(&printed, reason);
     }
 }

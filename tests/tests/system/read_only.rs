@@ -41,7 +41,7 @@ fn a_locked_directory_is_read_with_a_note() {
     let mut session = Session::in_folder(&tmp);
     session.run(&["rehearse", "-c", &config, "--on", "4.4.0", "--verbose"]);
     let printed = session.finish();
-    assert_contains(&printed, "note: <work>/phase-1/node-1/data/.lock");
+    assert_contains(&printed, "note <work>/phase-1/node-1/data/.lock");
     assert!(Path::new(&lock).is_file());
     assert!(printed.ends_with("exit 0\n\n"), "{printed}");
 }

@@ -50,8 +50,11 @@ fn a_violation_caused_by_an_injected_bug_is_reported() {
     let args_with_bug = [&rehearse[..], &["--with", "KAFKA-20839"]].concat();
     let (exit, printed, _) = run_captured(&args_with_bug);
     assert_eq!(exit, Exit::Failed, "{printed}");
-    assert_starts_with(&printed, "an invariant does not hold");
-    assert_contains(&printed, "\n  BOOT-1 violated on node 1: ");
+    assert_starts_with(
+        &printed,
+        "failed: the log does not begin with a metadata.version",
+    );
+    assert_contains(&printed, "BOOT-1 violated on node 1: ");
 
     let (exit, printed, _) = run_captured(&[&args_with_bug[..], &["--json"]].concat());
     assert_eq!(exit, Exit::Failed, "{printed}");

@@ -160,10 +160,12 @@ fn a_report_begins_with_the_verdict_printed_on_stdout() {
             let (top, _) = body.split_once("</h1>").unwrap();
             let (_, headline) = top.split_once("</strong> ").unwrap();
             assert!(
-                headline.len() > 5 && output.out.lines().next().unwrap().contains(headline),
+                headline.len() > 5
+                    && kraftsim_tests::cli::unwrapped(output.out.split("\n\n").next().unwrap())
+                        .contains(headline),
                 "{top}: {output:?}"
             );
-            assert_eq!(top.contains("✗ Failed"), code == 1, "{top}");
+            assert_eq!(top.contains("<strong>failed:"), code == 1, "{top}");
             assert_eq!(runs(&html)[0]["held"], code == 0); // `held` means that the run passed.
             assert_eq!(secrets_in(&html), [""; 0]);
         }
@@ -276,7 +278,7 @@ fn a_run_that_cannot_be_exported_is_omitted() {
         let (output, html) =
             node.run_with_report("rehearse -c @1.properties -c @2.properties --seeds 1 --on 4.3.1");
         assert_eq!(runs(&html).len(), usize::from(is_exportable), "{output:?}");
-        for text in ["✗ Failed", "cannot be shown as a scenario"] {
+        for text in ["<strong>unhealthy:", "cannot be shown as a scenario"] {
             assert_eq!(html.contains(text), !is_exportable, "{text}: {output:?}");
         }
         // A shorter text can occur by chance in the Base64 of the embedded simulator.

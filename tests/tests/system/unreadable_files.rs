@@ -102,6 +102,15 @@ fn rehearse(config: &str) -> CliOutput {
     run_with_timeout(&["rehearse", "-c", config, "--on", "4.4.0"])
 }
 
+/// Whether the text of `inspect --diff` calls this file equal on both sides.
+fn is_listed_as_same(text: &str, file_name: &str) -> bool {
+    let lines = text.lines().skip_while(|line| !line.starts_with("same "));
+    let mut entry = lines
+        .enumerate()
+        .take_while(|(at, line)| *at == 0 || line.starts_with(' '));
+    entry.any(|(_, line)| line.contains(file_name))
+}
+
 #[test]
 fn rehearse_rejects_a_node_with_unreadable_files() {
     let (_tmp, config, _) = unpack_node();
@@ -118,7 +127,7 @@ fn rehearse_rejects_a_node_with_unreadable_files() {
             let first = output.err.lines().next().unwrap_or_default();
             assert!(first.contains("could not be read completely"), "{case}");
             assert_contains(&output.err, &format!("{}: ", path.display()));
-            assert!(output.err.contains(expected_error), "{case}");
+            assert_contains(&output.err, expected_error);
         }
     }
 }
@@ -151,11 +160,9 @@ fn inspect_lists_unreadable_files_first_and_fails() {
             let case = format!("{description} at {file_name}: {output:?}");
             assert_eq!(output.code, 2, "{case}");
             assert!(output.out.starts_with("NOT READ COMPLETELY"), "{case}");
-            let second = output.out.lines().nth(1).unwrap_or_default();
-            assert!(
-                second.contains(file_name) && second.contains(expected_error),
-                "{case}"
-            );
+            let opening = output.out.split("\n\n").next().unwrap_or_default();
+            assert_contains(opening, file_name);
+            assert_contains(opening, expected_error);
             assert!(!output.out.contains("no damage"), "{case}");
 
             let output = run_with_timeout(&["inspect", &data, "--json"]);
@@ -168,10 +175,7 @@ fn inspect_lists_unreadable_files_first_and_fails() {
             let output = run_with_timeout(&["inspect", &data, "--diff", &data]);
             assert_eq!(output.code, 2, "{case}: {output:?}");
             assert!(output.out.starts_with("NOT READ COMPLETELY"), "{case}");
-            assert!(
-                !output.out.contains(&format!("{file_name}: same")),
-                "{case}"
-            );
+            assert!(!is_listed_as_same(&output.out, file_name), "{case}");
             // Inspecting this link directly would read the whole file system.
             if description == "a link to the root" {
                 continue;
@@ -266,12 +270,10 @@ fn a_file_without_read_permission_is_an_error() {
             assert_eq!(output.code, 2, "{file_name}: {output:?}");
             let printed = format!("{}{}", output.out, output.err);
             assert!(
-                printed.contains("ermission denied"),
+                kraftsim_tests::cli::unwrapped(&printed).contains("ermission denied"),
                 "{file_name}: {output:?}"
             );
-            let is_same = printed
-                .lines()
-                .any(|line| line == format!("{file_name}: same"));
+            let is_same = is_listed_as_same(&printed, file_name);
             assert!(!is_same, "{file_name}: {output:?}");
             for conclusion in ["no damage", "no difference", "became active", "empty"] {
                 assert!(!printed.contains(conclusion), "{file_name}: {output:?}");
@@ -319,7 +321,8 @@ fn an_archive_with_unreadable_members_is_incomplete() {
                 "{description}: {inspect_output:?}"
             );
             assert!(
-                run_output.err.contains("could not be read completely"),
+                kraftsim_tests::cli::unwrapped(&run_output.err)
+                    .contains("could not be read completely"),
                 "{description}: {run_output:?}"
             );
         }

@@ -42,16 +42,17 @@ fn an_upgrade_report_is_short_and_identifies_the_irreversible_step() {
     let output = rehearse(&configs, &UPGRADE);
     assert_eq!(output.code, 0, "{}{}", output.out, output.err);
     let lines: Vec<&str> = output.out.lines().collect();
-    assert!(lines.len() <= 30, "{}", output.out);
+    assert!(lines.len() <= 32, "{}", output.out);
     assert_starts_with(
         &output.out,
-        "a controller is active at the end in each of 32 seeds",
+        "warning: a controller is active at the end, but partitions go offline during step 4",
     );
     assert_contains(&output.out, "3. roll to 4.4.0, the leader last");
-    assert_contains(&output.out, "metadata.version 3.9-IV0 → 4.4-IV2");
+    let verbose = rehearse(&configs, &[&UPGRADE[..], &["--seeds", "1", "-v"]].concat());
+    assert_contains(&verbose.out, "metadata.version 3.9-IV0 → 4.4-IV2");
     let no_rollback =
-        "cannot roll back to 4.0.2: metadata.version 4.4-IV2: 4.0.2 supports 3.3-IV3 to 4.0-IV3";
-    assert!(output.out.contains(no_rollback), "{}", output.out);
+        "cannot roll back to 4.0.2 (metadata.version 4.4-IV2: 4.0.2 supports 3.3-IV3 to 4.0-IV3)";
+    assert_contains(&output.out, no_rollback);
     assert_contains(&output.out, "copy every node's directories before step 4");
 }
 
@@ -148,13 +149,13 @@ fn data_loss_is_reported_first_and_fails() {
     let mut lines = output.out.lines();
     let first = lines.next().unwrap();
     assert!(
-        first.starts_with("LOSS in ") && first.ends_with(" of 32 seeds"),
+        first.starts_with("failed: a start causes a LOSS in ") && first.ends_with(" of 32 seeds"),
         "{first}"
     );
     let second = lines.next().unwrap();
     assert_starts_with(
         second,
-        "  node 1's offsets 0 to 5 of epoch 1 are gone: node 2 or 3 leads without them",
+        "metadata     node 1's offsets 0 to 5 of epoch 1 are gone: node 2 or 3 leads without them",
     );
     assert_contains(
         &output.out,
@@ -165,7 +166,7 @@ fn data_loss_is_reported_first_and_fails() {
 #[test]
 fn the_start_order_decides_who_leads() {
     let (_tmp, configs) = expanded_quorum();
-    let output = rehearse_line(&configs, "--on 4.0.2 --start-order 1,2,+20s,3 --seeds 8");
+    let output = rehearse_line(&configs, "--on 4.0.2 --start-order 1,2,+20s,3 --seeds 8 -v");
     // Node 1 has more records than node 2, so node 2 cannot win. A majority is running.
     output.assert_out(0, "1. start on 4.0.2: node 1 is active");
 }

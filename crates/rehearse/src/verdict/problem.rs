@@ -253,7 +253,7 @@ impl ProblemKind {
         }
     }
 
-    /// Whether its details are printed below the headline instead of with a step.
+    /// Whether its details concern the whole result, and not only the step in which it occurs.
     pub fn is_top_level(&self) -> bool {
         !matches!(
             self,

@@ -138,7 +138,7 @@ fn a_refusal_or_an_error_at_startup_is_reported() {
         ),
     ] {
         let output = TestEnv::with_brokers(name).run(&format!("rehearse {steps}"));
-        assert!(output.out.contains(phrase), "{name}: {output:?}");
+        crate::support::assert_contains(&output.out, phrase);
     }
 }
 
@@ -164,16 +164,16 @@ fn a_registered_broker_is_rolled_even_without_its_config() {
     let env = TestEnv::with_brokers("path-002");
     let line = "rehearse --on 3.9.2 --roll-brokers 4.4.0";
     let phrases = [
-        "2. roll brokers to 4.4.0",
         "offline while a broker is down: 1 partition (single-0)",
         "below min.insync.replicas while a broker is down: 3 partitions",
+        "2. roll brokers to 4.4.0",
     ];
     env.check(&format!("{line} --require healthy"), 0, &phrases);
     env.check(&format!("{line} --require available"), 1, &phrases);
     // The brokers are fenced in this copy, so without their files they are down until the roll.
     for (requirement, status) in [("healthy", 0), ("available", 1)] {
         let line = format!("{line} --require {requirement}");
-        let phrases = ["offline at the end of this step: 4 partitions", phrases[0]];
+        let phrases = ["offline at the end of this step: 4 partitions", phrases[2]];
         assert_output(
             &env.run_with(&line, &env.configs[..1], &[]),
             status,
@@ -209,7 +209,7 @@ fn a_broker_cannot_roll_back_below_a_finalized_level() {
     env.check(
         line,
         0,
-        &["3a. roll brokers 11, 12 to 4.4.0", "3b. upgrade"],
+        &["3. roll brokers 11, 12 to 4.4.0 (implied), then"],
     );
     let line =
         line.replace("--upgrade", "--roll-brokers 4.4.0 --upgrade") + " --roll-brokers 4.0.2";
@@ -238,9 +238,9 @@ fn suspicious_broker_settings_and_directories_are_reported() {
     let voters = get_property(&env.configs[2], VOTERS_KEY).unwrap();
     env.set_config(2, VOTERS_KEY, &voters.replace("127.0.0.1", "localhost"));
     let phrases = [
+        "broker 11: fenced repeatedly",
         "no controller lists (node 12)",
         "(single-0): the copy does not show whether the broker stopped cleanly (node 11)",
-        "broker 11: fenced repeatedly",
     ];
     env.check(line, 1, &phrases);
 }

@@ -61,14 +61,9 @@ fn a_damaged_log_is_reported_as_loss() {
         assert_output(
             &output,
             1,
-            &[
-                "LOSS",
-                "topic orders",
-                "orders-0",
-                "offsets 1 to 13",
-                "before any start",
-            ],
+            &["LOSS", "topic orders", "orders-0", "offsets 1 to 13"],
         );
+        assert_output(&output, 1, &["before any start"]);
         assert_output(&output, 1, &["is damaged"]);
         assert!(!output.out.contains("nothing is"), "{}", output.out);
     }
@@ -183,7 +178,7 @@ fn scram_between_controllers_is_diagnosed() {
     TestEnv::from_case("scram-between-controllers").check(
         "diagnose --on 4.0.2",
         1,
-        &["there is no leader", "why: ", "SCRAM"],
+        &["SCRAM", "there is no leader"],
     );
 }
 
@@ -192,7 +187,7 @@ fn a_shared_voter_address_is_diagnosed() {
     TestEnv::from_case("voters-share-an-address").check(
         "diagnose --on 3.9.2",
         1,
-        &["there is no leader", "why: ", "127.0.0.1:9093", "own"],
+        &["there is no leader", "127.0.0.1:9093", "own"],
     );
 }
 
@@ -203,9 +198,9 @@ fn a_removed_class_fails_the_upgrade() {
         1,
         &[
             "no controller is active at the end",
-            "node 1 is active",
-            "why: ",
             "removed",
+            "do not take step 2",
+            "1. start on 3.9.2 ok",
         ],
     );
 }
@@ -215,9 +210,9 @@ fn a_feature_upgrade_requires_upgraded_brokers() {
     let line = "rehearse --on 3.9.2 --roll 4.4.0 --upgrade-feature metadata.version=4.4-IV2 --require active";
     let phrases = [
         "needs upgraded brokers",
-        "not checked: the release",
-        "roll broker 11 to 4.4.0",
         "broker 11 is registered with metadata.version up to 3.9-IV0",
+        "roll broker 11 to 4.4.0",
+        "not checked the release",
     ];
     TestEnv::from_case("old-broker-feature").check(line, 0, &phrases);
 }
@@ -227,7 +222,11 @@ fn a_segment_size_below_the_new_minimum_fails_the_upgrade() {
     let output = TestEnv::from_case("small-segments-upgrade")
         .run("rehearse --on 3.9.2 --roll 4.4.0 --require active");
     let phrase = "topic small segment.bytes=10000, below the minimum of 1048576";
-    assert_output(&output, 1, &["2. roll to 4.4.0", phrase]);
+    assert_output(
+        &output,
+        1,
+        &[phrase, "step 2 (roll to 4.4.0", "stored-config-rejected"],
+    );
 }
 
 #[test]

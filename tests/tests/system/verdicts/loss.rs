@@ -222,7 +222,7 @@ fn stray_folders_are_reported() {
     env.check(
         "diagnose --on 3.9.2 --seeds 1",
         0,
-        &["not checked: the messages in folders named -stray"],
+        &["not checked the messages in folders named -stray"],
     );
 }
 
@@ -303,8 +303,12 @@ fn every_verdict_reports_that_all_logs_are_torn() {
     assert_output(&run("diagnose"), 1, &[headline]);
     assert_output(&run("rehearse"), 0, &[headline]);
     for name in ["healthy", "no-loss"] {
-        let line = format!("--require {name} is not met: {headline}");
-        assert_output(&run(&format!("rehearse --require {name}")), 1, &[&line]);
+        let line = format!("--require {name} is not met");
+        assert_output(
+            &run(&format!("rehearse --require {name}")),
+            1,
+            &[headline, &line],
+        );
     }
     assert_output(&run("rehearse --live-copies --require healthy"), 0, &[]);
 

@@ -39,16 +39,19 @@ fn all_formats_and_the_exit_status_agree() {
         let mut parts = strings_at(&verdict["not_checked"], "text");
         parts.pop();
         assert!(!parts.is_empty());
-        parts.insert(0, verdict["headline"].as_str().unwrap());
         let [text, markdown, junit] = ["", " --markdown", " --junit"]
             .map(|format_flag| env.run(&format!("{line}{format_flag}")));
         for output in [&text, &markdown, &junit] {
             assert_output(output, code, &parts);
         }
+        assert_starts_with(&text.out, &format!("{status}: "));
+        assert_starts_with(&markdown.out, &format!("### {status}: "));
+        assert_output(&junit, code, &[verdict["headline"].as_str().unwrap()]);
         let is_failure = !["passed", "warning"].contains(&status);
         assert_eq!(junit.out.contains("<failure"), is_failure, "{steps}");
-        assert_eq!(markdown.out.contains("**failed**"), is_failure, "{steps}");
-        assert_eq!(text.out.matches("not probabilities").count(), 1);
+        assert_eq!(markdown.out.contains("| **"), is_failure, "{steps}");
+        let verbose = env.run(&format!("{line} --verbose"));
+        assert_output(&verbose, code, &["not probabilities"]);
     }
 }
 
@@ -68,7 +71,10 @@ fn without_a_leader_no_requirement_is_met() {
 fn a_follower_that_exits_is_reported_in_the_first_line() {
     let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
     std::fs::write(env.log_path(2).join("quorum-state"), "garbage").unwrap();
-    assert_starts_with(&env.run("rehearse --on 3.9.2").out, "node 3 is down");
+    assert_starts_with(
+        &env.run("rehearse --on 3.9.2").out,
+        "unhealthy: node 3 is down",
+    );
 }
 
 #[test]
@@ -97,7 +103,11 @@ fn output_does_not_depend_on_the_number_of_jobs() {
 fn an_unmet_requirement_is_reported_once() {
     let env = TestEnv::with_brokers("path-002");
     let output = env.run("rehearse --on 3.9.2 --seeds 1 --roll-brokers 4.4.0 --require available --require available");
-    assert_output(&output, 1, &["--require available is not met", "why: "]);
+    assert_output(
+        &output,
+        1,
+        &["--require available is not met: partitions go offline"],
+    );
     assert_eq!(
         output.out.matches("is not met").count(),
         1,

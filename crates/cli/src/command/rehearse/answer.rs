@@ -6,6 +6,7 @@ use node_input::rehearsal::LoadedCluster;
 use rehearse::Runs;
 use rehearse::diagnose::Cause;
 use rehearse::verdict::{ProblemKind as Kind, Status, Verdict};
+use releases::Release;
 use scenario::moment;
 use summary::{Block, Summary};
 
@@ -29,9 +30,8 @@ pub(super) fn summary(cluster: &LoadedCluster, runs: &Runs, verdicts: &[Verdict]
         summary.push(other.with(Block::details("the other orders", all)));
     }
     let clock = moment::format(verdicts[0].plan.clock_ms);
-    let hash = format!("{:016x}", runs.first.hash);
-    let identity = [Block::step("clock", clock), Block::step("hash", hash)];
-    summary.with(Block::details("the hash", identity))
+    let identity = format!("{:016x}, with the clock at {clock}", runs.first.hash);
+    summary.with(Block::step("hash", identity))
 }
 
 pub(super) fn of_plan(cluster: &LoadedCluster, runs: &Runs, verdict: &Verdict) -> Summary {
@@ -52,6 +52,13 @@ pub(super) fn of_plan(cluster: &LoadedCluster, runs: &Runs, verdict: &Verdict) -
         };
         let opening = lead.facts.extract_if(.., fits).take(OPENING_FACTS);
         summary.extend(opening.map(|(label, text)| Block::step(label, text)));
+        let (unmet, shown) = (
+            verdict.problems.iter(),
+            lead.problems[0].headline(verdict.results()),
+        );
+        let unmet = unmet.filter(|it| matches!(&it.kind, Kind::Unmet(_, why) if *why != shown));
+        lead.facts
+            .extend(unmet.map(|it| ("also", it.kind.details().concat())));
         let [facts, actions] = lead.blocks();
         summary.extend([actions, vec![nodes], causes, facts].concat());
     } else {
@@ -98,6 +105,9 @@ fn headline(verdict: &Verdict, all: &[Issue], is_broken: bool) -> String {
     if parts.len() < doubts.len() && !is_broken {
         parts.push(format!("{} more below", doubts.len() - parts.len()));
     }
+    let no_rollback =
+        no_rollback(verdict).map(|(index, _)| format!("; no rollback after step {}", index + 1));
+    let no_rollback = no_rollback.unwrap_or_default();
     let unmet = verdict.problems.iter();
     let unmet: Vec<_> = unmet
         .filter(|it| matches!(it.kind, Kind::Unmet(..)))
@@ -108,10 +118,10 @@ fn headline(verdict: &Verdict, all: &[Issue], is_broken: bool) -> String {
     } else if !unmet.is_empty() {
         join(unmet.iter().flat_map(|it| it.kind.details()), "; ")
     } else if parts.is_empty() {
-        verdict.headline()
+        verdict.headline() + &no_rollback
     } else if verdict.status() == Status::Warning {
         format!(
-            "a controller is active at the end, but {}",
+            "a controller is active at the end, but {}{no_rollback}",
             parts.join("; ")
         )
     } else {
@@ -151,6 +161,15 @@ pub(super) fn issues<'a>(cluster: &LoadedCluster, verdict: &'a Verdict) -> Vec<I
             .actions
             .extend(advice.filter(|text| given_advice.insert(text.clone())));
     }
+    // A fault of the input that the runs show too is the reason of their symptoms.
+    let symptoms = all.iter().filter(|issue| is_symptom(issue.kind()));
+    let reasons: Vec<_> = symptoms.flat_map(|issue| issue.facts.clone()).collect();
+    let is_reason = |issue: &Issue| {
+        matches!(issue.kind(), Kind::Fault(_))
+            && issue.actions.is_empty()
+            && issue.facts.iter().all(|fact| reasons.contains(fact))
+    };
+    all.retain(|issue| !is_reason(issue));
     all
 }
 
@@ -189,13 +208,17 @@ fn advice(verdict: &Verdict, issue: &Issue) -> Option<String> {
     })
 }
 
-/// The first step that cannot be undone by starting an earlier release.
-pub(super) fn rollback_advice(verdict: &Verdict, runs: &Runs) -> Option<String> {
+/// The first step after which the cluster cannot return to an earlier release.
+fn no_rollback(verdict: &Verdict) -> Option<(usize, Release)> {
     let mut problems = verdict.problems.iter();
-    let (index, release) = problems.find_map(|problem| match problem.kind {
+    problems.find_map(|problem| match problem.kind {
         Kind::NoRollback(release) => Some((problem.step?, release)),
         _ => None,
-    })?;
+    })
+}
+
+pub(super) fn rollback_advice(verdict: &Verdict, runs: &Runs) -> Option<String> {
+    let (index, release) = no_rollback(verdict)?;
     let mut tried = runs.first.phases[index].rollbacks().iter();
     let obstacle = tried.find_map(|it| it.obstacle().filter(|_| it.release == release));
     let obstacle = obstacle

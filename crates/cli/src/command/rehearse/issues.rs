@@ -209,8 +209,9 @@ fn facts(kind: &Kind) -> Vec<(&'static str, String)> {
             return entities.into_iter().chain(ranges).collect();
         }
         Kind::Violation(violation) => {
-            let check = format!("`kraftsim explain {}`", violation.id);
-            return vec![("event", violation.message()), ("check", check)];
+            let node = violation.node.map(|id| format!("node {id}: "));
+            let (node, event) = (node.unwrap_or_default(), violation.message());
+            return vec![("event", format!("{node}{event} (check {})", violation.id))];
         }
         Kind::Messages(_) | Kind::Partitions(_) => "which",
         Kind::DynamicQuorum { .. } | Kind::RemovedConfigs(_) | Kind::OverriddenConfigs { .. } => {

@@ -30,9 +30,12 @@ fn blocks(all: &[Block]) -> String {
                 .rows
                 .iter()
                 .map(|row| join(row.iter().map(cell), " | "));
-            let rule = vec!["---"; table.headings.len()].join(" | ");
-            let rows = [table.headings.join(" | "), rule].into_iter().chain(rows);
-            format!("\n{}\n", join(rows.map(|row| format!("| {row} |\n")), ""))
+            let (headings, rule) = (
+                table.headings.join(" | "),
+                "---|".repeat(table.headings.len()),
+            );
+            let rows = join(rows.map(|row| format!("| {row} |\n")), "");
+            format!("\n| {headings} |\n|{rule}\n{rows}\n")
         }
         Block::Nested(part) => format!("\n**{}**\n\n{}", headline(part), blocks(&part.blocks)),
         Block::Details(part) => format!(

@@ -7,7 +7,7 @@ use records::NodeId;
 use rehearse::diagnose::deduplicate;
 use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, run_noun};
 use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, Rollback, RunResults, Runs};
-use summary::{Block, Cell, Summary, Table, Tone};
+use summary::{Block, Cell, Table, Tone};
 
 use super::descriptions;
 use super::issues::{COUNTS_NOTE, tone};
@@ -55,9 +55,11 @@ pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
             _ => Cell::new(Tone::Good, "ok"),
         };
         let active = verdict.results().active[index].keys();
-        let active = join(
-            active.map(|id| id.map_or("none".to_owned(), |id| id.to_string())),
+        let active = active.map(|id| id.map_or("none".to_owned(), |id| id.to_string()));
+        let active = join(active, " or ").replacen(
             " or ",
+            ", ",
+            verdict.results().active[index].len().saturating_sub(2),
         );
         let tried = rollbacks(verdict, runs, index);
         let possible = tried.iter().filter(|it| it.obstacle().is_none());
@@ -86,24 +88,21 @@ fn rollbacks<'a>(verdict: &Verdict, runs: &'a Runs, index: usize) -> &'a [Rollba
 }
 
 pub(super) fn details(verdict: &Verdict, runs: &Runs) -> Block {
-    let section = |index: usize| {
-        let active = describe_active(verdict.results(), index);
-        Summary::section(format!(
-            "{}. {}: {active}",
-            index + 1,
-            title(verdict, index)
-        ))
-        .with_all(lines(verdict, runs, index).into_iter().map(Block::text))
-    };
-    let sections = (0..verdict.results().active.len()).map(section);
-    // A section without blocks would be left out.
-    Block::details(
-        "each step",
-        sections.map(|section| match &section.blocks[..] {
-            [] => Block::text(section.headline),
-            _ => section.into(),
-        }),
-    )
+    let steps = verdict.results().active.iter().enumerate();
+    let steps = steps.flat_map(|(index, active)| {
+        let active = active.iter().map(|(id, count)| {
+            let name = id.map_or("no controller".to_owned(), |id| format!("node {id}"));
+            format!(
+                "{name} is active in {count} of {}",
+                verdict.results().count()
+            )
+        });
+        let heading = format!("{}: {}", title(verdict, index), join(active, ", "));
+        let lines = lines(verdict, runs, index).into_iter();
+        let lines = lines.map(|line| Block::step("", line));
+        std::iter::once(Block::step(format!("{}.", index + 1), heading)).chain(lines)
+    });
+    Block::details("each step", steps)
 }
 
 /// Everything about a phase: how the quorum changes, what goes wrong, and which rollbacks work.
@@ -166,27 +165,6 @@ fn reasons_of_run(phase: &PhaseOutcome) -> impl Iterator<Item = String> {
         format!("the roll stops after node {id}: it does not run, it stays fenced, or no controller is active")
     });
     errors.chain(findings.map(|it| it.to_string())).chain(stop)
-}
-
-fn describe_active(results: &RunResults, index: usize) -> String {
-    let name =
-        |id: Option<NodeId>| id.map_or("no controller".to_owned(), |id| format!("node {id}"));
-    let mut counts = Vec::from_iter(&results.active[index]);
-    counts.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
-    match counts.as_slice() {
-        [] => String::new(),
-        [(id, _)] => format!("{} is active", name(**id)),
-        [(id, count), others @ ..] => {
-            let others = others
-                .iter()
-                .map(|(id, count)| format!("{} in {count}", name(**id)));
-            let (total, unit, others) = (results.count(), run_noun(results), join(others, ", "));
-            format!(
-                "{} is active in {count} of {total} {unit}, {others}",
-                name(**id)
-            )
-        }
-    }
 }
 
 /// If the runs end in several ways, each of these with its count and a way to reproduce it.

@@ -270,22 +270,27 @@ fn an_unclean_election_can_pick_the_shortest_replica() {
 
 #[test]
 #[cfg(feature = "full-tests")]
-fn the_worst_answer_comes_first_and_general_limits_need_verbose() {
-    for (name, release, labels) in [
-        ("dead-node", "3.9.2", ["Now", "After a start", "Compared"]),
+fn the_cause_comes_first_and_general_limits_need_verbose() {
+    for (name, release, cause, nodes) in [
+        (
+            "dead-node",
+            "3.9.2",
+            "unhealthy: 70 partitions are offline until broker 1 returns",
+            "nodes 2 and 3: running",
+        ),
         (
             "swapped-volumes",
             "4.3.1",
-            ["After a start", "Compared", "Now"],
+            "unhealthy: node 11 has the disk of broker 13",
+            "nodes 1, 2, 3, 11, 12 and 13: not running",
         ),
     ] {
         let text = Copies::new(name, release, "*.gz").text("diagnose");
-        let first: Vec<&str> = text
-            .lines()
-            .take(3)
-            .map(|line| line.split(':').next().unwrap())
-            .collect();
-        assert_eq!(first, labels);
+        let first: Vec<&str> = text.lines().take(10).collect();
+        assert!(text.starts_with(cause), "{text}");
+        for part in [nodes, "what to do"] {
+            crate::workdir::assert_contains(&first.join("\n"), part);
+        }
     }
     let copies = Copies::new("corrupt-batch", "4.3.1", "*.gz");
     for (command, is_shown) in [
@@ -295,7 +300,8 @@ fn the_worst_answer_comes_first_and_general_limits_need_verbose() {
     ] {
         let text = copies.text(command);
         assert_eq!(
-            [text.contains("firewalls"), text.contains(".lock exists")],
+            ["firewalls", ".lock exists"]
+                .map(|part| crate::common::unwrapped(&text).contains(part)),
             [is_shown; 2],
             "{text}"
         );

@@ -72,7 +72,7 @@ fn a_run_with_an_accepted_bug_has_not_passed() {
         let text = String::from_utf8(dir.run_ok(&line(command)).stdout).unwrap();
         let harm = kraftsim::releases::harm(BUG).unwrap().sentence;
         for part in [
-            "; known bug: KAFKA-19522",
+            "known bug: KAFKA-19522",
             harm,
             "accepted by default",
             "--require no-known-bug",

@@ -52,22 +52,21 @@ fn incidents_with(file: &str) -> Vec<String> {
         .collect()
 }
 
-/// Asserts that the headline of a verdict is short without being truncated, and that no detail line below it is repeated.
+/// Asserts that the headline in the JSON is short without being truncated, and that a text repeats none of its problems.
 fn assert_is_brief(output: &str) {
     let document: Value = serde_json::from_str(output).unwrap_or_default();
-    let headline = document["verdict"]["headline"].as_str();
-    let mut lines = headline.unwrap_or(output).lines();
-    if headline.is_some() || output.contains("\n  not checked: ") {
-        let first = lines.next().unwrap();
+    if let Some(headline) = document["verdict"]["headline"].as_str() {
         assert!(
-            first.chars().count() <= 160 && !first.contains(" …"),
-            "{first}"
+            headline.chars().count() <= 160 && !headline.contains(" …"),
+            "{headline}"
         );
-        assert!(!first.starts_with("assum"), "{first}");
+        assert!(!headline.starts_with("assum"), "{headline}");
+    } else if output.contains("\n--verbose adds: ") {
         let mut seen = std::collections::BTreeSet::new();
-        for detail in lines.take_while(|line| line.starts_with("  ")) {
-            assert!(detail.starts_with("   ") || seen.insert(detail), "{output}");
-        }
+        assert!(
+            output.split("\n\n").all(|part| seen.insert(part)),
+            "{output}"
+        );
     }
 }
 

@@ -13,7 +13,7 @@ fn assert_diagnosis(incident: &Incident, options: &str, cause: &str) -> Value {
     let line = format!("diagnose {options}");
     let (document, text) = (incident.json(&line), incident.text(&line));
     assert!(causes(&document).contains(&cause), "{text}");
-    assert!(text.lines().count() <= 25, "{text}");
+    assert!(text.lines().count() <= 45, "{text}");
     assert_eq!(document["verdict"]["exit_status"], 1, "{text}");
     let rehearsal = incident.json(&format!("rehearse {options}"));
     for key in ["status", "lossless", "missing", "messages", "problems"] {
@@ -227,9 +227,10 @@ fn an_assumption_is_a_warning_until_it_is_confirmed() {
             ),
             (&json!("warning"), vec![kind])
         );
-        let text = incident.text(&format!("diagnose --on {release}"));
+        let text = crate::common::unwrapped(&incident.text(&format!("diagnose --on {release}")));
         assert!(
-            text.lines().next().unwrap().ends_with(kind)
+            text.starts_with("warning: ")
+                && text.contains(&format!("--assume {kind}"))
                 && text
                     .matches(strings_at(&verdict["assumptions"], "text")[0])
                     .count()

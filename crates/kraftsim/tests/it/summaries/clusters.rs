@@ -28,7 +28,7 @@ fn collected() -> Workdir {
 
 #[test]
 fn a_rehearsal_begins_with_its_status() {
-    let line = "rehearse 1.tar.gz 2.tar.gz 3.tar.gz --on 4.4.0 --seeds 1 --kill 1";
+    let line = "rehearse 1.tar.gz 2.tar.gz 3.tar.gz --on 4.4.0 --now 2026-12-17 --seeds 1 --kill 1";
     snapshot(&collected(), "rehearse-passed", line, 0);
     let line = "rehearse --path simulations/upgrades/to-4.4.path --seeds 1";
     snapshot(&folder(), "rehearse-warning", line, 0);
