@@ -55,7 +55,7 @@ fn an_exported_scenario_has_adjusted_relative_paths() {
     let sweep_output = run_in(
         &root,
         &split_args(
-            "sweep one/loads.scenario --only crashes --write other/deep/swept",
+            "sweep one/loads.scenario --only crashes --write other/deep/swept --json",
             &[],
         ),
     );
@@ -65,10 +65,12 @@ fn an_exported_scenario_has_adjusted_relative_paths() {
         &text,
         "load 1 from \"../../../one/../some data/make/node-1/data\"",
     );
-    let rerun = run_in(&root, &["run", "other/deep/swept/1.scenario"]);
+    let rerun = run_in(&root, &["run", "other/deep/swept/1.scenario", "--json"]);
     rerun.assert_code(1);
-    let first = sweep_output.out.lines().nth(2).unwrap();
-    let outcome = first.trim_start().split_once("  ").unwrap().1;
+    let report = sweep_output.json();
+    let mut groups = report["endings"].as_array().unwrap().iter();
+    let failed = groups.find(|group| group["failed"] == true).unwrap();
+    let outcome = failed["outcome"].as_str().unwrap();
     assert!(rerun.out.contains(outcome), "{outcome}\n{rerun:?}");
 }
 

@@ -76,12 +76,11 @@ fn summary(rows: &[Row], total: usize, interrupted: bool) -> Summary {
     rows.sort_by_key(|row| std::cmp::Reverse(row.violation.map(|id| impact(id).0)));
     let cells = rows.iter().map(|row| {
         let failure = row.violation.map_or("a line fails", |id| impact(id).1);
-        let names = row
+        let names: String = row
             .known_bugs
             .iter()
-            .copied()
-            .chain(row.violation.filter(|_| row.known_bugs.is_empty()));
-        let names: String = names.flat_map(|name| [" (", name, ")"]).collect();
+            .flat_map(|name| [" (", name, ")"])
+            .collect();
         [
             row.file.clone(),
             format!("{} to {}", row.commands_before, row.commands),
