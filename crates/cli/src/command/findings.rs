@@ -86,9 +86,8 @@ impl Entry {
             }
             faults => sentence(&faults.join("; then ")),
         };
-        let has_faults = !self.trigger.faults.is_empty();
         let repeat = Block::command("repeat", &self.trigger.repeat_command);
-        let mut summary = self.finding.summary(has_faults, repeat);
+        let mut summary = self.finding.summary(repeat);
         summary.blocks.insert(1, Block::step("fault", faults));
         summary
     }
@@ -186,7 +185,7 @@ impl Answer<'_> {
                 Block::command("repeat", &row.repeat_command),
             ]
         });
-        vec![table.into(), Block::details("bootstrap outcomes", steps)]
+        vec![table.into(), Block::details("the outcomes", steps)]
     }
 }
 

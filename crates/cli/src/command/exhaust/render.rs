@@ -111,8 +111,7 @@ fn fault_model_warning(search: &SearchSummary, scenario: &Scenario) -> Option<Bl
                 )))
             )
         });
-    let text =
-        "a sole voter commits before it syncs, so a power loss can cost records. Use three voters.";
+    let text = "a sole voter commits before it syncs, by design, so a loss after a power loss is no bug. Search with three voters.";
     (has_sole_voter && has_power_loss).then(|| Block::warning(text))
 }
 

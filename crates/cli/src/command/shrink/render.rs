@@ -20,10 +20,15 @@ pub(super) fn summary(
 ) -> Summary {
     let before = counted(shrunk.commands_before as u64, "command");
     let (file, runs) = (whole(file), counted(shrunk.runs, "run"));
+    let ending = if shrunk.is_cut_short || interrupted {
+        "stopped early"
+    } else {
+        "found nothing shorter"
+    };
     let (label, text) = if shrunk.is_unchanged {
         (
             "unchanged",
-            format!("{file}: {runs} found nothing shorter than its {before} with this problem"),
+            format!("{file} still has its {before}: the search {ending} after {runs}"),
         )
     } else {
         (

@@ -208,7 +208,10 @@ impl<'a> Results<'a> {
             (RunResult::Failed, KnownBugsHit::default(), None);
         let found = match &trial.outcome {
             Some(outcome) => Finding::all_of(&outcome.judgement, (self.source, self.scenario)),
-            None => vec![Finding::stuck(trial.run.text.clone())],
+            None => vec![Finding::unplaced(
+                "a command cannot be executed",
+                &trial.run.text,
+            )],
         };
         let mut findings = std::mem::take(&mut self.findings);
         findings.add(found, 1, || Trigger {
