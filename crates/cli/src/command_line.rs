@@ -112,7 +112,7 @@ fn print_clap_message(error: &clap::Error, console: &mut Console) -> Exit {
         Style::Colour => rendered.ansi().to_string(),
     };
     if error.use_stderr() {
-        let _ = console.err.write_all(text.as_bytes());
+        let _ = console.err.write_all(wrap_usage_error(&text).as_bytes());
         let invisible =
             |(at, argument): (usize, &String)| Some((at, Invisible::first_in(argument)?));
         if let Some((at, found)) = console.typed.iter().enumerate().skip(1).find_map(invisible) {
@@ -125,6 +125,19 @@ fn print_clap_message(error: &clap::Error, console: &mut Console) -> Exit {
         .write_all(text.as_bytes())
         .map_err(CommandError::from);
     finish(result.map(|()| Exit::SUCCESS), console)
+}
+
+/// clap wraps only its help, and an error can list all releases.
+fn wrap_usage_error(text: &str) -> String {
+    let options = textwrap::Options::new(Layout::new(Style::Plain).width())
+        .subsequent_indent("  ")
+        .break_words(false)
+        .word_separator(textwrap::WordSeparator::AsciiSpace)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+    let lines = text
+        .lines()
+        .map(|line| textwrap::fill(line, &options) + "\n");
+    lines.collect()
 }
 
 #[cfg(test)]

@@ -72,6 +72,26 @@ pub(super) fn names() -> impl Iterator<Item = &'static str> {
     general_entries().map(|entry| entry.error)
 }
 
+/// The names of the error codes, and the messages as details.
+pub(super) fn overview() -> [Block; 3] {
+    let (codes, others): (Vec<_>, Vec<_>) = all()
+        .errors
+        .into_iter()
+        .partition(|entry| entry.code.is_some());
+    let mut codes: Vec<&str> = codes.iter().map(|entry| entry.error).collect();
+    codes.sort_unstable();
+    let count = others.len();
+    let others = Table::of_rows(others.iter().map(|entry| [entry.error, entry.meaning]));
+    [
+        Block::step(
+            "messages",
+            format!("{count} are known. Give the whole line, in quotes."),
+        ),
+        Block::step("codes", codes.join(", ")),
+        Block::details("the messages", [others]),
+    ]
+}
+
 pub(super) fn all() -> Explanation {
     let specific = refusals::all().filter(|refusal| !refusal.is_general());
     Explanation {

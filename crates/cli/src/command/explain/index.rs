@@ -86,7 +86,7 @@ impl Kind {
         let invariants = Invariants::catalogue();
         match self {
             Kind::Bugs => page.with(harm_table(bug_names())),
-            Kind::Errors => page.with(Block::text(self.names().join("; "))),
+            Kind::Errors => page.with_all(errors::overview()),
             Kind::Releases => page.with(Block::text(self.names().join(", "))),
             Kind::Commands => page.with(commands::overview()),
             Kind::Conditions => page
