@@ -35,7 +35,7 @@ def without_keys(kind):
 
 def of_kraftsim(output):
     # kraftsim wraps long messages.
-    return first(" ".join(output.splitlines()), 2)
+    return first(" ".join(line.strip() for line in output.splitlines()), 2)
 
 
 def same(kafka, ours):

@@ -67,7 +67,11 @@ fn read_kinds() -> Vec<RefusalKind> {
 /// Classifies an error message. Returns the name of the first matching kind, followed by the config keys that its pattern captured.
 fn kind_of(kinds: &[RefusalKind], stderr: &str) -> String {
     // Long messages are wrapped.
-    let stderr = &stderr.lines().collect::<Vec<_>>().join(" ");
+    let stderr = &stderr
+        .lines()
+        .map(str::trim_start)
+        .collect::<Vec<_>>()
+        .join(" ");
     let mut matches = kinds
         .iter()
         .filter_map(|kind| Some((kind, kind.pattern.captures(stderr)?)));

@@ -306,10 +306,7 @@ fn an_invalid_last_offset_delta_is_reported_as_damage() {
     assert_eq!(exit, Exit::SUCCESS, "{intact_output}");
     let offsets = |text: &str| {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-        let rest = text
-            .split("batches, offsets ")
-            .nth(1)
-            .expect("offsets are printed");
+        let (_, rest) = text.rsplit_once(", offsets ").expect("offsets are printed");
         rest.split(',').next().map(str::to_owned)
     };
     for delta in [-9, i32::MIN, i32::MAX, 1] {

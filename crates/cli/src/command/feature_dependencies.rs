@@ -41,7 +41,7 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
     match lookup_result {
         Err(reason) => {
             console.out.flush()?;
-            console.notify(&reason.to_string())?;
+            super::format::refuse(console, "refused", &reason.to_string())?;
             Ok(Exit::Failed)
         }
         Ok(()) => Ok(Exit::SUCCESS),

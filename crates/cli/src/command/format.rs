@@ -21,7 +21,8 @@ use storage_tool::{
     AlreadyFormatted, FormatError, FormatPlan, FormatRequest, PlannedDirectory, PresetValues,
     QuorumFlag, ValueSource, plan,
 };
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use summary::{Summary, Tone};
+use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
 
 use crate::output::join;
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -217,6 +218,12 @@ struct Refusal<'a> {
     refusal: &'a str,
 }
 
+/// Prints why kafka-storage refuses a command to standard error.
+pub(super) fn refuse(console: &mut Console, label: &str, reason: &str) -> std::io::Result<()> {
+    let text = Layout::new(Style::Plain).summary(&Summary::new(Tone::Bad, label, reason));
+    console.err.write_all(text.as_bytes())
+}
+
 fn print_refusal(
     args: &FormatArgs,
     console: &mut Console,
@@ -227,7 +234,7 @@ fn print_refusal(
             let release = args.release.kafka.name();
             files::json::print(console, &Refusal { release, refusal })?;
         }
-        OutputFormat::Text => console.notify(&format!("not formatted: {refusal}"))?,
+        OutputFormat::Text => refuse(console, "not formatted", refusal)?,
     }
     Ok(Exit::Failed)
 }

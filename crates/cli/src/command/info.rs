@@ -41,7 +41,11 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
     let config = match read_config(&rules, &args.config)? {
         Ok(config) => config,
         Err(error) => {
-            console.notify(&format!("{}: {error}", args.config.display()))?;
+            super::format::refuse(
+                console,
+                &args.config.display().to_string(),
+                &error.to_string(),
+            )?;
             return Ok(Exit::Failed);
         }
     };

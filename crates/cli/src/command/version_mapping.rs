@@ -36,7 +36,7 @@ pub fn run(args: &VersionMappingArgs, console: &mut Console) -> Result<Exit, Com
     let mapping = match version_mapping(&rules, args.release_version.as_deref()) {
         Ok(mapping) => mapping,
         Err(error) => {
-            console.notify(&error.to_string())?;
+            super::format::refuse(console, "refused", &error.to_string())?;
             return Ok(Exit::Failed);
         }
     };

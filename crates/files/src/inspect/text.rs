@@ -6,7 +6,7 @@ use raft_log::FileKind;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use serde_json::Value;
 use summary::{Block, Summary, Tone, whole};
-use terminal::diagnosis::{MAX_LISTED, list_unreadable};
+use terminal::diagnosis::list_unreadable;
 use terminal::{CommandError, Console, Detail};
 
 use super::InspectReport;
@@ -56,9 +56,11 @@ fn answer(report: &InspectReport) -> Summary {
             and give the archives to `kraftsim diagnose`.";
         answer.push(Block::step("to do", advice));
     }
-    answer.extend(damaged.take(MAX_LISTED).map(|file| {
-        Summary::new(Tone::Bad, "damaged", whole(&file.path)).with_all(remarks(file, 1))
-    }));
+    answer.extend(
+        damaged.map(|file| {
+            Summary::new(Tone::Bad, "damaged", whole(&file.path)).with_all(remarks(file))
+        }),
+    );
     if let count @ 1.. = report.source.topic_folders {
         answer.push(Block::note(format!(
             "partition folders of topics, not inspected: {count}"
@@ -83,9 +85,9 @@ pub(super) fn incomplete<const N: usize>(evidence: &str, reports: [&InspectRepor
     summary
 }
 
-/// The first `limit` places of damage in a file, and its notes.
-fn remarks(file: &FileReport, limit: usize) -> impl Iterator<Item = Block> {
-    let damage = file.damage.iter().take(limit).map(|damage| {
+/// The damage in a file, and its notes.
+fn remarks(file: &FileReport) -> impl Iterator<Item = Block> {
+    let damage = file.damage.iter().map(|damage| {
         let (at, expected, found) = (damage.position, &damage.expected, &damage.found);
         (
             Tone::Bad,
@@ -111,7 +113,9 @@ fn print_file(
         summary(file)
     );
     let heading = Summary::new(Tone::Strong, &file.path, description);
-    console.print_blocks(&[heading.with_all(remarks(file, usize::MAX)).into()])?;
+    // The answer has the notes of a damaged file.
+    let notes = remarks(file).filter(|_| file.damage.is_empty());
+    console.print_blocks(&[heading.with_all(notes).into()])?;
     match &file.content {
         _ if verbosity == Verbosity::Brief => Ok(()),
         Content::Batches(batches) => print_batches(batches, secrets, console),
@@ -138,8 +142,13 @@ fn summary(file: &FileReport) -> String {
     });
     match (batches.first(), batches.last(), last_offsets.max()) {
         (Some(first), Some(last), Some(end)) => format!(
-            ", {} batches, offsets {} to {end}, epochs {} to {}",
+            ", {} {}, offsets {} to {end}, epochs {} to {}",
             batches.len(),
+            if batches.len() == 1 {
+                "batch"
+            } else {
+                "batches"
+            },
             first.batch.base_offset(),
             first.batch.leader_epoch(),
             last.batch.leader_epoch()

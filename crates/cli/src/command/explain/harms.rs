@@ -7,6 +7,8 @@ use serde::Serialize;
 use summary::Block;
 use upgrade::Hazard;
 
+use crate::problems::known_bug_steps;
+
 /// The keys `severity` and `harm` in JSON.
 #[derive(Clone, Copy, Serialize)]
 pub(super) struct HarmDocument {
@@ -47,10 +49,9 @@ pub(super) fn finding_names() -> impl Iterator<Item = &'static str> {
 /// The harm and the workaround of a known bug or a side effect.
 pub(super) fn steps(name: &str) -> impl Iterator<Item = Block> + use<> {
     let harm = releases::harm(name);
-    let recorded = Hazard::named(name).and_then(|hazard| hazard.workaround);
-    let workaround = recorded.or(harm.map(|_| "None is recorded."));
+    let is_known = harm.is_some() || Hazard::named(name).is_some();
+    let remedy = known_bug_steps(name).skip(1).filter(move |_| is_known);
     let harm = harm.map(|harm| format!("{} Severity: {}.", harm.sentence, harm.severity));
     let harm = harm.map(|text| Block::step("harm", text));
-    harm.into_iter()
-        .chain(workaround.map(|text| Block::step("workaround", text)))
+    harm.into_iter().chain(remedy)
 }

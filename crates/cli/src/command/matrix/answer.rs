@@ -6,16 +6,17 @@ use std::collections::BTreeMap;
 use engine::describe::counted;
 use engine::judge::RunResult;
 use rehearse::PhaseVerdict;
+use scenario::action::QuorumKind;
 use summary::{Block, Summary, Tone};
 use terminal::Exit;
-use upgrade::matrix::{CellOutcome, Matrix};
+use upgrade::matrix::{CellOutcome, DirectoryState, Matrix};
 
 use super::table::{Grid, Wording};
 use super::verdicts::Verdicts;
 use crate::accept::describe_results;
 use crate::command::checks::skip_blocks;
 use crate::output::join;
-use crate::problems::{Problem, acceptance_steps, headline, sentence};
+use crate::problems::{Problem, acceptance_steps, headline};
 
 /// Everything but the tables, which a report shows as grids.
 pub(super) fn answer(matrix: &Matrix, verdicts: &Verdicts, exit: Exit) -> Summary {
@@ -25,19 +26,7 @@ pub(super) fn answer(matrix: &Matrix, verdicts: &Verdicts, exit: Exit) -> Summar
     let losses = outcomes.iter().filter(|cell| cell.loses_formatted_records);
     let mut summary = status(losses.count(), verdicts, exit);
     summary.extend(loss_steps(matrix, verdicts));
-    let dead = [
-        (PhaseVerdict::Exited, "the server exits"),
-        (PhaseVerdict::NoLeader, "no controller becomes active"),
-    ];
-    let dead = dead.into_iter().filter_map(|(verdict, text)| {
-        let count = outcomes.iter().filter(|cell| cell.verdict == verdict);
-        let count = count.count();
-        (count > 0).then(|| format!("in {} {text}", counted(count as u64, "combination")))
-    });
-    let dead = join(dead, ", and ");
-    if !dead.is_empty() {
-        summary.push(Block::step("no quorum", sentence(&dead)));
-    }
+    summary.extend(inactive_step(matrix, &outcomes));
     summary.extend(skip_blocks(&verdicts.checks()));
     summary.extend(problems(verdicts).iter().map(Problem::summary));
     summary.extend(acceptance_steps(&verdicts.known_bugs()));
@@ -101,6 +90,34 @@ fn loss_steps(matrix: &Matrix, verdicts: &Verdicts) -> Vec<Block> {
         "The feature levels and SCRAM users that `format` wrote do not reach the metadata log.";
     let end = [Block::step("harm", harm), Block::step("to do", advice)];
     steps.chain(end).collect()
+}
+
+/// How many combinations have no active controller, and why.
+fn inactive_step(matrix: &Matrix, outcomes: &[&CellOutcome]) -> Option<Block> {
+    let count = |verdict| {
+        outcomes
+            .iter()
+            .filter(|cell| cell.verdict == verdict)
+            .count()
+    };
+    let (exited, leaderless) = (count(PhaseVerdict::Exited), count(PhaseVerdict::NoLeader));
+    let without_voters = matrix.state_cells.iter().filter(|cell| {
+        matches!(
+            cell.row,
+            DirectoryState::Neither | DirectoryState::LegacyOnly
+        ) && (cell.quorum, cell.outcome.verdict) == (QuorumKind::Dynamic, PhaseVerdict::NoLeader)
+    });
+    let reason = if without_voters.count() == leaderless {
+        ": in states 0 and 1, a dynamic quorum has no zero checkpoint that names its voters"
+    } else {
+        ""
+    };
+    let parts = [
+        (exited > 0).then(|| format!("The server exits in {exited}.")),
+        (leaderless > 0).then(|| format!("No controller becomes active in {leaderless}{reason}.")),
+    ];
+    let text = join(parts.into_iter().flatten(), " ");
+    (!text.is_empty()).then(|| Block::step("also", text))
 }
 
 /// One problem for each cause, with an example: if possible, a cell that loses records.

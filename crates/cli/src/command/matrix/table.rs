@@ -4,6 +4,7 @@ use std::io;
 
 use engine::describe::counted;
 use engine::judge::RunResult;
+use invariants::SourceKind;
 use rehearse::PhaseVerdict;
 use releases::Release;
 use scenario::action::QuorumKind;
@@ -88,7 +89,10 @@ impl<'a> Grid<'a> {
             grids[0].add(&names(&formatters, servers), group[0].1.clone());
         }
         let cells = (&matrix.state_cells[..], &verdicts.state_cells[..]);
-        for state in DirectoryState::ALL {
+        // KIP-1170 does not list state 0, so it comes last.
+        let mut states = DirectoryState::ALL;
+        states.rotate_left(1);
+        for state in states {
             grids[1].add(&state_label(state), row_of(&state, servers, cells, wording));
         }
         grids
@@ -209,11 +213,19 @@ fn describe(outcome: &CellOutcome, verdict: &CellVerdict, wording: Wording) -> s
     if wording == Wording::Loss {
         return summary::Cell::new(if is_lost { Tone::Bad } else { Tone::Good }, "");
     }
+    let label = match (outcome.verdict, outcome.source) {
+        (PhaseVerdict::NoLeader, _) => "no active controller",
+        // The table of all releases has no room for the file's name.
+        (PhaseVerdict::Active, SourceKind::LegacyFile) if wording >= Wording::Version => {
+            "bootstrap.checkpoint"
+        }
+        _ => outcome.label(),
+    };
     let mut parts = vec![match wording {
         Wording::Outcome if is_lost => LOST.to_owned(),
         Wording::Outcome if is_active => "kept".to_owned(),
-        _ if is_lost => format!("{LOST}: {}", outcome.label()),
-        _ => outcome.label().to_owned(),
+        _ if is_lost => format!("{LOST}: {label}"),
+        _ => label.to_owned(),
     }];
     if wording >= Wording::Version && is_active {
         parts.extend(outcome.metadata_version.map(str::to_owned));

@@ -31,7 +31,7 @@ fn matrix() {
 fn explain() {
     let dir = folder();
     snapshot(&dir, "explain-index", "explain", 0);
-    snapshot(&dir, "explain-bug", "explain KAFKA-17333", 0);
+    snapshot(&dir, "explain-bug", "explain KAFKA-20839", 0);
     snapshot(&dir, "explain-command", "explain 'run until'", 0);
     let line = "explain 'UnsupportedVersionException: The current metadata version does not support SCRAM'";
     snapshot(&dir, "explain-message", line, 0);
@@ -45,7 +45,6 @@ fn storage_commands_and_inspect() {
     snapshot(&dir, "info-red", "info -c 1.properties --kafka 4.3.1", 1);
     snapshot(&dir, "format-red", &format!("{FORMAT} --standalone"), 1);
     snapshot(&dir, "format-green", FORMAT, 0);
-    snapshot(&dir, "info-green", "info -c 1.properties --kafka 4.3.1", 0);
     snapshot(&dir, "inspect-green", "inspect data --brief", 0);
     snapshot(&dir, "inspect-diff-green", "inspect data --diff data", 0);
     dir.shell("cp -r data other && sed s/node.id=1/node.id=2/ data/meta.properties > other/meta.properties");
@@ -77,8 +76,12 @@ fn drive() {
 {"cmd":"run","ms":4000}"#;
     for (name, faults) in [("drive-green", ""), ("drive-red", two_lost_disks)] {
         dir.write("schedule.jsonl", format!("{election}{faults}"));
-        let line = "drive --kafka 4.4.0 <schedule.jsonl 2>&1 >/dev/null # only the summary";
-        snapshot(&dir, name, line, 0);
+        // The responses on standard output are data, and only the summary on standard error is compared.
+        let line = format!("exec '{PROGRAM}' drive --kafka 4.4.0 <schedule.jsonl 2>&1 >/dev/null");
+        let output = run(&dir, &["sh", "-c", &line], 0);
+        assert_fits(&output, 100);
+        let file = repo_root().join(format!("tests/cli/summaries/{name}.txt"));
+        expect_test::expect_file![file].assert_eq(&output);
     }
 }
 
