@@ -84,7 +84,7 @@ fn oversized_input_is_refused_early_with_its_limit() {
 fn a_request_for_an_unknown_feature_gets_a_warning() {
     let output = run_scenario("controllers 1\nupgrade-feature kraft.verson 1\n", &[]);
     assert!(
-        output.code != 2 && output.err.contains("kraft.version"),
+        output.code != 2 && output.out.contains("kraft.version"),
         "{output:?}"
     );
 }

@@ -202,10 +202,12 @@ fn blessing_follows_a_symlink_and_leaves_no_temp_file() {
     symlink("a.scenario", &link).unwrap();
     let output = run_cli(&["run", link.to_str().unwrap()]);
     for expected in [
-        ":2: `format 1` printed lines that are not in the scenario\n  + node 1: formatted",
-        "lines with + were printed; if they are right, `kraftsim run --bless ",
+        ":2: format 1",
+        "lines with + were printed",
+        "+ node 1: formatted",
+        "kraftsim run --bless ",
     ] {
-        assert!(output.out.contains(expected), "{output:?}");
+        crate::support::assert_contains(&output.out, expected);
     }
     run_cli(&["run", "--bless", link.to_str().unwrap()]).assert_code(0);
     assert!(link.is_symlink());

@@ -64,11 +64,13 @@ fn timeouts_do_not_improve_the_figures() {
     assert!(times["min"].is_u64() && times["p99"].is_null() && times["max"].is_null());
     assert_eq!(seeds["measurements"]["unwritable_us"], *times);
     let printed = run_scenario(&text, &["--seeds", "20"]).out;
-    assert_contains(
-        &printed,
-        "failed  line 7: run until writable within 3500ms\n",
-    );
-    assert_contains(&printed, &format!("{failed} of 20 seeds failed"));
+    let row = printed
+        .lines()
+        .find(|line| line.starts_with("line 7: "))
+        .unwrap();
+    assert_contains(row, &format!("3500ms 20 {failed} "));
+    assert!(row.ends_with("never"), "{row}");
+    assert_contains(&printed, &format!("in {failed} of 20 seeds"));
 }
 
 #[test]
@@ -105,14 +107,11 @@ fn the_report_has_the_printed_figures() {
     let folder = Workdir::new();
     folder.write("a.scenario", START);
     let printed = folder.run("run @a.scenario --seeds 4 --report @a.html").out;
-    let row = printed
-        .lines()
-        .find_map(|line| line.split_once("  line 5: "));
-    let (cells, command) = row.unwrap();
-    let cells = cells
-        .split_whitespace()
-        .collect::<Vec<_>>()
-        .join("</td><td>");
-    let row = format!("line 5: {command}</th><td>{cells}</td><td><svg ");
+    let label = "line 5: run until writable within 20s";
+    let cells = printed.lines().find_map(|line| line.strip_prefix(label));
+    let mut cells: Vec<_> = cells.unwrap().split_whitespace().collect();
+    // The text leaves out a column of zeros.
+    cells.insert(1, "0");
+    let row = format!("{label}</th><td>{}</td><td><svg ", cells.join("</td><td>"));
     assert!(folder.read("a.html").contains(&row), "{row}");
 }

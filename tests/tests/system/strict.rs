@@ -168,7 +168,7 @@ fn a_topic_loaded_from_a_snapshot_can_be_changed() {
     let folder = Workdir::new();
     let scenario = |name: &str, text: &str, options: &[&str]| {
         let file = folder.write(name, text);
-        run_cli(&[&["run", &file], options].concat()).out
+        run_cli(&[&["run", "--verbose", &file], options].concat()).out
     };
     let first = "controllers 1\nset metadata.log.max.record.bytes.between.snapshots 1\nformat all\nstart all\nrun 1s\n\
                  repeat 2\nbroker-heartbeat 11\nrun 1s\nend\ncreate-topic t\nrun 1s\nset-topic-config t retention.ms 5\nrun 2s\n\
@@ -178,7 +178,7 @@ fn a_topic_loaded_from_a_snapshot_can_be_changed() {
                 delete-topic t\nrun 1s\n";
     let out = scenario("second.scenario", text, &[]);
     assert!(
-        out.contains("`delete-topic t`: NONE") && !out.contains("LIN-1"),
+        out.contains("`delete-topic t`: NONE") && !out.contains("violates"),
         "{out}"
     );
     let mutant_output = scenario(
@@ -186,5 +186,5 @@ fn a_topic_loaded_from_a_snapshot_can_be_changed() {
         text,
         &["--with", "MUTANT-ANSWER-BEFORE-COMMIT"],
     );
-    assert!(mutant_output.contains("LIN-1 violated"), "{mutant_output}");
+    assert!(mutant_output.contains("violates LIN-1"), "{mutant_output}");
 }

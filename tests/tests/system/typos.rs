@@ -34,12 +34,13 @@ fn ineffective_input_gets_a_warning() {
             &[],
         );
         assert_eq!(output.code, 0, "{command}: {output:?}");
-        assert_contains(&output.err, &format!("warning: {warning}"));
+        assert_contains(&output.out, &format!("warning: {warning}"));
     }
-    assert_eq!(
-        run_scenario("controllers 1 2\ntry drop any number 1\ntry cut 1 2\n", &[]).err,
-        ""
+    let output = run_scenario(
+        "controllers 1 2\ntry drop any number 1\ntry cut 1 2\n",
+        &["--json"],
     );
+    assert_eq!(output.json()["warnings"], 0);
 }
 
 #[test]

@@ -284,11 +284,11 @@ impl Comparison<'_> {
     fn summary(&self, first: &RunTrace, args: &ReplayArgs) -> Summary {
         let common = self.common_event_count;
         let events = counted(common as u64, "event");
-        let releases = self.release_differences.iter();
-        let releases = releases.map(|pair| Block::step("releases", pair));
         let Some([left, right]) = self.difference else {
-            let headline = format!("both runs have the same {events}, hash {}", first.hash);
-            return Summary::new(Tone::Good, "identical", headline).with_all(releases);
+            let headline = format!("{events} in both runs, hash {}", first.hash);
+            let pairs = self.release_differences.join(", ");
+            let note = (!pairs.is_empty()).then(|| format!("only the releases differ: {pairs}"));
+            return Summary::new(Tone::Good, "identical", headline).with_all(note.map(Block::text));
         };
         let headline = match (left, right) {
             (Some(left), Some(right)) => {
@@ -322,6 +322,8 @@ impl Comparison<'_> {
             });
         let before = &first.trace[common.saturating_sub(EVENTS_SHOWN_BEFORE_DIFFERENCE)..common];
         let before = before.iter().map(|event| Block::text(event.with_time()));
+        let releases = self.release_differences.iter();
+        let releases = releases.map(|pair| Block::step("releases", pair));
         let advice = "A difference need not be a failure. `kraftsim run` with the same options judges the replayed run.";
         Summary::new(Tone::Bad, "different", headline)
             .with_all(next)

@@ -94,8 +94,8 @@ fn a_note_says_that_the_kafka_option_prevents_an_upgrade() {
             ("", false),
         ] {
             let output = folder.run(&format!("run a.scenario {option}"));
-            let stderr = String::from_utf8_lossy(&output.stderr);
-            assert_eq!(stderr.contains("no node is upgraded"), has_note, "{stderr}");
+            let text = String::from_utf8_lossy(&output.stdout);
+            assert_eq!(text.contains("no node is upgraded"), has_note, "{text}");
         }
     }
 }

@@ -140,8 +140,8 @@ impl Answer<'_> {
         }
         let results = describe_results(|result| seeds.count(result));
         format!(
-            "{}: {results}. Without --seeds: {totals}",
-            counted(seeds.total(), "seed")
+            "{totals}; with {}: {results}",
+            counted(seeds.total(), "other seed")
         )
     }
 }
@@ -243,7 +243,7 @@ fn mark_outage(verdict: &mut Summary, report: &RunReport) {
         && outage(report).is_some()
     {
         verdict.tone = Tone::Warning;
-        verdict.label += ", quorum down";
+        verdict.label += ", no active controller";
     }
 }
 

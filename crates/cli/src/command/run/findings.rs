@@ -225,31 +225,50 @@ fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
     problem
         .blocks
         .extend(span.flatten().and_then(|span| place(report, text, &span)));
-    let is_unexplained = problem.causes.is_empty() && problem.explanation.is_none();
-    let lost_majority = event
-        .filter(|_| is_unexplained && problem.severity() >= Severity::High)
-        .and_then(|event| lost_majority(report, event));
+    let is_by_design = problem.causes.is_empty() && problem.explanation.is_some();
     let label = problem.summary().label;
-    if let Some(explanation) = lost_majority {
-        problem.explanation = Some(explanation);
-        let advice = "Replace one disk at a time, and let the node catch up before the next.";
-        problem.blocks.insert(0, Block::step("to avoid", advice));
-        let ids = join(&problem.invariants, ", ");
-        problem.blocks.push(Block::step("violates", ids));
-    } else if is_unexplained {
-        let command = format!("kraftsim shrink {}", report.arguments(report.seed));
-        problem.blocks.push(Block::command("to reduce", command));
+    if problem.causes.is_empty() && !is_by_design {
+        add_likely_cause(report, event, &mut problem);
     }
     let mut summary = problem.summary();
     summary.label = label;
+    let mut gist = harm_of(&problem.causes).unwrap_or(problem.meaning());
+    if is_by_design {
+        gist = "an unexpected exit, which Kafka makes by design";
+        // The last block refers to an invariant, which permits this exit.
+        summary.blocks.pop();
+    }
     Finding {
         rank: problem.rank(),
-        gist: harm_of(&problem.causes)
-            .unwrap_or(problem.meaning())
-            .to_owned(),
+        gist: gist.to_owned(),
         causes: problem.causes,
         is_violation: true,
         summary,
+    }
+}
+
+/// Explains a violation without a known bug by the disks that were lost before the journal entry `event`, or says how to go on.
+fn add_likely_cause(report: &RunReport, event: Option<usize>, problem: &mut Problem) {
+    let event = event.filter(|_| problem.severity() >= Severity::High);
+    match event.and_then(|event| lost_disks(report, event)) {
+        Some((lost, true)) => {
+            problem.explanation = Some(format!(
+                "a majority of the voters ({lost}) lost its disks, which Kafka does not tolerate"
+            ));
+            let advice = "Replace one disk at a time, and let the node catch up before the next.";
+            problem.blocks.insert(0, Block::step("to avoid", advice));
+            let ids = join(&problem.invariants, ", ");
+            problem.blocks.push(Block::step("violates", ids));
+        }
+        minority => {
+            let suspect = minority
+                .map(|(lost, _)| format!("A new format erased the votes and records of {lost}."));
+            let command = format!("kraftsim shrink {}", report.arguments(report.seed));
+            let steps = suspect.map(|text| Block::step("suspect", text)).into_iter();
+            problem
+                .blocks
+                .splice(..0, steps.chain([Block::command("to reduce", command)]));
+        }
     }
 }
 
@@ -259,14 +278,14 @@ fn harm_of(causes: &[String]) -> Option<&'static str> {
     Some(harm(name)?.sentence.trim_end_matches('.'))
 }
 
-/// Says which voters have lost their disks together before the journal entry `event`, if they are a majority.
-fn lost_majority(report: &RunReport, event: usize) -> Option<String> {
+/// The voters that have lost their disks together before the journal entry `event`, and whether they are a majority.
+fn lost_disks(report: &RunReport, event: usize) -> Option<(String, bool)> {
     let mut statements = report.scenario.statements();
     let voters = statements.find_map(|statement| match &statement.command.value {
         Command::Declaration(Declaration::Controllers(voters)) => Some(voters),
         _ => None,
     })?;
-    let (mut started, mut lost, mut majority) = (BTreeSet::new(), BTreeSet::new(), None);
+    let (mut started, mut lost, mut most) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
     for entry in &report.outcome.journal[..event] {
         let voter = entry
             .node
@@ -282,18 +301,17 @@ fn lost_majority(report: &RunReport, event: usize) -> Option<String> {
             }
             (EventData::Format, Some(id)) if started.contains(&id) => {
                 lost.insert(id);
-                if lost.len() * 2 > voters.len() {
-                    // If all are formatted, a new cluster begins.
-                    majority = (lost.len() < voters.len()).then(|| Vec::from_iter(lost.clone()));
+                if lost.len() == voters.len() {
+                    // A new cluster begins.
+                    most.clear();
+                } else if lost.len() >= most.len() {
+                    most = lost.iter().copied().collect();
                 }
             }
             _ => {}
         }
     }
-    let lost = nodes(&majority?);
-    Some(format!(
-        "a majority of the voters ({lost}) lost its disks, which Kafka does not tolerate"
-    ))
+    (!most.is_empty()).then(|| (nodes(&most), most.len() * 2 > voters.len()))
 }
 
 /// The last events that led to the first violation, after the latest commands before them.
@@ -374,6 +392,11 @@ fn difference(report: &RunReport, text: &str, mismatch: &Mismatch) -> Finding {
     });
     let advice = if report.has_real_node() {
         Block::step("note", "Real nodes have printed the new lines.")
+    } else if !report.outcome.expectations_hold() {
+        Block::step(
+            "note",
+            "This can follow from the other problems, so solve them first.",
+        )
     } else {
         let file = shell::path(&report.source.path);
         Block::command("if + is right", format!("kraftsim run --bless {file}"))

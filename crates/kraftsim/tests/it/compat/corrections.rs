@@ -3,6 +3,7 @@
 use crate::compat::files::Fixture;
 use crate::compat::release::{RELEASES, Release};
 use crate::compat::runs::status_and_text;
+use crate::workdir::assert_contains;
 
 /// The corrected commands of a release, each with substrings of the corrected output.
 pub(crate) fn corrected_commands(
@@ -81,12 +82,13 @@ fn results_that_were_wrong_in_a_release_are_now_correct() {
         for (line, corrections) in corrected_commands(release) {
             let (_, text) = status_and_text(files.run_once(line));
             for correction in *corrections {
-                assert!(text.contains(correction), "{text}");
+                assert_contains(&text, correction);
             }
         }
         for (file, correction) in release.corrected_scenarios {
             let (status, text) = status_and_text(files.run_once(&format!("run {file}")));
-            assert!(status == Some(1) && text.contains(correction), "{text}");
+            assert_eq!(status, Some(1), "{text}");
+            assert_contains(&text, correction);
         }
     }
 }

@@ -68,15 +68,15 @@ pub(crate) static RELEASES: [Release; 5] = [
             // The cluster starts without what `format` was given. Real Kafka does the same: `tests/golden/g-zero-scram-4.3.1`.
             (
                 "simulations/activation/format-4.4-start-4.3.scenario",
-                "BOOT-4 violated",
+                "violates BOOT-4",
             ),
             (
                 "simulations/kip-1170/state-3-dynamic-on-4.3.1.scenario",
-                "BOOT-4 violated",
+                "violates BOOT-4",
             ),
             (
                 "simulations/kip-1170/state-3-static-on-4.3.1.scenario",
-                "BOOT-4 violated",
+                "violates BOOT-4",
             ),
         ],
         tar: OnceLock::new(),
@@ -111,12 +111,12 @@ const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
     // tests/reproduced/voters-after-truncation@4.4.0.json.
     (
         "simulations/findings/voters-after-truncation.scenario",
-        "LOG-3 violated",
+        "violates LOG-3",
     ),
-    ("simulations/museum/KAFKA-17973.scenario", "LOG-3 violated"),
+    ("simulations/museum/KAFKA-17973.scenario", "violates LOG-3"),
     (
         "simulations/museum/VOTERS-AFTER-TRUNCATION.scenario",
-        "LOG-3 violated",
+        "violates LOG-3",
     ),
 ];
 
@@ -144,19 +144,19 @@ const CORRECTED_SCENARIOS_OF_0_1_1: [(&str, &str); 4] = [
 /// `tests/golden/g-zero-scram-4.0.2`.
 const RECORDS_FROM_A_LOCAL_FILE: (&str, &str) = (
     "simulations/activation/format-4.4-start-4.2.scenario",
-    "BOOT-2 violated",
+    "violates BOOT-2",
 );
 /// The bug that the scenario injects, and which Kafka fixed in 3.0, switched off the check that states it.
 const EARLIER_EPOCH_COMMITTED: (&str, &str) = (
     "simulations/museum/KAFKA-12619-planted.scenario",
-    "LOG-3 violated",
+    "violates LOG-3",
 );
 /// The recorded cluster has KAFKA-19522: its own log elects a fenced broker. The check made an exception for that bug.
-const FENCED_LEADER: (&str, &str) = ("simulations/lived/l1-rich-4.0.2.scenario", "BRK-3 violated");
+const FENCED_LEADER: (&str, &str) = ("simulations/lived/l1-rich-4.0.2.scenario", "violates BRK-3");
 /// No check objected to what the scenario shows. Real Kafka does the same: `tests/reproduced/refused-upgrade@4.4.0.json`.
 const REFUSED_UPGRADE: (&str, &str) = (
     "simulations/findings/refused-upgrade.scenario",
-    "LIN-4 violated",
+    "violates LIN-4",
 );
 const TRANSCRIPT_DIFFERS: &str = "only the transcript differs";
 

@@ -25,12 +25,12 @@ const WRONGLY_PASSED: [(&str, &str); 2] = [
     // The leader keeps leading without a majority. That is the bug which the scenario injects, and which Kafka fixed in 3.7.
     (
         "simulations/museum/KAFKA-15489-planted.scenario",
-        "LDR-4 violated",
+        "violates LDR-4",
     ),
     // The leader commits without a majority of the voters in its log.
     (
         "simulations/museum/VOTERS-AFTER-TRUNCATION.scenario",
-        "LOG-3 violated",
+        "violates LOG-3",
     ),
 ];
 
@@ -75,16 +75,13 @@ fn scenarios_of_version_0_pass_after_migration() {
     let (old, new) = (extract_version_0(), extract_version_0());
     let pinned_count = remove_pinned_scenarios(&new);
     let files_with_status = |text: &str, prefix: &str| -> BTreeSet<String> {
-        let lines = text.lines().filter_map(|line| line.split_once(": "));
-        lines
-            .filter(|(_, message)| message.starts_with(prefix))
-            .map(|(name, _)| name.to_owned())
-            .collect()
+        let names = text.lines().filter_map(|line| line.strip_prefix(prefix));
+        names.map(str::to_owned).collect()
     };
     let violating_files = WRONGLY_PASSED.map(|(name, _)| name);
     let (status, output) = new.output("migrate simulations");
     assert_eq!(status, Some(1), "{output}");
-    let unmigrated = files_with_status(&output, "NOT migrated");
+    let unmigrated = files_with_status(&output, "not migrated: ");
     let expected = TIMING_DEPENDENT.into_iter().chain(violating_files);
     assert_eq!(unmigrated, expected.map(str::to_owned).collect());
     for name in &unmigrated {
@@ -97,7 +94,7 @@ fn scenarios_of_version_0_pass_after_migration() {
         violating_files.join(" ")
     ));
     assert_eq!(
-        files_with_status(&output, "NOT migrated"),
+        files_with_status(&output, "not migrated: "),
         violating_files.map(str::to_owned).into()
     );
     for (_, violation) in WRONGLY_PASSED {
