@@ -45,8 +45,9 @@ END
 grep -v -e '^|' -e '^expect' simulations/findings/record-after-a-checkpoint.scenario >"$work/stable.scenario"
 
 KRAFTSIM_JAVA_OPTS="-Xlog:class+load:file=$work/loaded" run 1 "$work/gap.scenario" "$work/stable.scenario"
-expect 'gap.scenario  *passed'
-expect 'BOOT-2 violated on node 1.*FeatureLevelRecord {name: group.version'
+expect '^gap  *passed'
+expect 'violates.*BOOT-2'
+expect 'group.version'
 ! grep -q -e 'kraftsim does not call' -e 'kraftsim calls the constructor' -e 'shutdown is tested only' "$work/out" ||
     fail "the bridge does not know all of a published release"
 for class in {DynamicConfig,DynamicClientQuota,DynamicTopicClusterQuota,Scram,DelegationToken,ControllerMetadataMetrics,Acl}Publisher \

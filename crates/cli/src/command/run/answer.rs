@@ -18,7 +18,7 @@ use super::report::{Change, RunReport, RunStatus, SeedRuns, all_runs, hash};
 use crate::accept::describe_results;
 use crate::command::{checks, outcomes};
 use crate::output::join;
-use crate::problems::{acceptance_steps, headline, impact, known_bug_steps};
+use crate::problems::{acceptance_steps, headline, impact, known_bug_steps, sentence};
 
 /// The number of problems that are shown without `--verbose`. All violations of a single scenario are shown.
 const MAX_PROBLEMS: usize = 3;
@@ -39,16 +39,37 @@ impl Answer<'_> {
         let runs = all_runs(reports);
         let index = |run: &RunReport| runs.iter().position(|other| std::ptr::eq(*other, run));
         let findings = reports.iter().map(|report| findings::of(report, index));
-        let mut findings: Vec<Vec<Finding>> = findings.collect();
+        let findings: Vec<Vec<Finding>> = findings.collect();
         let is_quiet = findings.iter().all(Vec::is_empty);
         let states = KipStates::of(reports).filter(|_| is_quiet);
         let rows = reports.iter().zip(&findings);
         let rows: Vec<_> = rows
             .map(|(report, findings)| row(report, findings, index(report)))
             .collect();
-        let mut summary = self.headline(&mut findings, states.as_ref());
-        let (problems, further_problems) = problems(findings);
-        summary.extend(problems);
+        let mut all = Vec::new();
+        for (report, findings) in reports.iter().zip(findings) {
+            for mut finding in findings {
+                if reports.len() > 1 {
+                    let name = whole(&report.source.name);
+                    finding.summary.headline = format!("{name}: {}", finding.summary.headline);
+                }
+                all.push(finding);
+            }
+        }
+        all.sort_by_key(|finding| finding.rank);
+        let mut summary = self.headline(all.first(), states.as_ref());
+        if reports.len() == 1 && !all.is_empty() {
+            continue_headline(&mut summary, all.remove(0));
+        }
+        let (mut count, mut further) = (usize::from(reports.len() == 1), Vec::new());
+        for finding in all {
+            count += 1;
+            if count <= MAX_PROBLEMS || reports.len() == 1 && finding.is_violation {
+                summary.push(finding.summary);
+            } else {
+                further.push(finding.summary);
+            }
+        }
         let (mut checks, mut bugs) = (Checks::default(), KnownBugsHit::default());
         for report in reports {
             checks.merge(report.checks());
@@ -72,27 +93,35 @@ impl Answer<'_> {
                 Summary::section(whole(&report.source.name)).with_all(measurements::blocks(report))
             });
             summary.push(Block::details("the times of the seeds", times));
+            let titles = reports.iter().map(|report| {
+                [
+                    whole(&report.source.name),
+                    report.outcome.title.clone().unwrap_or_default(),
+                ]
+            });
+            summary.push(Block::details(
+                "all scenarios with their titles",
+                [Table::of_rows(titles)],
+            ));
         }
-        summary.push(further_problems);
+        summary.push(Block::details(
+            counted(further.len() as u64, "more problem"),
+            further,
+        ));
         summary.extend(real_node_notes(reports));
         summary.push(Block::note(self.totals()));
-        summary.push(Block::details("titles and bootstrap", [overview(reports)]));
         // The stopped checks are among the warnings.
         summary.extend(checks::skip_blocks(&checks).last());
         summary
     }
 
-    fn headline(&self, findings: &mut [Vec<Finding>], states: Option<&KipStates<'_>>) -> Summary {
+    fn headline(&self, worst: Option<&Finding>, states: Option<&KipStates<'_>>) -> Summary {
         let reports = self.reports;
         let mut result = reports
             .iter()
             .map(RunReport::result)
             .max()
             .unwrap_or_default();
-        let worst = findings
-            .iter_mut()
-            .flatten()
-            .min_by_key(|finding| finding.rank);
         let mut parts = match (reports, states.and_then(KipStates::losses)) {
             (_, Some(losses)) => {
                 result = result.max(RunResult::AsExpected);
@@ -169,19 +198,31 @@ fn counts(reports: &[RunReport]) -> String {
     )
 }
 
-/// A known bug's sentence moves from its problem into the headline.
-fn single_headline(report: &RunReport, worst: Option<&mut Finding>) -> String {
-    let mut parts = Vec::new();
-    if let Some(finding) = worst {
-        parts.push(finding.gist.clone());
-        if let [name] = &finding.causes[..] {
-            let cause = known_bug_steps(name).next();
-            let mut blocks = finding.summary.blocks.iter_mut();
-            if let Some(block) = blocks.find(|block| cause.as_ref() == Some(&**block)) {
-                *block = Block::step("cause", name);
-            }
+/// Puts the worst problem of a single scenario directly below the headline, without what the headline says already.
+fn continue_headline(summary: &mut Summary, finding: Finding) {
+    let mut problem = finding.summary;
+    if let [name] = &finding.causes[..] {
+        let cause = known_bug_steps(name).next();
+        if let Some(block) = problem
+            .blocks
+            .iter_mut()
+            .find(|block| cause.as_ref() == Some(&**block))
+        {
+            *block = Block::step("cause", name);
         }
     }
+    summary.run = problem.run;
+    summary.extend((!finding.is_violation).then(|| Block::text(sentence(&problem.headline))));
+    summary.extend(problem.blocks);
+}
+
+fn single_headline(report: &RunReport, worst: Option<&Finding>) -> String {
+    let mut parts = Vec::from_iter(worst.map(|finding| {
+        let severity = finding
+            .is_violation
+            .then(|| format!(" ({} severity)", finding.rank.1.0));
+        finding.gist.clone() + &severity.unwrap_or_default()
+    }));
     let is_clean = parts.is_empty() && report.result() == RunResult::Passed;
     parts.extend(remarks(report, parts.is_empty()));
     if is_clean {
@@ -207,7 +248,6 @@ fn remarks(report: &RunReport, is_quiet: bool) -> Vec<String> {
                 parts.push(meaning);
             }
         }
-        parts.extend(outage(report));
         let loss = impact("BOOT-4").1;
         if bootstrap_loss(report, &report.outcome.bootstrap).is_some() && !parts.contains(&loss) {
             parts.push(loss);
@@ -233,52 +273,39 @@ fn remarks(report: &RunReport, is_quiet: bool) -> Vec<String> {
             .into_iter()
             .filter_map(|(holds, text)| holds.then_some(text)),
     );
-    parts.into_iter().map(str::to_owned).collect()
+    let outage = outage(report).filter(|_| is_quiet);
+    parts.into_iter().map(str::to_owned).chain(outage).collect()
 }
 
 /// A dead cluster can fulfil all expectations, but must not read as a plain success.
 fn mark_outage(verdict: &mut Summary, report: &RunReport) {
-    if verdict.tone == Tone::Good
-        && report.result() == RunResult::Passed
-        && outage(report).is_some()
-    {
+    if verdict.tone == Tone::Good && outage(report).is_some() {
         verdict.tone = Tone::Warning;
         verdict.label += ", no active controller";
     }
 }
 
-/// Says that the cluster is dead; `None` if a controller is active at the end.
-fn outage(report: &RunReport) -> Option<&'static str> {
-    let mut active = BTreeSet::new();
+/// Says why the cluster is dead; `None` if a controller is active at the end.
+fn outage(report: &RunReport) -> Option<String> {
+    let (mut active, mut up, mut down) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     for entry in &report.outcome.journal {
-        match entry.what {
-            JournalEvent::Active(..) => _ = active.insert(entry.node),
-            JournalEvent::Renounced(_) | JournalEvent::Ended(_) => _ = active.remove(&entry.node),
+        match (&entry.what, entry.node) {
+            (JournalEvent::Active(..), Some(node)) => _ = active.insert(node),
+            (JournalEvent::Renounced(_), Some(node)) => _ = active.remove(&node),
+            (JournalEvent::Started(_), Some(node)) => _ = (up.insert(node), down.remove(&node)),
+            (JournalEvent::Ended(_) | JournalEvent::Refused(_), Some(node)) => {
+                _ = (active.remove(&node), up.remove(&node), down.insert(node));
+            }
             _ => {}
         }
     }
-    if report.outcome.activations.is_empty() {
-        return Some("no controller becomes active");
-    }
-    active
-        .is_empty()
-        .then_some("no controller is active at the end")
-}
-
-/// The problems of all scenarios that are always shown, and the others.
-fn problems(findings: Vec<Vec<Finding>>) -> (Vec<Summary>, Block) {
-    let is_single = findings.len() == 1;
-    let mut findings: Vec<Finding> = findings.into_iter().flatten().collect();
-    findings.sort_by_key(|finding| finding.rank);
-    let (mut shown, mut rest) = (Vec::new(), Vec::new());
-    for finding in findings {
-        let is_shown = shown.len() < MAX_PROBLEMS || is_single && finding.is_violation;
-        if is_shown { &mut shown } else { &mut rest }.push(finding.summary);
-    }
-    (
-        shown,
-        Block::details(counted(rest.len() as u64, "more problem"), rest),
-    )
+    let [up, down] = [up, down].map(Vec::from_iter);
+    let reason = match (&up[..], &down[..]) {
+        ([], []) => return Some("no node is started".to_owned()),
+        (_, []) => format!("no leader has taken over with {} running", nodes(&up)),
+        _ => format!("it ends with {} down", nodes(&down)),
+    };
+    active.is_empty().then_some(reason)
 }
 
 /// The cells `result` and `what happened` of a scenario.
@@ -333,20 +360,6 @@ fn table(reports: &[RunReport], rows: Vec<[Cell; 2]>) -> Table {
     };
     let event = if has_events { "what happened" } else { "" };
     Table::new([scenario.as_str(), "result", event], rows)
-}
-
-fn overview(reports: &[RunReport]) -> Table {
-    let rows = reports.iter().map(|report| {
-        let (name, outcome) = (whole(&report.source.name), &report.outcome);
-        let title = outcome.title.clone().unwrap_or_default();
-        [
-            name,
-            report.result().to_string(),
-            title,
-            outcome.bootstrap.to_string(),
-        ]
-    });
-    Table::new(["scenario", "result", "title", "bootstrap"], rows)
 }
 
 /// The warnings of a scenario, and those that occur only in its other seeds.

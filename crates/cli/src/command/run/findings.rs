@@ -235,8 +235,6 @@ fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
     let mut gist = harm_of(&problem.causes).unwrap_or(problem.meaning());
     if is_by_design {
         gist = "an unexpected exit, which Kafka makes by design";
-        // The last block refers to an invariant, which permits this exit.
-        summary.blocks.pop();
     }
     Finding {
         rank: problem.rank(),
@@ -354,6 +352,14 @@ fn failed_line(report: &RunReport, text: &str, failure: &scenario::Problem) -> F
             None,
         ),
     };
+    // More time does not help if records are lost, or if a node has exited.
+    let bootstrap = &report.outcome.bootstrap;
+    let exited = (!bootstrap.exited.is_empty()).then(|| nodes(&bootstrap.exited));
+    let exits = exited.map(|nodes| format!("first find out why {nodes} exited"));
+    let advice = advice.map(|advice| match bootstrap_loss(report, bootstrap) {
+        Some(_) => "format all controllers alike, with the release that will start them",
+        None => exits.as_deref().unwrap_or(advice),
+    });
     let advice = failure.suggestion.as_deref().or(advice);
     let summary = Summary::new(Tone::Bad, label, &failure.message)
         .with_all(place(report, text, &failure.span))

@@ -126,7 +126,9 @@ impl<'a> KipStates<'a> {
     pub(super) fn blocks(&self) -> Vec<Block> {
         let states: BTreeSet<usize> = self.0.keys().map(|key| key.0).collect();
         let releases: BTreeSet<Release> = self.0.keys().map(|key| key.2).collect();
-        let mut blocks = vec![Block::text(INTRODUCTION)];
+        let advice = "To avoid that, format with the release that will start the node.";
+        let advice = self.losses().map(|_| advice).into_iter();
+        let mut blocks: Vec<Block> = advice.chain([INTRODUCTION]).map(Block::text).collect();
         let mut rows = Vec::new();
         for state in states {
             let (number, _, files) = STATES[state];
@@ -156,8 +158,7 @@ impl<'a> KipStates<'a> {
         let heading = "Where each release takes the bootstrap records from";
         blocks.push(Summary::section(heading).with(table).into());
         if self.losses().is_some() {
-            let text =
-                "The zero checkpoint is ignored. Format with the release that will start the node.";
+            let text = "The zero checkpoint's records are ignored.";
             blocks.push(Block::step("LOST", text));
         }
         if self

@@ -144,7 +144,7 @@ const CORRECTED_SCENARIOS_OF_0_1_1: [(&str, &str); 4] = [
 /// `tests/golden/g-zero-scram-4.0.2`.
 const RECORDS_FROM_A_LOCAL_FILE: (&str, &str) = (
     "simulations/activation/format-4.4-start-4.2.scenario",
-    "violates BOOT-2",
+    "violates SNAP-3, BOOT-2",
 );
 /// The bug that the scenario injects, and which Kafka fixed in 3.0, switched off the check that states it.
 const EARLIER_EPOCH_COMMITTED: (&str, &str) = (

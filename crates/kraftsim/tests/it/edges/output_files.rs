@@ -45,7 +45,8 @@ fn a_refused_format_is_printed_without_its_consequences() {
         "version 3\ncontrollers 1\nobservers 4\nformat all\nstart all\nrun 1s\nexpect running 4\n";
     dir.write("a.scenario", text);
     let printed = String::from_utf8(dir.run("run a.scenario").stdout).unwrap();
-    assert_eq!(printed.matches("\nfailed ").count(), 1, "{printed}");
+    assert_eq!(printed.matches(" a.scenario:4: ").count(), 1, "{printed}");
+    assert_eq!(printed.matches("to fix").count(), 1, "{printed}");
     assert!(
         printed.contains("`format 4 no-initial-controllers`"),
         "{printed}"
