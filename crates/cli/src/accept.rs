@@ -1,7 +1,5 @@
 //! `--accept`, and what every command says about the known bugs that it has hit.
 
-use std::cmp::Reverse;
-
 use clap::Args;
 use engine::judge::{Acceptance, AcceptedBugs, KnownBugsHit, RunResult, canonical_name};
 use invariants::known_failures::findings;
@@ -84,44 +82,6 @@ pub(crate) fn describe_results(count: impl Fn(RunResult) -> u64) -> String {
             (_, count) => Some(format!("{count} {result}")),
         });
     parts.collect::<Vec<_>>().join(", ")
-}
-
-/// One line for each bug, the most severe first, and then how to accept those that fail and to fail those that a default accepts.
-pub(crate) fn known_bug_lines(bugs: &KnownBugsHit) -> Vec<String> {
-    let mut bugs: Vec<_> = bugs.iter().collect();
-    bugs.sort_by_key(|(name, _)| Reverse(harm(name).map(|harm| harm.severity)));
-    let line = |(name, acceptance): &(&str, Acceptance)| {
-        let state = match acceptance {
-            Acceptance::Injected => "injected, so never accepted",
-            Acceptance::ByDefault => "accepted by default",
-            Acceptance::Explicitly => "accepted",
-            _ => "not accepted",
-        };
-        let harm = harm(name).map(|harm| format!(", {harm}"));
-        format!("known bug {name} ({state}){}", harm.unwrap_or_default())
-    };
-    let names = |is_selected: fn(Acceptance) -> bool| {
-        let selected = bugs
-            .iter()
-            .filter(|(_, acceptance)| is_selected(*acceptance));
-        selected
-            .map(|(name, _)| *name)
-            .collect::<Vec<_>>()
-            .join(",")
-    };
-    let mut lines: Vec<String> = bugs.iter().map(line).collect();
-    if !names(|acceptance| acceptance == Acceptance::NotAccepted).is_empty() {
-        // The option replaces the default, so it must repeat what is accepted already.
-        let all = names(|acceptance| acceptance != Acceptance::Injected);
-        lines.push(format!("  to accept: --accept {all}"));
-    }
-    if !names(|acceptance| acceptance == Acceptance::ByDefault).is_empty() {
-        lines.push(
-            "  --accept decides what is accepted: with --accept none, every known bug fails"
-                .to_owned(),
-        );
-    }
-    lines
 }
 
 /// An entry of the JSON key `known_bugs_hit`.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use engine::describe::{escape_unprintable, shell};
+use engine::describe::shell;
 use engine::judge::Checks;
 use engine::observer::{BootstrapOutcome, Difference};
 use engine::playback::{Options, ScenarioOutcome};
@@ -13,9 +13,8 @@ use releases::{Release, RuleChange};
 use scenario::{Command, Scenario};
 use serde::{Serialize, Serializer};
 use terminal::Console;
-use terminal::console::Tone;
 
-use crate::output::{node_numbers, print_line};
+use crate::output::node_numbers;
 
 /// The bootstrap outcomes of many runs, and which invariant checks ran. `Run` identifies a run, so that it can be reproduced.
 #[derive(Debug)]
@@ -72,30 +71,6 @@ pub(crate) struct Row {
 pub(crate) fn most_frequent_first(mut rows: Vec<Row>) -> Vec<Row> {
     rows.sort_by_key(|row| std::cmp::Reverse(row.count));
     rows
-}
-
-pub(crate) fn print(console: &mut Console, heading: &str, rows: &[Row]) -> io::Result<()> {
-    if !rows.is_empty() {
-        print_line(console, Tone::Strong, &escape_unprintable(heading))?;
-    }
-    for row in rows {
-        let is_clean = row.outcome.differences.is_empty()
-            && row.outcome.exited.is_empty()
-            && row.outcome.source.is_some();
-        let tone = if is_clean { Tone::Good } else { Tone::Warning };
-        let text = console.paint(tone, &escape_unprintable(&row.outcome.to_string()));
-        writeln!(console.out, "{:>7}  {text}", row.count)?;
-        for failure in &row.failures {
-            let failure = console.paint(Tone::Bad, &escape_unprintable(failure));
-            writeln!(console.out, "         {failure}")?;
-        }
-        writeln!(
-            console.out,
-            "         {}",
-            escape_unprintable(&row.repeat_command)
-        )?;
-    }
-    Ok(())
 }
 
 #[derive(Serialize)]
@@ -242,11 +217,6 @@ pub(crate) fn unused_rules(
 /// The part of a search's first line that names the bugs and rules without effect; `None` if there is none.
 pub(crate) fn describe_unused(ids: &[String]) -> Option<String> {
     (!ids.is_empty()).then(|| format!("{} changed no run", ids.join(" and ")))
-}
-
-/// Prints [`describe_unused`] as the first line of a search whose output begins with a table.
-pub(crate) fn print_unused(console: &mut Console, ids: &[String]) -> io::Result<()> {
-    describe_unused(ids).map_or(Ok(()), |line| writeln!(console.out, "{line}"))
 }
 
 pub(crate) fn revert_rule(options: &Options, id: &str) -> Options {

@@ -3,36 +3,17 @@
 use std::io::{self, Write};
 use std::path::Path;
 
-use engine::judge::{Checks, RunResult, skip_notes};
 use files::json::Secrets;
 use files::new_folder::Access;
-use terminal::{Diagnosis, Exit};
-use viewer::{Embedding, Grid, Recording, Report, Status, Verdict};
+use terminal::Diagnosis;
+use viewer::{Embedding, Grid, Recording, Report, Verdict};
 
 use super::report::{RunReport, all_runs};
 
 pub(crate) const REPORT_FILE: &str = "report.html";
 
-/// The banner for a command that did not succeed, else `None`. It is needed because the report may contain only runs that passed.
-fn banner(exit: Exit, result: RunResult, failure: &str) -> Option<Verdict> {
-    match exit {
-        Exit::SUCCESS => None,
-        Exit::Interrupted => Some(Verdict::new(
-            Status::Warning,
-            "interrupted before the last run",
-        )),
-        Exit::Failed if result == RunResult::KnownBug => Some(Verdict::new(
-            Status::KnownBug,
-            format!("{failure}; not accepted"),
-        )),
-        _ => Some(Verdict::new(Status::Failed, failure)),
-    }
-}
-
 pub(crate) struct HtmlOptions<'a> {
     pub(crate) verdict: Option<Verdict>,
-    /// Lines that qualify a result without a verdict, such as what was not checked.
-    pub(crate) notes: Vec<String>,
     pub(crate) grids: &'a [Grid],
     /// The command line that produced the runs; `None` if the scenario files alone reproduce them.
     pub(crate) command_line: Option<&'a [String]>,
@@ -44,7 +25,6 @@ impl HtmlOptions<'_> {
     pub(crate) fn with_verdict(verdict: Option<Verdict>) -> Self {
         HtmlOptions {
             verdict,
-            notes: Vec::new(),
             grids: &[],
             command_line: None,
             secrets: Secrets::Redacted,
@@ -54,48 +34,6 @@ impl HtmlOptions<'_> {
     /// The options for a report that begins with the answer that the terminal shows.
     pub(crate) fn answering(summary: &summary::Summary) -> Self {
         Self::with_verdict(Some(summary.clone().into()))
-    }
-
-    /// The options for a search, whose report shows only some runs. `checks` covers all of them. A banner shows `details` unless `exit` is a success.
-    pub(crate) fn for_search(
-        (exit, result): (Exit, RunResult),
-        details: Vec<String>,
-        checks: &Checks,
-    ) -> Self {
-        let banner = banner(exit, result, "in some runs");
-        Self::with_banner(
-            banner.map(|banner| banner.details(details)),
-            Vec::new(),
-            checks,
-        )
-    }
-
-    /// The options for a report that has the only run of its command.
-    pub(crate) fn for_run(exit: Exit, details: Vec<String>, report: &RunReport) -> Self {
-        let banner = banner(exit, report.result(), &report.source.name).map(Verdict::of_only_run);
-        Self::with_banner(banner, details, &report.checks())
-    }
-
-    fn with_banner(banner: Option<Verdict>, remarks: Vec<String>, checks: &Checks) -> Self {
-        let mut skipped = skip_notes(checks, "--json");
-        // The warnings of a scenario already include the stopped checks.
-        skipped.retain(|note| remarks.iter().all(|remark| !remark.ends_with(note)));
-        match banner {
-            Some(banner) => Self::with_verdict(Some(banner.details(remarks).not_checked(skipped))),
-            None => HtmlOptions {
-                notes: [remarks, skipped].concat(),
-                ..Self::with_verdict(None)
-            },
-        }
-    }
-
-    /// Adds lines to the banner, or to the notes if there is no banner.
-    pub(crate) fn with_remarks(mut self, remarks: Vec<String>) -> Self {
-        match self.verdict {
-            Some(banner) => self.verdict = Some(banner.details(remarks)),
-            None => self.notes = [remarks, self.notes].concat(),
-        }
-        self
     }
 
     /// Writes the file of `--report`, and returns the permissions that its content needs.
@@ -162,7 +100,6 @@ fn write(out: &mut impl Write, reports: &[RunReport], options: &HtmlOptions<'_>)
         .filter_map(super::measurements::table)
         .collect::<Vec<_>>();
     let mut report = Report::default();
-    report.notes = &options.notes;
     report.distributions = &distributions;
     report.verdict = options.verdict.as_ref();
     report.grids = options.grids;
