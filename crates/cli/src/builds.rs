@@ -7,11 +7,10 @@ use engine::describe::shell;
 use jvm::Jars;
 use releases::Release;
 use serde::Serialize;
-use terminal::console::Tone;
+use summary::Block;
 use terminal::{Console, Diagnosis};
 
 use crate::jars_args::{self, JarsArgs, JvmGuard, PREFIX};
-use crate::output::print_line;
 
 /// Parses `jars:DIR`, the name of a release, or the path of a rule-set file (a release with user-defined behaviour).
 pub(crate) fn parse_release(text: &str) -> Result<Release, String> {
@@ -136,8 +135,7 @@ impl Builds {
         if self.is_empty() {
             return Ok(());
         }
-        let line = jars_args::limitations().join(" ");
-        print_line(console, Tone::Faint, &line)
+        console.print_blocks(&[Block::note(jars_args::limitations().join(" "))])
     }
 
     /// Prints the `--jars` options that the written scenarios need, because scenario files never contain class paths.

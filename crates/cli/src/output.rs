@@ -1,18 +1,12 @@
 //! Output helpers that several commands share.
 
-use std::io;
 use std::path::Path;
 
 use files::new_folder::{check_new_file, replace_file};
 use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
 use records::NodeId;
-use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
-
-pub(crate) fn print_line(console: &mut Console, tone: Tone, text: &str) -> io::Result<()> {
-    writeln!(console.out, "{}", console.paint(tone, text))
-}
 
 /// Prints why a scenario cannot run, and returns [`Exit::BadInput`].
 pub(crate) fn reject(

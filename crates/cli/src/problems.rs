@@ -39,8 +39,10 @@ pub(crate) struct Problem {
     pub(crate) invariants: Vec<String>,
     /// The known bugs behind it.
     pub(crate) causes: Vec<String>,
-    /// Why Kafka does this by design, if it does.
+    /// The cause, if it is not a known bug.
     pub(crate) explanation: Option<String>,
+    /// Whether it is an exit that Kafka intends, which violates nothing.
+    pub(crate) is_by_design: bool,
     /// Whether it leaves the exit status at 0.
     pub(crate) is_accepted: bool,
     /// What the command adds, such as the number of seeds and the command that repeats one.
@@ -99,6 +101,7 @@ impl Problem {
                 .map(|name| (*name).to_owned())
                 .collect(),
             explanation: explain_exit(violation).map(str::to_owned),
+            is_by_design: explain_exit(violation).is_some(),
             is_accepted,
             blocks: advice.into_iter().collect(),
         }
@@ -125,49 +128,36 @@ impl Problem {
     }
 
     pub(crate) fn summary(&self) -> Summary {
+        let severity = format!("{} severity", self.severity());
         let (tone, label) = match (&self.causes[..], self.is_accepted) {
-            ([], _) if self.explanation.is_some() => (Tone::Bad, "unexpected exit".to_owned()),
-            ([], _) => (Tone::Bad, format!("{} severity", self.severity())),
-            (_, false) => (
-                Tone::Bad,
-                format!("known bug, {} severity", self.severity()),
-            ),
-            (_, true) => (
-                Tone::Warning,
-                format!("accepted bug, {} severity", self.severity()),
-            ),
+            ([], _) if self.is_by_design => (Tone::Bad, "unexpected exit".to_owned()),
+            ([], _) => (Tone::Bad, severity),
+            (_, false) => (Tone::Bad, format!("known bug, {severity}")),
+            (_, true) => (Tone::Warning, format!("accepted bug, {severity}")),
         };
-        let mut summary =
-            Summary::new(tone, label, self.meaning()).with(Block::text(sentence(&self.event)));
+        // A known bug's sentence says more than the event, so it comes first.
+        let bugs = self.causes.iter().flat_map(|name| known_bug_steps(name));
+        let mut summary = Summary::new(tone, label, self.meaning())
+            .with_all(bugs)
+            .with(Block::step("seen", sentence(&self.event)));
         let mut later: Vec<&str> = self.invariants.iter().map(|id| impact(id).1).collect();
         later.dedup();
         if later.len() > 1 {
             summary.push(Block::step("then", sentence(&later[1..].join("; "))));
         }
         if self.causes.is_empty() {
-            let cause = self
-                .explanation
-                .as_deref()
-                .unwrap_or("no known bug of Kafka explains it");
+            let cause = self.explanation.as_deref();
+            let cause = cause.unwrap_or("no known bug of Kafka explains it");
             summary.push(Block::step("cause", sentence(cause)));
         }
-        summary.extend(self.causes.iter().flat_map(|name| known_bug_steps(name)));
         summary.extend(self.blocks.iter().cloned());
-        // An exit that Kafka intends violates nothing.
-        let violated = self
-            .invariants
-            .first()
-            .filter(|_| self.explanation.is_none());
-        if let Some(name) = self.causes.first().or(violated) {
-            let checks = format!("  # violates {}", join(&self.invariants, ", "));
-            let has_checks = violated.is_some();
-            let comment = if has_checks { checks.as_str() } else { "" };
-            summary.push(Block::command(
-                "more",
-                format!("kraftsim explain {name}{comment}"),
-            ));
-        }
-        summary
+        let violated = self.invariants.first().filter(|_| !self.is_by_design);
+        let checks = violated.map(|_| format!("  # violates {}", join(&self.invariants, ", ")));
+        let name = self.causes.first().or(violated);
+        summary.with_all(name.map(|name| {
+            let checks = checks.unwrap_or_default();
+            Block::command("more", format!("kraftsim explain {name}{checks}"))
+        }))
     }
 }
 

@@ -78,11 +78,9 @@ function violationArticle(run, one, go) {
   return article;
 }
 
-// The notes of the page cover all runs of its command. One of them, or a changed run, can have checked less.
+// The result above covers all runs of its command, but not a changed run.
 function showUnchecked(run) {
-  const notes = [...by("notes").children].map((note) => note.textContent);
-  by("notes").hidden = Boolean(run.request);
-  by("unchecked").hidden = !run.notChecked.length || (!run.request && (Boolean(by("result")) || run.notChecked.every((line) => notes.some((note) => note?.endsWith(line)))));
+  by("unchecked").hidden = !run.notChecked.length || (!run.request && Boolean(by("result")));
   by("unchecked").textContent = `In this run, ${run.notChecked.join("; ")}`;
 }
 

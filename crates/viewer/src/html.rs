@@ -5,14 +5,9 @@ use std::fmt::{self, Write};
 use determinism::escape_unprintable;
 use summary::{Block, GLUE, Summary, Table, Tone};
 
-/// A summary as the element `#result`.
-pub(crate) struct Html<'a> {
-    pub(crate) summary: &'a Summary,
-    /// Whether the report has only the run that the summary is about, and not one example of many.
-    pub(crate) is_of_only_run: bool,
-}
+use crate::Verdict;
 
-impl fmt::Display for Html<'_> {
+impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let class = class(Some(self.summary.tone));
         let only_run = if self.is_of_only_run {
@@ -24,7 +19,7 @@ impl fmt::Display for Html<'_> {
             f,
             r#"<section id="result"{class} aria-label="Result"{only_run}>"#
         )?;
-        write_summary(f, self.summary, 1)?;
+        write_summary(f, &self.summary, 1)?;
         f.write_str("</section>")
     }
 }
@@ -176,11 +171,7 @@ mod tests {
             Table::new([name], [[Cell::from(name).opening(0)]]).into(),
             Summary::new(Tone::Warning, name, name).into(),
         ]);
-        let html = Html {
-            summary: &summary,
-            is_of_only_run: false,
-        }
-        .to_string();
+        let html = Verdict::from(summary).to_string();
         assert!(!html.contains(name), "{html}");
         assert_eq!(html.matches("&lt;b>&amp;").count(), 16, "{html}");
     }

@@ -47,17 +47,16 @@ pub use report::Report;
 pub use request::handle_request;
 pub use saved::with_options;
 use serde::Serialize;
-pub use verdict::{Status, Verdict};
+pub use verdict::Verdict;
 use world::TraceOptions;
 
 #[doc(hidden)]
 pub use crate::compat::is_alive;
 
-const PLACEHOLDERS: [&str; 8] = [
+const PLACEHOLDERS: [&str; 7] = [
     "/*STYLE*/",
     "/*RESULT*/",
     "/*TIMES*/",
-    "/*NOTES*/",
     "/*ABOUT*/",
     "/*RUNS*/",
     "/*SIMULATOR*/",
@@ -188,27 +187,11 @@ fn write_page<W: Write>(
         match placeholder {
             "/*STYLE*/" => out.write_all(STYLE.as_bytes())?,
             "/*RESULT*/" => {
-                if let Some(Verdict {
-                    summary,
-                    is_of_only_run,
-                }) = report.verdict
-                {
-                    let is_of_only_run = *is_of_only_run;
-                    write!(
-                        out,
-                        "{}",
-                        html::Html {
-                            summary,
-                            is_of_only_run
-                        }
-                    )?;
+                if let Some(verdict) = report.verdict {
+                    write!(out, "{verdict}")?;
                 }
             }
             "/*TIMES*/" => distributions::write_html(out, report.distributions)?,
-            "/*NOTES*/" => report
-                .notes
-                .iter()
-                .try_for_each(|note| write!(out, "<li>{}</li>", html::escape_html(note)))?,
             "/*ABOUT*/" => write_json(out, page_index)?,
             "/*RUNS*/" => write_runs(out)?,
             "/*SIMULATOR*/" => out.write_all(SIMULATOR.as_bytes())?,
@@ -277,7 +260,7 @@ mod tests {
     fn a_playground_is_not_a_report() {
         let (mut playground, mut report) = (Vec::new(), Vec::new());
         write_playground(&mut playground, &[]).expect("memory can be written");
-        let verdict = Verdict::new(Status::Passed, "");
+        let verdict = Verdict::from(summary::Summary::section(""));
         let with_verdict = Report {
             verdict: Some(&verdict),
             ..Report::default()

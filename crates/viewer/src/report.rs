@@ -6,8 +6,6 @@ use crate::{DistributionTable, Embedding, Grid, Verdict};
 pub struct Report<'a> {
     /// The verdict at the top of the report. If it is set, the individual runs show no verdict.
     pub verdict: Option<&'a Verdict>,
-    /// Lines that qualify the result of all runs, such as what was not checked. They are plain text, and must hold no secrets.
-    pub notes: &'a [String],
     pub grids: &'a [Grid],
     pub distributions: &'a [DistributionTable],
     /// The command line that generated the runs; `None` if they come from scenario files.

@@ -1,31 +1,8 @@
-//! Renders the overall result of a command at the top of its HTML report.
+//! The answer of a command, with which its HTML report begins.
 
-use engine::judge::RunResult;
-use summary::{Block, Summary, Tone};
+use summary::Summary;
 
-/// The overall result of a command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Status {
-    Passed,
-    Warning,
-    Failed,
-    KnownBug,
-    AsExpected,
-}
-
-impl From<RunResult> for Status {
-    fn from(result: RunResult) -> Self {
-        match result {
-            RunResult::Passed => Status::Passed,
-            RunResult::AsExpected => Status::AsExpected,
-            RunResult::KnownBug => Status::KnownBug,
-            _ => Status::Failed,
-        }
-    }
-}
-
-/// The summary that the command printed.
+/// The summary that the command printed. It displays as the element `#result`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     pub(crate) summary: Summary,
@@ -42,46 +19,10 @@ impl From<Summary> for Verdict {
 }
 
 impl Verdict {
-    /// Creates a verdict that has only a headline.
-    pub fn new(status: Status, headline: impl Into<String>) -> Self {
-        let (tone, label) = match status {
-            Status::Passed => (Tone::Good, "passed"),
-            Status::Warning => (Tone::Warning, "warning"),
-            Status::AsExpected => (Tone::Good, "as expected"),
-            Status::KnownBug => (Tone::Warning, "known bug"),
-            Status::Failed => (Tone::Bad, "failed"),
-        };
-        Summary::new(tone, label, headline).into()
-    }
-
-    /// Adds lines below the headline. Their indentation is kept.
-    #[must_use]
-    pub fn details(mut self, lines: impl IntoIterator<Item = String>) -> Self {
-        self.summary.push(Block::lines(lines));
-        self
-    }
-
-    /// Adds a line below the headline that opens the run with this index.
-    #[must_use]
-    pub fn link(mut self, line: String, run: usize) -> Self {
-        self.summary
-            .push(Summary::new(Tone::Strong, "run", line).opening(run));
-        self
-    }
-
     /// Marks this as the verdict of the report's only run, which is then not presented as one example of many.
     #[must_use]
     pub fn of_only_run(mut self) -> Self {
         self.is_of_only_run = true;
-        self
-    }
-
-    /// Adds items to the "Not checked" list.
-    #[must_use]
-    pub fn not_checked(mut self, lines: impl IntoIterator<Item = String>) -> Self {
-        let lines = lines.into_iter().map(Block::text);
-        self.summary
-            .push(Summary::section("Not checked").with_all(lines));
         self
     }
 }

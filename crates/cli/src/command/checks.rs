@@ -1,17 +1,13 @@
 //! Formats the result of each invariant check as text and as JSON.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 
-pub(crate) use engine::judge::skip_notes;
 use engine::judge::{CheckResult, Checks, omission_notes, stop_warnings};
 use invariants::{Period, Subject};
 use serde::Serialize;
 use summary::Block;
-use terminal::Console;
-use terminal::console::Tone;
 
-use crate::output::{print_line, strings};
+use crate::output::strings;
 
 #[derive(Default, Serialize)]
 pub(crate) struct Check {
@@ -103,19 +99,4 @@ pub(crate) fn skip_blocks(checks: &Checks) -> impl Iterator<Item = Block> {
         .map(Block::text);
     let omissions = Block::details("what was not checked", omissions);
     stop_warnings(checks).map(Block::warning).chain([omissions])
-}
-
-/// Prints the [`skip_notes`] for a command that has no `--verbose` option, and therefore refers to `--json`.
-pub(crate) fn print_skip_notes(console: &mut Console, checks: &Checks) -> io::Result<()> {
-    for warning in stop_warnings(checks) {
-        print_line(console, Tone::Warning, &format!("warning: {warning}"))?;
-    }
-    print_omission_notes(console, checks)
-}
-
-/// Like [`print_skip_notes`], for a command that has already printed the warnings of its runs.
-pub(crate) fn print_omission_notes(console: &mut Console, checks: &Checks) -> io::Result<()> {
-    omission_notes(checks, "--json")
-        .iter()
-        .try_for_each(|note| print_line(console, Tone::Faint, note))
 }

@@ -88,7 +88,7 @@ impl Entry {
         };
         let repeat = Block::command("repeat", &self.trigger.repeat_command);
         let mut summary = self.finding.summary(repeat);
-        summary.blocks.insert(1, Block::step("fault", faults));
+        summary.blocks.insert(0, Block::step("fault", faults));
         summary
     }
 }

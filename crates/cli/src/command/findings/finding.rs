@@ -82,7 +82,7 @@ impl Finding {
         let text = source.masked_text();
         let text = text.lines().nth(number - 1).unwrap_or_default().trim();
         let summary = Summary::new(Tone::Bad, format!("line {number} fails"), text)
-            .with(Block::text(sentence(&problem.message)))
+            .with(Block::step("seen", sentence(&problem.message)))
             .with(origin.unwrap_or_else(|| Block::step("next", advice)));
         Finding::Line(summary)
     }
@@ -90,7 +90,7 @@ impl Finding {
     /// A failure of a command whose line is not known.
     pub(crate) fn unplaced(headline: &str, message: &str) -> Finding {
         Finding::Line(
-            Summary::new(Tone::Bad, "failed", headline).with(Block::text(sentence(message))),
+            Summary::new(Tone::Bad, "failed", headline).with(Block::step("seen", sentence(message))),
         )
     }
 
@@ -127,7 +127,6 @@ impl Finding {
         !self.rank().0
     }
 
-    /// The first block of the result says what happened.
     pub(super) fn summary(&self, repeat: Block) -> Summary {
         match self {
             Finding::Violation(problem, _) => {

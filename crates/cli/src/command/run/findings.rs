@@ -14,7 +14,6 @@ use scenario::{Command, LineColumn, Span};
 use summary::{Block, Summary, Tone, whole};
 
 use super::report::RunReport;
-use crate::output::join;
 use crate::problems::{Problem, known_bug_steps, sentence};
 
 /// The number of unchanged lines on each side of a difference.
@@ -216,7 +215,7 @@ fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
         .chain(judgement.with_status(Status::Accepted));
     let entries = entries.filter(|entry| {
         problem.invariants[0] == entry.violation.id
-            && entry.causes.iter().flatten().eq(&problem.causes)
+            && judgement.causes_of(entry) == problem.causes
     });
     let first = entries.min_by_key(|entry| entry.violation.at);
     let (event, span) = first
@@ -225,13 +224,11 @@ fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
     problem
         .blocks
         .extend(span.flatten().and_then(|span| place(report, text, &span)));
-    let is_by_design = problem.causes.is_empty() && problem.explanation.is_some();
-    let label = problem.summary().label;
+    let is_by_design = problem.causes.is_empty() && problem.is_by_design;
     if problem.causes.is_empty() && !is_by_design {
         add_likely_cause(report, event, &mut problem);
     }
-    let mut summary = problem.summary();
-    summary.label = label;
+    let summary = problem.summary();
     let mut gist = harm_of(&problem.causes).unwrap_or(problem.meaning());
     if is_by_design {
         gist = "an unexpected exit, which Kafka makes by design";
@@ -255,8 +252,6 @@ fn add_likely_cause(report: &RunReport, event: Option<usize>, problem: &mut Prob
             ));
             let advice = "Replace one disk at a time, and let the node catch up before the next.";
             problem.blocks.insert(0, Block::step("to avoid", advice));
-            let ids = join(&problem.invariants, ", ");
-            problem.blocks.push(Block::step("violates", ids));
         }
         minority => {
             let suspect = minority

@@ -12,7 +12,6 @@ use terminal::{CommandError, Console};
 use super::answer::Answer;
 use super::report::RunReport;
 use super::{RunArgs, document, kafka_logs};
-use crate::output::print_line;
 use crate::output_args::OutputFormat;
 
 pub(super) fn print(
@@ -98,11 +97,8 @@ pub(crate) fn print_search_warnings(
 }
 
 pub(crate) fn print_trace(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
-    print_line(
-        console,
-        Tone::Strong,
-        &escape_unprintable(&report.source.name),
-    )?;
+    let name = console.paint(Tone::Strong, &escape_unprintable(&report.source.name));
+    writeln!(console.out, "{name}")?;
     for entry in &report.outcome.journal {
         let (time, event) = (entry.at.to_string(), entry.description());
         writeln!(console.out, "{time:>12}  {}", escape_unprintable(&event))?;
