@@ -146,13 +146,14 @@ fn a_report_repeats_the_warnings_and_what_was_not_checked() {
         "run @passing.scenario @failing.scenario --seeds 2",
         "sweep @warning.scenario --only crashes",
     ] {
-        let output = folder.run(&format!("{command} --report @a.html"));
+        let output = folder.run(&format!("{command} --verbose --report @a.html"));
         let html = folder.read("a.html");
         let notes = output
             .out
             .lines()
             .filter(|line| line.contains(" checked: "));
-        let warnings = output.err.lines().filter(|_| command.starts_with("run"));
+        let is_warning = |line: &&str| line.contains(": warning: ") && command.starts_with("run");
+        let warnings = output.out.lines().filter(is_warning);
         assert!(
             notes.clone().count() > 0 || command.contains("@warning"),
             "{command}"
@@ -162,7 +163,9 @@ fn a_report_repeats_the_warnings_and_what_was_not_checked() {
             command.starts_with("run @warning")
         );
         for line in notes.chain(warnings) {
-            assert!(html.contains(line), "{command}: {line}");
+            // Text between backticks becomes an element.
+            let start = line.trim().split('`').next().unwrap();
+            assert!(html.contains(start), "{command}: {line}");
         }
     }
 }

@@ -144,13 +144,10 @@ fn the_first_line_of_every_search_names_an_injected_bug_that_changed_no_run() {
         format!("sweep {} --only crashes", scenario.display()),
     ] {
         let output = run_line(&format!("{search} --with KAFKA-19522"));
+        let headline: Vec<_> = output.out.lines().take(3).collect();
+        let headline = kraftsim_tests::cli::unwrapped(&headline.join(" "));
         assert!(
-            output
-                .out
-                .lines()
-                .next()
-                .unwrap()
-                .ends_with("KAFKA-19522 changed no run"),
+            headline.contains("KAFKA-19522 changed no run"),
             "{}",
             output.out
         );

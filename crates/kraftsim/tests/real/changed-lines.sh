@@ -111,7 +111,7 @@ grep -c '"diverged": 0' out.json
 
 # The baseline's seeds now come from the cache.
 "$kraftsim" "${seeds[@]}" --baseline "$baseline" --report passed.html >out
-tr -s ' \n' ' ' <out | grep 'executed 7 of 16 changed lines, and 1 more in part; 2 other changes not measured. Both builds behave the same'
+tr -s ' \n' ' ' <out | grep 'executed 7 of 16 changed lines, and 1 more in part; 2 other changes not measured. The hash of 0 of'
 
 for shard in 1 2; do
     "$kraftsim" "${seeds[@]}" --baseline "$baseline" --shard "$shard/2" --out "$shard.shard"

@@ -143,13 +143,10 @@ fn merged_shards_and_the_html_report_match_an_unsharded_run() {
     );
     let page = std::fs::read_to_string(format!("{folder}/page.html")).unwrap();
     let (label, _) = unsharded_output.split_once(": ").unwrap();
-    let rollback = unsharded_output
-        .lines()
-        .find(|line| line.contains("roll back"));
     for text in [
         label,
         "3.8.1,3.9.2 to kip-1170: no new failure in 8 paths",
-        rollback.unwrap(),
+        "until you finalize, upgrade a feature, or format a disk with kip-1170",
         "Before the roll",
     ] {
         assert_contains(&unsharded_output, text);

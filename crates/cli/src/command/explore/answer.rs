@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use campaign::{Ledger, Replay, Seeds, StopReason, Summary};
 use engine::describe::counted;
 use engine::judge::RunResult;
-use summary::Block;
+use summary::{Block, Tone};
 use terminal::Exit;
 
 use super::arguments::ExploreArgs;
@@ -13,12 +13,19 @@ use super::checklist::{Checklist, loses_data};
 use super::failures::FailureFolder;
 use super::path_failures::FailedPath;
 use super::upgrade_table::{HazardRow, UpgradeTable};
-use super::verdict::{Failure, Hit, accepted_blocks, failure_blocks};
+use super::verdict::{Entry, Failure, accepted_blocks, failure_blocks};
 use super::{changed_lines, comparison, coverage, details, jars, rule_sets, upgrade};
 use crate::command::checks::skip_blocks;
 use crate::command::outcomes::describe_unused;
 use crate::output::join;
 use crate::problems::headline;
+
+const SAMPLE_NOTE: &str =
+    "More paths can find more bugs. `kraftsim explain NAME` describes a bug and its workaround.";
+const FROZEN_NOTE: &str = "Not tested: a first activation on the new release, other options of format, and stored configs; \
+    --profile latest has them.";
+const SAFETY_NOTE: &str =
+    "These faults are outside of the fault contract, so only safety was checked.";
 
 /// Everything that a campaign has found.
 pub(super) struct Findings<'a> {
@@ -56,111 +63,90 @@ impl Findings<'_> {
         let releases = args.upgrade.sources_and_targets();
         let table = releases.as_ref().map(|_| UpgradeTable::new(args, summary));
         let hazards = table.as_ref().map_or(&[][..], |table| &table.hazards);
-        let is_hazard = |name: &str| hazards.iter().any(|row| row.name == name);
-        let is_sample = summary.seed_count() > 1 && args.upgrade.steps.is_none();
-        let sampled = table.as_ref().filter(|_| is_sample);
-
+        let is_hazard = |name: &String| hazards.iter().any(|row| row.name == name);
         let failures = self.failures();
-        let evidence = failures
-            .iter()
-            .flat_map(|failure| failure.problem.blocks.clone());
-        let compared = comparison::blocks(args, summary, &evidence.collect::<Vec<_>>());
+        let evidence = failures.iter().map(|failure| &failure.problem.blocks[..]);
+        let compared = comparison::blocks(args, summary, &evidence.collect::<Vec<_>>().concat());
         let (problems, named) = failure_blocks(failures, is_hazard);
-        let hit = |row: &HazardRow| self.hit(row.name, row.paths, row.first_seed);
-        let checklist = table
-            .as_ref()
-            .map(|table| Checklist::new(table, is_sample, &named));
+        let checklist = table.as_ref().map(|table| Checklist::new(table, &named));
 
-        let mut answer = self.headline(checklist.as_ref().map_or(0, Checklist::action_count));
-        answer.extend(
-            sampled
-                .zip(releases)
-                .map(|(table, (_, to))| match &to.0[..] {
-                    [release] if !release.runs_on_jars() => table.rollback_verdict(release.name()),
-                    _ => table.rollback_verdict("the new release"),
-                }),
-        );
+        let mut answer = self.headline(checklist.as_ref().and_then(Checklist::status));
+        if let Some((table, (_, to))) = table.as_ref().zip(releases) {
+            answer.push(table.rollback_verdict(match &to.0[..] {
+                [release] if !release.runs_on_jars() => release.name(),
+                _ => "the new release",
+            }));
+        }
         answer.extend(self.qualifications());
         answer.extend(self.describe_bugs(hazards).map(Block::text));
         answer.extend(problems.into_iter().chain(compared));
         if args.baseline.is_some() {
             answer.extend(changed_lines::blocks(summary));
         }
-        let pairs = args.upgrade.pairs(args.quorum);
-        answer.extend(checklist.iter().flat_map(|list| list.blocks(&pairs, &hit)));
-        let accepted = summary
-            .excused
-            .iter()
-            .filter(|(name, _)| !is_hazard(name) && !named.contains(name));
-        let accepted = accepted.map(|(name, count)| self.hit(name, count.times, count.first_seed));
-        answer.extend(accepted_blocks(accepted.collect(), summary.failed));
-        answer.extend(
-            single_run
-                .filter(|_| self.paths.is_empty())
-                .map(|replay| details::single_run(args, replay)),
-        );
-        answer.extend(jars::blocks(args, summary));
-        answer.extend(sampled.map(|_| Block::note(match args.latest {
-            Some(_) => "More paths can find more bugs. `kraftsim explain NAME` describes a bug and its workaround.",
-            None => "Not tested: a first activation on the new release, other options of format, and stored configs; --profile latest has them.",
-        })));
-        answer.extend(args.acceptance_blocks(&args.known_bugs(summary)));
-        answer.extend(sampled.map(|table| {
-            Block::details("the table of rollbacks", [table.rollback_table(summary)])
-        }));
-        answer.extend(skip_blocks(&summary.checks()));
-        answer.extend(coverage::blocks(summary, self.ledger));
-        answer.with(details::block(args, summary))
+        if let Some((table, checklist)) = table.as_ref().zip(checklist) {
+            let entry =
+                |row: &HazardRow| self.bug("known bug", row.name, row.paths, row.first_seed);
+            answer.extend(checklist.blocks(&args.upgrade.pairs(args.quorum), &entry));
+            answer.push(Block::note(
+                args.latest.map_or(FROZEN_NOTE, |_| SAMPLE_NOTE),
+            ));
+            let rollbacks = [table.rollback_table(summary)];
+            answer.push(Block::details("the table of rollbacks", rollbacks));
+        }
+        let bugs = summary.excused.iter();
+        let bugs = bugs.filter(|(name, _)| !is_hazard(name) && !named.contains(name));
+        let bugs = bugs.map(|(name, at)| self.bug("accepted bug", name, at.times, at.first_seed));
+        answer.extend(accepted_blocks(bugs.collect(), summary.failed));
+        let single_run = single_run.filter(|_| self.paths.is_empty());
+        answer
+            .with_all(single_run.map(|replay| details::single_run(args, replay)))
+            .with_all(jars::blocks(args, summary))
+            .with_all(args.acceptance_blocks(&args.known_bugs(summary)))
+            .with_all(skip_blocks(&summary.checks()))
+            .with_all(coverage::blocks(summary, self.ledger))
+            .with(details::block(args, summary))
     }
 
-    fn headline(&self, precautions: usize) -> summary::Summary {
+    /// `status` replaces the label unless the exit status is a failure.
+    fn headline(&self, status: Option<&str>) -> summary::Summary {
         let Findings { args, summary, .. } = *self;
         let subject = match (args.upgrade.sources_and_targets(), args.kafka_argument()) {
             (Some((from, to)), _) => format!("{from} to {to}"),
             (None, releases) if releases.is_empty() => format!("profile {}", args.profile),
             (None, releases) => format!("Kafka {releases}, profile {}", args.profile),
         };
-        let unit = if args.runs_upgrade_paths() {
-            "path"
-        } else {
-            "seed"
-        };
+        let unit = ["seed", "path"][usize::from(args.runs_upgrade_paths())];
         let mut parts = vec![self.describe_runs(unit)];
-        parts.extend(
-            (precautions > 0 && summary.failed == 0)
-                .then(|| format!("take {}", counted(precautions as u64, "precaution"))),
-        );
-        let earlier = join(self.earlier_failures, " ");
-        parts.extend(
-            (!earlier.is_empty()).then(|| format!("seeds {earlier} failed in earlier runs")),
-        );
-        if !args.seeds.is_unbounded() {
+        if !self.earlier_failures.is_empty() {
+            let seeds = join(self.earlier_failures, " ");
+            parts.push(format!("seeds {seeds} failed in earlier runs"));
+        }
+        let stop = match self.stop_reason {
+            StopReason::Time => Some("out of time"),
+            StopReason::Interrupted => Some("interrupted"),
+            _ => None,
+        };
+        if let Some(stop) = stop.filter(|_| !args.seeds.is_unbounded()) {
             let (ran, requested) = (summary.seed_count(), counted(args.seeds.count(), unit));
-            match self.stop_reason {
-                StopReason::Time => parts.push(format!("out of time after {ran} of {requested}")),
-                StopReason::Interrupted => {
-                    parts.push(format!("interrupted after {ran} of {requested}"));
-                }
-                _ => {}
-            }
+            parts.push(format!("{stop} after {ran} of {requested}"));
         }
         parts.extend(describe_unused(&summary.without_effect));
         let text = format!("{subject}: {}", parts.join("; "));
-        let exit = match jars::check_jars_ran(args, summary) {
-            Ok(()) => self.exit(),
-            Err(_) => Exit::BadInput,
-        };
+        let exit = jars::check_jars_ran(args, summary).map_or(Exit::BadInput, |()| self.exit());
         let has_loss = !rule_sets::losses(args, summary).is_empty();
-        match self.result() {
+        match (self.result(), status) {
+            (result, _) if exit != Exit::SUCCESS => {
+                headline(result.unwrap_or_default(), exit, text)
+            }
             // Against a baseline, only what the patch adds matters.
-            Some(_) if args.baseline.is_some() && exit == Exit::SUCCESS => {
+            (Some(_), _) if args.baseline.is_some() && !has_loss => {
                 headline(RunResult::Passed, exit, text)
             }
-            Some(result) if exit != Exit::SUCCESS || result == RunResult::KnownBug || !has_loss => {
-                headline(result, exit, text)
+            (Some(_), Some(status)) if !has_loss => {
+                summary::Summary::new(Tone::Warning, status, text)
             }
-            // With a successful exit, this is a warning.
-            _ => headline(RunResult::Failed, exit, text),
+            (Some(result), _) if !has_loss => headline(result, exit, text),
+            _ => summary::Summary::new(Tone::Warning, "warning", text),
         }
     }
 
@@ -181,7 +167,7 @@ impl Findings<'_> {
         }
     }
 
-    /// Counts the known bugs of the releases; `None` unless there are several, and for a comparison, which lists them.
+    /// Counts the known bugs of the releases; `None` if the only one follows at once, and for a comparison, which lists them.
     fn describe_bugs(&self, hazards: &[HazardRow]) -> Option<String> {
         let (bugs, injected) = (
             self.args.known_bugs(self.summary),
@@ -193,11 +179,13 @@ impl Findings<'_> {
         names.retain(|name| !injected.contains(name));
         let own = hit.filter(|row| row.of_upgrade).count();
         let losses = names.iter().filter(|name| loses_data(name)).count();
-        let own = (own > 0).then(|| format!(", {own} of them caused by this upgrade"));
+        let own = (own > 0).then(|| format!(", {own} caused by this upgrade"));
         let losses = (losses > 0).then(|| format!("; {losses} can lose or corrupt data"));
         let (own, losses) = (own.unwrap_or_default(), losses.unwrap_or_default());
-        (names.len() > 1 && self.args.baseline.is_none())
-            .then(|| format!("{} known bugs occurred{own}{losses}.", names.len()))
+        let count = counted(names.len() as u64, "known bug");
+        let is_needed = names.len() > 1 || !hazards.is_empty() && !names.is_empty();
+        (is_needed && self.args.baseline.is_none())
+            .then(|| format!("{count} occurred{own}{losses}."))
     }
 
     /// What limits or overrules the headline.
@@ -205,22 +193,10 @@ impl Findings<'_> {
         let Findings { args, summary, .. } = *self;
         let mut blocks = Vec::from_iter(changed_lines::overview(args, summary));
         blocks.extend(rule_sets::losses(args, summary));
-        blocks.extend(
-            args.upgrade
-                .untested_notes(args.quorum)
-                .into_iter()
-                .map(Block::text),
-        );
-        if args.profile.exceeds_fault_tolerance() {
-            blocks.push(Block::text(
-                "These faults are outside of the fault contract, so only safety was checked.",
-            ));
-        }
-        blocks.extend(
-            args.counting
-                .until_saturated
-                .then(|| Block::text(coverage::saturation(summary))),
-        );
+        let mut notes = args.upgrade.untested_notes(args.quorum);
+        notes.extend((args.profile.exceeds_fault_tolerance()).then(|| SAFETY_NOTE.to_owned()));
+        notes.extend((args.counting.until_saturated).then(|| coverage::saturation(summary)));
+        blocks.extend(notes.into_iter().map(Block::text));
         blocks
     }
 
@@ -229,42 +205,23 @@ impl Findings<'_> {
         let Findings { args, summary, .. } = *self;
         let groups = summary.groups().into_iter().enumerate().map(|(at, group)| {
             let repeat = self.folders.get(at).and_then(|folder| folder.blocks(args));
-            let seed = || {
-                vec![Block::command(
-                    "repeat",
-                    args.repeat_command(group.worst.earliest),
-                )]
-            };
-            Failure::of_group((args, summary), &group, repeat.unwrap_or_else(seed))
+            let seed = Block::command("repeat", args.repeat_command(group.worst.earliest));
+            Failure::of_group((args, summary), &group, repeat.unwrap_or(vec![seed]))
         });
-        let failures = self
-            .paths
-            .iter()
-            .map(|path| path.failure(args, summary))
-            .chain(groups);
-        let has_runs = args.campaign_report().is_some();
+        let paths = self.paths.iter().map(|path| path.failure(args, summary));
+        let mut failures: Vec<_> = paths.chain(groups).collect();
+        for (at, failure) in failures.iter_mut().enumerate() {
+            failure.run = args.campaign_report().map(|_| at);
+        }
         failures
-            .enumerate()
-            .map(|(at, failure)| Failure {
-                run: has_runs.then_some(at),
-                ..failure
-            })
-            .collect()
     }
 
-    fn hit(&self, name: &str, seeds: u64, first_seed: u64) -> Hit {
-        let has_runs = self.args.runs_upgrade_paths() && self.args.campaign_report().is_some();
-        let position = || {
-            self.paths.len()
-                + upgrade::example_seeds(self.summary)
-                    .range(..first_seed)
-                    .count()
-        };
-        Hit {
-            name: name.to_owned(),
-            seeds,
-            command: self.args.repeat_command(first_seed),
-            run: has_runs.then(position),
+    fn bug(&self, status: &str, name: &str, seeds: u64, first_seed: u64) -> Entry {
+        let mut entry = Entry::of_bug(status, name, seeds, self.args.repeat_command(first_seed));
+        if self.args.runs_upgrade_paths() && self.args.campaign_report().is_some() {
+            let examples = upgrade::example_seeds(self.summary);
+            entry.section.run = Some(self.paths.len() + examples.range(..first_seed).count());
         }
+        entry
     }
 }

@@ -35,8 +35,7 @@ pub(super) fn overview(args: &ExploreArgs, summary: &Summary) -> Option<Block> {
     let compared = counted(summary.compared_seed_count(), "compared seed");
     let diverged = match (summary.diverged, summary.compared_seed_count()) {
         (_, 0) => "No seed was compared with the baseline".to_owned(),
-        (0, _) => format!("Both builds behave the same in {compared}"),
-        (count, _) => format!("The builds behave differently in {count} of {compared}"),
+        (count, _) => format!("The hash of {count} of {compared} differs from the baseline's"),
     };
     Some(Block::text(format!("{text}. {diverged}.")))
 }

@@ -2,44 +2,40 @@
 
 use std::cmp::Reverse;
 
-use engine::describe::counted;
 use releases::{KnownBug, Release, Severity, harm};
-use summary::{Block, Cell, Summary, Table};
+use summary::{Block, Summary, Table};
 use upgrade::Occasion;
 
 use super::stored_configs;
 use super::upgrade_table::{HazardRow, UpgradeTable};
-use super::verdict::Hit;
-use crate::output::join;
+use super::verdict::Entry;
 
 /// One numbered item.
 pub(super) struct Action {
     pub(super) occasion: Occasion,
     pub(super) severity: Severity,
-    pub(super) step: String,
-    /// What can happen without the step.
-    pub(super) risk: &'static str,
+    /// What can happen.
+    pub(super) risk: String,
+    /// How to avoid it.
+    pub(super) step: &'static str,
     /// The hazards that it avoids.
     pub(super) names: Vec<&'static str>,
 }
 
+/// The harm of the only side effect, which is no bug and so has no recorded one.
+const MIN_ISR_RISK: &str =
+    "Enabling ELR can lower the brokers' min.insync.replicas to 1, so messages can be lost.";
+const DYNAMIC_RISK: &str = "--release-version makes a static quorum dynamic for good.";
+const DYNAMIC_STEP: &str = "To keep it static, run `kafka-features.sh upgrade` with --feature.";
+
 impl Action {
     fn of(row: &HazardRow) -> Self {
-        // The only side effect is no bug, so it has no recorded harm.
-        let side_effect = (
-            Severity::High,
-            "Enabling ELR replaces the brokers' own value, by default with 1.",
-        );
-        let (severity, risk) =
-            harm(row.name).map_or(side_effect, |harm| (harm.severity, harm.sentence));
+        let harm = harm(row.name);
         Action {
             occasion: Occasion::of(row.name),
-            severity,
-            step: row
-                .workaround
-                .unwrap_or("No workaround is known.")
-                .to_owned(),
-            risk,
+            severity: harm.map_or(Severity::High, |harm| harm.severity),
+            risk: harm.map_or(MIN_ISR_RISK, |harm| harm.sentence).to_owned(),
+            step: row.workaround.unwrap_or("No workaround is known."),
             names: vec![row.name],
         }
     }
@@ -52,12 +48,10 @@ impl Action {
         }
     }
 
-    fn text(&self) -> String {
-        let (step, risk) = (&self.step, self.risk.trim_end_matches('.'));
-        match join(&self.names, ", ") {
-            names if names.is_empty() => format!("{step} {risk}."),
-            names => format!("{step} Risk: {risk} ({names})."),
-        }
+    fn block(&self, number: u32) -> Block {
+        let names = (!self.names.is_empty()).then(|| format!(" ({})", self.names.join(", ")));
+        let text = format!("{} {}{}", self.risk, self.step, names.unwrap_or_default());
+        Block::step(format!("{number}."), text)
     }
 }
 
@@ -69,28 +63,22 @@ pub(super) struct Checklist<'a> {
     actions: Vec<Action>,
 }
 
-/// Finds the example of a hazard.
-type Examples<'a> = &'a dyn Fn(&HazardRow) -> Hit;
+/// Describes a hazard with its example.
+type Examples<'a> = &'a dyn Fn(&HazardRow) -> Entry;
 
 impl<'a> Checklist<'a> {
-    /// Leaves out the bugs in `named`, which were described as the causes of failures. Stored configs are listed only for a sample of
-    /// paths, since a single path says what it stores.
-    pub(super) fn new(table: &'a UpgradeTable, is_sample: bool, named: &[String]) -> Self {
+    /// Leaves out the bugs in `named`, which were described as the causes of failures.
+    pub(super) fn new(table: &'a UpgradeTable, named: &[String]) -> Self {
         let is_open = |row: &&HazardRow| !named.iter().any(|name| name == row.name);
         let mut rows: Vec<_> = table.hazards.iter().filter(is_open).collect();
         rows.sort_by_cached_key(|row| Reverse(Action::of(row).severity));
-        let configs = if is_sample {
-            &table.stored_configs[..]
-        } else {
-            &[]
-        };
-        let mut actions = stored_configs::actions(configs);
+        let mut actions = stored_configs::actions(&table.stored_configs);
         for row in rows.iter().filter(|row| row.of_upgrade) {
             let new = Action::of(row);
             // Hazards with the same workaround share an action.
             let is_same = |old: &&mut Action| {
-                old.names.contains(&row.name)
-                    || row.workaround == Some(&old.step) && old.heading() == new.heading()
+                let is_shared = row.workaround == Some(old.step) && old.heading() == new.heading();
+                is_shared || old.names.contains(&row.name)
             };
             match actions.iter_mut().find(is_same) {
                 Some(old) if old.names.contains(&row.name) => {}
@@ -101,86 +89,68 @@ impl<'a> Checklist<'a> {
         actions.extend((table.made_dynamic > 0).then(|| Action {
             occasion: Occasion::BeforeFinalizing,
             severity: Severity::Medium,
-            step: "To keep a static quorum, run `kafka-features.sh upgrade` with --feature, not --release-version.".to_owned(),
-            risk: "The quorum becomes dynamic for good.",
+            risk: DYNAMIC_RISK.to_owned(),
+            step: DYNAMIC_STEP,
             names: vec!["KAFKA-21426"],
         }));
         actions.sort_by_key(|action| Reverse(action.severity));
         Checklist { rows, actions }
     }
 
-    pub(super) fn action_count(&self) -> usize {
-        self.actions.len()
+    /// The status of an upgrade in which no path has failed; `None` if it needs no action.
+    pub(super) fn status(&self) -> Option<&'static str> {
+        let has_loss = (self.rows.iter()).any(|row| row.of_upgrade && loses_data(row.name));
+        let status = if has_loss {
+            "warning"
+        } else {
+            "passed with precautions"
+        };
+        (!self.actions.is_empty()).then_some(status)
     }
 
     /// `pairs` has the upgrades that the paths make.
-    pub(super) fn blocks(&self, pairs: &[(Release, Release)], hit: Examples<'_>) -> Vec<Block> {
-        let Checklist { rows, actions } = self;
+    pub(super) fn blocks(&self, pairs: &[(Release, Release)], entry: Examples<'_>) -> Vec<Block> {
         let mut numbers = 1..;
         let mut blocks = Vec::from(HEADINGS.map(|heading| {
-            let items = actions
-                .iter()
-                .filter(|action| action.heading() == heading)
-                .zip(&mut numbers);
-            let items = items
-                .map(|(action, number): (_, u32)| Block::step(format!("{number}."), action.text()));
+            let items = self.actions.iter().filter(|item| item.heading() == heading);
+            let items = items.zip(&mut numbers).map(|(item, at)| item.block(at));
             Block::from(Summary::section(heading).with_all(items))
         }));
-        blocks.extend(self.other_bugs(pairs, hit));
-        let examples = rows.iter().filter(|row| row.paths > 0).map(|row| {
-            let mut section = hit(row).summary("known bug");
-            section
-                .blocks
-                .insert(1, Block::step("when", row.precondition));
-            section
-        });
-        blocks.push(Block::details("each bug with an example", examples));
+        blocks.extend(self.other_bugs(pairs, entry));
+        let hit = self.rows.iter().filter(|row| row.paths > 0);
+        let hit = hit.map(|row| (entry(row).section).with(Block::step("when", row.precondition)));
+        blocks.push(Block::details("each bug with an example", hit));
         blocks
     }
 
     /// A row for each bug that can lose data, and a line for each other kind.
-    fn other_bugs(&self, pairs: &[(Release, Release)], hit: Examples<'_>) -> [Block; 2] {
+    fn other_bugs(&self, pairs: &[(Release, Release)], entry: Examples<'_>) -> [Block; 2] {
         let rows = self.rows.iter().copied().filter(|row| !row.of_upgrade);
         let (losses, rest): (Vec<_>, Vec<_>) = rows.partition(|row| loses_data(row.name));
-        let losses = losses.into_iter().map(|hazard| {
-            let row = hit(hazard).row();
-            let is_fixed = KnownBug::named(hazard.name)
-                .is_ok_and(|bug| pairs.iter().all(|(_, to)| !bug.is_in(*to)));
-            let note = if is_fixed {
-                " The upgrade fixes this."
-            } else {
-                ""
-            };
-            [row.name_cell(), Cell::from(row.text + note)]
+        let is_fixed = |bug: &KnownBug| pairs.iter().all(|(_, to)| !bug.is_in(*to));
+        let losses = losses.into_iter().map(|row| {
+            let mut entry = entry(row);
+            if KnownBug::named(row.name).is_ok_and(is_fixed) {
+                entry.text += " The upgrade fixes this.";
+            }
+            [entry.cell(), entry.text.into()]
         });
-        let (requests, operations): (Vec<_>, Vec<_>) = rest
-            .into_iter()
-            .partition(|row| Occasion::of(row.name) == Occasion::UnusualRequest);
-        let kinds = [
-            ("at restarts, failures or maintenance", operations),
-            (
-                "from an unusual client request, without any restart",
-                requests,
-            ),
-        ];
-        let lines = kinds
-            .into_iter()
-            .filter(|(_, rows)| !rows.is_empty())
-            .map(|(kind, rows)| {
-                let names = join(rows.iter().map(|row| row.name), ", ");
-                Block::text(format!(
-                    "{} {kind}: {names}",
-                    counted(rows.len() as u64, "bug")
-                ))
-            });
-        [
+        let is_request = |name: &&str| Occasion::of(name) == Occasion::UnusualRequest;
+        let (requests, operations): (Vec<_>, _) =
+            rest.iter().map(|row| row.name).partition(is_request);
+        let line = |kind: &str, names: Vec<&str>| {
+            (!names.is_empty()).then(|| Block::text(format!("{kind}: {}", names.join(", "))))
+        };
+        let losses =
             Summary::section("Not caused by this upgrade, but they can lose or corrupt data")
-                .with(Table::of_rows(losses))
-                .into(),
-            Summary::section("Not caused by this upgrade, and less severe")
-                .with_all(lines)
-                .into(),
-        ]
+                .with(Table::of_rows(losses));
+        let rest = Summary::section("Not caused by this upgrade, and less severe")
+            .with_all(line("At restarts, failures or maintenance", operations))
+            .with_all(line(
+                "From an unusual client request, without a restart",
+                requests,
+            ));
+        [losses.into(), rest.into()]
     }
 }
 

@@ -36,6 +36,8 @@ pub(super) fn headline(summary: &Summary, runs: &str) -> String {
         format!(
             "the patch adds no confirmed failure in {runs}; {failures} undecided and probably known"
         )
+    } else if summary.excused.iter().any(|(name, _)| is_signature(name)) {
+        format!("in {runs}, the patch adds no failure beyond those that --accept names")
     } else if summary.changed_classes.is_empty() {
         format!(
             "the patch adds no failure in {runs}, but its classes are the same as the baseline's"

@@ -1,6 +1,8 @@
 //! What `--verbose` adds about the runs of a campaign.
 
-use campaign::{Counts, Replay, SeedResult, Summary};
+use std::iter::once;
+
+use campaign::{Replay, SeedResult, Summary};
 use determinism::Time;
 use engine::describe::counted;
 use summary::{Block, Table};
@@ -16,28 +18,20 @@ const MAX_DESCRIBED_SEEDS: usize = 10;
 /// Everything is in one section, so that the summary needs few words to mention it.
 pub(super) fn block(args: &ExploreArgs, summary: &Summary) -> Block {
     let mut blocks = totals(args, summary);
-    if args.runs_upgrade_paths() {
-        if args.upgrade.sources_and_targets().is_none() && summary.seed_count() > 1 {
-            blocks.extend(grid::by_release(&summary.transitions));
-            blocks.push(grid::by_fault(&summary.transitions));
-        }
-        let allows_unsupported_steps = args.beyond;
-        blocks.extend(
-            allows_unsupported_steps
-                .then(|| Block::lines(outcome_table(summary).to_string().lines())),
-        );
-    } else {
+    if !args.runs_upgrade_paths() {
         let failures = summary.failures.iter().take(MAX_DESCRIBED_SEEDS);
         blocks.extend(failures.map(|result| failed_seed(args, result)));
+    } else if args.upgrade.sources_and_targets().is_none() && summary.seed_count() > 1 {
+        blocks.extend(grid::by_release(&summary.transitions));
+        blocks.push(grid::by_fault(&summary.transitions));
     }
-    blocks.push(counts("checks skipped", &summary.skipped));
-    blocks.extend(
-        summary
-            .checks()
-            .describe_coverage_gaps()
-            .into_iter()
-            .map(Block::text),
-    );
+    let outcomes = args.beyond.then(|| outcome_table(summary).to_string());
+    blocks.extend(outcomes.map(|table| Block::lines(table.lines())));
+    let skips = summary.skipped.iter();
+    let skips = skips.map(|(name, count)| [name.clone(), count.times.to_string()]);
+    blocks.push(Table::new(["checks skipped", "seeds"], skips).into());
+    let gaps = summary.checks().describe_coverage_gaps();
+    blocks.extend(gaps.into_iter().map(Block::text));
     Block::details("the totals", blocks)
 }
 
@@ -46,63 +40,37 @@ fn totals(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
     let mut blocks = vec![Block::step("seeds", results)];
     let failing = join(summary.failures.iter().map(|result| result.seed), " ");
     blocks.extend((summary.failed > 0).then(|| Block::step("failing", failing)));
-    if !args.runs_upgrade_paths() {
-        let totals = [
-            (summary.events, "event"),
-            (summary.messages, "message"),
-            (summary.faults, "fault"),
-            (summary.simulated_us / 1_000_000, "simulated second"),
-        ];
-        blocks.push(Block::step(
-            "totals",
-            join(totals.map(|(count, unit)| counted(count, unit)), ", "),
-        ));
-    }
+    let totals = [
+        counted(summary.events, "event"),
+        counted(summary.messages, "message"),
+        counted(summary.faults, "fault"),
+        counted(summary.simulated_us / 1_000_000, "simulated second"),
+    ];
+    blocks.extend((!args.runs_upgrade_paths()).then(|| Block::step("totals", totals.join(", "))));
     blocks.extend(FaultCounts::new(summary).block());
-    blocks.extend(summary.slowest.map(|(duration, seed)| {
-        Block::step(
-            "recovery",
-            format!(
-                "the slowest took {}, in seed {seed}",
-                Time::from_micros(duration)
-            ),
-        )
-    }));
+    if let Some((duration, seed)) = summary.slowest {
+        let text = format!("at most {}, in seed {seed}", Time::from_micros(duration));
+        blocks.push(Block::step("recovery", text));
+    }
     blocks.push(Block::step("hash", format!("{:016x}", summary.hash())));
     blocks
 }
 
-fn counts(heading: &str, counts: &Counts<String>) -> Block {
-    let rows = counts.iter().map(|(name, count)| {
-        [
-            name.clone(),
-            count.times.to_string(),
-            count.first_seed.to_string(),
-        ]
-    });
-    Table::new([heading, "seeds", "first seed"], rows).into()
-}
-
 fn failed_seed(args: &ExploreArgs, result: &SeedResult) -> Block {
     let violations = result.violations.iter().map(|violation| {
-        let causes =
-            engine::judge::describe_stored_causes(violation.exit.as_deref(), &violation.known_bugs);
-        let causes = if args.has_jars() {
-            String::new()
-        } else {
-            format!("; {causes}")
-        };
+        let time = format!("at {}", Time::from_micros(violation.at_us));
         Block::step(
-            format!("at {}", Time::from_micros(violation.at_us)),
-            format!("{violation}{causes}"),
+            time,
+            join(
+                once(&violation.to_string()).chain(&violation.known_bugs),
+                "; ",
+            ),
         )
     });
+    let description = campaign::standard_description(&result.description);
     summary::Summary::section(format!("seed {}", result.seed))
         .with_all(violations)
-        .with(Block::step(
-            "generated",
-            campaign::standard_description(&result.description),
-        ))
+        .with(Block::step("generated", description))
         .with(Block::step("hash", format!("{:016x}", result.hash)))
         .with(Block::command("repeat", args.repeat_command(result.seed)))
         .into()

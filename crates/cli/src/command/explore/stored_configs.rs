@@ -1,7 +1,8 @@
 //! Lists the stored topic configs that the new release of an upgrade rejects or drops. The list comes from the release tables, so it
 //! does not depend on the paths that ran.
 
-use releases::{KnownBug, Release, Severity};
+use releases::Severity::{Low, Medium};
+use releases::{KnownBug, Release};
 use serde::Serialize;
 use upgrade::{ConfigFate, Occasion, endangered_configs};
 
@@ -59,36 +60,34 @@ impl StoredConfigRow {
     }
 }
 
+const REMOVE: &str = "Remove it with `kafka-configs.sh --alter --delete-config`.";
+
 /// What to do about the configs before the roll: one action for each fate.
 pub(super) fn actions(rows: &[StoredConfigRow]) -> Vec<Action> {
-    let fates = [
-        (
+    let action = |fate: &str, severity, risk: &str, step, names: &[&'static str]| {
+        let rows = rows.iter().filter(|row| row.fate == fate);
+        let subjects = join(rows.map(StoredConfigRow::subject), " or ");
+        (!subjects.is_empty()).then(|| Action {
+            occasion: Occasion::BeforeRoll,
+            severity,
+            risk: format!("{risk} {subjects}."),
+            step,
+            names: names.to_vec(),
+        })
+    };
+    let (no_start, bug) = ("No broker starts if a topic has", KnownBug::KAFKA_19851.id);
+    let refusal = "Config changes are refused for a topic that has";
+    let ignored = "The new release ignores a topic's";
+    let actions = [
+        action(
             "rejected",
-            Some("stored-config-rejected"),
-            Severity::Medium,
-            "No broker starts on the new release.",
+            Medium,
+            no_start,
+            REMOVE,
+            &["stored-config-rejected"],
         ),
-        (
-            "blocks-changes",
-            Some(KnownBug::KAFKA_19851.id),
-            Severity::Low,
-            "Config changes of such a topic are refused.",
-        ),
-        (
-            "dropped",
-            None,
-            Severity::Low,
-            "The new release ignores these configs.",
-        ),
+        action("blocks-changes", Low, refusal, REMOVE, &[bug]),
+        action("dropped", Low, ignored, "Stop relying on it.", &[]),
     ];
-    let actions = fates.into_iter().filter_map(|(fate, name, severity, risk)| {
-        let subjects = rows.iter().filter(|row| row.fate == fate).map(StoredConfigRow::subject);
-        let subjects = join(subjects, ", ");
-        let step = match name {
-            Some(_) => format!("If a topic has {subjects}, remove that with `kafka-configs.sh --alter --delete-config`."),
-            None => format!("Stop relying on {subjects}."),
-        };
-        (!subjects.is_empty()).then(|| Action { occasion: Occasion::BeforeRoll, severity, step, risk, names: Vec::from_iter(name) })
-    });
-    actions.collect()
+    actions.into_iter().flatten().collect()
 }

@@ -10,16 +10,17 @@ use files::json;
 use releases::Release;
 use search::explore::{QuorumKind, Selection, Situation};
 use serde::Serialize;
-use summary::{Block, Table, Tone};
+use summary::{Block, Table};
 use terminal::{CommandError, Console, Exit};
 
 use super::arguments::ExploreArgs;
 use super::document::seeds_by_invariant;
 use super::release_set::ReleaseSet;
 use super::render;
-use super::verdict::{Failure, Hit, accepted_blocks, failure_blocks};
+use super::verdict::{Entry, Failure, accepted_blocks, failure_blocks};
 use crate::accept::{KnownBugDocument, known_bugs_document};
 use crate::command::outcomes::describe_unused;
+use crate::output::strings;
 use crate::output_args::OutputFormat;
 use crate::problems::headline;
 
@@ -32,6 +33,12 @@ struct Cell {
     situation: Situation,
     selection: Selection,
     campaign: Campaign,
+}
+
+impl Cell {
+    fn command(&self, args: &ExploreArgs, seed: u64) -> String {
+        args.repeat_command_on(&self.releases.to_string(), &self.selection, seed)
+    }
 }
 
 struct Row {
@@ -194,33 +201,32 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> summary::Summary {
         rows.last()
             .and_then(|row| describe_unused(&row.summary.without_effect)),
     );
-    let (failures, mut hits) = findings(args, rows);
-    let (problems, named) = failure_blocks(failures, |_| false);
-    hits.retain(|hit| !named.contains(&hit.name));
-    let cells = rows.iter().filter(|row| row.summary.seed_count() > 0).map(
-        |Row { cell, summary, .. }| {
-            let count = |count: u64| match count {
-                1.. if summary.failed > 0 => summary::Cell::new(Tone::Bad, count.to_string()),
-                _ => count.to_string().into(),
-            };
-            [
-                cell.releases.to_string().into(),
-                cell.voters.to_string().into(),
-                cell.quorum.name().into(),
-                cell.situation.name().into(),
-                summary.seed_count().to_string().into(),
-                count(summary.results.known_bug),
-                count(summary.results.failed),
-            ]
-        },
-    );
+    let (problems, named) = failure_blocks(failures(args, rows), |_| false);
+    let mut bugs = BTreeMap::new();
+    for Row { cell, summary, .. } in rows {
+        for (name, count) in summary.excused.iter() {
+            let first = (0, cell.command(args, count.first_seed));
+            bugs.entry(name).or_insert(first).0 += count.times;
+        }
+    }
+    let bugs = bugs.into_iter().filter(|(name, _)| !named.contains(name));
+    let bugs =
+        bugs.map(|(name, (seeds, command))| Entry::of_bug("accepted bug", name, seeds, command));
+    let ran = rows.iter().filter(|row| row.summary.seed_count() > 0);
+    let cells = ran.map(|Row { cell, summary, .. }| {
+        let setup = [cell.releases.to_string(), cell.voters.to_string()];
+        let names = [cell.quorum.name(), cell.situation.name()].map(str::to_owned);
+        let results = summary.results;
+        let counts = [summary.seed_count(), results.known_bug, results.failed];
+        setup.into_iter().chain(names).chain(strings(counts))
+    });
     headline(
         total.results.worst().unwrap_or(RunResult::Failed),
         total.exit(),
         parts.join("; "),
     )
     .with_all(problems)
-    .with_all(accepted_blocks(hits, total.failed))
+    .with_all(accepted_blocks(bugs.collect(), total.failed))
     .with(Table::new(
         [
             "kafka",
@@ -236,42 +242,21 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> summary::Summary {
     .with_all(args.acceptance_blocks(&known_bugs(args, rows)))
 }
 
-/// The failures and the accepted bugs of all cells. Each has the command of the first cell that shows it.
-fn findings(args: &ExploreArgs, rows: &[Row]) -> (Vec<Failure>, Vec<Hit>) {
-    let (mut failures, mut hits) = (BTreeMap::new(), BTreeMap::new());
+/// The failures of all cells. Each has the command of the first cell that shows it.
+fn failures(args: &ExploreArgs, rows: &[Row]) -> Vec<Failure> {
+    let mut failures = BTreeMap::new();
     for Row { cell, summary, .. } in rows {
-        let command =
-            |seed| args.repeat_command_on(&cell.releases.to_string(), &cell.selection, seed);
         for group in summary.groups() {
             let first = &group.failures[0].violation;
-            let key = (
-                &first.known_bugs,
-                first
-                    .known_bugs
-                    .is_empty()
-                    .then_some((&first.id, &first.symptom, &first.exit)),
-            );
-            let repeat = vec![Block::command("repeat", command(group.worst.earliest))];
-            let failure = Failure {
-                seeds: 0,
-                ..Failure::of_group((args, summary), &group, repeat)
-            };
-            failures.entry(key).or_insert(failure).seeds += group.seeds;
-        }
-        for (name, count) in summary.excused.iter() {
-            let hit = Hit {
-                name: name.clone(),
-                seeds: 0,
-                command: command(count.first_seed),
-                run: None,
-            };
-            hits.entry(name).or_insert(hit).seeds += count.times;
+            let (causes, symptom) = (&first.known_bugs, (&first.id, &first.symptom, &first.exit));
+            let repeat = Block::command("repeat", cell.command(args, group.worst.earliest));
+            failures
+                .entry((causes, causes.is_empty().then_some(symptom)))
+                .and_modify(|failure: &mut Failure| failure.seeds += group.seeds)
+                .or_insert_with(|| Failure::of_group((args, summary), &group, vec![repeat]));
         }
     }
-    (
-        failures.into_values().collect(),
-        hits.into_values().collect(),
-    )
+    failures.into_values().collect()
 }
 
 #[derive(Serialize)]
@@ -321,13 +306,11 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
         let (cell, summary, elapsed) = (&row.cell, &row.summary, row.elapsed);
         let failing = summary.failures.iter().map(|result| {
             let ids = result.violations.iter().map(|record| record.id.as_str());
-            let command =
-                args.repeat_command_on(&cell.releases.to_string(), &cell.selection, result.seed);
             FailedSeed {
                 seed: result.seed,
                 result: result.result().name(),
                 violations: ids.collect(),
-                command,
+                command: cell.command(args, result.seed),
             }
         });
         CellDocument {

@@ -165,58 +165,29 @@ impl UpgradeTable {
         }
     }
 
-    /// The stages of the rollbacks that are selected, in words.
-    fn stages(&self, is_selected: impl Fn(&RollbackRow) -> bool) -> String {
-        join(
-            self.rollbacks
-                .iter()
-                .filter(|row| is_selected(row))
-                .map(RollbackRow::label),
-            " or ",
-        )
-    }
-
     /// Says until when one can roll back from the release `to`.
     pub(super) fn rollback_verdict(&self, to: &str) -> Block {
-        let last = self
-            .rollbacks
-            .iter()
-            .find(|row| Some(row.stage_name) == self.last_reversible_step);
-        let is_limited = self.rollbacks.iter().any(|row| row.unsupported > 0);
-        let failed = self.stages(|row| row.failed > 0);
-        let mut text = match last.map(|row| row.stage) {
-            None if !failed.is_empty() => "Do not count on a rollback".to_owned(),
-            None => "Too few rollbacks passed to tell until when you can roll back: run more seeds"
-                .to_owned(),
-            Some(Stage::PartialRoll) => {
-                "You can roll back at least until the roll is complete".to_owned()
+        let rows = || self.rollbacks.iter();
+        let last = rows().find(|row| Some(row.stage_name) == self.last_reversible_step);
+        let is_limited = self.newer_format > 0 || rows().any(|row| row.unsupported > 0);
+        // By default, the storage tool formats with the level that a finalization would set.
+        let limit = format!("until you finalize, upgrade a feature, or format a disk with {to}");
+        let failed = rows().filter(|row| row.failed > 0).map(RollbackRow::label);
+        let text = match (last.map(|row| row.stage), join(failed, " or ")) {
+            (Some(Stage::Finalization), failed) if failed.is_empty() && !is_limited => {
+                "You can roll back at any step, even after finalizing.".to_owned()
             }
-            Some(Stage::Finalization) if is_limited => {
-                "You can roll back unless you raise a feature beyond what the old release supports"
-                    .to_owned()
+            (Some(Stage::Roll | Stage::Finalization), failed) if failed.is_empty() => {
+                format!("You can roll back {limit}.")
             }
-            Some(Stage::Finalization) => {
-                "You can roll back at any step, even after finalizing".to_owned()
+            (_, failed) if failed.is_empty() => {
+                format!(
+                    "Kafka allows a rollback {limit}, but too few of these paths confirm it: run more seeds."
+                )
             }
-            // By default, the storage tool formats with the level that a finalization would set.
-            Some(_) if is_limited => format!(
-                "You can roll back until you finalize, upgrade a feature, or format a disk with {to}"
-            ),
-            Some(_) => "You can roll back at least until you finalize".to_owned(),
+            (_, failed) => format!("Do not count on a rollback after {failed}: it has failed."),
         };
-        if self.newer_format > 0 && last.is_some() && !is_limited {
-            text = format!("{text}, unless you format a disk with {to}");
-        }
-        let untested = self.stages(|row| row.is_standard_stage() && row.total() == 0);
-        if !failed.is_empty() {
-            return Block::Text(
-                Some(Tone::Bad),
-                format!("{text}. A rollback failed after {failed}."),
-            );
-        } else if last.is_some() && !untested.is_empty() {
-            text = format!("{text}. No path has tried a rollback after {untested}");
-        }
-        Block::Text(Some(Tone::Strong), text + ".")
+        Block::Text(Some(Tone::Strong), text)
     }
 
     pub(super) fn rollback_table(&self, summary: &Summary) -> Table {

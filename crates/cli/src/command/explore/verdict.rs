@@ -10,13 +10,12 @@ use invariants::LoggedFault;
 use releases::{Severity, harm};
 use serde::Serialize;
 use summary::{Block, Cell, Table, Tone};
-use upgrade::Hazard;
 
 use super::arguments::ExploreArgs;
 use super::comparison;
 use super::path_failures::NO_INVARIANT;
 use crate::output::join;
-use crate::problems::{Problem, impact};
+use crate::problems::{Problem, impact, known_bug_steps, sentence};
 
 /// Without `--verbose`, this many failures are described in full, and the others get a row of a table.
 const MAX_PROBLEMS: usize = 3;
@@ -46,6 +45,32 @@ pub(super) struct Failure {
     pub(super) origin: Option<&'static str>,
 }
 
+/// What replaces "known bug" in the label of a failure, and what explains it if no known bug does.
+fn origin_of(
+    args: &ExploreArgs,
+    summary: &Summary,
+    first: &ViolationRecord,
+) -> (Option<&'static str>, Option<String>) {
+    let likely = comparison::describe_likely_causes(&first.likely_causes);
+    let injected = args.override_args().injected_bugs();
+    let is_injected = |name: &String| injected.contains(&name.as_str());
+    let (origin, text) = if comparison::is_consequence(summary, &first.signature) {
+        (Some("consequence"), "seen only after an introduced failure")
+    } else if args.baseline.is_some() {
+        (Some("introduced"), "the patch")
+    } else if !first.known_bugs.is_empty() {
+        let has_injected = first.known_bugs.iter().any(is_injected);
+        return (has_injected.then_some("injected bug"), None);
+    } else if args.has_jars() {
+        let unknown = "it may be a known bug, which --baseline would show";
+        (Some("on real nodes"), likely.as_deref().unwrap_or(unknown))
+    } else {
+        let documented = invariants::documented_exit_named(first.exit.as_deref().unwrap_or(""));
+        return (None, documented.map(str::to_owned));
+    };
+    (origin, Some(text.to_owned()))
+}
+
 impl Failure {
     /// A failure that `first` begins. The caller adds the command that repeats it.
     pub(super) fn new(
@@ -54,53 +79,18 @@ impl Failure {
         seeds: u64,
     ) -> Self {
         let node = first.node.map(|node| format!(" on node {node}"));
-        let (at, what) = (
-            Time::from_micros(first.at_us),
-            invariants::standard_wording(&first.what),
-        );
-        let is_invariant = ![LoggedFault::ID, NO_INVARIANT].contains(&&*first.id);
-        let injected = args.override_args().injected_bugs();
-        let is_injected = first
-            .known_bugs
-            .iter()
-            .any(|name| injected.contains(&name.as_str()));
-        let likely = comparison::describe_likely_causes(&first.likely_causes);
-        let (origin, explanation) = if comparison::is_consequence(summary, &first.signature) {
-            (
-                Some("consequence"),
-                Some("seen only after an introduced failure".to_owned()),
-            )
-        } else if args.baseline.is_some() {
-            let likely = likely.map(|text| format!("; {text}")).unwrap_or_default();
-            (
-                Some("introduced"),
-                Some(format!("the difference from the baseline{likely}")),
-            )
-        } else if args.has_jars() && first.known_bugs.is_empty() {
-            let unknown = || "it may be a known bug, which --baseline would show".to_owned();
-            (Some("on real nodes"), Some(likely.unwrap_or_else(unknown)))
-        } else {
-            let documented = first
-                .exit
-                .as_deref()
-                .and_then(invariants::documented_exit_named);
-            (
-                is_injected.then_some("injected bug"),
-                documented
-                    .filter(|_| first.known_bugs.is_empty())
-                    .map(str::to_owned),
-            )
-        };
+        let what = invariants::standard_wording(&first.what);
+        let at = Time::from_micros(first.at_us);
         let event = format!("After {at}{}: {what}", node.unwrap_or_default());
+        let is_invariant = ![LoggedFault::ID, NO_INVARIANT].contains(&&*first.id);
+        let (origin, explanation) = origin_of(args, summary, first);
         // Stored messages keep their wording, which can quote whole records.
-        let start = (event.len() > MAX_EVENT_BYTES)
-            .then(|| &event[..event.floor_char_boundary(MAX_EVENT_BYTES)]);
-        let start = start.map(|text| text.rsplit_once(' ').map_or(text, |(words, _)| words));
+        let start = &event[..event.floor_char_boundary(MAX_EVENT_BYTES)];
+        let start = start.rsplit_once(' ').filter(|_| start != event);
+        let whole = start.map(|_| Block::details("whole messages", [Block::text(&event)]));
         let problem = Problem {
-            event: start.map_or_else(|| event.clone(), |words| format!("{words} […]")),
-            blocks: Vec::from_iter(
-                start.map(|_| Block::details("whole messages", [Block::text(&event)])),
-            ),
+            event: start.map_or_else(|| event.clone(), |(words, _)| format!("{words} […]")),
+            blocks: Vec::from_iter(whole),
             invariants: Vec::from_iter(is_invariant.then(|| first.id.clone())),
             causes: first.known_bugs.clone(),
             explanation,
@@ -137,185 +127,120 @@ impl Failure {
     }
 
     /// Whether a known bug of the releases explains it.
-    pub(super) fn is_known(&self) -> bool {
+    fn is_known(&self) -> bool {
         self.origin.is_none() && !self.problem.causes.is_empty()
     }
 
-    fn block(&self) -> Block {
+    fn entry(&self) -> Entry {
+        let (causes, severity) = (&self.problem.causes, self.problem.severity());
         let mut section = self.problem.summary();
         if let Some(origin) = self.origin {
-            section.label = format!("{origin}, {} severity", self.problem.severity());
+            section.label = format!("{origin}, {severity} severity");
         }
         section.headline = format!("{}, in {}", meaning(&self.id), counted(self.seeds, "seed"));
         section.run = self.run;
-        section.into()
-    }
-
-    fn row(&self) -> Row {
-        let causes = &self.problem.causes;
         let harms = causes.iter().filter_map(|name| harm(name));
-        let worst = harms.max_by_key(|harm| harm.severity);
-        let origin = self.origin.unwrap_or("no known bug");
-        Row {
-            name: if causes.is_empty() {
-                self.id.clone()
-            } else {
-                join(causes, ", ")
-            },
-            severity: self.problem.severity(),
-            text: worst.map_or_else(
-                || crate::problems::sentence(&format!("{} ({origin})", meaning(&self.id))),
-                |harm| harm.sentence.to_owned(),
+        let (name, text) = match harms.max_by_key(|harm| harm.severity) {
+            Some(harm) => (join(causes, ", "), harm.sentence.to_owned()),
+            None => (
+                self.id.clone(),
+                sentence(&format!(
+                    "{} ({})",
+                    meaning(&self.id),
+                    self.origin.unwrap_or("no known bug")
+                )),
             ),
-            run: self.run,
+        };
+        Entry {
+            name,
+            severity,
+            text,
+            section,
         }
     }
 }
 
 /// Describes the failures: the new ones before those of known bugs, and each kind by severity. Returns the causes that it has named too.
-/// A failure that does not fit gets no row if `is_listed_later` holds for all its causes.
+/// A failure that does not fit is left to a later list if `is_listed_later` holds for all its causes.
 pub(super) fn failure_blocks(
     mut failures: Vec<Failure>,
-    is_listed_later: impl Fn(&str) -> bool,
+    is_listed_later: impl Fn(&String) -> bool,
 ) -> (Vec<Block>, Vec<String>) {
-    failures.sort_by_key(|failure| {
-        (
-            failure.is_known(),
-            failure.problem.rank(),
-            Reverse(failure.seeds),
-        )
-    });
-    let (first, rest) = failures.split_at(failures.len().min(MAX_PROBLEMS));
-    let needs_row = |failure: &&Failure| {
-        !failure.is_known()
-            || !failure
-                .problem
-                .causes
-                .iter()
-                .all(|name| is_listed_later(name))
-    };
-    let rows: Vec<&Failure> = rest.iter().filter(needs_row).collect();
-    let named = first
-        .iter()
-        .chain(rows.iter().copied())
-        .flat_map(|failure| failure.problem.causes.clone())
-        .collect();
-    let heading = counted(rows.len() as u64, "more failure");
-    let table = table(rows.into_iter().map(Failure::row).collect());
-    let mut blocks: Vec<Block> = first.iter().map(Failure::block).collect();
-    blocks.push(summary::Summary::section(heading).with_all(table).into());
-    blocks.push(Block::details(
-        "the other failures in full",
-        rest.iter().map(Failure::block),
-    ));
+    failures.sort_by_key(|failure| (failure.is_known(), failure.problem.rank()));
+    let (mut entries, mut named, mut omitted) = (Vec::new(), Vec::new(), Vec::new());
+    for failure in failures {
+        let is_listed = failure.is_known() && failure.problem.causes.iter().all(&is_listed_later);
+        if entries.len() >= MAX_PROBLEMS && is_listed {
+            omitted.push(failure.entry().section);
+        } else {
+            entries.push(failure.entry());
+            named.extend(failure.problem.causes);
+        }
+    }
+    let mut blocks = list(entries, MAX_PROBLEMS, "failure");
+    blocks.push(Block::details("each failure in full", omitted));
     (blocks, named)
 }
 
-/// One line about a failure or a known bug.
-pub(super) struct Row {
-    pub(super) name: String,
-    pub(super) severity: Severity,
+/// Describes the accepted bugs, the most severe first. Unless a failure needs the space, the first one is described in full.
+pub(super) fn accepted_blocks(mut bugs: Vec<Entry>, failed_seeds: u64) -> Vec<Block> {
+    bugs.sort_by_key(|bug| Reverse(bug.severity));
+    list(bugs, usize::from(failed_seeds == 0), "accepted bug")
+}
+
+/// The first entries in full, and a table of the others. Once the table is full, those that lose no data are only named.
+fn list(mut entries: Vec<Entry>, in_full: usize, noun: &str) -> Vec<Block> {
+    let rest = entries.split_off(in_full.min(entries.len()));
+    let losses = rest.iter().rposition(|row| row.severity >= Severity::High);
+    let row_count = losses.map_or(0, |last| last + 1).max(MAX_ROWS);
+    let (rows, others) = rest.split_at(row_count.min(rest.len()));
+    let cells = |row: &Entry| [row.cell(), row.severity.name().into(), (&row.text).into()];
+    let names = join(others.iter().map(|entry| &entry.name), "; ");
+    let more = if in_full > 0 { "more " } else { "" };
+    let table = summary::Summary::section(counted(rest.len() as u64, &format!("{more}{noun}")))
+        .with(Table::of_rows(rows.iter().map(cells)))
+        .with_all((!others.is_empty()).then(|| Block::text(format!("Also: {names}"))));
+    let rest = rest.into_iter().map(|entry| entry.section);
+    let details = Block::details(format!("each {noun} in full"), rest);
+    let first = entries.into_iter().map(|entry| entry.section.into());
+    first.chain([table.into(), details]).collect()
+}
+
+/// A failure or a known bug, as a row of a table and as a section.
+pub(super) struct Entry {
+    name: String,
+    severity: Severity,
     pub(super) text: String,
-    pub(super) run: Option<usize>,
+    pub(super) section: summary::Summary,
 }
 
-impl Row {
-    pub(super) fn name_cell(&self) -> Cell {
-        self.run
-            .into_iter()
-            .fold(Cell::from(&self.name), Cell::opening)
-    }
-}
-
-/// The rows in their order. Once the table is full, those that lose no data are only named.
-fn table(rows: Vec<Row>) -> Vec<Block> {
-    let rows = rows.into_iter().enumerate();
-    let (shown, rest): (Vec<_>, Vec<_>) =
-        rows.partition(|(at, row)| *at < MAX_ROWS || row.severity >= Severity::High);
-    let cells = shown.iter().map(|(_, row)| {
-        [
-            row.name_cell(),
-            row.severity.name().into(),
-            Cell::from(&row.text),
-        ]
-    });
-    let names = join(rest.iter().map(|(_, row)| &row.name), "; ");
-    let table = (!shown.is_empty()).then(|| Table::of_rows(cells).into());
-    table
-        .into_iter()
-        .chain((!rest.is_empty()).then(|| Block::text(format!("Also: {names}"))))
-        .collect()
-}
-
-/// A known bug, or the signature of a failure on jars, that some seeds have hit.
-pub(super) struct Hit {
-    pub(super) name: String,
-    pub(super) seeds: u64,
-    /// The command that runs the first of these seeds.
-    pub(super) command: String,
-    pub(super) run: Option<usize>,
-}
-
-impl Hit {
-    /// A signature has no recorded harm, so the invariant at its beginning decides.
-    pub(super) fn row(&self) -> Row {
-        let id = self.name.split('/').next().unwrap_or_default();
-        let (severity, text) = harm(&self.name).map_or_else(
-            || (impact(id).0, crate::problems::sentence(meaning(id))),
-            |harm| (harm.severity, harm.sentence.to_owned()),
-        );
-        Row {
-            name: self.name.clone(),
+impl Entry {
+    /// A known bug, or the signature of a failure on jars, that some seeds have hit. `command` runs the first of them.
+    pub(super) fn of_bug(status: &str, name: &str, seeds: u64, command: String) -> Self {
+        // A signature has no recorded harm, so the invariant at its beginning decides.
+        let (id, harm) = (name.split('/').next().unwrap_or(name), harm(name));
+        let severity = harm.map_or(impact(id).0, |harm| harm.severity);
+        let text = harm.map_or_else(|| sentence(meaning(id)), |harm| harm.sentence.to_owned());
+        let label = format!("{status}, {severity} severity");
+        let headline = format!("{name}, in {}", counted(seeds, "seed"));
+        let section = summary::Summary::new(Tone::Warning, label, headline)
+            .with(Block::text(&text))
+            .with_all(known_bug_steps(name).skip(1).filter(|_| harm.is_some()))
+            .with(Block::command("repeat", command))
+            .with_all(harm.map(|_| Block::command("more", format!("kraftsim explain {name}"))));
+        Entry {
+            name: name.to_owned(),
             severity,
             text,
-            run: self.run,
+            section,
         }
     }
 
-    /// What the bug does, what to do about it, and how to see it.
-    pub(super) fn summary(&self, status: &str) -> summary::Summary {
-        let (row, hazard) = (self.row(), Hazard::named(&self.name));
-        let headline = format!("{}, in {}", self.name, counted(self.seeds, "seed"));
-        let mut section = summary::Summary::new(
-            Tone::Warning,
-            format!("{status}, {} severity", row.severity),
-            headline,
-        );
-        section.run = self.run;
-        section.push(Block::text(row.text));
-        section.extend(hazard.map(|hazard| {
-            Block::step("workaround", hazard.workaround.unwrap_or("None is known."))
-        }));
-        section.push(Block::command("repeat", &self.command));
-        section.extend(
-            hazard
-                .map(|hazard| Block::command("more", format!("kraftsim explain {}", hazard.name))),
-        );
-        section
+    /// The name, which opens the run in a report.
+    pub(super) fn cell(&self) -> Cell {
+        let runs = self.section.run.into_iter();
+        runs.fold(Cell::from(&self.name), Cell::opening)
     }
-}
-
-/// Describes the accepted bugs, the most severe first. Unless a failure needs the space, the first one is described in full.
-pub(super) fn accepted_blocks(mut hits: Vec<Hit>, failed_seeds: u64) -> Vec<Block> {
-    const STATUS: &str = "accepted bug";
-    hits.sort_by_cached_key(|hit| Reverse((hit.row().severity, hit.seeds)));
-    let (first, rest) = hits.split_at(hits.len().min(usize::from(failed_seeds == 0)));
-    let heading = counted(
-        rest.len() as u64,
-        if first.is_empty() {
-            STATUS
-        } else {
-            "more accepted bug"
-        },
-    );
-    let table = table(rest.iter().map(Hit::row).collect());
-    let mut blocks: Vec<Block> = first.iter().map(|hit| hit.summary(STATUS).into()).collect();
-    blocks.push(summary::Summary::section(heading).with_all(table).into());
-    blocks.push(Block::details(
-        "each accepted bug in full",
-        rest.iter().map(|hit| hit.summary(STATUS)),
-    ));
-    blocks
 }
 
 #[derive(Serialize)]
