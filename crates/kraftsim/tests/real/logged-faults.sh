@@ -42,14 +42,14 @@ expect 0 "$frame" run a.scenario --kafka "jars:$patched"
 expect 1 '"change": "introduced"' run a.scenario --kafka "jars:$patched" --baseline "$JARS_4_4_0" --json
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 
-expect 1 "warning: .*$signature" run a.scenario --kafka "jars:$patched" --deny-warnings
-expect 0 '1 passed' run a.scenario --kafka "jars:$patched" --baseline "$patched"
-expect 0 '1 passed' run a.scenario --kafka "jars:$JARS_4_4_0" --deny-warnings
+expect 1 "$signature" run a.scenario --kafka "jars:$patched" --deny-warnings
+expect 0 '^passed' run a.scenario --kafka "jars:$patched" --baseline "$patched"
+expect 0 '^passed' run a.scenario --kafka "jars:$JARS_4_4_0" --deny-warnings
 
 explore=(explore --profile tiny --seeds 1..3 --jobs 1 --kafka "jars:$patched")
 expect 0 "$frame" "${explore[@]}"
 expect 1 "introduced: $signature" "${explore[@]}" --baseline "$JARS_4_4_0"
-expect 1 INTRODUCED run failures/FAULT-logged/shrunk.scenario --jars "4.4.0+jars=$patched" --baseline "$JARS_4_4_0"
+expect 1 introduced run failures/FAULT-logged/shrunk.scenario --jars "4.4.0+jars=$patched" --baseline "$JARS_4_4_0"
 expect 0 "accepted.*$signature" "${explore[@]}" --baseline "$JARS_4_4_0" --accept "$signature"
 for shard in 1 2; do
     "$kraftsim" "${explore[@]}" --baseline "$JARS_4_4_0" --shard "$shard/2" --out "$shard.shard"
