@@ -21,8 +21,6 @@ use crate::problems::{Problem, impact, known_bug_steps, sentence};
 const MAX_PROBLEMS: usize = 3;
 /// A table has this many rows of bugs that lose no data.
 const MAX_ROWS: usize = 5;
-/// The rest of a longer message needs `--verbose`.
-const MAX_EVENT_BYTES: usize = 190;
 
 /// What a failure with this id means in Kafka's terms.
 pub(super) fn meaning(id: &str) -> &'static str {
@@ -84,13 +82,9 @@ impl Failure {
         let event = format!("After {at}{}: {what}", node.unwrap_or_default());
         let is_invariant = ![LoggedFault::ID, NO_INVARIANT].contains(&&*first.id);
         let (origin, explanation) = origin_of(args, summary, first);
-        // Stored messages keep their wording, which can quote whole records.
-        let start = &event[..event.floor_char_boundary(MAX_EVENT_BYTES)];
-        let start = start.rsplit_once(' ').filter(|_| start != event);
-        let whole = start.map(|_| Block::details("whole messages", [Block::text(&event)]));
         let problem = Problem {
-            event: start.map_or_else(|| event.clone(), |(words, _)| format!("{words} […]")),
-            blocks: Vec::from_iter(whole),
+            event,
+            is_by_design: origin.is_none() && explanation.is_some(),
             invariants: Vec::from_iter(is_invariant.then(|| first.id.clone())),
             causes: first.known_bugs.clone(),
             explanation,

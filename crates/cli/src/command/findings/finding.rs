@@ -90,7 +90,8 @@ impl Finding {
     /// A failure of a command whose line is not known.
     pub(crate) fn unplaced(headline: &str, message: &str) -> Finding {
         Finding::Line(
-            Summary::new(Tone::Bad, "failed", headline).with(Block::step("seen", sentence(message))),
+            Summary::new(Tone::Bad, "failed", headline)
+                .with(Block::step("seen", sentence(message))),
         )
     }
 

@@ -214,8 +214,7 @@ fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
         .failures()
         .chain(judgement.with_status(Status::Accepted));
     let entries = entries.filter(|entry| {
-        problem.invariants[0] == entry.violation.id
-            && judgement.causes_of(entry) == problem.causes
+        problem.invariants[0] == entry.violation.id && judgement.causes_of(entry) == problem.causes
     });
     let first = entries.min_by_key(|entry| entry.violation.at);
     let (event, span) = first
