@@ -119,7 +119,7 @@ fn malicious_input_is_rejected_quickly_with_a_short_error() {
             assert_eq!(output.code, exit, "{excerpt}: {:.2000}", output.err);
             let printed = output.out + &output.err;
             assert!(
-                printed.contains(expected_error),
+                kraftsim_tests::cli::unwrapped(&printed).contains(expected_error),
                 "{excerpt}: {printed:.2000}"
             );
             assert!(

@@ -53,19 +53,17 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
         .with(cluster::running_nodes(cluster));
     if is_broken || !diagnosis.procedures.is_empty() || !diagnosis.unread_replicas.is_empty() {
         summary.extend(recovery(diagnosis));
-    } else if !actions.is_empty() {
-        summary.extend(actions);
-    } else if status == Status::Warning {
+    } else if status == Status::Warning && actions.is_empty() {
         let text =
             "settle this before you start or restart a node; no recovery procedure is needed";
         summary.push(Block::step(TO_DO, text));
-    } else if !stopped.is_empty() {
+    } else if status == Status::Passed && !stopped.is_empty() {
         summary.push(Block::step(
             TO_DO,
             format!("start {}", describe::nodes(&stopped)),
         ));
     }
-    summary.extend([facts, issues::known_causes(verdict)].concat());
+    summary.extend([actions, facts, issues::known_causes(verdict)].concat());
     let (losses, others): (Vec<_>, Vec<_>) = risks.iter().partition(|it| it.kind().is_loss());
     summary.extend(losses.into_iter().map(Issue::summary));
     summary.extend(other_findings(diagnosis, findings));

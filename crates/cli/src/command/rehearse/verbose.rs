@@ -82,8 +82,8 @@ fn describe_node(id: NodeId, phase: &PhaseOutcome, node: &NodeOutcome) -> Vec<Bl
         let (epoch, records) = (activation.epoch, describe_bootstrap(activation));
         let title = format!("node {id} became active in epoch {epoch}: {records}");
         let records = activation.records.iter().map(describe::record);
-        let section = Summary::section(title).with(Block::lines(records));
-        blocks.push(section.with(Block::note(&activation.text)).into());
+        let lines = Block::lines(records.chain([activation.text.clone()]));
+        blocks.push(Summary::section(title).with(lines).into());
     }
     let warnings = node.warnings.iter();
     blocks.extend(

@@ -72,7 +72,7 @@ fn an_unknown_host_name_passes_only_with_the_host_names_assumption() {
         &["c2 for kafka-2"],
     );
     assert!(
-        text.starts_with("After a start: no service is named kafka-1"),
+        text.starts_with("unhealthy: no service is named kafka-1"),
         "{text}"
     );
     diagnose(
@@ -135,7 +135,7 @@ fn controllers_never_added_as_voters_cause_a_warning() {
         "warning",
         &[
             "2 and 3 are not voters, so the quorum stops with node 1",
-            "1. add nodes 2 and 3",
+            "what to do add nodes 2 and 3",
         ],
     );
     diagnose(
