@@ -18,7 +18,7 @@ use crate::output::join;
 
 /// How many more causes and procedures than the first need no `--verbose`.
 const MAX_OTHER_CAUSES: usize = 5;
-const MAX_OTHER_PROCEDURES: usize = 2;
+const MAX_OTHER_PROCEDURES: usize = 1;
 
 pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary {
     let verdict = &diagnosis.verdict;

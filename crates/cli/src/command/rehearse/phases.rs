@@ -52,7 +52,7 @@ pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
             _ if verdict.has(|kind| matches!(kind, ProblemKind::Violation(_))) => {
                 "see above".into()
             }
-            _ => Cell::new(Tone::Good, "ok"),
+            _ => "ok".into(),
         };
         let active = verdict.results().active[index].keys();
         let active = active.map(|id| id.map_or("none".to_owned(), |id| id.to_string()));

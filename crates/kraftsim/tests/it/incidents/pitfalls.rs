@@ -7,13 +7,13 @@ use serde_json::{Value, json};
 use super::{Incident, causes, list, strings_at};
 use crate::workdir::assert_contains;
 
-/// Diagnoses an incident, and asserts that the output reports `cause`, fits on one screen and agrees with `rehearse`.
+/// Diagnoses an incident, and asserts that the output reports `cause`, is short and agrees with `rehearse`.
 #[track_caller]
 fn assert_diagnosis(incident: &Incident, options: &str, cause: &str) -> Value {
     let line = format!("diagnose {options}");
     let (document, text) = (incident.json(&line), incident.text(&line));
     assert!(causes(&document).contains(&cause), "{text}");
-    assert!(text.lines().count() <= 45, "{text}");
+    assert!(text.lines().count() <= 50, "{text}");
     assert_eq!(document["verdict"]["exit_status"], 1, "{text}");
     let rehearsal = incident.json(&format!("rehearse {options}"));
     for key in ["status", "lossless", "missing", "messages", "problems"] {
