@@ -44,15 +44,3 @@ pub(crate) fn overwrite(source: &ScenarioText, text: &str, command: &str) -> Res
             .advice(advice)
     })
 }
-
-/// Wraps `text` into lines that are indented by the length of `label`, which begins the first one.
-pub(crate) fn wrap_with_label(label: &str, text: &str) -> Vec<String> {
-    const WIDTH: usize = 110;
-    let indent = " ".repeat(label.len());
-    let options = textwrap::Options::new(WIDTH)
-        .initial_indent(label)
-        .subsequent_indent(&indent)
-        .word_splitter(textwrap::WordSplitter::NoHyphenation);
-    let lines = textwrap::wrap(text, options);
-    lines.into_iter().map(String::from).collect()
-}
