@@ -1,5 +1,6 @@
 //! What every command says about a violation or a known bug: what happened, how bad it is, and what to do.
 
+mod failed_line;
 mod impact;
 
 use std::cmp::Reverse;
@@ -12,6 +13,8 @@ use summary::{Block, Summary, Tone};
 use terminal::Exit;
 use upgrade::Hazard;
 
+pub(crate) use self::failed_line::{ClusterState, FailedLine};
+use self::impact::exit_remedy;
 pub(crate) use self::impact::impact;
 use crate::output::join;
 
@@ -41,6 +44,8 @@ pub(crate) struct Problem {
     pub(crate) causes: Vec<String>,
     /// The cause, if it is not a known bug.
     pub(crate) explanation: Option<String>,
+    /// What removes that cause.
+    pub(crate) remedy: Option<&'static str>,
     /// Whether it is an exit that Kafka intends, which violates nothing.
     pub(crate) is_by_design: bool,
     /// Whether it leaves the exit status at 0.
@@ -82,8 +87,8 @@ impl Problem {
         let is_permitted_exit = violation.breach.exit_justification().is_some();
         let advice = violation.node.filter(|_| is_permitted_exit).map(|node| {
             Block::step(
-                "to allow it",
-                format!("Add the line `expect exited {node}`."),
+                "if intended",
+                format!("Add the line `expect exited {node}`, and do not wait for this node."),
             )
         });
         Problem {
@@ -101,6 +106,7 @@ impl Problem {
                 .map(|name| (*name).to_owned())
                 .collect(),
             explanation: explain_exit(violation).map(str::to_owned),
+            remedy: exit_remedy(&violation.breach),
             is_by_design: explain_exit(violation).is_some(),
             is_accepted,
             blocks: advice.into_iter().collect(),
@@ -122,9 +128,11 @@ impl Problem {
         (self.is_accepted, Reverse(self.severity()))
     }
 
-    /// What the first violation means in Kafka's terms, for a headline.
+    /// What the worst violation means in Kafka's terms, for a headline. Among equally severe ones, a loss comes first.
     pub(crate) fn meaning(&self) -> &'static str {
-        impact(self.invariants.first().map_or("", String::as_str)).1
+        let ids = self.invariants.iter().rev().map(String::as_str);
+        let worst = ids.max_by_key(|id| (impact(id).0, ["LOG-1", "BOOT-4"].contains(id)));
+        impact(worst.unwrap_or_default()).1
     }
 
     pub(crate) fn summary(&self) -> Summary {
@@ -135,20 +143,21 @@ impl Problem {
             (_, false) => (Tone::Bad, format!("known bug, {severity}")),
             (_, true) => (Tone::Warning, format!("accepted bug, {severity}")),
         };
-        // A known bug's sentence says more than the event, so it comes first.
-        let bugs = self.causes.iter().flat_map(|name| known_bug_steps(name));
-        let mut summary = Summary::new(tone, label, self.meaning())
-            .with_all(bugs)
-            .with(Block::step("seen", sentence(&self.event)));
+        // A cause and its remedy say more than the event, so they come first.
+        let mut summary = Summary::new(tone, label, self.meaning());
+        summary.extend(self.causes.iter().flat_map(|name| known_bug_steps(name)));
+        if let ([], Some(explanation)) = (&self.causes[..], &self.explanation) {
+            summary.push(Block::step("cause", sentence(explanation)));
+            summary.extend(self.remedy.map(|remedy| Block::step("to fix", remedy)));
+        }
+        summary.push(Block::step("seen", sentence(&self.event)));
         let mut later: Vec<&str> = self.invariants.iter().map(|id| impact(id).1).collect();
         later.dedup();
         if later.len() > 1 {
             summary.push(Block::step("then", sentence(&later[1..].join("; "))));
         }
-        if self.causes.is_empty() {
-            let cause = self.explanation.as_deref();
-            let cause = cause.unwrap_or("no known bug of Kafka explains it");
-            summary.push(Block::step("cause", sentence(cause)));
+        if self.causes.is_empty() && self.explanation.is_none() {
+            summary.push(Block::step("cause", "No known bug of Kafka explains it."));
         }
         summary.extend(self.blocks.iter().cloned());
         let violated = self.invariants.first().filter(|_| !self.is_by_design);

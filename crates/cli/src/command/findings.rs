@@ -22,6 +22,8 @@ pub(super) struct Trigger {
     /// The added faults, in words.
     pub(super) faults: Vec<String>,
     pub(super) repeat_command: String,
+    /// Why a line fails in this run, if that is known.
+    pub(super) diagnosis: Vec<Block>,
 }
 
 struct Entry {
@@ -87,7 +89,7 @@ impl Entry {
             faults => sentence(&faults.join("; then ")),
         };
         let repeat = Block::command("repeat", &self.trigger.repeat_command);
-        let mut summary = self.finding.summary(repeat);
+        let mut summary = self.finding.summary(&self.trigger.diagnosis, repeat);
         summary.blocks.insert(0, Block::step("fault", faults));
         summary
     }

@@ -1,5 +1,7 @@
 //! What the violation of each invariant means for an operator. A known bug has a harm of its own, which is more specific.
 
+use invariants::{Breach, ExitJustification};
+use node::ExitReason;
 use releases::Severity::{self, Critical, High, Low, Medium};
 
 /// The invariants, how bad their violation is at worst, and what it means in Kafka's terms. The severities are model-labelled.
@@ -50,6 +52,27 @@ pub(crate) fn impact(id: &str) -> (Severity, &'static str) {
     let row = IMPACTS.iter().find(|(ids, ..)| ids.contains(&id));
     row.map_or((Medium, "a check fails"), |(_, severity, meaning)| {
         (*severity, *meaning)
+    })
+}
+
+/// What an operator does about an exit that Kafka intends.
+pub(super) fn exit_remedy(breach: &Breach) -> Option<&'static str> {
+    use ExitJustification::{DiskFault, OtherCluster, Outage, UnsupportedLevel};
+    Some(match (breach.exit_justification(), breach.exit_reason()?) {
+        (Some(UnsupportedLevel), _) | (None, ExitReason::LevelTooNew) => {
+            "Start the node on a newer release. A rollback works only before finalizing."
+        }
+        (Some(DiskFault), _) => "Repair or replace the disk, and start the node again.",
+        (Some(Outage), _) => "Start the broker again once the quorum has a leader.",
+        (Some(OtherCluster), _) | (None, ExitReason::Directories) => {
+            "Give the node a directory that is formatted with its node id and the cluster's id."
+        }
+        (None, ExitReason::LevelTooOld) => "Raise the level on the old release, and then upgrade.",
+        (None, ExitReason::Configuration | ExitReason::TopicConfig) => {
+            "Correct the config that the message names, and start the node again."
+        }
+        (None, ExitReason::PartitionFolders) => "Move the folder that the message names away.",
+        _ => return None,
     })
 }
 

@@ -57,6 +57,8 @@ impl Run {
                     .filter(|machine| machine.has_role(config::ProcessRole::Controller));
                 controllers
                     .filter_map(stalled)
+                    // Without a leader, every controller gets this error, so it explains nothing.
+                    .filter(|stalled| stalled.last_error.error != Errors::NOT_LEADER_OR_FOLLOWER)
                     .max_by_key(|stalled| stalled.last_error.at)
             }
         }

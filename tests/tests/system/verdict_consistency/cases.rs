@@ -62,10 +62,14 @@ fn an_exit_that_exit_1_permits_fails_with_its_reason_and_violates_nothing() {
     for command in [&["run"][..], &["shrink", "--effort", "0"]] {
         let output = run_cli(&[command, &[path.to_str().unwrap()]].concat());
         let text = output.out + &output.err;
-        assert!(text.contains("rollback"), "{text}");
-        for wrong in ["violate", "no known bug"] {
-            assert!(!text.to_lowercase().contains(wrong), "{text}");
-        }
+        assert!(
+            text.contains("unexpected exit") && text.contains("rollback"),
+            "{text}"
+        );
+        assert!(
+            !text.contains("EXIT-1") && !text.contains("no known bug"),
+            "{text}"
+        );
     }
 }
 

@@ -82,6 +82,7 @@ fn findings(search: &SearchSummary, reproducer: &Reproducer<'_>) -> Findings {
         let found = Finding::all_of(judgement, (reproducer.source, reproducer.scenario));
         findings.add(found, count, || Trigger {
             faults: faults.iter().map(describe_fault).collect(),
+            diagnosis: Vec::new(),
             repeat_command: if commands.is_empty() {
                 reproducer.plain_command()
             } else {

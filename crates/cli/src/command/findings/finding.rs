@@ -16,8 +16,8 @@ use crate::problems::{Problem, impact, sentence};
 pub(crate) enum Finding {
     /// A violation or an exit. If no known bug explains it, its [`Failure`] tells it from others of the same invariant.
     Violation(Problem, Option<Failure>),
-    /// A command that fails, or that cannot be executed. The headline identifies it.
-    Line(Summary),
+    /// A command that fails, or that cannot be executed. The headline identifies it. The block is advice that its kind alone suggests.
+    Line(Summary, Option<Block>),
 }
 
 impl Finding {
@@ -74,17 +74,13 @@ impl Finding {
                     Some(ClientAction::Metadata(MetadataRequest::Compound(_)))
                 )
         });
-        let advice = if is_compound {
-            "Give each item its own line. After a fault, this can be a false alarm: a retry is refused for the items that took effect."
-        } else {
-            "No invariant fails. If Kafka may behave like this, change the line, or wait before it."
-        };
+        let compound = "Give each item its own line. After a fault, this can be a false alarm: a retry is refused for the items that took effect.";
+        let advice = origin.or(is_compound.then(|| Block::step("next", compound)));
         let text = source.masked_text();
         let text = text.lines().nth(number - 1).unwrap_or_default().trim();
         let summary = Summary::new(Tone::Bad, format!("line {number} fails"), text)
-            .with(Block::step("seen", sentence(&problem.message)))
-            .with(origin.unwrap_or_else(|| Block::step("next", advice)));
-        Finding::Line(summary)
+            .with(Block::step("seen", sentence(&problem.message)));
+        Finding::Line(summary, advice)
     }
 
     /// A failure of a command whose line is not known.
@@ -92,6 +88,7 @@ impl Finding {
         Finding::Line(
             Summary::new(Tone::Bad, "failed", headline)
                 .with(Block::step("seen", sentence(message))),
+            None,
         )
     }
 
@@ -107,7 +104,7 @@ impl Finding {
             (Finding::Violation(a, x), Finding::Violation(b, y)) => {
                 (identity(a), x) == (identity(b), y) && (!a.is_accepted || b.is_accepted)
             }
-            (Finding::Line(a), Finding::Line(b)) => {
+            (Finding::Line(a, _), Finding::Line(b, _)) => {
                 (&a.label, &a.headline) == (&b.label, &b.headline)
             }
             _ => false,
@@ -120,7 +117,7 @@ impl Finding {
             Finding::Violation(problem, _) => {
                 (problem.is_accepted, Reverse(Some(problem.severity())))
             }
-            Finding::Line(_) => (false, Reverse(None)),
+            Finding::Line(..) => (false, Reverse(None)),
         }
     }
 
@@ -128,14 +125,23 @@ impl Finding {
         !self.rank().0
     }
 
-    pub(super) fn summary(&self, repeat: Block) -> Summary {
+    /// `diagnosis` says why a line fails in the run that `repeat` repeats.
+    pub(super) fn summary(&self, diagnosis: &[Block], repeat: Block) -> Summary {
         match self {
             Finding::Violation(problem, _) => {
                 let mut problem = problem.clone();
                 problem.blocks.push(repeat);
                 problem.summary()
             }
-            Finding::Line(summary) => summary.clone().with(repeat),
+            Finding::Line(summary, advice) => {
+                let general = "No invariant fails. If Kafka may behave like this, change the line, or wait before it.";
+                let steps = match (advice, diagnosis) {
+                    (Some(advice), _) => vec![advice.clone()],
+                    (None, []) => vec![Block::step("next", general)],
+                    (None, steps) => steps.to_vec(),
+                };
+                summary.clone().with_all(steps).with(repeat)
+            }
         }
     }
 }

@@ -1,11 +1,8 @@
 //! The summary of `kraftsim run`, for the terminal and for the HTML report.
 
-use std::collections::BTreeSet;
-
 use campaign::ResultCounts;
 use engine::describe::{counted, nodes};
 use engine::judge::{Checks, KnownBugsHit, RunResult, stop_warnings};
-use engine::observer::JournalEvent;
 use scenario::Problem;
 use summary::{Block, Cell, Summary, Table, Tone, whole};
 use terminal::Exit;
@@ -18,7 +15,9 @@ use super::report::{Change, RunReport, RunStatus, SeedRuns, all_runs, hash};
 use crate::accept::describe_results;
 use crate::command::{checks, outcomes};
 use crate::output::join;
-use crate::problems::{acceptance_steps, headline, impact, known_bug_steps, sentence};
+use crate::problems::{
+    ClusterState, acceptance_steps, headline, impact, known_bug_steps, sentence,
+};
 
 /// The number of problems that are shown without `--verbose`. All violations of a single scenario are shown.
 const MAX_PROBLEMS: usize = 3;
@@ -75,7 +74,15 @@ impl Answer<'_> {
             checks.merge(report.checks());
             bugs.merge(&report.known_bugs());
         }
-        summary.extend(acceptance_steps(&bugs));
+        let acceptance = acceptance_steps(&bugs);
+        let has_failed_line = |report: &RunReport| {
+            !report.outcome.failures.is_empty() && report.known_bugs().iter().next().is_some()
+        };
+        let is_limited = !acceptance.is_empty() && reports.iter().any(has_failed_line);
+        summary.extend(acceptance);
+        summary.extend(
+            is_limited.then(|| Block::step("", "A line that fails still fails the scenario.")),
+        );
         summary.extend(reports.iter().flat_map(warnings));
         summary.extend(
             reports
@@ -287,25 +294,14 @@ fn mark_outage(verdict: &mut Summary, report: &RunReport) {
 
 /// Says why the cluster is dead; `None` if a controller is active at the end.
 fn outage(report: &RunReport) -> Option<String> {
-    let (mut active, mut up, mut down) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
-    for entry in &report.outcome.journal {
-        match (&entry.what, entry.node) {
-            (JournalEvent::Active(..), Some(node)) => _ = active.insert(node),
-            (JournalEvent::Renounced(_), Some(node)) => _ = active.remove(&node),
-            (JournalEvent::Started(_), Some(node)) => _ = (up.insert(node), down.remove(&node)),
-            (JournalEvent::Ended(_) | JournalEvent::Refused(_), Some(node)) => {
-                _ = (active.remove(&node), up.remove(&node), down.insert(node));
-            }
-            _ => {}
-        }
-    }
-    let [up, down] = [up, down].map(Vec::from_iter);
+    let state = ClusterState::after(&report.scenario, &report.outcome.journal);
+    let [up, down] = [&state.up, &state.down].map(|ids| Vec::from_iter(ids.iter().copied()));
     let reason = match (&up[..], &down[..]) {
         ([], []) => return Some("no node is started".to_owned()),
         (_, []) => format!("no leader has taken over with {} running", nodes(&up)),
         _ => format!("it ends with {} down", nodes(&down)),
     };
-    active.is_empty().then_some(reason)
+    state.active.is_empty().then_some(reason)
 }
 
 /// The cells `result` and `what happened` of a scenario.

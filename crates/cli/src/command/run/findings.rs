@@ -5,16 +5,15 @@ use std::collections::BTreeSet;
 
 use engine::describe::{counted, nodes, shell};
 use engine::judge::Status;
-use engine::observer::{BootstrapOutcome, CommandKind, Difference, EventData, JournalEvent};
+use engine::observer::{BootstrapOutcome, Difference, EventData, JournalEvent};
 use engine::playback::Mismatch;
 use invariants::Violation;
 use releases::{Severity, harm};
-use scenario::action::Declaration;
 use scenario::{Command, LineColumn, Span};
 use summary::{Block, Summary, Tone, whole};
 
 use super::report::RunReport;
-use crate::problems::{Problem, known_bug_steps, sentence};
+use crate::problems::{ClusterState, FailedLine, Problem, known_bug_steps, sentence};
 
 /// The number of unchanged lines on each side of a difference.
 const CONTEXT_LINES: usize = 2;
@@ -123,7 +122,10 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
             .iter()
             .any(|line| line.span.start == span.start)
     });
-    let origin = formats.chain(violated).map(|span| span.end).min();
+    let origin = formats
+        .map(|span| span.end)
+        .chain(violated.map(|span| span.start))
+        .min();
     let mut seen = BTreeSet::new();
     let (later, failures): (Vec<_>, Vec<_>) = (outcome.failures.iter())
         // A line in a loop can fail many times.
@@ -228,13 +230,17 @@ fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
         add_likely_cause(report, event, &mut problem);
     }
     let summary = problem.summary();
-    let mut gist = harm_of(&problem.causes).unwrap_or(problem.meaning());
-    if is_by_design {
-        gist = "an unexpected exit, which Kafka makes by design";
-    }
+    let gist = match first.and_then(|entry| entry.violation.node) {
+        Some(node) if is_by_design => {
+            format!("unexpected exit of node {node}, which refuses to run")
+        }
+        _ => harm_of(&problem.causes)
+            .unwrap_or(problem.meaning())
+            .to_owned(),
+    };
     Finding {
         rank: problem.rank(),
-        gist: gist.to_owned(),
+        gist,
         causes: problem.causes,
         is_violation: true,
         summary,
@@ -249,8 +255,8 @@ fn add_likely_cause(report: &RunReport, event: Option<usize>, problem: &mut Prob
             problem.explanation = Some(format!(
                 "a majority of the voters ({lost}) lost its disks, which Kafka does not tolerate"
             ));
-            let advice = "Replace one disk at a time, and let the node catch up before the next.";
-            problem.blocks.insert(0, Block::step("to avoid", advice));
+            problem.remedy =
+                Some("Replace one disk at a time, and let the node catch up before the next.");
         }
         minority => {
             let suspect = minority
@@ -272,21 +278,11 @@ fn harm_of(causes: &[String]) -> Option<&'static str> {
 
 /// The voters that have lost their disks together before the journal entry `event`, and whether they are a majority.
 fn lost_disks(report: &RunReport, event: usize) -> Option<(String, bool)> {
-    let mut statements = report.scenario.statements();
-    let voters = statements.find_map(|statement| match &statement.command.value {
-        Command::Declaration(Declaration::Controllers(voters)) => Some(voters),
-        _ => None,
-    })?;
+    let events = &report.outcome.journal[..event];
+    let voters = ClusterState::after(&report.scenario, events).voters;
     let (mut started, mut lost, mut most) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
-    for entry in &report.outcome.journal[..event] {
-        let voter = entry
-            .node
-            .filter(|id| voters.iter().any(|voter| voter.value == *id));
-        match (&entry.data, voter) {
-            // The declared voters are no longer the voters.
-            (EventData::Response(CommandKind::AddVoter | CommandKind::RemoveVoter, _), _) => {
-                return None;
-            }
+    for entry in events {
+        match (&entry.data, entry.node.filter(|id| voters.contains(id))) {
             (EventData::Start(_), Some(id)) => {
                 started.insert(id);
                 lost.remove(&id);
@@ -328,36 +324,42 @@ fn failed_line(report: &RunReport, text: &str, failure: &scenario::Problem) -> F
         .failed_commands()
         .any(|line| line == failure);
     let line = line_number(text, &failure.span);
-    let (label, gist, advice) = match statement.map(|statement| &statement.command.value) {
-        _ if failure.span.is_empty() => ("error", "the run cannot be trusted".to_owned(), None),
+    let (label, gist) = match statement.map(|statement| &statement.command.value) {
+        _ if failure.span.is_empty() => ("error", "the run cannot be trusted".to_owned()),
         Some(Command::Judging(_)) if !is_command => (
             "failed expectation",
             format!("the expectation in line {line} does not hold"),
-            Some("wait for it with `run until` if it only needs time, or correct the line"),
         ),
         Some(Command::Timing(_)) if !is_command => (
             "failed wait",
             format!("the cluster does not do what line {line} waits for"),
-            Some("remove what blocks the cluster, or allow more time with `within`"),
         ),
         _ => (
             "failed command",
             format!("the command in line {line} fails"),
-            None,
         ),
     };
-    // More time does not help if records are lost, or if a node has exited.
     let bootstrap = &report.outcome.bootstrap;
-    let exited = (!bootstrap.exited.is_empty()).then(|| nodes(&bootstrap.exited));
-    let exits = exited.map(|nodes| format!("first find out why {nodes} exited"));
-    let advice = advice.map(|advice| match bootstrap_loss(report, bootstrap) {
-        Some(_) => "format all controllers alike, with the release that will start them",
-        None => exits.as_deref().unwrap_or(advice),
-    });
-    let advice = failure.suggestion.as_deref().or(advice);
+    let loss =
+        bootstrap_loss(report, bootstrap).filter(|_| !is_command && bootstrap.exited.is_empty());
+    let advice =
+        loss.map(|_| "format all controllers alike, with the release that will start them");
+    let steps = match failure.suggestion.as_deref().or(advice) {
+        Some(advice) => vec![Block::step("to fix", sentence(advice))],
+        // Finding the cause reruns the scenario, and later lines mostly fail for the same reason.
+        None if report.outcome.failures.first() != Some(failure) => Vec::new(),
+        None => FailedLine {
+            scenario: &report.scenario,
+            options: &report.options,
+            files: &report.loaded,
+            outcome: &report.outcome,
+            span: &failure.span,
+        }
+        .steps(),
+    };
     let summary = Summary::new(Tone::Bad, label, &failure.message)
+        .with_all(steps)
         .with_all(place(report, text, &failure.span))
-        .with_all(advice.map(|advice| Block::step("to fix", sentence(advice))))
         .with(Block::step(
             "more",
             "`--trace` lists the events of the run.",

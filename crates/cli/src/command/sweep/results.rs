@@ -10,10 +10,12 @@ use files::scenarios::ScenarioText;
 use releases::Release;
 use scenario::{LineColumn, Problem, Scenario, Span};
 use search::{Sweep, SweepOutcome, SweepPoint, SweepTrial};
+use summary::Block;
 use terminal::progress_bar;
 
 use crate::command::findings::{Finding, Findings, Trigger};
 use crate::command::outcomes::{self, Tally};
+use crate::problems::FailedLine;
 
 /// The number of runs per worker thread in each chunk of fault injection points.
 const RUNS_PER_JOB: usize = 8;
@@ -166,6 +168,7 @@ impl<'a> Results<'a> {
         results.outcomes.checks = sweep.judgement.checks();
         let trigger = Trigger {
             faults: Vec::new(),
+            diagnosis: Vec::new(),
             repeat_command: format!(
                 "kraftsim run {}{}{}",
                 shell::path(&source.path),
@@ -216,6 +219,7 @@ impl<'a> Results<'a> {
         let mut findings = std::mem::take(&mut self.findings);
         findings.add(found, 1, || Trigger {
             faults: vec![point.to_string()],
+            diagnosis: self.diagnosis(&trial).unwrap_or_default(),
             repeat_command: self.repeat_command(&trial),
         });
         self.findings = findings;
@@ -296,6 +300,19 @@ impl<'a> Results<'a> {
             self.sweep.options(),
             &insertions,
         ) + &self.flags()
+    }
+
+    /// Why the first failed line of a run fails.
+    fn diagnosis(&self, trial: &SweepTrial) -> Option<Vec<Block>> {
+        let outcome = trial.outcome.as_ref()?;
+        let line = FailedLine {
+            scenario: &trial.scenario,
+            options: self.sweep.options(),
+            files: self.sweep.files(),
+            outcome,
+            span: &outcome.judgement.failed_lines().next()?.span,
+        };
+        Some(line.steps())
     }
 
     /// The flags of printed commands, besides those for the options.

@@ -1,0 +1,269 @@
+//! Why a wait or an expectation of a scenario fails, how bad that is, and what to do.
+
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use engine::describe::nodes;
+use engine::observer::{CommandKind, EventData, JournalEntry, JournalEvent};
+use engine::playback::{self, InputFiles, Options, ScenarioOutcome};
+use files::symptom::Symptom;
+use protocol::message::Errors;
+use records::NodeId;
+use scenario::action::{Declaration, NetworkAction, ProcessAction};
+use scenario::verbs::assertion::Assertion;
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, Condition, Scenario, ScenarioLine, Span, Statement, duration};
+use summary::Block;
+
+use super::sentence;
+
+/// How much longer a rerun waits, to learn whether a condition only needs time.
+const PATIENCE: Time = Time::from_secs(60);
+
+/// The nodes after some events of a run.
+#[derive(Default)]
+pub(crate) struct ClusterState {
+    pub(crate) active: BTreeSet<NodeId>,
+    pub(crate) up: BTreeSet<NodeId>,
+    pub(crate) down: BTreeSet<NodeId>,
+    /// The declared voters; empty once a request may have changed them.
+    pub(crate) voters: BTreeSet<NodeId>,
+}
+
+impl ClusterState {
+    pub(crate) fn after(scenario: &Scenario, events: &[JournalEntry]) -> Self {
+        let mut state = ClusterState::default();
+        for statement in scenario.statements() {
+            if let Command::Declaration(Declaration::Controllers(ids)) = &statement.command.value {
+                state.voters.extend(ids.iter().map(|id| id.value));
+            }
+        }
+        for entry in events {
+            let Some(node) = entry.node else { continue };
+            match &entry.what {
+                JournalEvent::Active(..) => _ = state.active.insert(node),
+                JournalEvent::Renounced(_) => _ = state.active.remove(&node),
+                JournalEvent::Started(_) => _ = (state.up.insert(node), state.down.remove(&node)),
+                JournalEvent::Ended(_) | JournalEvent::Refused(_) => {
+                    _ = (state.active.remove(&node), state.up.remove(&node));
+                    state.down.insert(node);
+                }
+                _ => {}
+            }
+            if let EventData::Response(CommandKind::AddVoter | CommandKind::RemoveVoter, _) =
+                entry.data
+            {
+                state.voters.clear();
+            }
+        }
+        state
+    }
+
+    /// Says that too few voters run, if so, and which could be started.
+    pub(crate) fn lost_quorum(&self) -> Option<[String; 2]> {
+        let stopped = Vec::from_iter(self.voters.difference(&self.up).copied());
+        let (count, needed) = (self.voters.len(), self.voters.len() / 2 + 1);
+        let running = count - stopped.len();
+        (running < needed && count > 0).then(|| {
+            let missing = needed - running;
+            let some = (missing < stopped.len()).then(|| format!("at least {missing} of "));
+            [
+                format!("the quorum is lost: it needs {needed} of its {count} voters running, and has {running}"),
+                format!("start {}{}", some.unwrap_or_default(), nodes(&stopped)),
+            ]
+        })
+    }
+}
+
+/// A run in which the line at `span` has failed.
+pub(crate) struct FailedLine<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) options: &'a Options,
+    pub(crate) files: &'a InputFiles,
+    pub(crate) outcome: &'a ScenarioOutcome,
+    pub(crate) span: &'a Span,
+}
+
+impl FailedLine<'_> {
+    /// The cause, the remedy, and the state of the cluster. Empty if the line is not a plain wait or expectation.
+    pub(crate) fn steps(&self) -> Vec<Block> {
+        let mut statements = self.scenario.statements().enumerate();
+        let Some((index, statement)) = statements.find(|(_, line)| self.is_failed(line)) else {
+            return Vec::new();
+        };
+        let (condition, limit) = match &statement.command.value {
+            Command::Judging(Assertion::Expect(condition, None)) => (condition, Time::ZERO),
+            Command::Timing(Timing::RunUntil(condition, limit, None)) => (condition, *limit),
+            _ => return Vec::new(),
+        };
+        let journal = &self.outcome.journal;
+        let end = self.outcome.began.get(index + 1).copied();
+        let state = ClusterState::after(self.scenario, &journal[..end.unwrap_or(journal.len())]);
+        let [cause, remedy] = match self.time_needed(condition, limit + PATIENCE) {
+            Some(Some(time)) => {
+                let limit = duration::print(Time::from_secs(time.as_millis() * 2 / 1000 + 1));
+                [
+                    format!(
+                        "it is only late: with more time, it holds after {:.1} s",
+                        time.as_millis() as f64 / 1000.0
+                    ),
+                    format!(
+                        "write `run until {} within {limit}`",
+                        condition.without_secrets()
+                    ),
+                ]
+            }
+            result => self.obstacle(&state, index).unwrap_or_else(|| {
+                let cause = result.map_or(
+                    "unknown",
+                    |_| "it is not a delay: a minute later, it still does not hold",
+                );
+                [
+                    cause,
+                    "check what the line asks for, and the commands before it",
+                ]
+                .map(str::to_owned)
+            }),
+        };
+        let activity = match state.active.first() {
+            Some(node) if state.active.len() == 1 => {
+                format!("Node {node} is the active controller")
+            }
+            Some(_) => "Several controllers take themselves for active".to_owned(),
+            None => "No controller is active, so the metadata cannot change".to_owned(),
+        };
+        let safety = if self.outcome.violations.is_empty() {
+            "; no invariant is violated"
+        } else {
+            ""
+        };
+        vec![
+            Block::step("cause", sentence(&cause)),
+            Block::step("to fix", sentence(&remedy)),
+            Block::step("cluster", format!("{activity}{safety}.")),
+        ]
+    }
+
+    fn is_failed(&self, statement: &Statement) -> bool {
+        statement.command.span.contains(&self.span.start)
+    }
+
+    /// Reruns the scenario with a longer wait in place of the line. The outer `None` means that it cannot be rerun, and the inner one
+    /// that the condition does not hold within `limit` either.
+    #[expect(clippy::option_option, reason = "the comment explains both")]
+    fn time_needed(&self, condition: &Condition, limit: Time) -> Option<Option<Time>> {
+        if self.scenario.has_jars()
+            || self
+                .options
+                .release
+                .is_some_and(releases::Release::runs_on_jars)
+        {
+            return None;
+        }
+        let is_before = |line: &&ScenarioLine| !matches!(line, ScenarioLine::Statement(statement) if self.is_failed(statement));
+        let mut scenario = Scenario {
+            lines: self
+                .scenario
+                .lines
+                .iter()
+                .take_while(is_before)
+                .cloned()
+                .collect(),
+        };
+        let run = |scenario: &Scenario| {
+            let mut load = |path: &str| self.files.get(path).cloned().ok_or_else(String::new);
+            playback::run(scenario, self.options, &mut load).ok()
+        };
+        let start = run(&scenario)?.simulated;
+        let mut wait = Statement::new(Command::Timing(Timing::RunUntil(
+            condition.clone(),
+            limit,
+            None,
+        )));
+        wait.command.span = self.span.clone();
+        scenario.lines.push(ScenarioLine::Statement(wait));
+        let outcome = run(&scenario)?;
+        let fails = outcome
+            .failures
+            .iter()
+            .any(|line| line.span.start == self.span.start);
+        Some((!fails).then(|| outcome.simulated.since(start)))
+    }
+
+    /// What keeps the cluster from doing what the statement with this index asks for, and how to remove that.
+    fn obstacle(&self, state: &ClusterState, index: usize) -> Option<[String; 2]> {
+        let exited = self.outcome.bootstrap.exited.iter().copied();
+        let exited = Vec::from_iter(exited.filter(|node| state.down.contains(node)));
+        if !exited.is_empty() {
+            let exited = nodes(&exited);
+            return Some([
+                format!("{exited} exited without being stopped"),
+                format!(
+                    "remove the reason for that exit, which `--transcript` shows, and start {exited} again"
+                ),
+            ]);
+        }
+        let lost_quorum = state.lost_quorum().filter(|_| state.active.is_empty());
+        lost_quorum
+            .or_else(|| self.refusal())
+            .or_else(|| self.open_fault(index))
+    }
+
+    fn refusal(&self) -> Option<[String; 2]> {
+        let mut stalled = self.outcome.stalled_nodes.iter();
+        let (_, stalled) = stalled.find(|(span, _)| span.start == self.span.start)?;
+        let (node, error) = (stalled.node, stalled.last_error.error);
+        if error == Errors::INCONSISTENT_CLUSTER_ID {
+            return Some([
+                format!(
+                    "node {node} has another cluster id than node {}",
+                    stalled.last_error.from
+                ),
+                "wipe the node that has the wrong id, and format it with that of the cluster"
+                    .to_owned(),
+            ]);
+        }
+        // These errors only show that a node looks for the leader.
+        let is_routine = [
+            Errors::NOT_LEADER_OR_FOLLOWER,
+            Errors::FENCED_LEADER_EPOCH,
+            Errors::NOT_CONTROLLER,
+        ]
+        .contains(&error);
+        let symptom = Symptom::all()
+            .iter()
+            .find(|symptom| symptom.code == Some(error.0));
+        let meaning = symptom.filter(|_| !is_routine)?.meaning;
+        Some([
+            meaning.to_owned(),
+            format!("see `kraftsim explain {}`", error.name()),
+        ])
+    }
+
+    /// The last cut or pause before the statement with this index, unless a later command may have ended it.
+    fn open_fault(&self, index: usize) -> Option<[String; 2]> {
+        use NetworkAction::{Break, Cut, CutOneWay, Heal, Isolate, Mend, MendOneWay, Split};
+        let (mut cut, mut pause) = (None, None);
+        for statement in self.scenario.statements().take(index) {
+            let Command::Action(action) = &statement.command.value else {
+                continue;
+            };
+            match action {
+                Action::Network(Cut(..) | CutOneWay(_) | Break(..) | Isolate(_) | Split(_)) => {
+                    cut = Some(action)
+                }
+                Action::Network(Heal | Mend(..) | MendOneWay(_)) => cut = None,
+                Action::Process(ProcessAction::Pause(_, None)) => pause = Some(action),
+                Action::Process(ProcessAction::Resume(_)) => pause = None,
+                _ => {}
+            }
+        }
+        let (fault, end) = cut
+            .map(|cut| (cut, "heal"))
+            .or(pause.map(|pause| (pause, "resume")))?;
+        Some([
+            format!("probably `{fault}`, which is still in effect; another minute does not help"),
+            format!("end it with `{end}`, or ask only for what the other nodes can do"),
+        ])
+    }
+}
