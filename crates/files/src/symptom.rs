@@ -35,7 +35,7 @@ macro_rules! symptoms {
 /// Errors that point to a root cause come first; errors that are usually only a consequence of another come last.
 const SYMPTOMS: &[Symptom] = symptoms! {
     ["INCONSISTENT_CLUSTER_ID", "InconsistentClusterIdException", "Invalid cluster.id"] 104 => ["other-cluster-id"]
-        "the cluster ids differ: two nodes or two directories were formatted with different ids, or a start script formats with another id than the stored one";
+        "the cluster ids differ: two nodes or two directories were formatted with different ids, or a start script formats with another id than the stored one; such a node does not start, or cannot join";
     ["INVALID_VOTER_KEY", "InvalidVoterKeyException", "receiver's replica key", "sent a voter key"] 125
         => ["other-directory-id", "other-address", "voters-share-an-address"]
         "a request for one voter reached another node, or a node whose directory was formatted again: the stored address or directory id is wrong";

@@ -78,6 +78,12 @@ impl Findings<'_> {
             }));
         }
         answer.extend(self.qualifications());
+        answer.extend(
+            checklist
+                .iter()
+                .filter_map(Checklist::overview)
+                .map(Block::text),
+        );
         answer.extend(self.describe_bugs(hazards).map(Block::text));
         answer.extend(problems.into_iter().chain(compared));
         if args.baseline.is_some() {
@@ -177,11 +183,21 @@ impl Findings<'_> {
         let mut names: BTreeSet<&str> = bugs.iter().map(|(name, _)| name).collect();
         names.extend(hit.clone().map(|row| row.name));
         names.retain(|name| !injected.contains(name));
-        let own = hit.filter(|row| row.of_upgrade).count();
-        let losses = names.iter().filter(|name| loses_data(name)).count();
-        let own = (own > 0).then(|| format!(", {own} caused by this upgrade"));
-        let losses = (losses > 0).then(|| format!("; {losses} can lose or corrupt data"));
-        let (own, losses) = (own.unwrap_or_default(), losses.unwrap_or_default());
+        let own: Vec<&str> = hit
+            .filter(|row| row.of_upgrade)
+            .map(|row| row.name)
+            .collect();
+        let others = names.iter().filter(|name| !own.contains(name));
+        let losses = others.filter(|name| loses_data(name)).count();
+        let (own, others) = match own.len() {
+            0 => (String::new(), ""),
+            count => (
+                format!(", {count} caused by this upgrade"),
+                " of the others",
+            ),
+        };
+        let losses = (losses > 0).then(|| format!("; {losses}{others} can lose or corrupt data"));
+        let losses = losses.unwrap_or_default();
         let count = counted(names.len() as u64, "known bug");
         let is_needed = names.len() > 1 || !hazards.is_empty() && !names.is_empty();
         (is_needed && self.args.baseline.is_none())

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use engine::describe::counted;
 use releases::{KnownBug, Release, Severity, harm};
 use summary::{Block, Summary, Table};
 use upgrade::Occasion;
@@ -9,6 +10,7 @@ use upgrade::Occasion;
 use super::stored_configs;
 use super::upgrade_table::{HazardRow, UpgradeTable};
 use super::verdict::Entry;
+use crate::output::join;
 
 /// One numbered item.
 pub(super) struct Action {
@@ -25,8 +27,9 @@ pub(super) struct Action {
 /// The harm of the only side effect, which is no bug and so has no recorded one.
 const MIN_ISR_RISK: &str =
     "Enabling ELR can lower the brokers' min.insync.replicas to 1, so messages can be lost.";
-const DYNAMIC_RISK: &str = "--release-version makes a static quorum dynamic for good.";
-const DYNAMIC_STEP: &str = "To keep it static, run `kafka-features.sh upgrade` with --feature.";
+const DYNAMIC_RISK: &str = "--release-version makes it dynamic for good.";
+const DYNAMIC_STEP: &str =
+    "To keep a static quorum, run `kafka-features.sh upgrade` with --feature.";
 
 impl Action {
     fn of(row: &HazardRow) -> Self {
@@ -50,7 +53,8 @@ impl Action {
 
     fn block(&self, number: u32) -> Block {
         let names = (!self.names.is_empty()).then(|| format!(" ({})", self.names.join(", ")));
-        let text = format!("{} {}{}", self.risk, self.step, names.unwrap_or_default());
+        let (risk, names) = (self.risk.trim_end_matches('.'), names.unwrap_or_default());
+        let text = format!("{} Risk: {risk}{names}.", self.step);
         Block::step(format!("{number}."), text)
     }
 }
@@ -106,6 +110,23 @@ impl<'a> Checklist<'a> {
             "passed with precautions"
         };
         (!self.actions.is_empty()).then_some(status)
+    }
+
+    /// Counts the actions, and names those whose omission can lose data.
+    pub(super) fn overview(&self) -> Option<String> {
+        let ordered = HEADINGS.iter().flat_map(|heading| {
+            let actions = self.actions.iter();
+            actions.filter(move |action| action.heading() == *heading)
+        });
+        let vital = (1..)
+            .zip(ordered)
+            .filter(|(_, action)| action.severity >= Severity::High);
+        let risk = match join(vital.map(|(number, _)| number), " or ") {
+            none if none.is_empty() => none,
+            numbers => format!(" Without number {numbers}, you can lose data."),
+        };
+        let count = counted(self.actions.len() as u64, "precaution");
+        (!self.actions.is_empty()).then(|| format!("Take the {count} below.{risk}"))
     }
 
     /// `pairs` has the upgrades that the paths make.

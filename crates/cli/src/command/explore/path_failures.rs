@@ -176,12 +176,12 @@ impl FailedPath {
     }
 
     pub(super) fn failure(&self, args: &ExploreArgs, summary: &Summary) -> Failure {
-        let decisive = self.replay.decisive.iter();
+        let mut decisive = self.replay.decisive.iter();
         let violation = decisive
             .clone()
             .chain(&self.replay.violations)
             .find(|violation| violation.id == self.id);
-        let violation = violation.or(decisive.last().filter(|_| self.id == NO_INVARIANT));
+        let violation = violation.or(decisive.next_back().filter(|_| self.id == NO_INVARIANT));
         let mut record = violation
             .map(|violation| ViolationRecord::of(violation, Vec::new()))
             .unwrap_or_default();

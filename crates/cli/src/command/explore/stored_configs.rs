@@ -60,7 +60,7 @@ impl StoredConfigRow {
     }
 }
 
-const REMOVE: &str = "Remove it with `kafka-configs.sh --alter --delete-config`.";
+const REMOVE: &str = "Remove these topic configs with `kafka-configs.sh --alter --delete-config`.";
 
 /// What to do about the configs before the roll: one action for each fate.
 pub(super) fn actions(rows: &[StoredConfigRow]) -> Vec<Action> {
@@ -87,7 +87,13 @@ pub(super) fn actions(rows: &[StoredConfigRow]) -> Vec<Action> {
             &["stored-config-rejected"],
         ),
         action("blocks-changes", Low, refusal, REMOVE, &[bug]),
-        action("dropped", Low, ignored, "Stop relying on it.", &[]),
+        action(
+            "dropped",
+            Low,
+            ignored,
+            "Stop relying on removed topic configs.",
+            &[],
+        ),
     ];
     actions.into_iter().flatten().collect()
 }

@@ -215,10 +215,10 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> summary::Summary {
     let ran = rows.iter().filter(|row| row.summary.seed_count() > 0);
     let cells = ran.map(|Row { cell, summary, .. }| {
         let setup = [cell.releases.to_string(), cell.voters.to_string()];
-        let names = [cell.quorum.name(), cell.situation.name()].map(str::to_owned);
+        let kinds = [cell.quorum.name(), cell.situation.name()].map(str::to_owned);
         let results = summary.results;
         let counts = [summary.seed_count(), results.known_bug, results.failed];
-        setup.into_iter().chain(names).chain(strings(counts))
+        setup.into_iter().chain(kinds).chain(strings(counts))
     });
     headline(
         total.results.worst().unwrap_or(RunResult::Failed),

@@ -18,7 +18,7 @@ use crate::output::join;
 use crate::problems::{Problem, impact, known_bug_steps, sentence};
 
 /// Without `--verbose`, this many failures are described in full, and the others get a row of a table.
-const MAX_PROBLEMS: usize = 3;
+const MAX_PROBLEMS: usize = 2;
 /// A table has this many rows of bugs that lose no data.
 const MAX_ROWS: usize = 5;
 

@@ -88,8 +88,15 @@ fn loss_steps(matrix: &Matrix, verdicts: &Verdicts) -> Vec<Block> {
     };
     let harm =
         "The feature levels and SCRAM users that `format` wrote do not reach the metadata log.";
-    let end = [Block::step("harm", harm), Block::step("to do", advice)];
-    steps.chain(end).collect()
+    let is_lossy = |cell: &CellOutcome| cell.loses_formatted_records;
+    let is_of_states_only = !matrix
+        .formatter_cells
+        .iter()
+        .any(|cell| is_lossy(&cell.outcome));
+    let scope = "Only with files from elsewhere, such as the `format` of 4.4. No disk that these releases format loses records.";
+    let scope = is_of_states_only.then(|| Block::step("when", scope));
+    let end = [Block::step("to do", advice), Block::step("harm", harm)];
+    steps.chain(scope).chain(end).collect()
 }
 
 /// How many combinations have no active controller, and why.
