@@ -136,17 +136,15 @@ pub(crate) fn batch_difference(logs: &Logs, expected: &Batch, actual: &Batch) ->
         Some(fields(&Schemas::Declared.decode(&value).ok()?, &topic_name))
     });
     let pair = found.as_ref().zip(wanted.as_ref());
-    match pair.and_then(|(found, wanted)| found.compared_with(wanted)) {
-        Some(difference) => format!("at offset {offset}, {difference}"),
-        None => {
-            let [wanted, found] = [wanted, found].map(|record| {
-                record.map_or("an unreadable record".to_owned(), |record| {
-                    record.describe()
-                })
-            });
-            format!("offset {offset} has {found} instead of {wanted}")
-        }
+    if let Some(difference) = pair.and_then(|(found, wanted)| found.compared_with(wanted)) {
+        return format!("at offset {offset}, {difference}");
     }
+    let [wanted, found] = [wanted, found].map(|record| {
+        record.map_or("an unreadable record".to_owned(), |record| {
+            record.describe()
+        })
+    });
+    format!("offset {offset} has {found} instead of {wanted}")
 }
 
 #[cfg(test)]

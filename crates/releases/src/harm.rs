@@ -6,8 +6,8 @@ use std::fmt;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Severity {
-    /// It causes only a delay or a wrong response, a restart or a failover fixes it, or it needs an unsupported operation or a state
-    /// that is not known to occur in practice.
+    /// It causes only a delay or a wrong response, a restart or a failover fixes it, or it needs an unsupported operation that is
+    /// hard to do by accident, or a state that is not known to occur in practice.
     Low,
     /// A controller, the quorum or a partition is unavailable until an operator intervenes.
     Medium,

@@ -328,8 +328,8 @@ fn a_closed_pipe_does_not_change_the_exit_status() {
 }
 
 fn parse_hash(text: &str) -> String {
-    let start = text.rfind("hash ").expect(text) + "hash ".len();
-    text[start..start + 16].to_owned()
+    let (_, rest) = text.rsplit_once("hash ").expect(text);
+    rest.trim_start()[..16].to_owned()
 }
 
 #[test]

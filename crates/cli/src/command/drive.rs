@@ -49,7 +49,7 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
         }
     }
     if let Some(invariants) = session.invariants() {
-        let judgement = judge(invariants.check_summary(), args.kafka);
+        let judgement = judge(&invariants.check_summary(), args.kafka);
         // A schedule that was not understood must not look like a success.
         if error_count == 0 || judgement.first_failure().is_some() {
             let text = Layout::new(Style::Plain).summary(&summary(&judgement));
@@ -68,13 +68,13 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
     Err(errors.into_iter().fold(error, Diagnosis::found).into())
 }
 
-fn judge(checks: CheckSummary, release: Release) -> Judgement {
+fn judge(checks: &CheckSummary, release: Release) -> Judgement {
     let mut policy = Policy::default();
     policy.exits = Exits::Violations;
     let mut judgement = Judgement::new(checks.clone(), policy);
     // The schedule came from a stream, so no rerun can confirm a cause.
     judgement.attribute(Status::Failed, &[], |violations| {
-        let causes = |violation| likely_causes(violation, &checks, &[release]);
+        let causes = |violation| likely_causes(violation, checks, &[release]);
         violations.iter().map(causes).collect()
     });
     judgement

@@ -30,7 +30,7 @@ use crate::output_args::{OutputArgs, OutputFormat};
 #[derive(Clone, Debug, Args)]
 #[command(arg = crate::output_args::verbose_flag())]
 pub struct ExplainArgs {
-    /// A release (4.0.2), a rule-set file, a rule (empty_log_test), a known bug (KAFKA-20839), an invariant (LOG-1), an error code, a
+    /// A release (4.0.2), a rule-set file, a rule (`empty_log_test`), a known bug (KAFKA-20839), an invariant (LOG-1), an error code, a
     /// line of Kafka's log, a scenario command or condition (roll), a term that another command prints, `activation` or `KIP-1170`.
     /// The default is an index of the kinds of names
     #[arg(value_name = "RELEASE|RULE|BUG|INVARIANT|ERROR")]

@@ -274,7 +274,7 @@ fn compare(
     match args.output.format() {
         OutputFormat::Json => files::json::print(console, &comparison)?,
         OutputFormat::Text => {
-            console.print(&comparison.summary(first, args), args.output.detail())?
+            console.print(&comparison.summary(first, args), args.output.detail())?;
         }
     }
     Ok(exit)

@@ -163,7 +163,7 @@ impl Comparison {
             let behaviours: Vec<_> = zip(names, row.iter().map(|rule| rule.behaviour)).collect();
             let groups = behaviours.chunk_by(|entry, next| entry.1 == next.1);
             titled(&row[0].full_name(), row[0].question).with_all(groups.map(|group| {
-                behaviour_step(&group[0].1, &join(group.iter().map(|(name, _)| name), ", "))
+                behaviour_step(group[0].1, &join(group.iter().map(|(name, _)| name), ", "))
             }))
         }))
     }

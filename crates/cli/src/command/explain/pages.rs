@@ -134,9 +134,8 @@ pub(super) fn invariant(&(id, description, source): &InvariantEntry) -> Summary 
 }
 
 fn affected(bug: &KnownBug) -> String {
-    ranges(&Vec::from_iter(
-        bug.affects.iter().map(|release| release.name()),
-    ))
+    let names = bug.affects.iter().map(|release| release.name());
+    ranges(&names.collect::<Vec<_>>())
 }
 
 /// Shortens each run of consecutive releases to its first and its last.

@@ -65,7 +65,7 @@ pub(super) fn shrink_folder(
     match format {
         OutputFormat::Json => files::json::print(console, &rows)?,
         OutputFormat::Text => {
-            console.print(&summary(&rows, total, jobs.interrupted()), Detail::Brief)?
+            console.print(&summary(&rows, total, jobs.interrupted()), Detail::Brief)?;
         }
     }
     Ok(Exit::interrupted_if(jobs.interrupted()))

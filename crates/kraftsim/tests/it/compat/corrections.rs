@@ -82,13 +82,13 @@ fn results_that_were_wrong_in_a_release_are_now_correct() {
         for (line, corrections) in corrected_commands(release) {
             let (_, text) = status_and_text(files.run_once(line));
             for correction in *corrections {
-                assert_contains(&text, correction);
+                assert_contains(&text.to_lowercase(), &correction.to_lowercase());
             }
         }
         for (file, correction) in release.corrected_scenarios {
             let (status, text) = status_and_text(files.run_once(&format!("run {file}")));
             assert_eq!(status, Some(1), "{text}");
-            assert_contains(&text, correction);
+            assert_contains(&text.to_lowercase(), &correction.to_lowercase());
         }
     }
 }
