@@ -7,7 +7,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use serde_json::Value;
 use summary::{Block, Summary, Tone, whole};
 use terminal::diagnosis::list_unreadable;
-use terminal::{CommandError, Console, Detail};
+use terminal::{CommandError, Console, Detail, Layout, Style};
 
 use super::InspectReport;
 use super::document::content;
@@ -172,15 +172,14 @@ fn print_batches(
         }
         let last = &batches[run_len - 1].batch;
         let line = format!(
-            "byte {}: {run_len} batches of no-op records, offsets {} to {}, epoch {}, {} to {}",
-            first.position,
+            "{run_len} batches of no-op records, offsets {} to {}, epoch {}, {} to {}",
             first.batch.base_offset(),
             last.last_offset(),
             last.leader_epoch(),
             java_date(first.batch.base_timestamp()),
             java_date(last.base_timestamp()),
         );
-        writeln!(console.out, "  {}", console.paint(Tone::Faint, &line))?;
+        print_heading(first, Tone::Faint, &line, console)?;
         batches = &batches[run_len..];
     }
     Ok(())
@@ -208,7 +207,7 @@ fn print_batch(
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    let (position, batch) = (entry.position, &entry.batch);
+    let batch = &entry.batch;
     let kind = if batch.is_control() {
         "control"
     } else {
@@ -220,13 +219,13 @@ fn print_batch(
         (Tone::Bad, ", checksum wrong")
     };
     let heading = format!(
-        "byte {position}: {kind} batch, offset {}, epoch {}, {} bytes, {}{checksum}",
+        "{kind} batch, offset {}, epoch {}, {} bytes, {}{checksum}",
         batch.base_offset(),
         batch.leader_epoch(),
         batch.size(),
         java_date(batch.base_timestamp()),
     );
-    writeln!(console.out, "  {}", console.paint(tone, &heading))?;
+    print_heading(entry, tone, &heading, console)?;
     // The summaries from `batch_lines` omit secrets, so `--show-secrets` prints the raw fields instead.
     if secrets == Secrets::Shown {
         let records = json::records(batch, secrets);
@@ -237,7 +236,20 @@ fn print_batch(
         return Ok(());
     }
     for line in batch_lines(batch) {
-        writeln!(console.out, "    {:>6}  {}", line.offset, line.text)?;
+        console.print_blocks(&[Block::step(format!("    {:>6}", line.offset), line.text)])?;
+    }
+    Ok(())
+}
+
+fn print_heading(
+    entry: &PositionedBatch,
+    tone: Tone,
+    text: &str,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    let heading = Block::step(format!("  byte {}", entry.position), text);
+    for line in Layout::new(Style::Plain).blocks(&[heading]).lines() {
+        writeln!(console.out, "{}", console.paint(tone, line))?;
     }
     Ok(())
 }
