@@ -17,6 +17,8 @@ pub struct Finding {
     pub(crate) node: Option<NodeId>,
     /// The description without the leading `node N`. [`deduplicate`] merges findings that share this text.
     fact: Option<String>,
+    /// The fact for several nodes, if `each of` would read badly.
+    plural_fact: Option<&'static str>,
     /// A node and a tag that distinguish findings with the same cause and evidence. `--assume` matches the tag.
     key: (Option<NodeId>, &'static str),
     /// Replaces the general description of the cause in the report's first line.
@@ -41,6 +43,7 @@ impl Finding {
             cause,
             node: None,
             fact: None,
+            plural_fact: None,
             headline: None,
             key: (None, ""),
             sentence: shorten_nul_runs(description.into()),
@@ -62,6 +65,17 @@ impl Finding {
             key: (Some(node), ""),
             ..Finding::new(cause, format!("node {node} {fact}"))
         }
+    }
+
+    pub(crate) fn with_plural(mut self, fact: &'static str) -> Self {
+        self.plural_fact = Some(fact);
+        self
+    }
+
+    /// The two parts of a description that reads `node {node} {fact}`.
+    #[doc(hidden)]
+    pub fn node_and_fact(&self) -> Option<(NodeId, &str)> {
+        self.node.zip(self.fact.as_deref())
     }
 
     pub(crate) fn with_node_and_tag(mut self, node: Option<NodeId>, tag: &'static str) -> Self {
@@ -147,7 +161,10 @@ pub fn deduplicate<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<F
     let merge = |(mut finding, nodes): (Finding, BTreeSet<NodeId>)| {
         if let Some(fact) = finding.fact.take_if(|_| nodes.len() > 1) {
             let nodes = describe::nodes(&Vec::from_iter(nodes));
-            finding.sentence = format!("each of {nodes} {fact}");
+            finding.sentence = match finding.plural_fact {
+                Some(plural) => format!("{nodes} {plural}"),
+                None => format!("each of {nodes} {fact}"),
+            };
         }
         finding
     };

@@ -4,7 +4,7 @@ use std::fmt;
 
 use bytes::Bytes;
 use raft_log::batch::{BATCH_OVERHEAD, Batch, LOG_OVERHEAD, MAX_BATCH_SIZE_BYTES, read_batches};
-use raft_log::{Corrupt, Damage};
+use raft_log::{Corrupt, Damage, FileKind};
 use records::NodeId;
 
 /// A file that cannot be read completely.
@@ -27,6 +27,23 @@ pub enum DamageKind {
     TornTail,
     /// Bytes were changed or removed after they were written.
     Corrupt,
+}
+
+impl FileDamage {
+    pub(crate) fn is_in_segment(&self) -> bool {
+        FileKind::from_name(disk::path::file_name(&self.file)) == FileKind::Segment
+    }
+
+    /// What is damaged, without the path and the reason.
+    #[doc(hidden)]
+    pub fn title(&self) -> String {
+        let what = if self.is_in_segment() {
+            "the metadata log"
+        } else {
+            "a metadata file"
+        };
+        format!("{what} of node {} is damaged", self.node)
+    }
 }
 
 impl fmt::Display for FileDamage {

@@ -111,6 +111,13 @@ impl Comparison<'_> {
             !is_lacking || !losses.is_empty() || !unknown.is_empty(),
             "records that a leader lacks are reported"
         );
+        let is_unread = |(_, origin)| origin != Origin::Empty && !partition.log(origin).is_known();
+        if losses.is_empty()
+            && self.leader == Some(Origin::Empty)
+            && self.initial_logs().any(is_unread)
+        {
+            messages.with_empty_leader.insert(partition.name());
+        }
         if losses.is_empty() && unknown.is_empty() {
             let unclean = self.unclean_candidates();
             let behind = self

@@ -56,6 +56,8 @@ pub struct Messages {
     pub(crate) has_checked_partition: bool,
     /// Whether a partition lost records in the phase in which a directory assignment emptied its eligible leader replicas.
     pub(crate) has_cleared_elr: bool,
+    /// The partitions whose leader has begun with an empty log, while the input does not show what another replica held.
+    pub(crate) with_empty_leader: BTreeSet<String>,
 }
 
 /// A summary of [`Messages`], ordered from the best to the worst.

@@ -131,7 +131,8 @@ fn new_disk_findings(inputs: &Inputs) -> impl Iterator<Item = Finding> {
             let id = node.id();
             if diagnose::is_blank(&node.disk) {
                 let fact = "has only empty directories: its disk is new, or not mounted";
-                return Some(Finding::for_node(Cause::NotFormatted, id, fact));
+                let plural = "have empty directories: their disks are new, or not mounted";
+                return Some(Finding::for_node(Cause::NotFormatted, id, fact).with_plural(plural));
             }
             let fact = "has no partition, and another directory.id than its broker has \
                 registered: its disk was formatted again";

@@ -28,7 +28,7 @@ pub use self::script::{Action, Deployment, Instruction, Setting, Syntax, Tool};
 use self::search::{Search, VerifiedProcedure, is_healthy};
 pub use self::step::{BackupScope, Condition, ProcedureStep};
 use crate::config_override::{self, Overrides};
-use crate::diagnose::{Cause, Finding, NodeFacts, ProcedureKind, Trial, majority_end};
+use crate::diagnose::{Cause, Finding, NodeFacts, Position, ProcedureKind, Trial, majority_end};
 use crate::verdict::{
     Answer, Claim, Inputs, LostRange, MetadataState, ProblemKind, Status, Verdict, message_losses,
 };
@@ -188,6 +188,62 @@ impl<'a> Diagnosis<'a> {
         }
         candidates.push(state);
         self.verdict.headline_with_assumptions(&candidates)
+    }
+
+    /// What a start does to each node with a corrupt file, and to the quorum. `None` without such a file.
+    #[doc(hidden)]
+    pub fn start_with_damage(&self) -> Option<String> {
+        let mut parts = Vec::new();
+        for facts in &self.facts {
+            let id = facts.node;
+            let mut files = self
+                .verdict
+                .problems
+                .iter()
+                .filter_map(|it| match &it.kind {
+                    ProblemKind::Damage(file)
+                        if file.node == id && it.kind.status() == Status::Failed =>
+                    {
+                        Some(file)
+                    }
+                    _ => None,
+                })
+                .peekable();
+            if files.peek().is_none() {
+                continue;
+            }
+            let is_truncated = files.any(|file| {
+                let mut places = facts.damage.iter().map(|(place, _)| place);
+                file.is_in_segment()
+                    && places.any(|it| it.file == file.file && matches!(it.at, Position::Byte(_)))
+            });
+            let mut starts = self.verdict.results().phase_outcomes(0);
+            let effect =
+                if starts.any(|it| it.nodes.get(&id).is_some_and(|node| node.refusal.is_some())) {
+                    "exits"
+                } else if self.now.left_out.contains(&id) {
+                    "starts, but does not work"
+                } else if is_truncated {
+                    "starts, and truncates its log from the damaged batch on"
+                } else {
+                    "starts"
+                };
+            parts.push(format!("node {id} {effect}"));
+        }
+        parts.first()?;
+        let has_quorum = self.now.led_by.values().sum::<usize>() == self.now.runs;
+        let quorum = if has_quorum {
+            "the quorum works"
+        } else {
+            "the quorum fails"
+        };
+        parts.push(format!("{quorum}: {}", describe_leaders(&self.now)));
+        parts.push(if self.verdict.has(ProblemKind::is_loss) {
+            self.state()
+        } else {
+            self.verdict.describe_data()
+        });
+        Some(parts.join("; "))
     }
 
     fn state(&self) -> String {

@@ -232,6 +232,7 @@ fn lasting_problems(
             is_first_start: step.is_none(),
         });
     }
+    kinds.extend(empty_leader_warning(phases, index).map(ProblemKind::Irregularity));
     if audit.has_late_voter {
         kinds.push(ProblemKind::Irregularity(crate::late_voters::warning()));
     }
@@ -246,6 +247,24 @@ fn lasting_problems(
     });
     kinds.extend(leftovers.cloned().map(ProblemKind::Leftover));
     kinds
+}
+
+/// An empty leader makes its followers discard their logs. That is no proven loss if the input does not show that they had records.
+fn empty_leader_warning(phases: &[PhaseOutcome], index: usize) -> Option<Finding> {
+    let mut names = Vec::from_iter(phases[index].audit.messages.with_empty_leader.clone());
+    for earlier in &phases[..index] {
+        names.retain(|name| !earlier.audit.messages.with_empty_leader.contains(name));
+    }
+    names.first()?;
+    let (step, partitions) = (index + 1, crate::text::partition_list(&names));
+    let description = format!(
+        "a broker without their data becomes the leader of {partitions}, so the other replicas discard all their messages; \
+         the given files do not show how many there are"
+    );
+    let headline = format!(
+        "step {step} lets an empty replica lead {partitions}, which erases the other replicas"
+    );
+    Some(Finding::new(Cause::ReplicaBehind, description).with_headline(headline))
 }
 
 fn explains_missing_effect(kind: &ProblemKind) -> bool {

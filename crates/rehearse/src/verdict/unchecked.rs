@@ -159,7 +159,16 @@ fn add_messages(
         add("messages", description, None);
     }
     let mut by_reason = BTreeMap::<_, (Vec<String>, BTreeSet<NodeId>)>::new();
-    for replica in &messages.unknown {
+    // A missing leader is worth naming only if the partition could otherwise have been checked.
+    let (leaderless, others): (Vec<_>, Vec<_>) = messages
+        .unknown
+        .iter()
+        .partition(|it| it.reason == UnknownReason::NoLeader);
+    let explained: BTreeSet<_> = others.iter().map(|it| &it.partition).collect();
+    let leaderless = leaderless
+        .into_iter()
+        .filter(|it| !explained.contains(&it.partition));
+    for replica in leaderless.chain(others.iter().copied()) {
         let (names, ids) = by_reason.entry(replica.reason).or_default();
         names.push(replica.partition.clone());
         ids.insert(replica.node);

@@ -104,7 +104,11 @@ fn damage_that_the_leader_repairs_still_fails() {
     env.check(
         "diagnose --on 3.9.2",
         1,
-        &["DAMAGE in the files of node 2", "copy __cluster_metadata-0"],
+        &[
+            "the metadata log of node 2 is damaged",
+            "node 2 starts, and truncates its log",
+            "copy __cluster_metadata-0",
+        ],
     );
 }
 

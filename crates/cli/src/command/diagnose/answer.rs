@@ -6,9 +6,9 @@ use engine::describe::{self, counted};
 use node_input::rehearsal::LoadedCluster;
 use records::NodeId;
 use rehearse::diagnose::{Cause, Finding, NodeFacts};
-use rehearse::level_name;
 use rehearse::recovery::Diagnosis;
 use rehearse::verdict::{ProblemKind as Kind, Status};
+use rehearse::{FileDamage, level_name};
 use summary::{Block, Summary, Tone};
 
 use super::script;
@@ -34,8 +34,18 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
     let cause = cause.map(|index| findings.remove(index));
     let has_lead = cause.is_none() && status > Status::Passed && !risks.is_empty();
     let lead = has_lead.then(|| risks.remove(0));
+    let damage = verdict.problems.iter().find_map(|it| match &it.kind {
+        Kind::Damage(file) if it.kind.status() == Status::Failed => {
+            let place = cause
+                .filter(|it| it.cause == Cause::DamagedFile)?
+                .evidence
+                .as_ref()?;
+            (place.file == file.file).then_some(file)
+        }
+        _ => None,
+    });
     let title = match (cause, &lead) {
-        (Some(finding), _) => finding.to_string(),
+        (Some(finding), _) => damage.map_or_else(|| finding.to_string(), FileDamage::title),
         (_, Some(issue)) if matches!(issue.kind(), Kind::Assumption(_)) => {
             format!("no fault was found, but {}", issue.title)
         }
@@ -48,9 +58,10 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
         ),
     };
     let [facts, actions] = lead.as_ref().map(Issue::blocks).unwrap_or_default();
-    let mut summary = issues::headline(verdict, title)
-        .with(Block::step("prediction", diagnosis.first_line()))
-        .with(cluster::running_nodes(cluster));
+    let prediction = diagnosis
+        .start_with_damage()
+        .unwrap_or_else(|| diagnosis.first_line());
+    let mut summary = issues::headline(verdict, title).with(Block::step("prediction", prediction));
     if is_broken || !diagnosis.procedures.is_empty() || !diagnosis.unread_replicas.is_empty() {
         summary.extend(recovery(diagnosis));
     } else if status == Status::Warning && actions.is_empty() {
@@ -63,7 +74,20 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
             format!("start {}", describe::nodes(&stopped)),
         ));
     }
-    summary.extend([actions, facts, issues::known_causes(verdict)].concat());
+    summary.extend(actions);
+    summary.extend(
+        cause
+            .filter(|_| damage.is_some())
+            .map(|it| Block::step("damage", it.description())),
+    );
+    summary.extend(
+        [
+            vec![cluster::running_nodes(cluster)],
+            facts,
+            issues::known_causes(verdict),
+        ]
+        .concat(),
+    );
     let (losses, others): (Vec<_>, Vec<_>) = risks.iter().partition(|it| it.kind().is_loss());
     summary.extend(losses.into_iter().map(Issue::summary));
     summary.extend(other_findings(diagnosis, findings));
@@ -136,8 +160,14 @@ fn recovery(diagnosis: &Diagnosis) -> Vec<Block> {
         };
     };
     let mut blocks = Vec::from_iter(first.map(|text| Block::step("first", text)));
+    blocks.push(Block::step(TO_DO, &procedure.title));
+    blocks.extend(
+        procedure
+            .only_if
+            .iter()
+            .map(|text| Block::step("but only if", text)),
+    );
     blocks.extend([
-        Block::step(TO_DO, script::title(procedure)),
         Block::step("result", procedure.outcome()),
         Block::step(
             "commands",

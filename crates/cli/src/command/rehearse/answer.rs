@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use node_input::rehearsal::LoadedCluster;
-use rehearse::Runs;
 use rehearse::diagnose::Cause;
 use rehearse::verdict::{ProblemKind as Kind, Status, Verdict};
+use rehearse::{Runs, Step};
 use releases::Release;
 use scenario::moment;
 use summary::{Block, Summary};
@@ -38,6 +38,10 @@ pub(super) fn of_plan(cluster: &LoadedCluster, runs: &Runs, verdict: &Verdict) -
     let mut all = issues(cluster, verdict);
     let is_broken = all.first().map(|issue| issue.kind().status()) >= Some(Status::Unhealthy);
     let mut summary = issues::headline(verdict, headline(verdict, &all, is_broken));
+    if verdict.status() == Status::Unhealthy && verdict.exit_status() == 0 {
+        let text = "0; with `--require healthy` this result fails";
+        summary.push(Block::step("exit status", text));
+    }
     let (nodes, causes) = (
         cluster::running_nodes(cluster),
         issues::known_causes(verdict),
@@ -77,10 +81,6 @@ pub(super) fn of_plan(cluster: &LoadedCluster, runs: &Runs, verdict: &Verdict) -
     summary.extend(downtimes.map(|(_, text)| Block::step("downtime", text)));
     summary.extend(rollback_advice(verdict, runs).map(|text| Block::step("rollback", text)));
     summary.extend(phases::outcomes(verdict.results()));
-    if verdict.status() == Status::Unhealthy {
-        let text = "0; with `--require healthy` this result fails";
-        summary.extend((verdict.exit_status() == 0).then(|| Block::step("exit status", text)));
-    }
     let differences = differences(cluster, verdict).into_iter();
     let differences = differences.filter(|_| !loses_at_start(verdict));
     summary.extend(differences.map(|text| Block::step("note", text)));
@@ -97,8 +97,13 @@ fn headline(verdict: &Verdict, all: &[Issue], is_broken: bool) -> String {
     let doubts: Vec<&Issue> = all.iter().filter(|issue| is_doubt(issue)).collect();
     let count = if is_broken { 1 } else { MAX_TITLES_IN_HEADLINE };
     let mut parts: Vec<String> = Vec::new();
+    // Beside a failed rollback, the dynamic quorum would read as its cause.
+    let is_barred = doubts
+        .first()
+        .is_some_and(|issue| barred_rollback(verdict, issue).is_some());
     for (index, issue) in doubts.iter().enumerate() {
-        if index < count || matches!(issue.kind(), Kind::DynamicQuorum { .. }) {
+        let is_dynamic = !is_barred && matches!(issue.kind(), Kind::DynamicQuorum { .. });
+        if index < count || is_dynamic || issues::is_empty_leader(issue.problems[0]) {
             parts.push(issue.title.clone());
         }
     }
@@ -148,6 +153,11 @@ pub(super) fn issues<'a>(cluster: &LoadedCluster, verdict: &'a Verdict) -> Vec<I
                     }
                 }
             }
+        }
+        if let Some((title, action)) = barred_rollback(verdict, issue) {
+            let effect = std::mem::replace(&mut issue.title, title);
+            issue.facts.insert(0, ("effect", effect));
+            issue.actions.insert(0, action);
         }
         let reasons = reasons.into_iter().map(|reason| ("why", reason));
         issue.facts.splice(..0, reasons);
@@ -206,6 +216,40 @@ fn advice(verdict: &Verdict, issue: &Issue) -> Option<String> {
         }
         _ => format!("{BACKUP} before any start; {diagnose}"),
     })
+}
+
+/// The title and the action, if the first failing step returns to a release that an earlier step has ruled out.
+fn barred_rollback(verdict: &Verdict, issue: &Issue) -> Option<(String, String)> {
+    let symptoms = issue.problems.iter().filter(|it| is_symptom(&it.kind));
+    let index = symptoms.filter_map(|it| it.step).min()?;
+    let targets = match &verdict.plan.steps[index.checked_sub(1)?] {
+        Step::Restart(changes, _) | Step::Roll(changes, _) => changes.releases.values().collect(),
+        Step::RollBrokers(release) | Step::Start(_, release) => vec![release],
+        _ => return None,
+    };
+    let (release, since) = targets.into_iter().find_map(|release| {
+        let is_barred = |earlier: &usize| {
+            phases::problems(verdict, *earlier).any(|it| it.kind == Kind::NoRollback(*release))
+        };
+        Some((release, (1..index).rev().take_while(is_barred).last()?))
+    })?;
+    let (step, cause) = (index + 1, since + 1);
+    let (why, action) = match verdict.plan.steps[since - 1] {
+        Step::UpdateFeature { .. } => (
+            format!(
+                "because step {cause} has finalized a feature level that {release} does not support"
+            ),
+            format!("roll back before step {cause}, or postpone step {cause}"),
+        ),
+        _ => (
+            format!("because step {cause} cannot be undone"),
+            format!("{BACKUP} before step {cause}, or postpone it"),
+        ),
+    };
+    Some((
+        format!("step {step} cannot roll back to {release}, {why}"),
+        format!("{action}; after it, keep the nodes on the new release"),
+    ))
 }
 
 /// The first step after which the cluster cannot return to an earlier release.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use engine::judge::{Acceptance, RunResult};
 use invariants::known_failures::KnownFailure;
+use rehearse::diagnose::Cause;
 use rehearse::entity_list;
 use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Verdict};
 use summary::{Block, Summary, Tone};
@@ -43,6 +44,12 @@ pub(in crate::command) fn is_symptom(kind: &Kind) -> bool {
             | Kind::Degraded(_)
             | Kind::Unstable(_)
     )
+}
+
+/// Whether a step elects a replica that may erase the others, although the input proves no loss.
+pub(super) fn is_empty_leader(problem: &Problem) -> bool {
+    problem.step.is_some()
+        && matches!(&problem.kind, Kind::Irregularity(finding) if finding.cause == Cause::ReplicaBehind)
 }
 
 /// Sorts by status. Among warnings, an outage and an irreversible change come first.
@@ -196,6 +203,7 @@ fn title(verdict: &Verdict, problem: &Problem) -> String {
             "partitions are unavailable after a start".to_owned()
         }
         Kind::Violation(violation) => impact(violation.id).1.to_owned(),
+        kind @ Kind::Damage(file) if kind.status() == Status::Failed => file.title(),
         Kind::Assumption(_) => problem.kind.details().concat(),
         _ => headline,
     }
@@ -232,6 +240,10 @@ fn advice(problem: &Problem) -> Option<String> {
         }
         Kind::Partitions(_) | Kind::OfflineNow(_) => {
             "find the brokers with their replicas (kafka-topics.sh --describe), and bring them back"
+        }
+        _ if is_empty_leader(problem) => {
+            "copy the folders of these partitions from the other brokers first; keep the empty broker stopped until another replica leads, \
+             which can need an unclean election (kafka-leader-election.sh)"
         }
         Kind::Outage(_) => "run at least three voters, or plan for the outage",
         Kind::OldBrokers { .. } => {

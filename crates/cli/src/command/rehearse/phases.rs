@@ -1,6 +1,6 @@
 //! What the runs show about each phase of a rehearsal. Phase 0 is the first start, which is printed as step 1.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use engine::observer::ResponseCode;
 use records::NodeId;
@@ -132,26 +132,36 @@ pub(super) fn lines(verdict: &Verdict, runs: &Runs, index: usize) -> Vec<String>
     lines
 }
 
-/// The findings and error responses of a phase, each with its number of runs unless all have it.
+/// The findings and error responses of a phase, each with its number of runs unless all have it. Those that differ only in their
+/// node become one.
 pub(super) fn reasons(results: &RunResults, index: usize) -> Vec<String> {
-    let mut counts: Vec<(String, usize)> = Vec::new();
+    let mut counts: Vec<(String, BTreeSet<NodeId>, usize)> = Vec::new();
     for group in results.groups() {
-        for reason in reasons_of_run(&group.example.phases[index]) {
-            match counts.iter_mut().find(|(known, _)| *known == reason) {
-                Some((_, count)) => *count += group.runs.len(),
-                None => counts.push((reason, group.runs.len())),
+        for (node, reason) in reasons_of_run(&group.example.phases[index]) {
+            match counts.iter_mut().find(|(known, ..)| *known == reason) {
+                Some((_, nodes, count)) => {
+                    nodes.extend(node);
+                    *count += group.runs.len();
+                }
+                None => counts.push((reason, node.into_iter().collect(), group.runs.len())),
             }
         }
     }
     let (total, unit) = (results.count(), run_noun(results));
-    let describe = |(reason, count)| match count {
-        count if count < total => format!("{reason} ({count} of {total} {unit})"),
-        _ => reason,
+    let describe = |(mut reason, nodes, count): (String, BTreeSet<NodeId>, usize)| {
+        if !nodes.is_empty() {
+            reason = format!("node {} {reason}", join(nodes, " or "));
+        }
+        match count {
+            count if count < total => format!("{reason} ({count} of {total} {unit})"),
+            _ => reason,
+        }
     };
     counts.into_iter().map(describe).collect()
 }
 
-fn reasons_of_run(phase: &PhaseOutcome) -> impl Iterator<Item = String> {
+/// Each reason, after the node that is its subject.
+fn reasons_of_run(phase: &PhaseOutcome) -> impl Iterator<Item = (Option<NodeId>, String)> {
     let responses = phase.answers.iter().zip(&phase.codes);
     let errors = responses.filter_map(|((command, response), code)| match *code {
         ResponseCode::NONE => None,
@@ -161,10 +171,14 @@ fn reasons_of_run(phase: &PhaseOutcome) -> impl Iterator<Item = String> {
         _ => Some(format!("`{command}` is refused: {response}")),
     });
     let findings = deduplicate(&phase.findings).into_iter();
-    let stop = phase.stopped_after.map(|id| {
-        format!("the roll stops after node {id}: it does not run, it stays fenced, or no controller is active")
+    let findings = findings.map(|it| match it.node_and_fact() {
+        Some((node, fact)) => (Some(node), fact.to_owned()),
+        None => (None, it.to_string()),
     });
-    errors.chain(findings.map(|it| it.to_string())).chain(stop)
+    let stop = phase.stopped_after.filter(|_| phase.findings.is_empty());
+    let fact = "stops the roll: it does not run, it stays fenced, or no controller is active";
+    let stop = stop.map(|id| (Some(id), fact.to_owned()));
+    errors.map(|text| (None, text)).chain(findings).chain(stop)
 }
 
 /// If the runs end in several ways, each of these with its count and a way to reproduce it.
