@@ -238,11 +238,11 @@ impl<'a> Diagnosis<'a> {
             "the quorum fails"
         };
         parts.push(format!("{quorum}: {}", describe_leaders(&self.now)));
-        parts.push(if self.verdict.has(ProblemKind::is_loss) {
-            self.state()
+        if self.verdict.has(ProblemKind::is_loss) {
+            parts.insert(0, self.state());
         } else {
-            self.verdict.describe_data()
-        });
+            parts.push(self.verdict.describe_data());
+        }
         Some(parts.join("; "))
     }
 

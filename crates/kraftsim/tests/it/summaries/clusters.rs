@@ -63,3 +63,33 @@ fn a_collection_says_what_is_missing() {
     dir.shell("rm -r 1.tar.gz; echo log.dirs=data-1,lost >>1.properties");
     snapshot(&dir, "collect-incomplete", line, 0);
 }
+
+#[test]
+fn a_rehearsal_blames_the_step_that_does_the_harm() {
+    let dir = Workdir::new();
+    let text = "version 3\nrelease 3.9.1\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\n\
+        run until unfenced brokers within 30s\ncreate-topic orders partitions 1 replication-factor 2\nrun 5s\nstop all\n";
+    dir.write("a.scenario", text);
+    dir.run_ok("run a.scenario --bless --keep k");
+    let nodes = [1, 11, 12].map(|id| format!("-c k/a/node-{id}/server.properties"));
+    let start = format!("rehearse {} --on 3.9.1 {QUICK}", nodes.join(" "));
+    for (steps, headline) in [
+        (
+            "--then 4.2.1 --release-version 4.2 --roll 3.9.1",
+            "step 4 cannot roll back to 3.9.1, because step 3 has finalized",
+        ),
+        (
+            "--stop 12 --reformat 11 --start 12",
+            "step 4 lets an empty replica lead 1 partition (orders-0)",
+        ),
+    ] {
+        let output = dir.run_ok(&format!("{start} {steps}"));
+        let text = String::from_utf8_lossy(&output.stdout);
+        let words: Vec<&str> = text
+            .lines()
+            .take(3)
+            .flat_map(str::split_whitespace)
+            .collect();
+        assert!(words.join(" ").contains(headline), "{text}");
+    }
+}
