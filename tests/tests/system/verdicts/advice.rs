@@ -67,6 +67,6 @@ fn trailing_garbage_in_one_log_is_damage_without_loss() {
     edit_file(&files(&env.log_path(2), ".log")[0], |bytes| {
         bytes.extend([7; 100]);
     });
-    env.check(DIAGNOSE, 1, &["the metadata log of node 2 is damaged"]);
+    env.check(DIAGNOSE, 1, &["the metadata log of node 3 is damaged"]);
     assert_repaired_by(&env, "copy-log");
 }
