@@ -85,7 +85,7 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     match (args.output.format(), args.procedure) {
         (OutputFormat::Json, _) => json::print(console, &diagnosis)?,
         (OutputFormat::Text, Some(number)) => {
-            console.print_blocks(&[commands(&diagnosis, number)?])?
+            console.print_blocks(&[commands(&diagnosis, number)?])?;
         }
         (OutputFormat::Text, None) => {
             let summary = answer::summary(&cluster, &diagnosis);

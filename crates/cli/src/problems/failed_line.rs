@@ -101,12 +101,10 @@ impl FailedLine<'_> {
         let state = ClusterState::after(self.scenario, &journal[..end.unwrap_or(journal.len())]);
         let [cause, remedy] = match self.time_needed(condition, limit + PATIENCE) {
             Some(Some(time)) => {
+                let needed = duration::print(Time::from_millis(time.as_micros().div_ceil(1000)));
                 let limit = duration::print(Time::from_secs(time.as_millis() * 2 / 1000 + 1));
                 [
-                    format!(
-                        "it is only late: with more time, it holds after {:.1} s",
-                        time.as_millis() as f64 / 1000.0
-                    ),
+                    format!("it is only late: with more time, it holds after {needed}"),
                     format!(
                         "write `run until {} within {limit}`",
                         condition.without_secrets()

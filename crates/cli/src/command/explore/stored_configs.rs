@@ -60,7 +60,8 @@ impl StoredConfigRow {
     }
 }
 
-const REMOVE: &str = "Remove these topic configs with `kafka-configs.sh --alter --delete-config`.";
+const REMOVE: &str =
+    "Run `kafka-configs.sh --alter --delete-config` for the topic configs at risk.";
 
 /// What to do about the configs before the roll: one action for each fate.
 pub(super) fn actions(rows: &[StoredConfigRow]) -> Vec<Action> {

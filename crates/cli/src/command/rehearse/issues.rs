@@ -108,19 +108,19 @@ impl<'a> Issue<'a> {
             None => false,
         };
         groups.sort_by_key(|group| !group.iter().any(is_lead));
-        let issues = groups.into_iter().map(|group| Issue::of(verdict, group));
+        let issues = groups.iter().map(|group| Issue::of(verdict, group));
         issues.collect()
     }
 
-    fn of(verdict: &Verdict, problems: Vec<&'a Problem>) -> Self {
+    fn of(verdict: &Verdict, problems: &[&'a Problem]) -> Self {
         let mut issue = Issue {
             title: title(verdict, problems[0]),
             facts: Vec::new(),
             actions: Vec::new(),
-            problems: problems.clone(),
+            problems: problems.to_vec(),
         };
         let (mut later_symptoms, mut seen) = (Vec::new(), BTreeSet::new());
-        for problem in &problems {
+        for problem in problems {
             let step = problem.step.filter(|_| problem.step != problems[0].step);
             for (label, fact) in facts(&problem.kind) {
                 if fact != issue.title && seen.insert(fact.clone()) {

@@ -39,6 +39,32 @@ fn one_scenario() {
 }
 
 #[test]
+fn a_failed_wait_says_whether_more_time_helps() {
+    for (name, lines) in [
+        ("run-late", "crash leader\nrun until writable within 1s\n"),
+        (
+            "run-isolated",
+            "isolate 3\nrun 5s\nrun until caught-up 3 within 1s\n",
+        ),
+        (
+            "run-other-cluster",
+            "stop 3\nwipe 3\nformat 3 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart 3\nrun until caught-up 3 within 5s\n",
+        ),
+        (
+            "run-rollback",
+            "restart 3 on 4.0.2\nrun until caught-up 3 within 5s\n",
+        ),
+    ] {
+        snapshot(
+            &with_scenario(&format!("{START}{lines}")),
+            name,
+            "run a.scenario",
+            1,
+        );
+    }
+}
+
+#[test]
 fn a_dead_cluster_does_not_simply_pass() {
     let dir = with_scenario(&format!("{START}crash all\n"));
     snapshot(&dir, "run-dead-cluster", "run a.scenario", 0);
