@@ -2,6 +2,7 @@
 
 mod failed_line;
 mod impact;
+mod lost_disks;
 
 use std::cmp::Reverse;
 
@@ -88,7 +89,7 @@ impl Problem {
         let advice = violation.node.filter(|_| is_permitted_exit).map(|node| {
             Block::step(
                 "if intended",
-                format!("Add the line `expect exited {node}`, and do not wait for this node."),
+                format!("Add the line `expect exited {node}`, and do not wait for this node, as `roll` does."),
             )
         });
         Problem {

@@ -201,6 +201,7 @@ mod tests {
     fn a_partition_has_its_topic_name_and_only_the_field_that_differs() {
         let [expected, actual] = [vec![1, 2], vec![1]].map(|isr| {
             let record = PartitionRecord {
+                partition_id: 0,
                 replicas: vec![1, 2],
                 isr,
                 ..Default::default()

@@ -242,7 +242,7 @@ mod tests {
         let decreased = Breach::HighWatermarkDecreased { from: 2, to: 1 };
         for (occasion, breach) in [
             (Occasion::Recheck, missing.clone()),
-            (Occasion::Event, decreased),
+            (Occasion::Recheck, decreased),
             (Occasion::Event, missing),
         ] {
             run.set_occasion(occasion);

@@ -51,7 +51,7 @@ fn the_scenario_of_a_former_rule_fails_without_its_expectations_and_names_the_bu
             .lines()
             .filter(|line| !line.starts_with("expect") && !line.starts_with('|'));
         std::fs::write(&path, lines.collect::<Vec<_>>().join("\n")).unwrap();
-        run_cli(&["run", path.to_str().unwrap()]).assert_out(1, &format!("this is {bug}"));
+        run_cli(&["run", path.to_str().unwrap()]).assert_out(1, &format!("kraftsim explain {bug}"));
     }
 }
 
@@ -80,7 +80,7 @@ fn run_text(text: &str, options: &[&str]) -> CliOutput {
 #[test]
 fn a_heartbeat_elects_a_replica_whose_directory_it_reports_as_offline() {
     let failed = run_text(UNFENCED_AND_OFFLINE, &[]);
-    failed.assert_out(1, "this is OFFLINE-REPLICA-ELECTED");
+    failed.assert_out(1, "kraftsim explain OFFLINE-REPLICA-ELECTED");
     run_text(
         UNFENCED_AND_OFFLINE,
         &["--without", "OFFLINE-REPLICA-ELECTED"],
@@ -99,7 +99,7 @@ fn an_expected_violation_does_not_cover_a_later_symptom() {
         .replace("release 4.4.0", "release 4.3.1");
     let second = "\nadmin unregister-broker 12\ntry create-partitions a 10020\nrun 1s\n";
     run_text(&first, &[]).assert_code(0);
-    run_text(&format!("{first}{second}"), &[]).assert_out(1, "this is KAFKA-19673");
+    run_text(&format!("{first}{second}"), &[]).assert_out(1, "kraftsim explain KAFKA-19673");
     run_text(&format!("{first}{second}expect violation LIN-4\n"), &[]).assert_code(0);
 }
 
@@ -145,7 +145,7 @@ fn a_split_vote_is_named_only_if_it_ends() {
 fn a_refused_update_must_not_raise_kraft_version() {
     let text = "version 3\nrelease 4.4.0\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\nrun 5s\n\
         refused admin upgrade-feature kraft.version 1 and upgrade-feature metadata.version 99\nrun 5s\n";
-    run_text(text, &[]).assert_out(1, "this is REFUSED-UPGRADE");
+    run_text(text, &[]).assert_out(1, "kraftsim explain REFUSED-UPGRADE");
     run_text(text, &["--without", "REFUSED-UPGRADE"]).assert_code(0);
     let overlapping = text.replace(
         "refused admin",

@@ -69,7 +69,7 @@ fn timeouts_do_not_improve_the_figures() {
         .find(|line| line.starts_with("line 7: "))
         .unwrap();
     assert_contains(row, &format!("3500ms 20 {failed} "));
-    assert!(row.ends_with("never"), "{row}");
+    assert!(row.ends_with("unfinished"), "{row}");
     assert_contains(&printed, &format!("in {failed} of 20 seeds"));
 }
 

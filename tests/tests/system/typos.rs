@@ -70,12 +70,12 @@ fn invalid_input_is_refused() {
     ] {
         let output = run_scenario(&format!("controllers 1\n{command}\n"), &[]);
         assert_bad_input(&output, command);
-        assert!(output.err.contains(expected), "{command}: {output:?}");
+        output.assert_err(2, expected);
     }
     let bug = "controllers 1\nexpect violation KAFKA-20839\n";
     assert_contains(
         &run_scenario(bug, &[]).out,
-        "expected a violation of KAFKA-20839",
+        "Expected a violation of KAFKA-20839",
     );
 }
 

@@ -77,7 +77,7 @@ fn an_incomplete_rolling_restart_is_reported_first() {
     let output = rehearse(&configs, &[&UPGRADE[..], &rollback_args].concat());
     output.assert_code(1);
     let first = output.out.lines().next().unwrap();
-    assert_contains(first, "a rolling restart stops halfway");
+    assert_contains(first, "cannot roll back to 4.0.2");
 }
 
 #[test]

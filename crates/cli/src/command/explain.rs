@@ -176,7 +176,7 @@ fn unknown_name_error(name: &str) -> Diagnosis {
     if nearest.is_empty() && is_log_line(name) {
         return Diagnosis::new("this line contains no known error")
             .found(name)
-            .advice("`kraftsim explain errors` lists the known ones");
+            .advice("`kraftsim explain errors` lists the known ones; `kraftsim diagnose` finds causes in the nodes' files");
     }
     let hint = if nearest.is_empty() {
         String::new()

@@ -1,15 +1,18 @@
 //! Why a wait or an expectation of a scenario fails, how bad that is, and what to do.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
+use disk::DiskState;
 use engine::describe::nodes;
 use engine::observer::{CommandKind, EventData, JournalEntry, JournalEvent};
 use engine::playback::{self, InputFiles, Options, ScenarioOutcome};
 use files::symptom::Symptom;
 use protocol::message::Errors;
 use records::NodeId;
-use scenario::action::{Declaration, NetworkAction, ProcessAction};
+use scenario::action::{
+    ClientAction, Declaration, MachineAction, NetworkAction, NodeSelector, ProcessAction,
+};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Condition, Scenario, ScenarioLine, Span, Statement, duration};
@@ -25,7 +28,8 @@ const PATIENCE: Time = Time::from_secs(60);
 pub(crate) struct ClusterState {
     pub(crate) active: BTreeSet<NodeId>,
     pub(crate) up: BTreeSet<NodeId>,
-    pub(crate) down: BTreeSet<NodeId>,
+    /// The nodes that have run or tried to, each with the reason why it does not.
+    pub(crate) down: BTreeMap<NodeId, String>,
     /// The declared voters; empty once a request may have changed them.
     pub(crate) voters: BTreeSet<NodeId>,
 }
@@ -44,9 +48,9 @@ impl ClusterState {
                 JournalEvent::Active(..) => _ = state.active.insert(node),
                 JournalEvent::Renounced(_) => _ = state.active.remove(&node),
                 JournalEvent::Started(_) => _ = (state.up.insert(node), state.down.remove(&node)),
-                JournalEvent::Ended(_) | JournalEvent::Refused(_) => {
+                JournalEvent::Ended(reason) | JournalEvent::Refused(reason) => {
                     _ = (state.active.remove(&node), state.up.remove(&node));
-                    state.down.insert(node);
+                    state.down.insert(node, reason.clone());
                 }
                 _ => {}
             }
@@ -60,7 +64,7 @@ impl ClusterState {
     }
 
     /// Says that too few voters run, if so, and which could be started.
-    pub(crate) fn lost_quorum(&self) -> Option<[String; 2]> {
+    fn lost_quorum(&self) -> Option<[String; 2]> {
         let stopped = Vec::from_iter(self.voters.difference(&self.up).copied());
         let (count, needed) = (self.voters.len(), self.voters.len() / 2 + 1);
         let running = count - stopped.len();
@@ -85,7 +89,7 @@ pub(crate) struct FailedLine<'a> {
 }
 
 impl FailedLine<'_> {
-    /// The cause, the remedy, and the state of the cluster. Empty if the line is not a plain wait or expectation.
+    /// The cause, the remedy, and the state of the cluster. Empty if nothing is known.
     pub(crate) fn steps(&self) -> Vec<Block> {
         let mut statements = self.scenario.statements().enumerate();
         let Some((index, statement)) = statements.find(|(_, line)| self.is_failed(line)) else {
@@ -94,11 +98,9 @@ impl FailedLine<'_> {
         let (condition, limit) = match &statement.command.value {
             Command::Judging(Assertion::Expect(condition, None)) => (condition, Time::ZERO),
             Command::Timing(Timing::RunUntil(condition, limit, None)) => (condition, *limit),
-            _ => return Vec::new(),
+            command => return self.steps_of_command(command, index),
         };
-        let journal = &self.outcome.journal;
-        let end = self.outcome.began.get(index + 1).copied();
-        let state = ClusterState::after(self.scenario, &journal[..end.unwrap_or(journal.len())]);
+        let state = self.state_after(index);
         let [cause, remedy] = match self.time_needed(condition, limit + PATIENCE) {
             Some(Some(time)) => {
                 let needed = duration::print(Time::from_millis(time.as_micros().div_ceil(1000)));
@@ -114,7 +116,7 @@ impl FailedLine<'_> {
             result => self.obstacle(&state, index).unwrap_or_else(|| {
                 let cause = result.map_or(
                     "unknown",
-                    |_| "it is not a delay: a minute later, it still does not hold",
+                    |_| "more time does not help: a minute later, it still does not hold",
                 );
                 [
                     cause,
@@ -140,6 +142,56 @@ impl FailedLine<'_> {
             Block::step("to fix", sentence(&remedy)),
             Block::step("cluster", format!("{activity}{safety}.")),
         ]
+    }
+
+    fn state_after(&self, index: usize) -> ClusterState {
+        let journal = &self.outcome.journal;
+        let end = self.outcome.began.get(index + 1).copied();
+        ClusterState::after(self.scenario, &journal[..end.unwrap_or(journal.len())])
+    }
+
+    /// For a request, its response, and the obstacle if it has got none or a timeout.
+    fn steps_of_command(&self, command: &Command, index: usize) -> Vec<Block> {
+        if let Command::Judging(Assertion::Never(_)) = command {
+            let text =
+                "`--transcript` shows the commands before that time. Change them, or this line.";
+            return vec![Block::step("to fix", text)];
+        }
+        let Some(action) = command.client_action() else {
+            return Vec::new();
+        };
+        let mut ineffective = self.outcome.ineffective.iter();
+        let is_refused =
+            ineffective.any(|line| line.problem.span == *self.span && line.is_definite_refusal());
+        let state = self.state_after(index);
+        let obstacle = match action {
+            ClientAction::AddVoter(node) => match node.value {
+                NodeSelector::Number(id) if !state.up.contains(&id) => Some([
+                    format!("node {id} is not running, so it cannot catch up"),
+                    format!("start node {id} before this line"),
+                ]),
+                _ => None,
+            },
+            _ => None,
+        };
+        let obstacle = obstacle.or_else(|| self.obstacle(&state, index).filter(|_| !is_refused));
+        let steps = obstacle
+            .into_iter()
+            .flat_map(|texts| ["cause", "to fix"].into_iter().zip(texts));
+        let request = action.to_string();
+        let start = self.outcome.began.get(index).copied().unwrap_or(0);
+        let response = self.outcome.journal[start..]
+            .iter()
+            .find_map(|entry| match &entry.what {
+                JournalEvent::Answered { command, outcome }
+                    if is_refused && *command == request =>
+                {
+                    Some(Block::step("response", outcome))
+                }
+                _ => None,
+            });
+        let steps = steps.map(|(label, text)| Block::step(label, sentence(&text)));
+        steps.chain(response).collect()
     }
 
     fn is_failed(&self, statement: &Statement) -> bool {
@@ -191,14 +243,12 @@ impl FailedLine<'_> {
     /// What keeps the cluster from doing what the statement with this index asks for, and how to remove that.
     fn obstacle(&self, state: &ClusterState, index: usize) -> Option<[String; 2]> {
         let exited = self.outcome.bootstrap.exited.iter().copied();
-        let exited = Vec::from_iter(exited.filter(|node| state.down.contains(node)));
-        if !exited.is_empty() {
-            let exited = nodes(&exited);
+        let exited = Vec::from_iter(exited.filter(|node| state.down.contains_key(node)));
+        if let Some(first) = exited.first() {
+            let (exited, reason) = (nodes(&exited), &state.down[first]);
             return Some([
-                format!("{exited} exited without being stopped"),
-                format!(
-                    "remove the reason for that exit, which `--transcript` shows, and start {exited} again"
-                ),
+                format!("{exited} exited without being stopped; node {first}: {reason}"),
+                format!("remove the reason for that exit, and start {exited} again"),
             ]);
         }
         let lost_quorum = state.lost_quorum().filter(|_| state.active.is_empty());
@@ -238,10 +288,10 @@ impl FailedLine<'_> {
         ])
     }
 
-    /// The last cut or pause before the statement with this index, unless a later command may have ended it.
+    /// The last cut, pause or disk fault before the statement with this index, unless a later command may have ended it.
     fn open_fault(&self, index: usize) -> Option<[String; 2]> {
         use NetworkAction::{Break, Cut, CutOneWay, Heal, Isolate, Mend, MendOneWay, Split};
-        let (mut cut, mut pause) = (None, None);
+        let (mut cut, mut pause, mut disk) = (None, None, None);
         for statement in self.scenario.statements().take(index) {
             let Command::Action(action) = &statement.command.value else {
                 continue;
@@ -253,15 +303,19 @@ impl FailedLine<'_> {
                 Action::Network(Heal | Mend(..) | MendOneWay(_)) => cut = None,
                 Action::Process(ProcessAction::Pause(_, None)) => pause = Some(action),
                 Action::Process(ProcessAction::Resume(_)) => pause = None,
+                Action::Machine(MachineAction::Disk(_, state)) => {
+                    disk = Some(action).filter(|_| *state != DiskState::Works)
+                }
                 _ => {}
             }
         }
-        let (fault, end) = cut
-            .map(|cut| (cut, "heal"))
-            .or(pause.map(|pause| (pause, "resume")))?;
+        let faults = [(cut, "heal"), (pause, "resume"), (disk, "disk NODES works")];
+        let (fault, end) = faults
+            .into_iter()
+            .find_map(|(fault, end)| Some((fault?, end)))?;
         Some([
-            format!("probably `{fault}`, which is still in effect; another minute does not help"),
-            format!("end it with `{end}`, or ask only for what the other nodes can do"),
+            format!("probably `{fault}`, which is still in effect"),
+            format!("end it with `{end}`, or ask only for what the cluster can do despite it"),
         ])
     }
 }

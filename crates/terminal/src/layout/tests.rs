@@ -54,12 +54,52 @@ fn example() -> Summary {
 
 #[test]
 fn only_commands_exceed_the_width() {
-    expect![].assert_eq(&layout(44).summary(&example()));
+    expect![[r#"
+        failed: 1 of 2 scenarios
+
+        known bug: the SCRAM user alice is missing
+          after the first activation
+           --> a.scenario:2:5
+            |
+          2 | run until stable
+            |     ^^^^^^^^^^^^
+          workaround  Format with the release that
+                      will start the node.
+          repeat      kraftsim run --seed 7 --kafka 4.3.1 a.scenario
+
+        scenario    result  title
+        a.scenario  failed  loses the records of the
+                            zero checkpoint
+        b.scenario  passed  keeps them
+
+        warning: a safety check stopped
+        --verbose adds: the events
+    "#]]
+    .assert_eq(&layout(44).summary(&example()));
 }
 
 #[test]
 fn verbose_shows_the_details_in_their_place() {
-    expect![].assert_eq(&layout(100).with_detail(Detail::Verbose).summary(&example()));
+    expect![[r#"
+        failed: 1 of 2 scenarios
+
+        known bug: the SCRAM user alice is missing after the first activation
+           --> a.scenario:2:5
+            |
+          2 | run until stable
+            |     ^^^^^^^^^^^^
+          workaround  Format with the release that will start the node.
+          repeat      kraftsim run --seed 7 --kafka 4.3.1 a.scenario
+          the events
+            0.3 s  node 1 leads
+
+        scenario    result  title
+        a.scenario  failed  loses the records of the zero checkpoint
+        b.scenario  passed  keeps them
+
+        warning: a safety check stopped
+    "#]]
+    .assert_eq(&layout(100).with_detail(Detail::Verbose).summary(&example()));
 }
 
 #[test]
@@ -87,12 +127,23 @@ fn commands_and_paths_stay_whole_and_control_characters_are_escaped() {
         "To keep them, run `kraftsim run --bless a.scenario` in {}. A ` alone joins nothing\nat all, however long the rest is.",
         whole("/a folder/with spaces/in its name")
     );
-    expect![].assert_eq(&layout(40).blocks(&[Block::text(text)]));
+    expect![[r#"
+        To keep them, run
+        `kraftsim run --bless a.scenario` in
+        /a folder/with spaces/in its name. A `
+        alone joins nothing\nat all, however
+        long the rest is.
+    "#]]
+    .assert_eq(&layout(40).blocks(&[Block::text(text)]));
 }
 
 #[test]
 fn a_table_that_cannot_fit_becomes_sections() {
     let name = "a-very-long-name-that-leaves-no-room.scenario";
     let table = Table::new(["scenario", "result"], [[name, "passed"]]);
-    expect![].assert_eq(&layout(48).blocks(&[table.into()]));
+    expect![[r#"
+        a-very-long-name-that-leaves-no-room.scenario
+          result  passed
+    "#]]
+    .assert_eq(&layout(48).blocks(&[table.into()]));
 }

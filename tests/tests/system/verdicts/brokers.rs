@@ -285,15 +285,11 @@ fn a_rehearsal_continues_from_its_own_directories() {
         env.path("again/ending-1/node-1").to_str().unwrap(),
     ])
     .out;
-    let incarnations = log
-        .lines()
-        .filter(|line| line.contains("REGISTER_BROKER_RECORD {brokerId: 11,"));
-    let incarnations = incarnations.map(|line| {
-        line.split("incarnationId")
-            .nth(1)
-            .unwrap()
-            .split(',')
-            .next()
+    let log = kraftsim_tests::cli::unwrapped(&log);
+    let records = log.split("REGISTER_BROKER_RECORD {brokerId: 11,").skip(1);
+    let incarnations = records.map(|record| {
+        let (_, rest) = record.split_once("incarnationId").unwrap();
+        rest.split(',').next()
     });
     assert_eq!(incarnations.collect::<BTreeSet<_>>().len(), 3);
 }

@@ -256,7 +256,10 @@ fn excuses(search: &SearchSummary, text: &str) -> impl Iterator<Item = Block> + 
 /// How the paths differ from a run of the scenario.
 fn changes(changes: &ScenarioChanges) -> Block {
     let mut notes = vec![match (changes.from_line, changes.is_line_chosen) {
-        (None, _) => "The faults begin at the end of the scenario.".to_owned(),
+        (None, _) => {
+            "The faults begin only after the last line; `--from-line` chooses an earlier one."
+                .to_owned()
+        }
         (Some(line), true) => format!("The faults begin at line {line}."),
         (Some(line), false) => format!(
             "The faults begin at line {line}, the last change; `--from-line` chooses another."

@@ -197,6 +197,12 @@ fn differences(cluster: &LoadedCluster, verdict: &Verdict) -> Vec<String> {
         .collect()
 }
 
+fn has_unsupported_level(verdict: &Verdict, index: usize) -> bool {
+    let runs = verdict.results().groups().iter();
+    let mut findings = runs.flat_map(|group| &group.example.phases[index].findings);
+    findings.any(|finding| finding.cause == Cause::UnsupportedMetadataVersion)
+}
+
 fn advice(verdict: &Verdict, issue: &Issue) -> Option<String> {
     let diagnose = "`kraftsim diagnose` looks for a recovery procedure";
     let steps = issue.problems.iter().filter_map(|problem| problem.step);
@@ -210,6 +216,10 @@ fn advice(verdict: &Verdict, issue: &Issue) -> Option<String> {
         Kind::Violation(_) => format!("{BACKUP} before any change; `--report FILE` shows the run"),
         _ if step > 1 && kind.is_loss() => format!(
             "do not take {named} unless you can do without what it loses; {BACKUP} before it"
+        ),
+        _ if step > 1 && has_unsupported_level(verdict, step - 1) => format!(
+            "do not take {named}: stay on a release that supports the cluster's feature levels, \
+             or first change them (`--upgrade-feature`, `--downgrade-feature`)"
         ),
         _ if step > 1 => {
             format!("do not take {named} yet: remove the cause, and rehearse again")

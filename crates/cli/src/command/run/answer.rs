@@ -136,6 +136,8 @@ impl Answer<'_> {
             }
             ([report], _) => vec![single_headline(report, worst)],
             _ => {
+                // Only violations have a severity.
+                let worst = worst.filter(|finding| finding.is_violation);
                 let worst = worst.map(|finding| format!("the worst: {}", finding.gist));
                 std::iter::once(counts(reports)).chain(worst).collect()
             }
@@ -295,7 +297,10 @@ fn mark_outage(verdict: &mut Summary, report: &RunReport) {
 /// Says why the cluster is dead; `None` if a controller is active at the end.
 fn outage(report: &RunReport) -> Option<String> {
     let state = ClusterState::after(&report.scenario, &report.outcome.journal);
-    let [up, down] = [&state.up, &state.down].map(|ids| Vec::from_iter(ids.iter().copied()));
+    let (up, down) = (
+        Vec::from_iter(state.up),
+        Vec::from_iter(state.down.into_keys()),
+    );
     let reason = match (&up[..], &down[..]) {
         ([], []) => return Some("no node is started".to_owned()),
         (_, []) => format!("no leader has taken over with {} running", nodes(&up)),

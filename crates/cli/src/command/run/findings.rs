@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use engine::describe::{counted, nodes, shell};
+use engine::describe::{counted, shell};
 use engine::judge::Status;
 use engine::observer::{BootstrapOutcome, Difference, EventData, JournalEvent};
 use engine::playback::Mismatch;
@@ -13,7 +13,7 @@ use scenario::{Command, LineColumn, Span};
 use summary::{Block, Summary, Tone, whole};
 
 use super::report::RunReport;
-use crate::problems::{ClusterState, FailedLine, Problem, known_bug_steps, sentence};
+use crate::problems::{FailedLine, Problem, known_bug_steps, sentence};
 
 /// The number of unchanged lines on each side of a difference.
 const CONTEXT_LINES: usize = 2;
@@ -127,15 +127,14 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
         .chain(violated.map(|span| span.start))
         .min();
     let mut seen = BTreeSet::new();
-    let (later, failures): (Vec<_>, Vec<_>) = (outcome.failures.iter())
+    let (later, mut failures): (Vec<_>, Vec<_>) = (outcome.failures.iter())
         // A line in a loop can fail many times.
         .filter(|failure| failure.span.is_empty() || seen.insert(failure.span.start))
         .partition(|failure| origin.is_some_and(|origin| failure.span.start >= origin));
-    all.extend(
-        failures
-            .into_iter()
-            .map(|failure| failed_line(report, &text, failure)),
-    );
+    // A command without effect is judged last, but is the likely reason of the lines after it.
+    failures.sort_by_key(|failure| failure.span.start);
+    let failures = failures.into_iter().enumerate();
+    all.extend(failures.map(|(at, failure)| failed_line(report, &text, failure, at == 0)));
     let mut mismatches: Vec<&Mismatch> = outcome.mismatches.iter().collect();
     mismatches.sort_by_key(|mismatch| mismatch.expected.is_empty());
     all.extend(
@@ -164,7 +163,7 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
         let later = later
             .iter()
             .skip(1)
-            .map(|line| failed_line(report, &text, line).summary);
+            .map(|line| failed_line(report, &text, line, false).summary);
         summary.push(Block::details("the other failed lines", later));
         summary.push(causal_chain(report));
     }
@@ -226,8 +225,15 @@ fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
         .blocks
         .extend(span.flatten().and_then(|span| place(report, text, &span)));
     let is_by_design = problem.causes.is_empty() && problem.is_by_design;
-    if problem.causes.is_empty() && !is_by_design {
-        add_likely_cause(report, event, &mut problem);
+    problem.blame_lost_disks(
+        &report.scenario,
+        &report.outcome.journal[..event.unwrap_or(0)],
+    );
+    if problem.causes.is_empty() && problem.explanation.is_none() {
+        let command = format!("kraftsim shrink {}", report.arguments(report.seed));
+        problem
+            .blocks
+            .insert(0, Block::command("to reduce", command));
     }
     let summary = problem.summary();
     let gist = match first.and_then(|entry| entry.violation.node) {
@@ -247,59 +253,10 @@ fn violation(report: &RunReport, text: &str, mut problem: Problem) -> Finding {
     }
 }
 
-/// Explains a violation without a known bug by the disks that were lost before the journal entry `event`, or says how to go on.
-fn add_likely_cause(report: &RunReport, event: Option<usize>, problem: &mut Problem) {
-    let event = event.filter(|_| problem.severity() >= Severity::High);
-    match event.and_then(|event| lost_disks(report, event)) {
-        Some((lost, true)) => {
-            problem.explanation = Some(format!(
-                "a majority of the voters ({lost}) lost its disks, which Kafka does not tolerate"
-            ));
-            problem.remedy =
-                Some("Replace one disk at a time, and let the node catch up before the next.");
-        }
-        minority => {
-            let suspect = minority
-                .map(|(lost, _)| format!("A new format erased the votes and records of {lost}."));
-            let command = format!("kraftsim shrink {}", report.arguments(report.seed));
-            let steps = suspect.map(|text| Block::step("suspect", text)).into_iter();
-            problem
-                .blocks
-                .splice(..0, steps.chain([Block::command("to reduce", command)]));
-        }
-    }
-}
-
 /// The sentence of the only known bug, without its full stop.
 fn harm_of(causes: &[String]) -> Option<&'static str> {
     let [name] = causes else { return None };
     Some(harm(name)?.sentence.trim_end_matches('.'))
-}
-
-/// The voters that have lost their disks together before the journal entry `event`, and whether they are a majority.
-fn lost_disks(report: &RunReport, event: usize) -> Option<(String, bool)> {
-    let events = &report.outcome.journal[..event];
-    let voters = ClusterState::after(&report.scenario, events).voters;
-    let (mut started, mut lost, mut most) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
-    for entry in events {
-        match (&entry.data, entry.node.filter(|id| voters.contains(id))) {
-            (EventData::Start(_), Some(id)) => {
-                started.insert(id);
-                lost.remove(&id);
-            }
-            (EventData::Format, Some(id)) if started.contains(&id) => {
-                lost.insert(id);
-                if lost.len() == voters.len() {
-                    // A new cluster begins.
-                    most.clear();
-                } else if lost.len() >= most.len() {
-                    most = lost.iter().copied().collect();
-                }
-            }
-            _ => {}
-        }
-    }
-    (!most.is_empty()).then(|| (nodes(&most), most.len() * 2 > voters.len()))
 }
 
 /// The last events that led to the first violation, after the latest commands before them.
@@ -315,7 +272,13 @@ fn causal_chain(report: &RunReport) -> Block {
     Block::details("what led to it", [Block::lines(shown)])
 }
 
-fn failed_line(report: &RunReport, text: &str, failure: &scenario::Problem) -> Finding {
+/// Only the first failed line is examined, since that reruns the scenario, and later ones mostly have the same cause.
+fn failed_line(
+    report: &RunReport,
+    text: &str,
+    failure: &scenario::Problem,
+    is_first: bool,
+) -> Finding {
     let mut statements = report.scenario.all_statements().into_iter();
     let statement = statements.find(|line| line.command.span.contains(&failure.span.start));
     let is_command = report
@@ -344,19 +307,29 @@ fn failed_line(report: &RunReport, text: &str, failure: &scenario::Problem) -> F
         bootstrap_loss(report, bootstrap).filter(|_| !is_command && bootstrap.exited.is_empty());
     let advice =
         loss.map(|_| "format all controllers alike, with the release that will start them");
-    let steps = match failure.suggestion.as_deref().or(advice) {
-        Some(advice) => vec![Block::step("to fix", sentence(advice))],
-        // Finding the cause reruns the scenario, and later lines mostly fail for the same reason.
-        None if report.outcome.failures.first() != Some(failure) => Vec::new(),
-        None => FailedLine {
-            scenario: &report.scenario,
-            options: &report.options,
-            files: &report.loaded,
-            outcome: &report.outcome,
-            span: &failure.span,
-        }
-        .steps(),
+    let examined = FailedLine {
+        scenario: &report.scenario,
+        options: &report.options,
+        files: &report.loaded,
+        outcome: &report.outcome,
+        span: &failure.span,
     };
+    let mut steps = match advice {
+        Some(advice) => vec![Block::step("to fix", sentence(advice))],
+        None if is_first => examined.steps(),
+        None => Vec::new(),
+    };
+    let hint_label = if is_command && !steps.is_empty() {
+        "if intended"
+    } else {
+        "to fix"
+    };
+    steps.extend(
+        failure
+            .suggestion
+            .iter()
+            .map(|text| Block::step(hint_label, sentence(text))),
+    );
     let summary = Summary::new(Tone::Bad, label, &failure.message)
         .with_all(steps)
         .with_all(place(report, text, &failure.span))

@@ -11,7 +11,7 @@ use super::report::{RunReport, SeedRuns};
 const MAX_BINS: u64 = 30;
 const HEADINGS: [&str; 6] = ["count", "not reached", "min", "median", "p99", "max"];
 /// The figure at the rank of a wait that has failed, or of a quorum that has not become writable.
-const NEVER: &str = "never";
+const UNFINISHED: &str = "unfinished";
 
 /// The number of seeds in which a command could not be executed. They have no measurements.
 fn unmeasured(seeds: &SeedRuns) -> u64 {
@@ -27,7 +27,7 @@ fn seconds(micros: u64) -> String {
 fn row((label, values, format): Measurement<'_>) -> DistributionRow {
     let counts = [values.count(), values.failed].map(|count| count.to_string());
     let figures = values.figures();
-    let figures = figures.map(|figure| figure.map_or_else(|| NEVER.to_owned(), format));
+    let figures = figures.map(|figure| figure.map_or_else(|| UNFINISHED.to_owned(), format));
     let bins = values.histogram(MAX_BINS).into_iter();
     let bins = bins.map(|(low, high, count)| Bin::new(format(low), format(high), count));
     let cells = counts.into_iter().chain(figures).collect();

@@ -1,7 +1,8 @@
 //! The answer of `shrink`, as a summary or as JSON.
 
 use engine::describe::counted;
-use engine::judge::{Judgement, RunResult, Status};
+use engine::judge::{JudgedViolation, Judgement, RunResult, Status};
+use engine::playback::{self, Options};
 use serde::Serialize;
 use serde_json::Value;
 use summary::{Block, Summary, Tone, whole};
@@ -41,7 +42,7 @@ pub(super) fn summary(
     };
     let label = if interrupted { "interrupted" } else { label };
     let failure = match (&shrunk.violation, &shrunk.expectation) {
-        (Some(entry), _) => Problem::of(entry, false).summary(),
+        (Some(entry), _) => problem(entry, &shrunk.text).summary(),
         (None, message) => Summary::new(
             Tone::Bad,
             "failed line",
@@ -68,6 +69,21 @@ pub(super) fn summary(
         .with(next)
         .with_all(effort)
         .with_all(skip_blocks(&shrunk.judgement.checks()))
+}
+
+/// The preserved violation of the scenario `text`. A rerun shows whether the scenario causes it by replacing disks.
+fn problem(entry: &JudgedViolation, text: &str) -> Problem {
+    let mut problem = Problem::of(entry, false);
+    if let Ok(scenario) = scenario::parse(text)
+        && !scenario.has_jars()
+        && let Ok(run) = playback::run(&scenario, &Options::default(), &mut |_| Err(String::new()))
+    {
+        let end = run
+            .journal
+            .partition_point(|event| event.at <= entry.violation.at);
+        problem.blame_lost_disks(&scenario, &run.journal[..end]);
+    }
+    problem
 }
 
 /// Says why a scenario with this verdict cannot be shrunk.

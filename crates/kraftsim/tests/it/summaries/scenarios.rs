@@ -39,16 +39,24 @@ fn one_scenario() {
 }
 
 #[test]
-fn a_failed_wait_says_whether_more_time_helps() {
+fn a_failed_line_has_its_cause() {
     for (name, lines) in [
         ("run-late", "crash leader\nrun until writable within 1s\n"),
         (
             "run-isolated",
-            "isolate 3\nrun 5s\nrun until caught-up 3 within 1s\n",
+            "isolate 1\nisolate 2\nrun 5s\nrun until writable within 1s\n",
         ),
         (
             "run-other-cluster",
             "stop 3\nwipe 3\nformat 3 cluster-id AAAAAAAAAAAAAAAAAAAABw\nstart 3\nrun until caught-up 3 within 5s\n",
+        ),
+        (
+            "run-full-disks",
+            "disk 2 3 full\nrun 9s\nrun until writable within 1s\n",
+        ),
+        (
+            "run-refused",
+            "create-topic a replication-factor 4\nrun 1s\n",
         ),
         (
             "run-rollback",
