@@ -55,7 +55,9 @@ test("the first screen says what went wrong, why, and how to run it again", asyn
   assert.match(verdict, /node 1 truncates its log/);
   assert.match(verdict, /kraftsim run --trace .*KAFKA-20839\.scenario/);
   const { y, height } = await page.locator("#lanes").boundingBox();
-  assert.ok(y + height / 2 < 900, `the lanes begin at ${y}`);
+  // The result of the command comes first, and a link in it scrolls to the run.
+  const result = await page.locator("#result").boundingBox();
+  assert.ok(y + height / 2 - (result.y + result.height) < 900, `the lanes begin at ${y}`);
 });
 
 const START = "version 3\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\nformat all\nstart all\nrun until quiescent within 10s\n";

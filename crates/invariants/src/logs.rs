@@ -130,6 +130,11 @@ impl Logs {
         self.replays.initial_levels.as_ref()
     }
 
+    /// The name that the committed metadata give to a topic.
+    pub(super) fn topic_name(&self, id: records::Uuid) -> Option<String> {
+        self.replays().topic_name(self.committed(), id)
+    }
+
     pub(super) fn replays(&self) -> &ImageReplays {
         &self.replays
     }

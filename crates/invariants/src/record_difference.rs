@@ -9,7 +9,6 @@ use records::build::Schemas;
 use records::metadata::VersionedRecord;
 use releases::loader::ElrInSnapshot;
 
-use crate::logs::Logs;
 use crate::plain_entries::Key;
 use crate::record_fields::{RecordFields, topic_id};
 
@@ -106,7 +105,11 @@ fn fields(record: &VersionedRecord, topic_name: &dyn Fn(Uuid) -> Option<String>)
 }
 
 /// Describes the first record in which two overlapping batches differ.
-pub(crate) fn batch_difference(logs: &Logs, expected: &Batch, actual: &Batch) -> String {
+pub(crate) fn batch_difference(
+    expected: &Batch,
+    actual: &Batch,
+    topic_name: &dyn Fn(Uuid) -> Option<String>,
+) -> String {
     let start = expected.base_offset().max(actual.base_offset());
     let [expected_records, actual_records] = [expected, actual].map(|batch| {
         let records = batch.records().map_while(Result::ok);
@@ -126,14 +129,13 @@ pub(crate) fn batch_difference(logs: &Logs, expected: &Batch, actual: &Batch) ->
             format!("the batch has the offsets {found} instead of {wanted}")
         };
     };
-    let topic_name = |id| logs.replays().topic_name(logs.committed(), id);
     let offset = found.offset;
     let [wanted, found] = [(expected, wanted), (actual, found)].map(|(batch, record)| {
         let value = record.value?;
         if batch.is_control() {
             return RecordFields::of_control(&record.key?, &value);
         }
-        Some(fields(&Schemas::Declared.decode(&value).ok()?, &topic_name))
+        Some(fields(&Schemas::Declared.decode(&value).ok()?, topic_name))
     });
     let pair = found.as_ref().zip(wanted.as_ref());
     if let Some(difference) = pair.and_then(|(found, wanted)| found.compared_with(wanted)) {
@@ -217,7 +219,7 @@ mod tests {
     #[test]
     fn batches_are_described_by_their_first_difference() {
         let batch = |epoch, level| data(4, epoch, &[metadata_version(20), metadata_version(level)]);
-        let text = |actual| batch_difference(&Logs::default(), &batch(1, 21), &actual);
+        let text = |actual| batch_difference(&batch(1, 21), &actual, &|_| None);
         assert_eq!(
             text(batch(1, 22)),
             "at offset 5, FeatureLevelRecord {name: metadata.version} has featureLevel 22 instead of 21"

@@ -26,6 +26,7 @@ pub enum Block {
 }
 
 impl Block {
+    /// A plain paragraph.
     pub fn text(text: impl Into<String>) -> Self {
         Block::Text(None, text.into())
     }
@@ -35,22 +36,27 @@ impl Block {
         Block::Text(Some(Tone::Faint), text.into())
     }
 
+    /// A paragraph that begins with `warning:`.
     pub fn warning(text: impl AsRef<str>) -> Self {
         Block::Text(Some(Tone::Warning), format!("warning: {}", text.as_ref()))
     }
 
+    /// A [`Block::Step`].
     pub fn step(label: impl Into<String>, text: impl Into<String>) -> Self {
         Block::Step(label.into(), text.into())
     }
 
+    /// A [`Block::Command`].
     pub fn command(label: impl Into<String>, command: impl Into<String>) -> Self {
         Block::Command(label.into(), command.into())
     }
 
+    /// [`Block::Lines`] without tones.
     pub fn lines(lines: impl IntoIterator<Item: Into<String>>) -> Self {
         Block::Lines(lines.into_iter().map(|line| (None, line.into())).collect())
     }
 
+    /// [`Block::Details`] with this heading.
     pub fn details(
         heading: impl Into<String>,
         blocks: impl IntoIterator<Item: Into<Block>>,

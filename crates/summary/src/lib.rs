@@ -63,6 +63,7 @@ impl Summary {
         Summary::new(Tone::Strong, "", heading)
     }
 
+    /// Appends a block, unless it is empty.
     pub fn push(&mut self, block: impl Into<Block>) {
         let block = block.into();
         if !block.is_empty() {
@@ -70,12 +71,14 @@ impl Summary {
         }
     }
 
+    /// Like [`Self::push`], for a chain of calls.
     #[must_use]
     pub fn with(mut self, block: impl Into<Block>) -> Self {
         self.push(block);
         self
     }
 
+    /// Like [`Self::with`], for several blocks.
     #[must_use]
     pub fn with_all(mut self, blocks: impl IntoIterator<Item: Into<Block>>) -> Self {
         self.extend(blocks);

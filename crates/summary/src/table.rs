@@ -12,6 +12,7 @@ pub struct Table {
 }
 
 impl Table {
+    /// A table with a row of headings.
     pub fn new(
         headings: impl IntoIterator<Item: Into<String>>,
         rows: impl IntoIterator<Item: IntoIterator<Item: Into<Cell>>>,
@@ -42,6 +43,7 @@ pub struct Cell {
 }
 
 impl Cell {
+    /// A cell with a tone. `From` makes one without.
     pub fn new(tone: Tone, text: impl Into<String>) -> Self {
         Cell {
             tone: Some(tone),

@@ -40,6 +40,7 @@ pub enum Detail {
 }
 
 impl Detail {
+    /// The level for the value of `--verbose`.
     pub fn verbose_if(is_verbose: bool) -> Self {
         if is_verbose {
             Detail::Verbose
@@ -69,6 +70,7 @@ impl Layout {
         }
     }
 
+    /// The same layout, with another level of detail.
     #[must_use]
     pub fn with_detail(self, detail: Detail) -> Self {
         Layout { detail, ..self }

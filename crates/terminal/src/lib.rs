@@ -10,11 +10,13 @@ pub mod exit;
 pub mod guard;
 mod interrupt;
 mod layout;
+mod style;
 
 #[doc(hidden)]
 pub use compat::until_interrupted;
-pub use console::{Console, Style};
+pub use console::Console;
 pub use diagnosis::{CommandError, Diagnosis};
 pub use exit::Exit;
 pub use interrupt::{Interrupt, catch_interrupt, progress_bar};
 pub use layout::{Detail, Layout, PIPE_WIDTH, fit_to_terminal};
+pub use style::Style;

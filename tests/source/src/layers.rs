@@ -88,7 +88,7 @@ const FORBIDDEN: &[(&str, &str)] = &[
 const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
     ("kafka-protocol", &[]),
     ("clap", &["node-input", "cli"]),
-    ("comfy-table", &["cli"]),
+    ("comfy-table", &["terminal"]),
     ("ratatui", &["tui"]),
     (
         "serde",

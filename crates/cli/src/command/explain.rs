@@ -10,6 +10,7 @@ mod harms;
 mod index;
 mod markdown;
 mod pages;
+mod parts;
 mod refusals;
 mod terms;
 mod tickets;
@@ -17,12 +18,13 @@ mod tickets;
 use clap::Args;
 use invariants::known_failures::findings;
 use invariants::{Invariants, Skip};
-use releases::{KnownBug, Mutant, Release, RuleRow, Rules};
+use releases::{KnownBug, Mutant, Release, RuleRow};
 use summary::Summary;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-use self::document::{Description, List, Name};
+use self::document::{Description, Name};
 use self::index::Kind;
+use self::parts::{InvariantEntry, List, reference_rules};
 use self::tickets::Ticket;
 use crate::output_args::{OutputArgs, OutputFormat};
 
@@ -64,9 +66,6 @@ enum Topic {
     Commands(Vec<commands::Command>),
     Definition(terms::Definition),
 }
-
-/// The id, description and source of an invariant.
-type InvariantEntry = (&'static str, &'static str, &'static str);
 
 /// Runs the command.
 pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandError> {
@@ -193,23 +192,18 @@ fn unknown_name_error(name: &str) -> Diagnosis {
     ))
 }
 
-/// The rules of an arbitrary release, for listing rule names and descriptions, which are the same in all releases.
-fn reference_rules() -> Rules {
-    Release::V4_4_0.rules()
-}
-
 fn page(topic: &Topic) -> Summary {
     match topic {
         Topic::Index => index::page(),
         Topic::List(kind) => kind.page(),
         Topic::Release(release) => pages::release(*release),
-        Topic::Rule(rows) => pages::combined(rows.iter().map(pages::rule)),
+        Topic::Rule(rows) => parts::combined(rows.iter().map(pages::rule)),
         Topic::Activation(rows) => pages::activation(rows),
         Topic::Comparison(introduction, comparison) => comparison.page(*introduction),
         Topic::KnownBug(bug) => pages::known_bug(bug),
         Topic::Description(description) => pages::description(description),
         Topic::Ticket(ticket) => pages::ticket(ticket),
-        Topic::Invariants(entries) => pages::combined(entries.iter().map(pages::invariant)),
+        Topic::Invariants(entries) => parts::combined(entries.iter().map(pages::invariant)),
         Topic::Conditions(conditions) => conditions.page(),
         Topic::Commands(commands) => commands::page(commands),
         Topic::Errors(errors) => errors.page(),

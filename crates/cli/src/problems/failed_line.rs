@@ -65,7 +65,7 @@ impl ClusterState {
 
     /// Says that too few voters run, if so, and which could be started.
     fn lost_quorum(&self) -> Option<[String; 2]> {
-        let stopped = Vec::from_iter(self.voters.difference(&self.up).copied());
+        let stopped: Vec<NodeId> = self.voters.difference(&self.up).copied().collect();
         let (count, needed) = (self.voters.len(), self.voters.len() / 2 + 1);
         let running = count - stopped.len();
         (running < needed && count > 0).then(|| {
@@ -243,7 +243,9 @@ impl FailedLine<'_> {
     /// What keeps the cluster from doing what the statement with this index asks for, and how to remove that.
     fn obstacle(&self, state: &ClusterState, index: usize) -> Option<[String; 2]> {
         let exited = self.outcome.bootstrap.exited.iter().copied();
-        let exited = Vec::from_iter(exited.filter(|node| state.down.contains_key(node)));
+        let exited: Vec<NodeId> = exited
+            .filter(|node| state.down.contains_key(node))
+            .collect();
         if let Some(first) = exited.first() {
             let (exited, reason) = (nodes(&exited), &state.down[first]);
             return Some([
@@ -298,13 +300,13 @@ impl FailedLine<'_> {
             };
             match action {
                 Action::Network(Cut(..) | CutOneWay(_) | Break(..) | Isolate(_) | Split(_)) => {
-                    cut = Some(action)
+                    cut = Some(action);
                 }
                 Action::Network(Heal | Mend(..) | MendOneWay(_)) => cut = None,
                 Action::Process(ProcessAction::Pause(_, None)) => pause = Some(action),
                 Action::Process(ProcessAction::Resume(_)) => pause = None,
                 Action::Machine(MachineAction::Disk(_, state)) => {
-                    disk = Some(action).filter(|_| *state != DiskState::Works)
+                    disk = Some(action).filter(|_| *state != DiskState::Works);
                 }
                 _ => {}
             }

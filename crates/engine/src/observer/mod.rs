@@ -13,6 +13,7 @@ mod bootstraps;
 mod callback_orders;
 mod compat;
 mod detail;
+mod detail_tracker;
 mod disk_changes;
 mod event_data;
 mod exit_mechanisms;

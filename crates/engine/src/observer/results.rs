@@ -6,7 +6,8 @@ use records::{NodeId, Uuid};
 
 use super::activation::ActivationRow;
 use super::callback_orders::CallbackOrders;
-use super::detail::{DetailTracker, EventDetail};
+use super::detail::EventDetail;
+use super::detail_tracker::DetailTracker;
 use super::event_data::EventData;
 use super::journal::{JournalEntry, JournalEvent};
 use super::rechecks::DiskFaults;

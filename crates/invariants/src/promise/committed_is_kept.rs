@@ -111,7 +111,8 @@ fn check_committed_range(cx: &mut Context<'_>, from: i64, end: i64) -> Result<()
             Some(entry) if batch_hash(&entry.batch) == batch_hash(committed) => {}
             Some(entry) => {
                 let (offset, epoch) = (committed.base_offset(), committed.leader_epoch());
-                let difference = batch_difference(logs, committed, &entry.batch);
+                let difference =
+                    batch_difference(committed, &entry.batch, &|id| logs.topic_name(id));
                 return Err(
                     replacement_breach(offset, epoch, &entry.batch).with_difference(difference)
                 );

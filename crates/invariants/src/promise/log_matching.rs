@@ -34,7 +34,7 @@ fn first_difference(logs: &Logs, first: NodeId, second: NodeId, last: i64) -> Op
         (batch_hash(expected) != batch_hash(actual)).then(|| {
             format!(
                 "on node {second}, {}",
-                batch_difference(logs, expected, actual)
+                batch_difference(expected, actual, &|id| logs.topic_name(id))
             )
         })
     })

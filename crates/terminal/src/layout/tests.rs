@@ -54,7 +54,7 @@ fn example() -> Summary {
 
 #[test]
 fn only_commands_exceed_the_width() {
-    expect![[r#"
+    expect![[r"
         failed: 1 of 2 scenarios
 
         known bug: the SCRAM user alice is missing
@@ -74,13 +74,13 @@ fn only_commands_exceed_the_width() {
 
         warning: a safety check stopped
         --verbose adds: the events
-    "#]]
+    "]]
     .assert_eq(&layout(44).summary(&example()));
 }
 
 #[test]
 fn verbose_shows_the_details_in_their_place() {
-    expect![[r#"
+    expect![[r"
         failed: 1 of 2 scenarios
 
         known bug: the SCRAM user alice is missing after the first activation
@@ -98,7 +98,7 @@ fn verbose_shows_the_details_in_their_place() {
         b.scenario  passed  keeps them
 
         warning: a safety check stopped
-    "#]]
+    "]]
     .assert_eq(&layout(100).with_detail(Detail::Verbose).summary(&example()));
 }
 
@@ -127,13 +127,13 @@ fn commands_and_paths_stay_whole_and_control_characters_are_escaped() {
         "To keep them, run `kraftsim run --bless a.scenario` in {}. A ` alone joins nothing\nat all, however long the rest is.",
         whole("/a folder/with spaces/in its name")
     );
-    expect![[r#"
+    expect![[r"
         To keep them, run
         `kraftsim run --bless a.scenario` in
         /a folder/with spaces/in its name. A `
         alone joins nothing\nat all, however
         long the rest is.
-    "#]]
+    "]]
     .assert_eq(&layout(40).blocks(&[Block::text(text)]));
 }
 
@@ -141,9 +141,9 @@ fn commands_and_paths_stay_whole_and_control_characters_are_escaped() {
 fn a_table_that_cannot_fit_becomes_sections() {
     let name = "a-very-long-name-that-leaves-no-room.scenario";
     let table = Table::new(["scenario", "result"], [[name, "passed"]]);
-    expect![[r#"
+    expect![[r"
         a-very-long-name-that-leaves-no-room.scenario
           result  passed
-    "#]]
+    "]]
     .assert_eq(&layout(48).blocks(&[table.into()]));
 }

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use summary::{Block, Summary, Table};
 
-use super::pages::{combined, titled};
+use super::parts::{combined, titled};
 use crate::problems::sentence;
 
 /// A link to the manual's page. `cargo package` includes only the files within the crate, and follows links.

@@ -10,7 +10,7 @@ use summary::{Summary, Table};
 use upgrade::Hazard;
 
 use super::harms::HarmDocument;
-use super::pages::{behaviour_step, titled};
+use super::parts::{behaviour_step, titled};
 use super::terms::{self, Definition};
 use crate::output::join;
 

@@ -4,8 +4,7 @@ use scenario::condition_table::{CONDITIONS, OLDER_NAMES, standard_name};
 use serde::Serialize;
 use summary::{Block, Summary};
 
-use super::document::List;
-use super::pages::{combined, titled};
+use super::parts::{List, combined, titled};
 
 pub(super) const OPERATORS_HELP: &str = "\
 `no` negates a condition, and `and` combines two. A COUNT is `7`, `at-least 7` or `at-most 7`. \

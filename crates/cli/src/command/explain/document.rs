@@ -6,17 +6,8 @@ use releases::{Behaviour, KNOWN_BUGS, KnownBug, Release, RuleRow, Rules};
 use serde::Serialize;
 
 use super::harms::{self, HarmDocument, HarmsByName};
+use super::parts::List;
 use super::{commands, conditions, errors, terms};
-
-/// A document that has only a list. The variant determines the JSON key.
-#[derive(Serialize)]
-#[serde(rename_all = "lowercase")]
-pub(super) enum List<T> {
-    Commands(Vec<T>),
-    Conditions(Vec<T>),
-    Invariants(Vec<T>),
-    Rules(Vec<T>),
-}
 
 #[derive(Serialize)]
 struct Index {

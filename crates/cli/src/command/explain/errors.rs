@@ -6,7 +6,7 @@ use rehearse::diagnose::Cause;
 use serde::Serialize;
 use summary::{Block, Summary, Table};
 
-use super::pages::{combined, titled};
+use super::parts::{combined, titled};
 use super::refusals::{self, Refusal};
 use crate::problems::sentence;
 

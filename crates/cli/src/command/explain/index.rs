@@ -5,8 +5,9 @@ use releases::{KNOWN_BUGS, Release, RuleRow};
 use scenario::condition_table::CONDITIONS;
 use summary::{Block, Summary, Table};
 
-use super::pages::{harm_table, titled};
-use super::{commands, conditions, errors, harms, reference_rules, terms, tickets};
+use super::pages::harm_table;
+use super::parts::{reference_rules, titled};
+use super::{commands, conditions, errors, harms, terms, tickets};
 use crate::output::strings;
 
 const MAX_SUGGESTIONS: usize = 3;
@@ -28,7 +29,7 @@ pub(super) enum Kind {
 /// Each kind with its name, its meaning and an example.
 #[rustfmt::skip]
 const KINDS: [(Kind, [&str; 3]); 8] = [
-    (Kind::Bugs, ["bugs", "known bugs of Kafka: harm and workaround", "KAFKA-20839"]),
+    (Kind::Bugs, ["bugs", "known bugs of Kafka: harm and workaround", releases::KnownBug::KAFKA_20839.id]),
     (Kind::Errors, ["errors", "error codes, exceptions and lines of a log", "NOT_CONTROLLER"]),
     (Kind::Commands, ["commands", "the commands of scenarios", "roll"]),
     (Kind::Conditions, ["conditions", "what a scenario can wait for or expect", "stable"]),

@@ -4,28 +4,15 @@ use std::cmp::Reverse;
 
 use engine::describe::counted;
 use invariants::Invariants;
-use releases::{Behaviour, KNOWN_BUGS, KnownBug, Release, RuleRow, history};
-use summary::{Block, Summary, Table, Tone};
+use releases::{KNOWN_BUGS, KnownBug, Release, RuleRow, history};
+use summary::{Block, Summary, Table};
 
 use super::document::{Description, Name, releases_with};
+use super::parts::{InvariantEntry, behaviour_step, titled};
 use super::tickets::Ticket;
-use super::{InvariantEntry, compare, harms, markdown};
+use super::{compare, harms, markdown};
 use crate::command::outcomes::NEEDS_PEDANTIC;
 use crate::problems::{impact, sentence};
-
-/// A page that begins with a name and its plain sentence.
-pub(super) fn titled(name: &str, text: impl AsRef<str>) -> Summary {
-    Summary::new(Tone::Strong, name, text.as_ref())
-}
-
-/// The only page that matches a query, or else all that do.
-pub(super) fn combined(pages: impl IntoIterator<Item = Summary>) -> Summary {
-    let mut pages: Vec<Summary> = pages.into_iter().collect();
-    if pages.len() == 1 {
-        return pages.remove(0);
-    }
-    Summary::section(format!("{} entries match", pages.len())).with_all(pages)
-}
 
 /// The harm of each bug, the most severe first.
 pub(super) fn harm_table<'a>(names: impl Iterator<Item = &'a str>) -> Table {
@@ -61,11 +48,6 @@ pub(super) fn release(release: Release) -> Summary {
 
 pub(super) fn activation(rows: &[RuleRow]) -> Summary {
     titled("activation", compare::ACTIVATION).with_all(rows.iter().map(rule))
-}
-
-pub(super) fn behaviour_step(behaviour: &Behaviour, releases: &str) -> Block {
-    let text = format!("{} ({releases})", behaviour.description());
-    Block::step(behaviour.name, text)
 }
 
 pub(super) fn rule(row: &RuleRow) -> Summary {

@@ -7,7 +7,7 @@ use summary::{Block, Summary};
 use upgrade::Hazard;
 
 use super::harms::{self, HarmDocument};
-use super::pages::titled;
+use super::parts::titled;
 
 const KNOWN_BUG: &str = "A bug of Kafka that kraftsim recognises as the cause of a failure. Rust and JSON also call it a hazard.";
 

@@ -7,22 +7,11 @@ use releases::{KnownBug, Release, Severity, harm};
 use summary::{Block, Summary, Table};
 use upgrade::Occasion;
 
+use super::precaution::Action;
 use super::stored_configs;
 use super::upgrade_table::{HazardRow, UpgradeTable};
 use super::verdict::Entry;
 use crate::output::join;
-
-/// One numbered item.
-pub(super) struct Action {
-    pub(super) occasion: Occasion,
-    pub(super) severity: Severity,
-    /// What can happen.
-    pub(super) risk: String,
-    /// How to avoid it.
-    pub(super) step: &'static str,
-    /// The hazards that it avoids.
-    pub(super) names: Vec<&'static str>,
-}
 
 /// The harm of the only side effect, which is no bug and so has no recorded one.
 const MIN_ISR_RISK: &str =

@@ -5,8 +5,8 @@ use engine::describe::counted;
 use summary::{Block, Tone};
 
 use super::arguments::ExploreArgs;
+use super::meaning::meaning;
 use super::signatures::is_signature;
-use super::verdict::meaning;
 use crate::output::join;
 use crate::problems::sentence;
 

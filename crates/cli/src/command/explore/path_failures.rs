@@ -15,11 +15,9 @@ use super::as_scenario::{NOT_REPRODUCED_NOTE, run_as_scenario, run_without_cause
 use super::changed_lines::ExecutedMethods;
 use super::comparison::evidence;
 use super::failures::{FailureFile, SHRUNK_NAME, run_command, scenario_text, write_folder};
+use super::meaning::NO_INVARIANT;
 use super::verdict::Failure;
 use crate::command::run::report::RunStatus;
-
-/// The id of a failure that no single invariant identifies.
-pub(super) const NO_INVARIANT: &str = "upgrade path";
 
 /// A group of upgrade paths with the same failure. The JSON keys match `failures::Entry`, but `normalized_message` is always empty.
 #[derive(Serialize)]

@@ -8,7 +8,7 @@ use indicatif::ProgressBar;
 use terminal::{Console, progress_bar};
 
 use super::arguments::ExploreArgs;
-use super::verdict::meaning;
+use super::meaning::meaning;
 
 /// Creates the progress bar. If the campaign can stop early, only the number of completed seeds is shown.
 pub(super) fn progress(runner: &Runner, seed_count: u64) -> ProgressBar {
@@ -74,7 +74,7 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
             failure
                 .invariant
                 .as_deref()
-                .unwrap_or(super::path_failures::NO_INVARIANT),
+                .unwrap_or(super::meaning::NO_INVARIANT),
         )
     });
     let causes = path

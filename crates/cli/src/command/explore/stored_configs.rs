@@ -6,7 +6,7 @@ use releases::{KnownBug, Release};
 use serde::Serialize;
 use upgrade::{ConfigFate, Occasion, endangered_configs};
 
-use super::checklist::Action;
+use super::precaution::Action;
 use crate::output::join;
 
 #[derive(PartialEq, Serialize)]

@@ -13,7 +13,7 @@ use summary::{Block, Cell, Table, Tone};
 
 use super::arguments::ExploreArgs;
 use super::comparison;
-use super::path_failures::NO_INVARIANT;
+use super::meaning::{NO_INVARIANT, meaning};
 use crate::output::join;
 use crate::problems::{Problem, impact, known_bug_steps, sentence};
 
@@ -21,15 +21,6 @@ use crate::problems::{Problem, impact, known_bug_steps, sentence};
 const MAX_PROBLEMS: usize = 2;
 /// A table has this many rows of bugs that lose no data.
 const MAX_ROWS: usize = 5;
-
-/// What a failure with this id means in Kafka's terms.
-pub(super) fn meaning(id: &str) -> &'static str {
-    match id {
-        LoggedFault::ID => "Kafka logs a fault",
-        NO_INVARIANT => "an upgrade does not end as it should",
-        _ => impact(id).1,
-    }
-}
 
 /// The seeds that fail in the same way.
 pub(super) struct Failure {

@@ -10,7 +10,6 @@ use terminal::Exit;
 use super::findings::{self, Finding, bootstrap_loss};
 use super::kip_states::KipStates;
 use super::measurements;
-use super::render::warning_text;
 use super::report::{Change, RunReport, RunStatus, SeedRuns, all_runs, hash};
 use crate::accept::describe_results;
 use crate::command::{checks, outcomes};
@@ -74,21 +73,11 @@ impl Answer<'_> {
             checks.merge(report.checks());
             bugs.merge(&report.known_bugs());
         }
-        let acceptance = acceptance_steps(&bugs);
-        let has_failed_line = |report: &RunReport| {
-            !report.outcome.failures.is_empty() && report.known_bugs().iter().next().is_some()
-        };
-        let is_limited = !acceptance.is_empty() && reports.iter().any(has_failed_line);
-        summary.extend(acceptance);
-        summary.extend(
-            is_limited.then(|| Block::step("", "A line that fails still fails the scenario.")),
-        );
+        summary.extend(acceptance(reports, &bugs));
         summary.extend(reports.iter().flat_map(warnings));
-        summary.extend(
-            reports
-                .iter()
-                .flat_map(|report| seed_outcomes(report, index)),
-        );
+        for report in reports {
+            summary.extend(seed_outcomes(report, index));
+        }
         summary.extend(states.iter().flat_map(KipStates::blocks));
         if let [report] = reports {
             let loss = bootstrap_loss(report, &report.outcome.bootstrap);
@@ -182,6 +171,31 @@ impl Answer<'_> {
             counted(seeds.total(), "other seed")
         )
     }
+}
+
+/// How to accept the known bugs, and whether that is enough.
+fn acceptance(reports: &[RunReport], bugs: &KnownBugsHit) -> Vec<Block> {
+    let mut steps = acceptance_steps(bugs);
+    let has_failed_line = |report: &RunReport| {
+        !report.outcome.failures.is_empty() && report.known_bugs().iter().next().is_some()
+    };
+    if !steps.is_empty() && reports.iter().any(has_failed_line) {
+        steps.push(Block::step(
+            "",
+            "A line that fails still fails the scenario.",
+        ));
+    }
+    steps
+}
+
+pub(super) fn warning_text(name: &str, text: &str, warning: &Problem) -> String {
+    // A warning about the whole run has no line.
+    let line = (warning.span != (0..0)).then(|| format!(":{}", warning.position(text).line));
+    format!(
+        "{name}{}: warning: {}",
+        line.unwrap_or_default(),
+        warning.message
+    )
 }
 
 fn counts(reports: &[RunReport]) -> String {
@@ -299,7 +313,7 @@ fn outage(report: &RunReport) -> Option<String> {
     let state = ClusterState::after(&report.scenario, &report.outcome.journal);
     let (up, down) = (
         Vec::from_iter(state.up),
-        Vec::from_iter(state.down.into_keys()),
+        state.down.into_keys().collect::<Vec<_>>(),
     );
     let reason = match (&up[..], &down[..]) {
         ([], []) => return Some("no node is started".to_owned()),

@@ -9,7 +9,7 @@ use scenario::Problem;
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
-use super::answer::Answer;
+use super::answer::{Answer, warning_text};
 use super::report::RunReport;
 use super::{RunArgs, document, kafka_logs};
 use crate::output_args::OutputFormat;
@@ -46,16 +46,6 @@ pub(super) fn print(
         }
     }
     Ok(())
-}
-
-pub(super) fn warning_text(name: &str, text: &str, warning: &Problem) -> String {
-    // A warning about the whole run has no line.
-    let line = (warning.span != (0..0)).then(|| format!(":{}", warning.position(text).line));
-    format!(
-        "{name}{}: warning: {}",
-        line.unwrap_or_default(),
-        warning.message
-    )
 }
 
 pub(crate) fn print_warnings(

@@ -1,0 +1,42 @@
+//! What the pages and the documents of several kinds of name share.
+
+use releases::{Behaviour, Release, Rules};
+use serde::Serialize;
+use summary::{Block, Summary, Tone};
+
+/// The id, description and source of an invariant.
+pub(super) type InvariantEntry = (&'static str, &'static str, &'static str);
+
+/// A document that has only a list. The variant determines the JSON key.
+#[derive(Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum List<T> {
+    Commands(Vec<T>),
+    Conditions(Vec<T>),
+    Invariants(Vec<T>),
+    Rules(Vec<T>),
+}
+
+/// A page that begins with a name and its plain sentence.
+pub(super) fn titled(name: &str, text: impl AsRef<str>) -> Summary {
+    Summary::new(Tone::Strong, name, text.as_ref())
+}
+
+/// The only page that matches a query, or else all that do.
+pub(super) fn combined(pages: impl IntoIterator<Item = Summary>) -> Summary {
+    let mut pages: Vec<Summary> = pages.into_iter().collect();
+    if pages.len() == 1 {
+        return pages.remove(0);
+    }
+    Summary::section(format!("{} entries match", pages.len())).with_all(pages)
+}
+
+pub(super) fn behaviour_step(behaviour: &Behaviour, releases: &str) -> Block {
+    let text = format!("{} ({releases})", behaviour.description());
+    Block::step(behaviour.name, text)
+}
+
+/// The rules of an arbitrary release, for listing rule names and descriptions, which are the same in all releases.
+pub(super) fn reference_rules() -> Rules {
+    Release::V4_4_0.rules()
+}
