@@ -11,21 +11,18 @@ use terminal::{CommandError, Console};
 
 use super::answer::{Answer, warning_text};
 use super::report::RunReport;
-use super::{RunArgs, document, kafka_logs};
-use crate::output_args::OutputFormat;
+use super::{document, kafka_logs};
+use crate::output_args::{OutputArgs, OutputFormat};
 
 pub(super) fn print(
-    args: &RunArgs,
+    output: &OutputArgs,
+    include: document::Include,
     answer: &Answer<'_>,
     console: &mut Console,
 ) -> Result<(), CommandError> {
     let reports = answer.reports;
-    match args.output.format() {
+    match output.format() {
         OutputFormat::Json => {
-            let include = document::Include {
-                trace: args.trace.is_on(),
-                transcript: args.transcript,
-            };
             let unused_rules = answer.unused_rules.to_vec();
             let document =
                 document::document(reports, answer.unreadable_count, unused_rules, include);
@@ -33,13 +30,13 @@ pub(super) fn print(
         }
         OutputFormat::Text if reports.is_empty() => {}
         OutputFormat::Text => {
-            for report in reports.iter().filter(|_| args.transcript) {
+            for report in reports.iter().filter(|_| include.transcript) {
                 writeln!(console.out, "{}", report.transcript())?;
             }
-            for report in reports.iter().filter(|_| args.trace.is_on()) {
+            for report in reports.iter().filter(|_| include.trace) {
                 print_trace(console, report)?;
             }
-            console.print(&answer.summary(), args.output.detail())?;
+            console.print(&answer.summary(), output.detail())?;
             for report in reports {
                 write!(console.out, "{}", kafka_logs::stack_traces_of(report)?)?;
             }

@@ -201,7 +201,7 @@ fn example(report: &RunReport, seed: u64) -> Option<RunReport> {
     let source = with_text(&report.source, &report.source.text);
     let mut loader = Loader::for_scenario(&source.path);
     let input = (source, &report.jars[..]);
-    let mut run = super::run_once(
+    let mut run = super::execution::run_once(
         input,
         &report.options,
         &mut loader,
@@ -212,7 +212,7 @@ fn example(report: &RunReport, seed: u64) -> Option<RunReport> {
     let policy = &mut run.outcome.judgement.policy;
     policy.clone_from(&report.outcome.judgement.policy);
     (policy.transcript, policy.denies_warnings) = (Transcript::Ignored, false);
-    super::find_causes(&mut run, loader);
+    super::execution::find_causes(&mut run, loader);
     run.inserted.clone_from(&report.inserted);
     run.accept_flag.clone_from(&report.accept_flag);
     let title = run.outcome.title.as_ref().unwrap_or(&run.source.name);

@@ -1,0 +1,129 @@
+//! Runs one scenario, and finds the causes of its failures.
+
+use std::collections::BTreeMap;
+
+use engine::observer::JournalEntry;
+use engine::playback::{self, Options};
+use files::json::Secrets;
+use files::loader::Loader;
+use files::problems::LocatedProblem;
+use files::scenarios::ScenarioText;
+use releases::Release;
+use scenario::{Scenario, parse};
+use search::{ScenarioInputs, cause_of_violation};
+use world::TraceOptions;
+
+use super::report::RunReport;
+
+pub(crate) fn run_scenario(
+    source: ScenarioText,
+    options: &Options,
+) -> Result<RunReport, LocatedProblem> {
+    run_scenario_with_secrets(source, options, Secrets::Redacted)
+}
+
+/// Like [`run_scenario()`], but loads files through `loader`, and runs `jar_releases` on real jars.
+pub(crate) fn run_with_loader(
+    source: ScenarioText,
+    jar_releases: &[Release],
+    options: &Options,
+    mut loader: Loader,
+) -> Result<RunReport, LocatedProblem> {
+    let input = (source, jar_releases);
+    let mut report = run_once(input, options, &mut loader, None, Secrets::Redacted)?;
+    find_causes(&mut report, loader);
+    Ok(report)
+}
+
+pub(crate) fn run_scenario_with_secrets(
+    source: ScenarioText,
+    options: &Options,
+    secrets: Secrets,
+) -> Result<RunReport, LocatedProblem> {
+    let mut loader = Loader::for_scenario(&source.path);
+    let mut report = run_once((source, &[]), options, &mut loader, None, secrets)?;
+    find_causes(&mut report, loader);
+    Ok(report)
+}
+
+/// Finds the events that led to the first unexpected violation, and attributes the failures to known bugs.
+pub(crate) fn find_causes(report: &mut RunReport, loader: Loader) {
+    let outcome = &mut report.outcome;
+    ScenarioInputs::new(&report.scenario, &report.options, &loader.loaded)
+        .attribute(&mut outcome.judgement, outcome.events);
+    if outcome.judgement.first_failure().is_some() {
+        report.causal_chain = causal_events(&report.scenario, &report.options, &loader);
+    }
+    report.loaded = loader.loaded;
+}
+
+pub(crate) fn run_scenario_without_causes(
+    source: ScenarioText,
+    jar_releases: &[Release],
+    options: &Options,
+) -> Result<RunReport, LocatedProblem> {
+    let mut loader = Loader::for_scenario(&source.path);
+    let input = (source, jar_releases);
+    run_once(input, options, &mut loader, None, Secrets::Redacted)
+}
+
+pub(super) fn run_once(
+    (source, jar_releases): (ScenarioText, &[Release]),
+    options: &Options,
+    loader: &mut Loader,
+    seed: Option<u64>,
+    secrets: Secrets,
+) -> Result<RunReport, LocatedProblem> {
+    let locate = |problem| LocatedProblem::new(&source, problem);
+    let mut scenario = parse(&source.text).map_err(locate)?.with_jars(jar_releases);
+    if let Some(seed) = seed {
+        scenario = scenario.with_schedule(seed);
+    }
+    let shared = loader.shared.clone();
+    let run = match secrets {
+        Secrets::Shown => playback::run_with_secrets,
+        Secrets::Redacted => playback::run_with_shared_files,
+    };
+    let mut outcome =
+        run(&scenario, options, &mut |path| loader.load(path), shared).map_err(locate)?;
+    if seed.is_some() {
+        outcome.ignore_transcript();
+    }
+    Ok(RunReport {
+        seed,
+        seed_runs: None,
+        timing_lines: Vec::new(),
+        inserted: None,
+        accept_flag: String::new(),
+        change: None,
+        jars: jar_releases.to_vec(),
+        source,
+        scenario,
+        outcome,
+        options: options.clone(),
+        secrets,
+        loaded: BTreeMap::new(),
+        causal_chain: Vec::new(),
+    })
+}
+
+/// Returns the events that led to the violation. Reruns the scenario with message tracing, to link events across nodes.
+fn causal_events(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec<JournalEntry> {
+    let detail = TraceOptions {
+        messages: true,
+        ..TraceOptions::default()
+    };
+    let options = Options {
+        detail,
+        // The journal includes the commands only if states are recorded.
+        states: playback::States::Recorded,
+        ..options.clone()
+    };
+    let mut load = |path: &str| loader.loaded.get(path).cloned().ok_or_else(String::new);
+    // If the rerun fails because it traces too many messages, no events are returned.
+    let outcome =
+        playback::run_with_shared_files(scenario, &options, &mut load, loader.shared.clone());
+    let journal = outcome.map_or_else(|_| Vec::new(), |outcome| outcome.journal);
+    let indices = cause_of_violation(&journal);
+    indices.into_iter().map(|at| journal[at].clone()).collect()
+}
