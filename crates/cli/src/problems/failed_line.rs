@@ -103,7 +103,8 @@ impl FailedLine<'_> {
         let state = self.state_after(index);
         let [cause, remedy] = match self.time_needed(condition, limit + PATIENCE) {
             Some(Some(time)) => {
-                let needed = duration::print(Time::from_millis(time.as_micros().div_ceil(1000)));
+                let needed =
+                    duration::print(Time::from_millis(time.as_micros().div_ceil(1000).max(1)));
                 let limit = duration::print(Time::from_secs(time.as_millis() * 2 / 1000 + 1));
                 [
                     format!("it is only late: with more time, it holds after {needed}"),
