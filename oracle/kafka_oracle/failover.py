@@ -1,4 +1,4 @@
-"""How long three real controllers accept no write after their leader is killed, or stopped cleanly."""
+"""How long three real controllers accept no write after their leader is killed, or stopped cleanly. `--ask` is in `timing`."""
 
 import itertools
 import json
@@ -8,7 +8,7 @@ import signal
 import sys
 import tempfile
 import time
-from argparse import ArgumentParser, ArgumentTypeError
+from argparse import ArgumentParser, ArgumentTypeError, Namespace
 from collections.abc import Callable
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -16,6 +16,8 @@ from pathlib import Path
 from .mixed.writer import FIRST_VALUE, set_default
 from .reproduce.cluster import WAIT_SECONDS, Cluster, wait_for
 from .reproduce.finding import Run, SetupError, fetched, require
+from .timing import recording
+from .timing.questions import GROUPS, select
 
 SIGNALS = {"kill": signal.SIGKILL, "stop": signal.SIGTERM}
 POLL_SECONDS = 0.01
@@ -92,8 +94,33 @@ def positive(text: str) -> int:
     return int(text)
 
 
+def run(parser: ArgumentParser, args: Namespace) -> int:
+    if not args.ask:
+        if args.wait or args.keep or args.quorums:
+            parser.error("--quorums, --wait and --keep need --ask")
+        return record(args.release or "4.4.0", args.times)
+    if args.release:
+        parser.error("each question of --ask has its own release, so name none")
+    if args.keep and args.keep.exists():
+        parser.error(f"--keep: {args.keep} exists. Name a new folder")
+    try:
+        questions = select(args.ask)
+    except ValueError as problem:
+        parser.error(str(problem))
+    try:
+        print(recording.render(recording.record(questions, args.times, args.quorums or 1, args.wait, args.keep)))
+    except SetupError as problem:
+        print(f"kafka-oracle: setup failed: {problem}", file=sys.stderr)
+        return 1
+    return 0
+
+
 def register(add_parser: Callable[..., ArgumentParser]) -> None:
-    parser = add_parser("failover", help="print tests/fixtures/chance/failover.json")
-    parser.add_argument("release", nargs="?", default="4.4.0", help="default: %(default)s")
-    parser.add_argument("--times", type=positive, default=20, help="kills, and as many clean stops (default: %(default)s)")
-    parser.set_defaults(run=lambda args: record(args.release, args.times))
+    parser = add_parser("failover", help="print tests/fixtures/chance/failover.json, or with --ask a recording for tests/fixtures/timing")
+    parser.add_argument("release", nargs="?", help="default: 4.4.0")
+    parser.add_argument("--times", type=positive, default=20, help="trials of each fault (default: %(default)s)")
+    parser.add_argument("--ask", nargs="+", metavar="QUESTION", help=f"scenarios of tests/fixtures/timing, or groups: {', '.join(GROUPS)}")
+    parser.add_argument("--quorums", type=positive, metavar="N", help="share the trials of a configuration among up to N quorums")
+    parser.add_argument("--wait", action="store_true", help="once the JVMs are warm, wait for a line on standard input")
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the logs and data directories in this new folder")
+    parser.set_defaults(run=lambda args: run(parser, args))

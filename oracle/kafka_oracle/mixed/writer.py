@@ -22,13 +22,13 @@ def string(text: bytes) -> bytes:
     return struct.pack(">h", len(text)) + text
 
 
-def set_default(port: int, value: int) -> bool:
+def set_default(port: int, value: int, host: str = "127.0.0.1", timeout: float = 1) -> bool:
     """Sets a config of all brokers in version 0 of the RPC. Kafka's admin client would hide each failure behind its retries."""
     header = struct.pack(">hhi", INCREMENTAL_ALTER_CONFIGS, 0, 1) + string(b"oracle")
     change = string(KEY) + struct.pack(">b", SET) + string(str(value).encode())
     request = header + struct.pack(">ib", 1, BROKER_RESOURCE) + string(b"") + struct.pack(">i", 1) + change + b"\0"
     try:
-        with socket.create_connection(("127.0.0.1", port), timeout=1) as connection, connection.makefile("rb") as stream:
+        with socket.create_connection((host, port), timeout) as connection, connection.makefile("rb") as stream:
             connection.sendall(struct.pack(">i", len(request)) + request)
             _size, _correlation_id, _throttle_ms, resources, error = struct.unpack(">iiiih", stream.read(18))
     except (OSError, struct.error):

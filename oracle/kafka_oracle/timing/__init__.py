@@ -1,0 +1,1 @@
+"""Questions about time, put to real controllers that have outages, pauses and slow syncs."""
