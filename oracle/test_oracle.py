@@ -5,9 +5,11 @@ import io
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 import zipfile
 from collections.abc import Callable
@@ -21,6 +23,7 @@ from kafka_oracle.explored.path import UpgradePath
 from kafka_oracle.mixed import faults
 from kafka_oracle.mixed.quorum import OURS, REAL
 from kafka_oracle.reproduce.finding import SetupError
+from kafka_oracle.timing import questions, recording, syncs
 
 
 class FaultRounds(unittest.TestCase):
@@ -236,6 +239,55 @@ class BranchCoverage(unittest.TestCase):
         expected = ["raft.A: 3 of 6 branches missed", "    2  A.lambda$poll$0:3  never called", "    1  A.poll:1  lines 5 (1/2)"]
         self.assertEqual(report.gaps(methods, re.compile("A")), expected)
         self.assertEqual(report.gaps(methods, re.compile("B")), [])
+
+
+class Timing(unittest.TestCase):
+    def test_each_question_has_a_scenario_with_its_setup(self):
+        folder, asked = home.HERE.parent / "tests/fixtures/timing", questions.select(list(questions.GROUPS))
+        self.assertEqual({question.name for question in asked}, {path.stem for path in folder.glob("*.scenario")})
+        for question in asked:
+            setup, text = question.setup, (folder / f"{question.name}.scenario").read_text()
+            expected = [f"release {setup.release}", f"controllers {' '.join(map(str, setup.nodes))}"]
+            expected += [f"set {key} {value}" for key, value in setup.settings]
+            expected += [f"disk all slow {question.sync_delay_ms}ms"] * bool(question.sync_delay_ms)
+            self.assertEqual(re.findall(r"^(?:release|controllers|set|disk) .*", text, re.MULTILINE), expected)
+
+    def test_a_question_is_asked_once_and_must_exist(self):
+        self.assertEqual(questions.select(["writes", "write-one-voter-4.4.0"]), questions.GROUPS["writes"])
+        with self.assertRaisesRegex(ValueError, "'wirtes'"):
+            questions.select(["first", "wirtes"])
+
+    def test_quorums_share_the_trials_of_their_setup(self):
+        first, second, old = questions.select(["failover-4.4.0", "leader-cut-3s-4.4.0", "failover-3.9.2"])
+        expected = [(first.setup, [first, second] * 2), (first.setup, [first, second]), (old.setup, [old] * 3)]
+        self.assertEqual(recording.plan([first, second, old], times=3, quorums=5), expected)
+        self.assertEqual(recording.plan([first, second], times=1, quorums=2), [(first.setup, [first, second])])
+
+    def test_a_range_leaves_out_a_tenth_at_each_end(self):
+        self.assertEqual(recording.usual_range(list(range(100, 0, -1))), [10, 90])
+        self.assertEqual(recording.usual_range([7]), [7, 7])
+
+    def test_no_fault_strikes_a_leader_that_has_just_been_replaced(self):
+        quorum = mock.Mock(calm_down=lambda: (4, 1), agreed=lambda: (5, 2), link_times_us=lambda *_: [])
+        question = mock.Mock(sync_delay_ms=0)
+        with mock.patch("time.sleep"), contextlib.redirect_stderr(io.StringIO()), self.assertRaises(SetupError):
+            recording.Trials().run(quorum, question)
+        question.experiment.assert_not_called()
+
+    def test_only_syncs_count_in_a_trace(self):
+        trace = '1 openat(AT_FDCWD</d>, "a.tmp", O_WRONLY) = 9</d/a.tmp>\n1 fsync(9</d/b.tmp>) = 0\n2 fdatasync(7</d> <unfinished ...>\n'
+        self.assertEqual(syncs.synced_names(trace), ["b.tmp", "d"])
+
+    @unittest.skipUnless(sys.platform == "linux" and shutil.which("cc"), "needs Linux and a C compiler")
+    def test_syncs_are_delayed_and_counted(self):
+        with tempfile.TemporaryDirectory() as scratch:
+            control = syncs.Syncs(Path(scratch))
+            control.slow(400)
+            program = "import os; file = open('a', 'w'); os.fsync(file); os.fdatasync(file)"
+            began = time.monotonic()
+            subprocess.run([sys.executable, "-c", program], cwd=scratch, env=os.environ | control.environment, check=True)
+            self.assertGreater(time.monotonic() - began, 0.8)
+            self.assertEqual(len(control.durations_us()), 2)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..mixed.writer import FIRST_VALUE, set_default, string
-from ..reproduce.cluster import WAIT_SECONDS, wait_for
+from ..reproduce.cluster import WAIT_SECONDS
 from ..reproduce.finding import SetupError
 from ..servers import Servers, format_storage, write_properties
 from .network import DISABLED, FORWARDING, Network, address
@@ -92,16 +92,15 @@ class Quorum(Servers):
         first, *others = map(self.election, self.setup.nodes)
         return first if first[1] in self.setup.nodes and all(other == first for other in others) else None
 
-    def calm_down(self) -> None:
-        """Waits until all nodes have followed one leader for as long as the fetch timeout."""
-
-        def is_calm() -> bool:
-            if (before := self.agreed()) is None:
-                return False
-            time.sleep(QUIET_SECONDS)
-            return self.agreed() == before
-
-        wait_for("the controllers to keep one leader", is_calm)
+    def calm_down(self) -> tuple[int, int]:
+        """Waits until all nodes have followed one leader for as long as the fetch timeout, and returns its epoch and id."""
+        deadline = time.monotonic() + WAIT_SECONDS
+        while time.monotonic() < deadline:
+            before = self.agreed()
+            time.sleep(QUIET_SECONDS if before else POLL_SECONDS)
+            if before and self.agreed() == before:
+                return before
+        raise SetupError(f"the controllers did not keep one leader for {QUIET_SECONDS} s within {WAIT_SECONDS} s")
 
     @contextmanager
     def paused(self, node: int) -> Iterator[None]:

@@ -20,8 +20,9 @@ from .questions import Question, failover
 from .quorum import Quorum, Setup
 from .syncs import synced_by_format
 
-WARM_UP_FAILOVERS, WARM_UP_WRITES, WARM_UP_LINKS = 6, 30, 20
+WARM_UP_ROUNDS, WARM_UP_WRITES, WARM_UP_LINKS = 6, 30, 20
 LINK_SAMPLES = 5
+ATTEMPTS = 3
 STAGGER_SECONDS = 2
 FETCH_CYCLE_SECONDS = 0.5
 
@@ -50,14 +51,13 @@ def processor_ticks() -> tuple[int, int]:
 
 
 def warm_up(quorum: Quorum) -> None:
-    for _ in range(WARM_UP_FAILOVERS if quorum.setup.voters > 1 else 1):
+    for _ in range(WARM_UP_ROUNDS):
         for _ in range(WARM_UP_WRITES):
             quorum.write(quorum.setup.nodes)
-        quorum.calm_down()
-        if (agreed := quorum.agreed()) and quorum.setup.voters > 1:
-            quorum.link_times_us(agreed[1], WARM_UP_LINKS)
-            failover(quorum, agreed[1])
-            quorum.calm_down()
+        _, leader = quorum.calm_down()
+        quorum.link_times_us(leader, WARM_UP_LINKS)
+        if quorum.setup.voters > 1:
+            failover(quorum, leader)
 
 
 class Trials:
@@ -73,17 +73,24 @@ class Trials:
             time.sleep(max(0, self.last_fault + STAGGER_SECONDS - time.monotonic()) + self.phases.random() * FETCH_CYCLE_SECONDS)
             self.last_fault = time.monotonic()
 
+    def prepare(self, quorum: Quorum, question: Question) -> tuple[int, int]:
+        """Returns the epoch and the leader at the moment for the fault."""
+        for _ in range(ATTEMPTS):
+            epoch, leader = quorum.calm_down()
+            self.link_times_us += quorum.link_times_us(leader, LINK_SAMPLES)
+            quorum.syncs.slow(question.sync_delay_ms)
+            time.sleep(1 if question.sync_delay_ms else 0)
+            self.await_turn()
+            if quorum.agreed() == (epoch, leader):
+                return epoch, leader
+            print(f"{question.name}: the leader changed before the fault", file=sys.stderr)
+            quorum.syncs.slow(0)
+        raise SetupError(f"{question.name}: the leader keeps changing without a fault. The machine is too busy.")
+
     def run(self, quorum: Quorum, question: Question) -> None:
         assert question.experiment
-        quorum.calm_down()
-        if agreed := quorum.agreed():
-            self.link_times_us += quorum.link_times_us(agreed[1], LINK_SAMPLES)
-        quorum.syncs.slow(question.sync_delay_ms)
-        time.sleep(1 if question.sync_delay_ms else 0)
-        self.await_turn()
-        if agreed is None or quorum.agreed() != agreed:
-            raise SetupError(f"{question.name}: the leader changed without a fault. The machine is too busy.")
-        (epoch, leader), (busy, ticks), began = agreed, processor_ticks(), time.time()
+        epoch, leader = self.prepare(quorum, question)
+        (busy, ticks), began = processor_ticks(), time.time()
         new_epoch, write_ms = question.experiment(quorum, leader)
         quorum.syncs.slow(0)
         busy_after, ticks_after = processor_ticks()
