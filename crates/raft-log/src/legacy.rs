@@ -13,7 +13,7 @@ use records::metadata::VersionedRecord;
 use crate::batch::{
     Batch, BatchBuilder, Checksum, MAX_BATCH_SIZE_BYTES, RecordRules, read_batches_with,
 };
-use crate::file::remove_if_exists;
+use crate::file::{Step, remove_if_exists};
 use crate::{Corrupt, Damage};
 
 /// Name of the file in a log directory.
@@ -132,11 +132,29 @@ fn control_batch(record: &ControlRecord, offset: i64, now_ms: i64) -> Result<Bat
 
 /// Writes the file like Kafka: to a `.tmp` file that is then renamed, without a sync.
 pub fn write(disk: &mut dyn Disk, dir: &str, content: &Bytes) -> Result<(), DiskError> {
+    write_with_optional_sync(disk, dir, content, Step::Omitted)
+}
+
+/// Like [`write()`], but can sync the content before the rename, which no release of Kafka does.
+#[doc(hidden)]
+pub fn write_with_optional_sync(
+    disk: &mut dyn Disk,
+    dir: &str,
+    content: &Bytes,
+    sync: Step,
+) -> Result<(), DiskError> {
     let target = path::join(dir, FILE_NAME);
     let temporary = format!("{target}.tmp");
-    remove_if_exists(disk, &temporary)?;
+    // `create` empties an old file anyway. The sync takes the place of the removal, so that a fault which counts disk operations hits
+    // the same later one in both variants.
+    if sync == Step::Omitted {
+        remove_if_exists(disk, &temporary)?;
+    }
     disk.create(&temporary)?;
     disk.append(&temporary, content)?;
+    if sync == Step::PERFORMED {
+        disk.sync(&temporary)?;
+    }
     match disk.rename(&temporary, &target) {
         Err(error @ DiskError::Failed { .. }) => {
             remove_if_exists(disk, &temporary)?;

@@ -1,4 +1,4 @@
-//! Bugs with a JIRA ticket, except for those in `early_bugs`. Most affect a simulated release; a few were fixed earlier.
+//! Bugs with a JIRA ticket or another published report, except for those in `early_bugs`. Most affect a simulated release; a few were fixed earlier.
 
 use crate::bootstrap::LegacyFileLevel;
 use crate::bug_declaration::known_bugs;
@@ -228,5 +228,15 @@ known_bugs! {
         sets: safeguards.last_append_has_records = Safeguard::Missing,
         affects: &Release::ALL,
         source: "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java; docs/findings/ten-thousand-records.md",
+    }
+    /// The storage tool does not sync bootstrap.checkpoint. A power loss before the kernel writes the file back can leave it empty, and the
+    /// node then exits at every start, even if its log has all metadata.
+    UNSYNCED_BOOTSTRAP = "UNSYNCED-BOOTSTRAP" {
+        harm: Medium "After a power loss soon after `kafka-storage.sh format`, the node does not start.",
+        sets: safeguards.legacy_file_synced = Safeguard::Missing,
+        affects: between(Release::V3_7_2, Release::V4_3_2),
+        source: "4.3:metadata/src/main/java/org/apache/kafka/metadata/bootstrap/BootstrapDirectory.java (writeBinaryFile); the \
+            determinismo project reports it for 3.8.0: https://github.com/pfeodrippe/determinismo, examples/kafka",
+        workaround: "Run `sync` after `kafka-storage.sh format`. To repair a node, copy bootstrap.checkpoint from another one.",
     }
 }

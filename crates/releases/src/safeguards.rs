@@ -157,6 +157,9 @@ rules! {
         /// Does `kafka-storage format` write the SCRAM credentials?
         scram_is_written: Safeguard = Present;
             "core/src/main/scala/kafka/tools/StorageTool.scala";
+        /// If `kafka-storage format` writes `bootstrap.checkpoint`, does it sync that file?
+        legacy_file_synced: Safeguard = Present;
+            "4.3:metadata/src/main/java/org/apache/kafka/metadata/bootstrap/BootstrapDirectory.java";
         /// Does `kafka-storage format` honour `--feature`?
         features_are_written: Safeguard = Present;
             "core/src/main/scala/kafka/tools/StorageTool.scala";

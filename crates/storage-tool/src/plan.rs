@@ -72,6 +72,7 @@ pub struct FormatPlan {
     pub(crate) kraft_version: i16,
     pub(crate) voters: Option<VotersRecord>,
     pub(crate) bootstrap_file: BootstrapFile,
+    pub(crate) legacy_file_sync: Safeguard,
     pub(crate) is_controller: bool,
 }
 
@@ -191,6 +192,7 @@ pub fn plan(
         kraft_version: levels.get(KRAFT_VERSION).copied().unwrap_or(0),
         voters: voters.map(|voters| build_voters_record(rules, &voters, listener_name)),
         bootstrap_file: rules.storage.bootstrap_file,
+        legacy_file_sync: rules.safeguards.legacy_file_synced,
         is_controller,
     })
 }

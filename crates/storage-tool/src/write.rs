@@ -5,10 +5,11 @@ use disk::{Disk, DiskError, path};
 use raft_log::checkpoint::{
     BOOTSTRAP_SNAPSHOT_ID, CheckpointWriter, KRaftRecords, RawSnapshotWriter,
 };
-use raft_log::file::TempFileCleanup;
+use raft_log::file::{Step, TempFileCleanup};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::{file, legacy};
 use records::control::KRaftVersionRecord;
+use releases::Safeguard;
 use releases::storage::BootstrapFile;
 
 use crate::ValueSource;
@@ -45,7 +46,11 @@ impl FormatPlan {
         if self.writes_legacy_file() {
             let content = legacy::to_bytes(&self.bootstrap_records, || values.now_ms())
                 .expect(PLAN_INVARIANT);
-            legacy::write(disk, dir, &content)?;
+            let sync = match self.legacy_file_sync {
+                Safeguard::Present => Step::PERFORMED,
+                Safeguard::Missing => Step::Omitted,
+            };
+            legacy::write_with_optional_sync(disk, dir, &content, sync)?;
         }
         if self.writes_zero_checkpoint(directory) {
             self.write_zero_checkpoint(dir, disk, values)?;

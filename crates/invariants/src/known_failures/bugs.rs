@@ -97,6 +97,9 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_16144).symptoms(&[&[LeaderDeposed]]),
     bug(Bug::KAFKA_16530).symptoms(&[&[NoMajority], LOST_RECORDS]),
     bug(Bug::KAFKA_16541).exits(&[Exit::DamagedFile]),
+    // Other bugs end in the same exit, and the additional sync of the fix could hide them by changing the schedule.
+    bug(Bug::UNSYNCED_BOOTSTRAP).exits(&[Exit::NoMetadataVersion]).needs(&[EmptyLegacyFile])
+        .signatures(&[PrefixIf("EXIT-1/process-exits/BootstrapMetadata.fromRecords", EmptyLegacyFile)]),
     bug(Bug::KAFKA_16842).exits(&[Exit::Configuration]),
     bug(Bug::KAFKA_18281).exits(&[Exit::Configuration]),
     bug(Bug::KAFKA_17608).symptoms(&[MISSING_VERSION, &[WrongResponse]]).exits(&[Exit::Controller]),

@@ -67,6 +67,8 @@ pub enum Precondition {
     PartialDownload,
     /// A committed record both elects a leader and ends the recovery of its partition.
     ElectionEndsRecovery,
+    /// A process has refused to start while its `bootstrap.checkpoint` had no records.
+    EmptyLegacyFile,
 
     // The remaining ones are mechanisms: each is observed on the node that fails, for that failure.
     /// The process has exited while it had to replay a record with a metadata.version that is too old for it.

@@ -49,6 +49,7 @@ pub(super) const FIXES: &[HistoryEntry] = &[
     change("safeguards.deleted_topic_leaves_delta", V4_2_0, "Present", Some("92fe00e184"), Bug::KAFKA_19497.id).fixes(Bug::KAFKA_19497),
     change("safeguards.large_deletion_is_refused", V3_9_2, "Present", Some("3460ded386"), Bug::KAFKA_19411.id).fixes(Bug::KAFKA_19411),
     change("safeguards.leader_epochs_synced", V3_8_1, "Present", Some("3835515fea"), Bug::KAFKA_16541.id).fixes(Bug::KAFKA_16541),
+    change("safeguards.legacy_file_synced", V4_4_0, "Present", Some("78a66fa9db"), "KIP-1170").fixes(Bug::UNSYNCED_BOOTSTRAP),
     change("safeguards.new_partitions_are_limited", V4_3_2, "Present", None, Bug::KAFKA_19673.id).fixes(Bug::KAFKA_19673),
     change("safeguards.new_topics_are_limited", V3_9_1, "Present", Some("18b8b992f9"), Bug::KAFKA_17870.id).fixes(Bug::KAFKA_17870),
     change("safeguards.offsets_come_from_raft", V3_9_0, "Present", Some("0f7cd4dcde"), Bug::KAFKA_17304.id).fixes(Bug::KAFKA_17304),
