@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use determinism::Time;
 use records::NodeId;
+use records::control::VotersRecord;
 use records::metadata::VersionedRecord;
 
 use super::breach::Breach;
@@ -355,6 +356,13 @@ impl Invariants {
             node,
             records.map(|records| InitialSnapshot { end, records }),
         );
+    }
+
+    /// Passes the voter set in the latest snapshot that a new process finds, which ends at offset `end`.
+    #[doc(hidden)]
+    pub fn set_initial_voters(&mut self, node: NodeId, end: i64, voters: Option<&VotersRecord>) {
+        let checker = &mut self.checkers.one_voter_change.checker;
+        checker.on_snapshot(node, end, voters);
     }
 
     /// Whether any invariant checks [`Observed::CheckpointContent`] at all. [`Self::needs_records_of_checkpoint`] decides per snapshot.

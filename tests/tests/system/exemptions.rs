@@ -46,6 +46,12 @@ fn a_search_counts_its_exemptions_apart_from_its_other_skips() {
 }
 
 #[test]
+fn a_voter_change_after_a_snapshot_needs_no_exemption() {
+    let checks = checks_of("tests/regressions/exemptions/unknown-voters.scenario");
+    assert_eq!(checks["Q-1"]["result"], "passed", "{}", checks["Q-1"]);
+}
+
+#[test]
 fn a_calm_run_needs_no_exemption() {
     let judgement = kraftsim::judge("version 3\ncontrollers 1\nformat all\nstart all\nrun 2s\n");
     assert_eq!(judgement.unwrap().checks().skipped().next(), None);

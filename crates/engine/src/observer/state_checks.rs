@@ -147,9 +147,13 @@ impl MachineObserver<'_> {
         self.check_log_start(state, node);
     }
 
-    /// Passes on the snapshot of a new process, if it has records that were committed before the run.
+    /// Passes on the voters in the snapshot of a new process, and its records if they were committed before the run.
     fn report_initial_snapshot(&mut self, latest: Option<OffsetAndEpoch>) {
         let invariants = &mut self.results.invariants;
+        if let Some(id) = latest {
+            let voters = activation::snapshot_voters(self.machine, id);
+            invariants.set_initial_voters(self.id, id.offset, voters.as_ref());
+        }
         if let Some(id) = latest.filter(|id| id.offset > invariants.logs().committed_end()) {
             let file = activation::snapshot_file(self.machine, id);
             let decode = || activation::data_records(&file).collect();

@@ -73,7 +73,7 @@ impl CheckpointVoters {
     }
 }
 
-fn members(record: &VotersRecord) -> Members {
+pub(super) fn members(record: &VotersRecord) -> Members {
     let voters = record.voters.iter();
     let mut members: Members = voters
         .map(|voter| (voter.voter_id, voter.voter_directory_id))
