@@ -2,6 +2,7 @@
 
 mod clusters;
 mod explore;
+mod refusals;
 mod scenarios;
 mod searches;
 mod tools;

@@ -106,7 +106,7 @@ fn each_help_fits_a_pipe_and_a_narrow_terminal() {
 }
 
 /// The output of `explain`; `None` if it does not know the query.
-fn explained(arguments: &[&str]) -> Option<String> {
+pub(super) fn explained(arguments: &[&str]) -> Option<String> {
     let (mut out, mut err) = (Vec::new(), Vec::new());
     let line = ["kraftsim", "explain"].iter().chain(arguments).copied();
     let exit = kraftsim::run(line, &mut Console::new(&mut out, &mut err, Style::Plain));
@@ -210,6 +210,8 @@ fn explain_knows_the_message_of_each_typed_refusal() {
         ("protocol/src/controller.rs", "RequestError"),
         ("quorum-controller/src/replica_placer.rs", "PlacementError"),
         ("quorum-controller/src/bootstrap.rs", "BootstrapError"),
+        ("quorum-controller/src/activation.rs", "ActivationError"),
+        ("config/src/server/error.rs", "ConfigError"),
         ("listener/src/raft_client.rs", "UpgradeError"),
         ("node/src/directories.rs", "DirectoryRefusal"),
     ] {
@@ -218,8 +220,14 @@ fn explain_knows_the_message_of_each_typed_refusal() {
         let variants = rest.split("\n}").next().unwrap().split("#[error(").skip(1);
         let formats = variants
             .filter_map(|variant| variant.trim_start().strip_prefix('"')?.split('"').next());
-        // These two have no words of their own.
-        for format in formats.filter(|format| !["{}", "unexpected: {0}"].contains(format)) {
+        // These have too few words of their own.
+        let frames = [
+            "{}",
+            "unexpected: {0}",
+            "{problem}: {remedy}",
+            "{key} contains `{found}`: {expected}",
+        ];
+        for format in formats.filter(|format| !frames.contains(format)) {
             let words = format.split_whitespace().filter(|word| *word != "\\");
             let message = words.collect::<Vec<_>>().join(" ");
             unknown.extend(explained(&["--", &message]).is_none().then_some(message));
