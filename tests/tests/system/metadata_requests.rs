@@ -18,6 +18,8 @@ const SETUP: &str = "controllers 1\nstrict\nformat all\nstart all\nregister-brok
     register-broker 13\nbroker-heartbeat 11\nbroker-heartbeat 12\nbroker-heartbeat 13\n";
 
 type RuleChange = fn(&mut Rules);
+/// A violated invariant, with its symptom.
+type Found = (&'static str, Symptom);
 
 /// Runs `SETUP` and then `commands`, one per simulated second, with the release rules modified by `change`.
 fn run(commands: &str, change: RuleChange) -> Run {
@@ -38,7 +40,7 @@ fn run(commands: &str, change: RuleChange) -> Run {
     run
 }
 
-fn symptoms(run: &Run) -> Vec<(&'static str, Symptom)> {
+fn symptoms(run: &Run) -> Vec<Found> {
     let violations = run.observer().invariants().results().violations();
     violations
         .iter()
@@ -48,16 +50,19 @@ fn symptoms(run: &Run) -> Vec<(&'static str, Symptom)> {
 
 #[test]
 fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
-    let cases: [(&str, RuleChange, Symptom); 4] = [
+    let cases: [(&str, RuleChange, &[Found]); 4] = [
         (
             "create-topic a on 11 12\nbroker-heartbeat 12 fence\nreassign a 0 to 12 11 13\nalter-partition a 0 isr 11 13",
             |rules| rules.replication.reassignment_end = ReassignmentEnd::AllInSync,
-            Symptom::OtherEffect,
+            &[("LIN-3", Symptom::OtherEffect)],
         ),
         (
             "create-topic a on 11\nbroker-heartbeat 13 cordon 1\nreassign a 0 to 13",
             |rules| rules.replication.cordoned_assignment = CordonedAssignment::Accepted,
-            Symptom::OtherResponse,
+            &[
+                ("LIN-3", Symptom::OtherResponse),
+                ("DIR-2", Symptom::PlacedOnCordonedBroker),
+            ],
         ),
         (
             "create-topic a on 12 11 config min.insync.replicas 2\nbroker-heartbeat 11 fence\nassign-directory a 0 broker 12 directory 2",
@@ -65,17 +70,17 @@ fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
                 rules.replication.eligible_leaders_at_assignment =
                     EligibleLeadersAtAssignment::Cleared;
             },
-            Symptom::OtherEffect,
+            &[("LIN-3", Symptom::OtherEffect)],
         ),
         (
             "create-topic a on 11\nbroker-heartbeat 11 fence\nregister-broker 12 amend\nreassign a 0 to 11 12\nunregister-broker 11",
             |rules| {
                 rules.replication.eligible_leaders = releases::replication::EligibleLeaders::Never;
             },
-            Symptom::OtherEffect,
+            &[("LIN-3", Symptom::OtherEffect)],
         ),
     ];
-    for (commands, change, symptom) in cases {
+    for (commands, change, expected) in cases {
         let baseline = run(commands, |_| ());
         assert_eq!(symptoms(&baseline), [], "{commands}");
         assert_eq!(
@@ -83,9 +88,7 @@ fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
             6 + commands.lines().count() as u64, // `SETUP` sends six requests.
             "{commands}"
         );
-        // A promise may be violated too.
-        let found = symptoms(&run(commands, change));
-        assert!(found.contains(&("LIN-3", symptom)), "{commands}: {found:?}");
+        assert_eq!(symptoms(&run(commands, change)), expected, "{commands}");
     }
 }
 

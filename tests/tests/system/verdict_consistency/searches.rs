@@ -232,7 +232,10 @@ fn a_known_bug_has_one_result_whatever_is_accepted() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_search_goes_on_past_an_accepted_bug() {
-    for (lines, options) in [("", ""), ("run until stable\n", "--from-line 4")] {
+    for (lines, options, id) in [
+        ("", "", "BOOT-1"),
+        ("run until stable\n", "--from-line 4", "LOG-1"),
+    ] {
         let text = format!("{LOSES_USER}{lines}");
         let (status, report) = exhaust(&text, &format!("--accept all {options}"));
         assert_eq!(
@@ -251,10 +254,7 @@ fn a_search_goes_on_past_an_accepted_bug() {
         let options = format!("--accept {BUG} --crashes 0 --power-losses 1 {options}");
         let (status, report) = exhaust(&text, &options);
         assert_eq!((status, &report["verdict"]), (1, &json!("failed")));
-        assert!(
-            report["counterexample"]["violation"]["id"].is_string(),
-            "{report}"
-        );
+        assert_eq!(report["counterexample"]["violation"]["id"], id, "{report}");
     }
 }
 
