@@ -9,7 +9,7 @@ use scenario::Spanned;
 use scenario::action::{ClientAction, NodeSelector};
 use scenario::condition::{Condition, Fact};
 
-use super::own_change::{EarlierAttempt, Subject};
+use super::own_change::EarlierAttempt;
 use super::pacing::{RetryLimit, RetryOn};
 use super::{Host, Operator, Purpose};
 use crate::observer::ResponseCode;
@@ -147,7 +147,7 @@ impl<H: Host> Operator<'_, H> {
     ) -> Result<Option<Outcome>, H::Error> {
         // A retry must mean the same node and directory, although roles and the voter set change.
         let repeated = self.host.run().pin_request(request);
-        let subject = Subject::of(&repeated).map(|subject| subject.before_attempt(self.host.run()));
+        let this_attempt = EarlierAttempt::begin(&repeated, self.host.run());
         self.host
             .perform(std::mem::replace(request, repeated).into())?;
         if !self.host.run_mut().await_last_request() {
@@ -156,10 +156,10 @@ impl<H: Host> Operator<'_, H> {
         if !self.await_response(deadline)? {
             self.host.run_mut().abandon_awaited_request();
         }
-        let run = self.host.run();
+        let run = self.host.run_mut();
         let code = run.awaited_response().unwrap_or(ResponseCode::DISCONNECTED);
         if RETRIABLE.contains(&code.name) {
-            *earlier = earlier.take().or(subject);
+            earlier.get_or_insert(this_attempt);
             return Ok(None);
         }
         Ok(match earlier {

@@ -1,7 +1,7 @@
 //! Decides whether a retry was refused only because an earlier attempt of the same request had taken effect.
 //!
 //! The error code alone cannot tell: the topic may have existed all along. So the state before the first attempt is compared too. If another
-//! request may have made the change, the refusal stands.
+//! request may have made the change, the refusal stands. Each item of a request is judged by itself.
 
 use image::MetadataImage;
 use node::NodeView;
@@ -10,11 +10,11 @@ use records::NodeId;
 use scenario::action::{ClientAction, MetadataRequest, NodeSelector};
 
 use crate::observer::ResponseCode;
-use crate::run::{Outcome, Run};
+use crate::run::{ItemKey, Outcome, Run};
 
-/// What a request changes, if it cannot be repeated without an error.
+/// What an item of a request changes, if it cannot be repeated without an error.
 #[derive(Clone, Debug)]
-pub(super) struct Subject {
+struct Subject {
     part: Part,
     /// The errors with which Kafka refuses the repetition.
     errors: &'static [&'static str],
@@ -31,16 +31,17 @@ enum Part {
     Credential(String, i8),
 }
 
-/// An attempt whose result is unknown, with the state of its subject before it.
+/// An attempt whose result is unknown.
 #[derive(Clone, Debug)]
 pub(super) struct EarlierAttempt {
-    subject: Subject,
-    before: Option<i64>,
+    /// Each subject, with its state before the attempt.
+    subjects: Vec<(Subject, Option<i64>)>,
+    has_several_items: bool,
 }
 
 impl Subject {
     /// `None` if the request changes nothing, or has the same result when it is repeated.
-    pub(super) fn of(request: &ClientAction) -> Option<Self> {
+    fn of(request: &ClientAction) -> Option<Self> {
         use MetadataRequest as Metadata;
         let id = |selector| match selector {
             NodeSelector::Number(id) => Some(id),
@@ -105,16 +106,37 @@ impl Subject {
         Some(Subject { part, errors })
     }
 
-    pub(super) fn before_attempt(self, run: &Run) -> EarlierAttempt {
-        let leader = run.leading_process();
-        EarlierAttempt {
-            before: leader.and_then(|node| self.part.state(node, node.newest_image())),
-            subject: self,
+    /// Whether the subject was changed from `before` by an earlier attempt, and is refused for that reason. `None` if the change may
+    /// be there, but is not committed yet.
+    fn is_own_change(&self, before: Option<i64>, run: &Run, code: ResponseCode) -> Option<bool> {
+        let mut rivals = run
+            .rival_requests()
+            .flat_map(ClientAction::items)
+            .filter_map(Subject::of);
+        if !self.errors.contains(&code.name) || rivals.any(|rival| rival.part == self.part) {
+            return Some(false);
         }
+        let node = run.active_process().filter(|node| node.has_loaded())?;
+        let [newest, committed] =
+            [node.newest_image(), node.image()].map(|image| self.part.state(node, image));
+        (newest == committed).then_some(committed != before)
     }
 }
 
 impl Part {
+    fn has_key(&self, key: &ItemKey, run: &Run) -> bool {
+        match (self, key) {
+            (Part::Topic(name), ItemKey::Topic(other))
+            | (Part::Credential(name, _), ItemKey::User(other)) => name == other,
+            (Part::Topic(name), ItemKey::TopicId(id)) => run.unknown_topic_id(name) == *id,
+            (
+                Part::Leader(topic, index) | Part::Reassignment(topic, index),
+                ItemKey::Partition(other, other_index),
+            ) => (topic, index) == (other, other_index),
+            _ => false,
+        }
+    }
+
     /// A number that the request changes; `None` if the part does not exist.
     fn state(&self, node: NodeView<'_>, image: &MetadataImage) -> Option<i64> {
         let partition = |topic, index: &i32| image.topics().by_name(topic)?.partition(*index);
@@ -134,23 +156,46 @@ impl Part {
 }
 
 impl EarlierAttempt {
-    /// The outcome of the request, if a retry got this code. `None` if the earlier change may be there, but is not committed yet.
-    pub(super) fn outcome_of_retry(&self, run: &Run, code: ResponseCode) -> Option<Outcome> {
-        let Subject { part, errors } = &self.subject;
-        let mut rivals = run
-            .rival_requests()
-            .flat_map(ClientAction::items)
-            .filter_map(Subject::of);
-        if !errors.contains(&code.name) || rivals.any(|rival| rival.part == *part) {
-            return Some(Outcome::Response(code));
+    /// Notes the state before `request` is sent.
+    pub(super) fn begin(request: &ClientAction, run: &Run) -> Self {
+        let leader = run.leading_process();
+        let subjects = request.items().iter().filter_map(Subject::of);
+        let subjects = subjects.map(|subject| {
+            let before = leader.and_then(|node| subject.part.state(node, node.newest_image()));
+            (subject, before)
+        });
+        EarlierAttempt {
+            subjects: subjects.collect(),
+            has_several_items: request.items().len() > 1,
         }
-        let node = run.active_process().filter(|node| node.has_loaded())?;
-        let [newest, committed] =
-            [node.newest_image(), node.image()].map(|image| part.state(node, image));
-        (newest == committed).then_some(if committed == self.before {
-            Outcome::Response(code)
-        } else {
-            Outcome::AlreadyDone
+    }
+
+    /// The outcome of the request, if a retry got this code. `None` if an earlier change may be there, but is not committed yet.
+    pub(super) fn outcome_of_retry(&self, run: &mut Run, code: ResponseCode) -> Option<Outcome> {
+        if self.has_several_items && !run.refused_items.is_empty() {
+            return self.outcome_of_items(run);
+        }
+        Some(match &self.subjects[..] {
+            [(subject, before)]
+                if !self.has_several_items && subject.is_own_change(*before, run, code)? =>
+            {
+                Outcome::AlreadyDone
+            }
+            _ => Outcome::Response(code),
         })
+    }
+
+    /// The first refusal that no earlier attempt explains is the outcome.
+    fn outcome_of_items(&self, run: &mut Run) -> Option<Outcome> {
+        while let Some(item) = run.refused_items.first() {
+            let mut subjects = self.subjects.iter();
+            match subjects.find(|(subject, _)| subject.part.has_key(&item.key, run)) {
+                Some((subject, before)) if subject.is_own_change(*before, run, item.code())? => {
+                    run.refused_items.remove(0);
+                }
+                _ => return Some(Outcome::Response(item.code())),
+            }
+        }
+        Some(Outcome::AlreadyDone)
     }
 }

@@ -3,16 +3,17 @@
 use raft::message::Errors;
 use scenario::action::{ClientAction, NodeSelector};
 use scenario::{Span, Spanned};
+use world::AdminResponse;
 
-use super::Run;
 use super::effects::{AMBIGUOUS_ERRORS, Effect, Expectation, Refusal};
 use super::responses::{LastRequest, describe, response_code};
+use super::{RefusedItem, Run};
 use crate::observer::ResponseCode;
 
 /// The result of a request, after all its attempts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// The last response has this code, which can be `NONE`.
+    /// The last response has this code, which can be `NONE`. Items that an earlier attempt has carried out do not count.
     Response(ResponseCode),
     /// The goal of the request holds. If a retry was refused, then only because an earlier attempt had made the change.
     AlreadyDone,
@@ -70,6 +71,12 @@ impl Run {
         }
     }
 
+    pub(super) fn record_refused_items(&mut self, number: u32, response: &AdminResponse) {
+        if self.awaited_request.and_then(|request| request.number) == Some(number) {
+            self.refused_items = RefusedItem::all_of(response);
+        }
+    }
+
     pub(crate) fn awaited_response(&self) -> Option<ResponseCode> {
         self.awaited_request?.code
     }
@@ -89,6 +96,7 @@ impl Run {
         span: &Span,
     ) {
         let last_attempt = self.awaited_request.take();
+        let refused_item = std::mem::take(&mut self.refused_items).into_iter().next();
         let number = last_attempt.and_then(|attempt| attempt.number);
         self.rival_requests
             .retain(|_, (_, is_granted)| !*is_granted);
@@ -114,8 +122,9 @@ impl Run {
             // Kafka's message can quote a value, which may be a secret.
             let has_secret = self.spec.echo(request) != request.to_string();
             let response = self.responses().last().map(|(_, response)| response);
-            let response = response.filter(|last| !has_secret && response_code(last) == code);
-            if let Some(text) = response.map(describe) {
+            let response = response.filter(|last| response_code(last) == code);
+            let text = refused_item.map(|item| format!("{}: {}", code.name, item.error));
+            if let Some(text) = text.or(response.map(describe)).filter(|_| !has_secret) {
                 self.effects.explain_refusal(code, &text);
             }
         } else {

@@ -65,6 +65,8 @@ pub struct Run {
     pub(super) last_request: Option<LastRequest>,
     /// The latest attempt of the admin client, while it works on a request.
     pub(super) awaited_request: Option<LastRequest>,
+    /// The items that the response to that attempt refuses. The admin client removes those that an earlier attempt has carried out.
+    pub(crate) refused_items: Vec<super::RefusedItem>,
     /// The requests of a scenario that may still change the metadata without the admin client's knowledge, by number. The flag is set
     /// once one has been granted.
     pub(super) rival_requests: BTreeMap<u32, (ClientAction, bool)>,
@@ -137,6 +139,7 @@ impl Run {
             open_requests: BTreeMap::new(),
             last_request: None,
             awaited_request: None,
+            refused_items: Vec::new(),
             rival_requests: BTreeMap::new(),
             last_fault_at: Time::ZERO,
             responses: Vec::new(),
@@ -314,6 +317,7 @@ impl Run {
                 self.report_completion(number, Some((node, &command)), &response);
                 self.report_response(number, node, &response);
                 self.record_response_code(number, response_code(&response));
+                self.record_refused_items(number, &response);
                 let outcome = (describe(&response), response_code(&response));
                 self.observer.record_response(
                     self.world.now(),

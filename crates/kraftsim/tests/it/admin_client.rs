@@ -313,3 +313,94 @@ fn a_dry_run_is_no_rival() {
         assert!(!passes(&play(&format!("{start}refused admin {request}"))));
     }
 }
+
+/// Three controllers and the topics `a` and `b`. The leader crashes once `effect` is committed, before it responds.
+fn with_lost_response(preparation: &str, effect: &str) -> String {
+    format!(
+        "{STATIC}admin create-topic a on 11 12 and create-topic b on 11 12\n{preparation}run until stable\nwhen {effect} crash leader\n"
+    )
+}
+
+#[test]
+fn a_retry_accepts_its_own_change_of_each_item() {
+    let users = "admin set-credential u SCRAM-SHA-256 and set-credential v SCRAM-SHA-256\n";
+    for (preparation, request, effect, error) in [
+        (
+            "",
+            "create-topic c and create-topic d",
+            "topic c",
+            "TOPIC_ALREADY_EXISTS",
+        ),
+        (
+            "",
+            "delete-topic a and delete-topic b",
+            "no topic a",
+            "UNKNOWN_TOPIC_OR_PARTITION",
+        ),
+        (
+            "",
+            "delete-topic a by-id and delete-topic b by-id",
+            "no topic a",
+            "UNKNOWN_TOPIC_ID",
+        ),
+        (
+            "",
+            "create-partitions a 2 and create-partitions b 3",
+            "topic a partitions 2",
+            "INVALID_PARTITIONS",
+        ),
+        (
+            users,
+            "set-credential w SCRAM-SHA-256 and delete-credential u SCRAM-SHA-256",
+            "scram-user w",
+            "RESOURCE_NOT_FOUND",
+        ),
+    ] {
+        let start = with_lost_response(preparation, effect);
+        let codes = responses(&format!("{start}admin {request}\nexpect response NONE"));
+        assert!(
+            codes.ends_with(&["NETWORK_EXCEPTION", error]),
+            "{request}: {codes:?}"
+        );
+    }
+}
+
+#[test]
+fn an_own_change_does_not_excuse_the_refusal_of_another_item() {
+    let start = with_lost_response("", "topic c");
+    for (request, error) in [
+        ("create-topic c and create-topic a", "TOPIC_ALREADY_EXISTS"),
+        ("create-topic a and create-topic c", "TOPIC_ALREADY_EXISTS"),
+        (
+            "create-topic c and create-topic d partitions 1 replication-factor 9",
+            "INVALID_REPLICATION_FACTOR",
+        ),
+    ] {
+        let codes = responses(&format!(
+            "{start}refused admin {request}\nexpect response {error}"
+        ));
+        assert!(
+            codes.ends_with(&["NETWORK_EXCEPTION", "TOPIC_ALREADY_EXISTS"]),
+            "{request}: {codes:?}"
+        );
+    }
+    // The message must name the topic that is to blame.
+    let outcome = play(&format!("{start}admin create-topic c and create-topic a"));
+    assert!(
+        outcome.failures[0].message.contains("there is a topic a"),
+        "{:?}",
+        outcome.failures
+    );
+}
+
+#[test]
+fn an_item_that_another_client_has_made_stays_refused() {
+    let start = with_lost_response("", "topic c");
+    let codes = responses(&format!(
+        "{start}try create-topic d\nrefused admin create-topic c and create-topic d\nexpect response TOPIC_ALREADY_EXISTS"
+    ));
+    assert!(
+        codes.ends_with(&["NETWORK_EXCEPTION", "TOPIC_ALREADY_EXISTS"]),
+        "{codes:?}"
+    );
+}

@@ -79,7 +79,7 @@ fn findings(search: &SearchSummary, reproducer: &Reproducer<'_>) -> Findings {
     paths.sort_by_key(|(faults, ..)| faults.len());
     let mut findings = Findings::default();
     for (faults, commands, script, judgement, count) in paths {
-        let found = Finding::all_of(judgement, (reproducer.source, reproducer.scenario));
+        let found = Finding::all_of(judgement, reproducer.source);
         findings.add(found, count, || Trigger {
             faults: faults.iter().map(describe_fault).collect(),
             diagnosis: Vec::new(),

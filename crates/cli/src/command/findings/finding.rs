@@ -5,8 +5,6 @@ use std::cmp::Reverse;
 use engine::judge::{Judgement, Status};
 use files::scenarios::ScenarioText;
 use releases::Severity;
-use scenario::Scenario;
-use scenario::action::{ClientAction, MetadataRequest};
 use search::Failure;
 use summary::{Block, Summary, Tone};
 
@@ -16,13 +14,13 @@ use crate::problems::{Problem, impact, sentence};
 pub(crate) enum Finding {
     /// A violation or an exit. If no known bug explains it, its [`Failure`] tells it from others of the same invariant.
     Violation(Problem, Option<Failure>),
-    /// A command that fails, or that cannot be executed. The headline identifies it. The block is advice that its kind alone suggests.
+    /// A command that fails, or that cannot be executed. The headline identifies it. The block names an accepted bug that may be its cause.
     Line(Summary, Option<Block>),
 }
 
 impl Finding {
     /// The problems of a run. A failed line is listed only if no violation fails the run.
-    pub(crate) fn all_of(judgement: &Judgement, input: (&ScenarioText, &Scenario)) -> Vec<Finding> {
+    pub(crate) fn all_of(judgement: &Judgement, source: &ScenarioText) -> Vec<Finding> {
         let bugs = judgement.known_bugs();
         let accepted = bugs.iter().filter(|(_, how)| how.is_accepted());
         let accepted = join(accepted.map(|(name, _)| name), ", ");
@@ -42,7 +40,7 @@ impl Finding {
         }
         if first.is_none() {
             let line = judgement.failed_lines().next();
-            findings.extend(line.map(|line| Finding::line(line, input, origin)));
+            findings.extend(line.map(|line| Finding::line(line, source, origin)));
             for entry in judgement.with_status(Status::Warning) {
                 let mut exit = Problem::of(entry, true);
                 let advice = "Begin the scenario with `version 3`; older versions only warn.";
@@ -57,30 +55,16 @@ impl Finding {
     }
 
     /// `origin` replaces the advice.
-    fn line(
-        problem: &scenario::Problem,
-        (source, scenario): (&ScenarioText, &Scenario),
-        origin: Option<Block>,
-    ) -> Finding {
+    fn line(problem: &scenario::Problem, source: &ScenarioText, origin: Option<Block>) -> Finding {
         let problem = problem.clone().without_secrets(&source.text);
         let Some(number) = problem.clone().with_line(&source.text).line else {
             return Finding::unplaced("a command that the search has added", &problem.message);
         };
-        let is_compound = scenario.all_statements().iter().any(|statement| {
-            let request = statement.command.value.client_action();
-            statement.command.span.contains(&problem.span.start)
-                && matches!(
-                    request,
-                    Some(ClientAction::Metadata(MetadataRequest::Compound(_)))
-                )
-        });
-        let compound = "Give each item its own line. After a fault, this can be a false alarm: a retry is refused for the items that took effect.";
-        let advice = origin.or(is_compound.then(|| Block::step("next", compound)));
         let text = source.masked_text();
         let text = text.lines().nth(number - 1).unwrap_or_default().trim();
         let summary = Summary::new(Tone::Bad, format!("line {number} fails"), text)
             .with(Block::step("seen", sentence(&problem.message)));
-        Finding::Line(summary, advice)
+        Finding::Line(summary, origin)
     }
 
     /// A failure of a command whose line is not known.

@@ -176,7 +176,7 @@ impl<'a> Results<'a> {
                 results.flags()
             ),
         };
-        let own = Finding::all_of(&sweep.judgement, (source, scenario));
+        let own = Finding::all_of(&sweep.judgement, source);
         results.findings.add(own, 0, || trigger.clone());
         let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
         let progress = progress_bar(points.len() as u64, template);
@@ -210,7 +210,7 @@ impl<'a> Results<'a> {
         let (mut result, mut known_bugs, mut violation) =
             (RunResult::Failed, KnownBugsHit::default(), None);
         let found = match &trial.outcome {
-            Some(outcome) => Finding::all_of(&outcome.judgement, (self.source, self.scenario)),
+            Some(outcome) => Finding::all_of(&outcome.judgement, self.source),
             None => vec![Finding::unplaced(
                 "a command cannot be executed",
                 &trial.run.text,

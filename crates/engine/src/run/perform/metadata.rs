@@ -45,6 +45,11 @@ fn topic_id(image: &MetadataImage, name: &str) -> Uuid {
 }
 
 impl Run {
+    /// The id by which a request names a topic that does not exist.
+    pub(crate) fn unknown_topic_id(&self, name: &str) -> Uuid {
+        self.seeded_id(&format!("unknown topic {name}"))
+    }
+
     pub(super) fn metadata_request(
         &self,
         leader: NodeId,
@@ -77,7 +82,7 @@ impl Run {
             }
             MetadataRequest::DeleteTopicById(ref name) => {
                 let known = Some(topic_id(image, name)).filter(|id| *id != Uuid::ZERO);
-                let id = known.unwrap_or_else(|| self.seeded_id(&format!("unknown topic {name}")));
+                let id = known.unwrap_or_else(|| self.unknown_topic_id(name));
                 ControllerRequest::DeleteTopicsById(vec![id])
             }
             MetadataRequest::Heartbeat {
