@@ -60,8 +60,8 @@ fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
             "create-topic a on 11\nbroker-heartbeat 13 cordon 1\nreassign a 0 to 13",
             |rules| rules.replication.cordoned_assignment = CordonedAssignment::Accepted,
             &[
-                ("LIN-3", Symptom::OtherResponse),
                 ("DIR-2", Symptom::PlacedOnCordonedBroker),
+                ("LIN-3", Symptom::OtherResponse),
             ],
         ),
         (
