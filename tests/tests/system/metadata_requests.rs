@@ -70,7 +70,10 @@ fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
                 rules.replication.eligible_leaders_at_assignment =
                     EligibleLeadersAtAssignment::Cleared;
             },
-            &[("LIN-3", Symptom::OtherEffect)],
+            &[
+                ("ELR-1", Symptom::ElrMemberDropped),
+                ("LIN-3", Symptom::OtherEffect),
+            ],
         ),
         (
             "create-topic a on 11\nbroker-heartbeat 11 fence\nregister-broker 12 amend\nreassign a 0 to 11 12\nunregister-broker 11",
