@@ -3,6 +3,7 @@
 mod failed_line;
 mod impact;
 mod lost_disks;
+mod open_fault;
 
 use std::cmp::Reverse;
 
@@ -17,7 +18,7 @@ use upgrade::Hazard;
 pub(crate) use self::failed_line::{ClusterState, FailedLine};
 use self::impact::exit_remedy;
 pub(crate) use self::impact::impact;
-use crate::output::join;
+use crate::output::{join, strings};
 
 /// The first line of a command's answer. Its label is the result, and its colour follows the exit status.
 pub(crate) fn headline(result: RunResult, exit: Exit, text: impl Into<String>) -> Summary {
@@ -63,11 +64,7 @@ impl Problem {
         entries.sort_by_key(|entry| entry.violation.at);
         let mut problems: Vec<Problem> = Vec::new();
         for entry in entries {
-            let causes = judgement.causes_of(entry).into_iter().map(str::to_owned);
-            let new = Problem {
-                causes: causes.collect(),
-                ..Problem::of(entry, judgement.status(entry) == Status::Accepted)
-            };
+            let new = Problem::of(judgement, entry);
             let is_origin = |old: &&mut Problem| {
                 (&old.causes, old.is_accepted) == (&new.causes, new.is_accepted)
                     && old.explanation == new.explanation
@@ -82,8 +79,9 @@ impl Problem {
         problems
     }
 
-    pub(crate) fn of(entry: &JudgedViolation, is_accepted: bool) -> Problem {
+    pub(crate) fn of(judgement: &Judgement, entry: &JudgedViolation) -> Problem {
         let violation = &entry.violation;
+        let explanation = explain_exit(violation);
         let node = violation.node.map(|node| format!(" on node {node}"));
         let is_permitted_exit = violation.breach.exit_justification().is_some();
         let advice = violation.node.filter(|_| is_permitted_exit).map(|node| {
@@ -100,16 +98,11 @@ impl Problem {
                 violation.message()
             ),
             invariants: vec![violation.id.to_owned()],
-            causes: entry
-                .causes
-                .iter()
-                .flatten()
-                .map(|name| (*name).to_owned())
-                .collect(),
-            explanation: explain_exit(violation).map(str::to_owned),
+            causes: strings(judgement.causes_of(entry)),
+            explanation: explanation.map(str::to_owned),
             remedy: exit_remedy(&violation.breach),
-            is_by_design: explain_exit(violation).is_some(),
-            is_accepted,
+            is_by_design: explanation.is_some(),
+            is_accepted: judgement.status(entry) == Status::Accepted,
             blocks: advice.into_iter().collect(),
         }
     }

@@ -59,7 +59,8 @@ pub use metadata_delta_bugs::METADATA_DELTA_BUGS;
 pub use real_nodes::RunOnJars;
 pub use rerunnable::{Evidence, Rerun, Rerunnable};
 pub use shrink::{
-    DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, find_sequentially, shrink, shrink_violation,
+    DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, file_loader, find_sequentially, shrink,
+    shrink_violation,
 };
 pub use signature::Signature;
 pub use sweep::{Sweep, SweepOutcome, SweepPoint, SweepRun};

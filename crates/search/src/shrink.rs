@@ -210,7 +210,8 @@ fn run(
     )
 }
 
-pub(super) fn file_loader(files: &InputFiles) -> impl FnMut(&str) -> Result<Files, String> + '_ {
+/// Serves the `load` commands of a rerun from the files that the first run has read.
+pub fn file_loader(files: &InputFiles) -> impl FnMut(&str) -> Result<Files, String> + '_ {
     |path| {
         let files = files.get(path).cloned();
         files.ok_or_else(|| "no files were read from this path".to_owned())

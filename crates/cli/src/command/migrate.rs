@@ -240,7 +240,7 @@ fn is_fixed_by_conversion(version: u32, run: &RunReport) -> bool {
 }
 
 fn convert_and_run(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis> {
-    let mut load = |path: &str| old.loaded.get(path).cloned().ok_or_else(String::new);
+    let mut load = search::file_loader(&old.loaded);
     let invalid = |problem: scenario::Problem| Diagnosis::new(problem.message).at(&old.source.name);
     let mut text = migrate_scenario(&old.source.text, version, &mut load).map_err(invalid)?;
     // The transcript is optional from version 2 on, so do not add one.

@@ -141,6 +141,19 @@ pub(crate) fn insert_command(
     options: &Options,
     insertions: &[(Option<usize>, &[Command])],
 ) -> String {
+    format!(
+        "kraftsim run {}{} --transcript --insert {}",
+        shell::path(&source.path),
+        flags(options),
+        shell::path(insert_argument(scenario, insertions))
+    )
+}
+
+/// The value of `--insert` in [`insert_command`].
+pub(crate) fn insert_argument(
+    scenario: &Scenario,
+    insertions: &[(Option<usize>, &[Command])],
+) -> String {
     let insertions = insertions
         .iter()
         .filter(|(_, commands)| !commands.is_empty());
@@ -153,13 +166,7 @@ pub(crate) fn insert_command(
         let line = line.map(|line| format!("{line}:")).unwrap_or_default();
         format!("{line}{}", lines.collect::<Vec<_>>().join("; "))
     });
-    let inserted = parts.collect::<Vec<_>>().join("; ");
-    format!(
-        "kraftsim run {}{} --transcript --insert {}",
-        shell::path(&source.path),
-        flags(options),
-        shell::path(&inserted)
-    )
+    parts.collect::<Vec<_>>().join("; ")
 }
 
 /// Returns the rule overrides of `releases` (as in `4.4.0+rule=value`) and of `--with` and `--rule`.

@@ -12,7 +12,8 @@ use terminal::Diagnosis;
 use world::Wire;
 
 use crate::accept::AcceptArgs;
-use crate::command::run::{insertion, parse_wire};
+use crate::command::run::insertion::{self, FileLines};
+use crate::command::run::parse_wire;
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
 
 /// The options that select the run. They are separate from `StepArgs` and `ShrinkArgs` for backward compatibility.
@@ -56,11 +57,14 @@ impl RerunArgs {
     }
 
     /// Writes the options into the scenario text, so that a saved copy runs without them.
-    pub(crate) fn apply(&self, mut source: ScenarioText) -> Result<ScenarioText, Diagnosis> {
+    pub(crate) fn apply(
+        &self,
+        mut source: ScenarioText,
+    ) -> Result<(ScenarioText, FileLines), Diagnosis> {
+        let mut lines = FileLines::default();
         if let Some(commands) = &self.insert {
-            let original = source.text.clone();
-            insertion::insert(&mut source, commands)?;
-            check_with_insertions(&source, &original)?;
+            lines = insertion::insert(&mut source, commands)?;
+            check_with_insertions(&source, &lines)?;
         }
         let options = Options {
             wire: self.wire,
@@ -88,14 +92,16 @@ impl RerunArgs {
             let commands = text
                 .split_inclusive('\n')
                 .filter(|line| !line.starts_with('|'));
-            source.text = commands.collect();
+            let text: String = commands.collect();
+            lines = lines.after_printing((&scenario, &source.text), &text);
+            source.text = text;
         }
-        Ok(source)
+        Ok((source, lines))
     }
 }
 
-/// Fails if the scenario is invalid with the inserted commands. The error has the line number in `original`, the text of the file.
-fn check_with_insertions(source: &ScenarioText, original: &str) -> Result<(), Diagnosis> {
+/// Fails if the scenario is invalid with the inserted commands. The error has the line number in the file.
+fn check_with_insertions(source: &ScenarioText, lines: &FileLines) -> Result<(), Diagnosis> {
     let checked =
         scenario::parse(&source.text).and_then(|parsed| scenario::check(&parsed).map(drop));
     let Err(problem) = checked else {
@@ -103,16 +109,11 @@ fn check_with_insertions(source: &ScenarioText, original: &str) -> Result<(), Di
     };
     let problem = problem.without_secrets(&source.text);
     let index = problem.position(&source.text).line - 1;
-    // The lines of the file keep their order among the inserted ones.
-    let mut own = (1..).zip(original.lines()).peekable();
-    let numbers: Vec<Option<usize>> = (source.text.lines())
-        .map(|line| Some(own.next_if(|(_, text)| *text == line)?.0))
-        .collect();
-    let place = match numbers.get(index) {
-        Some(None) => "--insert".to_owned(),
-        Some(Some(number)) => format!("{}:{number}", source.name),
-        None => source.name.clone(),
-    };
+    let place = lines
+        .number(index + 1)
+        .map_or("--insert".to_owned(), |number| {
+            format!("{}:{number}", source.name)
+        });
     let masked = source.masked_text();
     let error = Diagnosis::new(problem.message)
         .at(place)

@@ -29,6 +29,7 @@ use files::new_folder::{Access, check_different};
 use files::scenarios;
 use files::scenarios::ScenarioText;
 use releases::Release;
+use summary::Summary;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use world::Wire;
 
@@ -38,6 +39,7 @@ pub(crate) use self::execution::{
     find_causes, run_scenario, run_scenario_with_secrets, run_scenario_without_causes,
     run_with_loader,
 };
+use self::insertion::FileLines;
 use self::report::{RunReport, RunStatus};
 use super::outcomes;
 use crate::accept::AcceptArgs;
@@ -160,7 +162,8 @@ pub(crate) fn run_sources(
         Some(seeds) => seeds::run_all(&mut reports, seeds, args.jobs)?,
         None => false,
     };
-    if args.report.is_some() || args.output.format() == OutputFormat::Text {
+    let has_summary = args.report.is_some() || args.output.format() == OutputFormat::Text;
+    if has_summary {
         for report in &mut reports {
             seeds::add_examples(report, args.report.is_some());
         }
@@ -199,12 +202,13 @@ pub(crate) fn run_sources(
         unused_rules: &unused_rules,
         exit,
     };
-    let save_result = save_html(args, &options, &answer, console);
+    let summary = (has_summary && !reports.is_empty()).then(|| answer.summary());
+    let save_result = save_html(args, &options, (&answer, summary.as_ref()), console);
     let include = document::Include {
         trace: args.trace.is_on(),
         transcript: args.transcript,
     };
-    render::print(&args.output, include, &answer, console)?;
+    render::print(&args.output, include, (&answer, summary.as_ref()), console)?;
     keep_result?;
     save_result?;
     Ok(exit)
@@ -235,12 +239,13 @@ fn run_each(
     let accepted = args.accept.resolve()?;
     let (mut reports, mut unreadable_count) = (Vec::new(), 0);
     for mut source in sources {
-        args.insert
-            .iter()
-            .try_for_each(|commands| insertion::insert(&mut source, commands))?;
+        let lines = match &args.insert {
+            Some(commands) => insertion::insert(&mut source, commands)?,
+            None => FileLines::default(),
+        };
         let mut loader = Loader::for_scenario(&source.path);
         let report = run_once(
-            (source, &args.jars.bound),
+            (source, lines, &args.jars.bound),
             options,
             &mut loader,
             args.schedule,
@@ -308,14 +313,14 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
 fn save_html(
     args: &RunArgs,
     options: &Options,
-    answer: &Answer<'_>,
+    (answer, summary): (&Answer<'_>, Option<&Summary>),
     console: &mut Console,
 ) -> Result<(), CommandError> {
     let Some(file) = &args.report else {
         return Ok(());
     };
     // Write no partial report: it would look complete.
-    if answer.exit == Exit::BadInput {
+    let Some(summary) = summary.filter(|_| answer.exit != Exit::BadInput) else {
         let earlier = crate::report_file::exists(file).then_some("; the earlier report remains");
         writeln!(
             console.err,
@@ -323,7 +328,7 @@ fn save_html(
             earlier.unwrap_or_default()
         )?;
         return Ok(());
-    }
+    };
     let needs_command_line = options.release.is_some()
         || args.seeds.is_some()
         || args.schedule.is_some()
@@ -332,7 +337,7 @@ fn save_html(
         || !options.bug_overrides().is_empty();
     // `typed` is the command line as the user entered it.
     let command_line = needs_command_line.then(|| console.typed.clone());
-    let mut verdict = viewer::Verdict::from(answer.summary());
+    let mut verdict = viewer::Verdict::from(summary.clone());
     if answer.reports.len() == 1 && args.seeds.is_none() {
         verdict = verdict.of_only_run();
     }

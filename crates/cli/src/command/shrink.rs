@@ -98,9 +98,9 @@ pub(crate) fn run_with(
         return folder::shrink_folder(&args.scenario, rerun, search, args.output.format(), console);
     }
     check_output_file(args.write.as_deref(), "--write")?;
-    let source = &rerun.apply(scenarios::find_one(&args.scenario)?)?;
+    let (source, lines) = &rerun.apply(scenarios::find_one(&args.scenario)?)?;
     let jobs = Jobs::new(args.jobs)?;
-    let shrunk = shrink(source, jar_releases, &jobs, args.effort.effort);
+    let shrunk = shrink((source, lines), jar_releases, &jobs, args.effort.effort);
     jars_args::check_drivers(jar_releases.iter().copied())?;
     let shrunk = match shrunk {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),

@@ -30,6 +30,6 @@ pub(crate) fn run_with(
     rerun: &RerunArgs,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let source = rerun.apply(files::scenarios::find_one(&args.file)?)?;
+    let (source, _) = rerun.apply(files::scenarios::find_one(&args.file)?)?;
     tui::run(&source, secrets, console)
 }

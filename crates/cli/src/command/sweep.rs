@@ -166,7 +166,7 @@ fn output_results(
     }
     let summary = render::summary(results, &unused_rules, exit);
     let save_result = args.report.as_ref().map_or(Ok(()), |file| {
-        let reports = reports(source, results.jar_releases, sweep, &results.groups)?;
+        let reports = reports(results)?;
         let html_options = html::HtmlOptions {
             command_line: Some(&console.typed),
             secrets,
@@ -217,13 +217,9 @@ fn unused_rules(
 }
 
 /// The first run of each group, for the HTML report. `Stuck` groups, where the fault keeps a command from executing, are skipped.
-fn reports(
-    source: &ScenarioText,
-    jar_releases: &[Release],
-    sweep: &Sweep<'_>,
-    groups: &[Group<'_>],
-) -> Result<Vec<RunReport>, Diagnosis> {
-    let reports = groups.iter().filter(|group| group.has_run()).map(|group| {
+fn reports(results: &Results<'_>) -> Result<Vec<RunReport>, Diagnosis> {
+    let (source, jar_releases, sweep) = (results.source, results.jar_releases, results.sweep);
+    let reports = results.reported_groups().into_iter().map(|group| {
         let title = Declaration::Title(escape_unprintable(&group.description()).into_owned());
         let scenario = without_title_and_output(&group.trial.scenario.to_string());
         let text = format!(

@@ -3,21 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
-use disk::DiskState;
 use engine::describe::nodes;
 use engine::observer::{CommandKind, EventData, JournalEntry, JournalEvent};
 use engine::playback::{self, InputFiles, Options, ScenarioOutcome};
 use files::symptom::Symptom;
 use protocol::message::Errors;
 use records::NodeId;
-use scenario::action::{
-    ClientAction, Declaration, MachineAction, NetworkAction, NodeSelector, ProcessAction,
-};
+use scenario::action::{ClientAction, Declaration, NodeSelector};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
-use scenario::{Action, Command, Condition, Scenario, ScenarioLine, Span, Statement, duration};
+use scenario::{Command, Condition, Scenario, ScenarioLine, Span, Statement, duration};
 use summary::Block;
 
+use super::open_fault::open_fault;
 use super::sentence;
 
 /// How much longer a rerun waits, to learn whether a condition only needs time.
@@ -30,6 +28,8 @@ pub(crate) struct ClusterState {
     pub(crate) up: BTreeSet<NodeId>,
     /// The nodes that have run or tried to, each with the reason why it does not.
     pub(crate) down: BTreeMap<NodeId, String>,
+    /// Those of them that nobody has stopped or killed.
+    exited: BTreeSet<NodeId>,
     /// The declared voters; empty once a request may have changed them.
     pub(crate) voters: BTreeSet<NodeId>,
 }
@@ -54,10 +54,13 @@ impl ClusterState {
                 }
                 _ => {}
             }
-            if let EventData::Response(CommandKind::AddVoter | CommandKind::RemoveVoter, _) =
-                entry.data
-            {
-                state.voters.clear();
+            match entry.data {
+                EventData::Exit(Some(_)) => _ = state.exited.insert(node),
+                EventData::Exit(None) | EventData::Start(_) => _ = state.exited.remove(&node),
+                EventData::Response(CommandKind::AddVoter | CommandKind::RemoveVoter, _) => {
+                    state.voters.clear();
+                }
+                _ => {}
             }
         }
         state
@@ -114,7 +117,7 @@ impl FailedLine<'_> {
                     ),
                 ]
             }
-            result => self.obstacle(&state, index).unwrap_or_else(|| {
+            result => self.obstacle(&state).unwrap_or_else(|| {
                 let cause = result.map_or(
                     "unknown",
                     |_| "more time does not help: a minute later, it still does not hold",
@@ -175,7 +178,7 @@ impl FailedLine<'_> {
             },
             _ => None,
         };
-        let obstacle = obstacle.or_else(|| self.obstacle(&state, index).filter(|_| !is_refused));
+        let obstacle = obstacle.or_else(|| self.obstacle(&state).filter(|_| !is_refused));
         let steps = obstacle
             .into_iter()
             .flat_map(|texts| ["cause", "to fix"].into_iter().zip(texts));
@@ -222,7 +225,7 @@ impl FailedLine<'_> {
                 .collect(),
         };
         let run = |scenario: &Scenario| {
-            let mut load = |path: &str| self.files.get(path).cloned().ok_or_else(String::new);
+            let mut load = search::file_loader(self.files);
             playback::run(scenario, self.options, &mut load).ok()
         };
         let start = run(&scenario)?.simulated;
@@ -241,12 +244,9 @@ impl FailedLine<'_> {
         Some((!fails).then(|| outcome.simulated.since(start)))
     }
 
-    /// What keeps the cluster from doing what the statement with this index asks for, and how to remove that.
-    fn obstacle(&self, state: &ClusterState, index: usize) -> Option<[String; 2]> {
-        let exited = self.outcome.bootstrap.exited.iter().copied();
-        let exited: Vec<NodeId> = exited
-            .filter(|node| state.down.contains_key(node))
-            .collect();
+    /// What keeps the cluster from doing what the line asks for, and how to remove that.
+    fn obstacle(&self, state: &ClusterState) -> Option<[String; 2]> {
+        let exited = Vec::from_iter(state.exited.iter().copied());
         if let Some(first) = exited.first() {
             let (exited, reason) = (nodes(&exited), &state.down[first]);
             return Some([
@@ -255,9 +255,12 @@ impl FailedLine<'_> {
             ]);
         }
         let lost_quorum = state.lost_quorum().filter(|_| state.active.is_empty());
-        lost_quorum
-            .or_else(|| self.refusal())
-            .or_else(|| self.open_fault(index))
+        lost_quorum.or_else(|| self.refusal()).or_else(|| {
+            let statements = self.scenario.all_statements().into_iter();
+            let earlier = statements.take_while(|statement| !self.is_failed(statement));
+            let all = state.up.iter().chain(state.down.keys()).copied().collect();
+            open_fault(earlier.map(|statement| &statement.command.value), &all)
+        })
     }
 
     fn refusal(&self) -> Option<[String; 2]> {
@@ -288,37 +291,6 @@ impl FailedLine<'_> {
         Some([
             meaning.to_owned(),
             format!("see `kraftsim explain {}`", error.name()),
-        ])
-    }
-
-    /// The last cut, pause or disk fault before the statement with this index, unless a later command may have ended it.
-    fn open_fault(&self, index: usize) -> Option<[String; 2]> {
-        use NetworkAction::{Break, Cut, CutOneWay, Heal, Isolate, Mend, MendOneWay, Split};
-        let (mut cut, mut pause, mut disk) = (None, None, None);
-        for statement in self.scenario.statements().take(index) {
-            let Command::Action(action) = &statement.command.value else {
-                continue;
-            };
-            match action {
-                Action::Network(Cut(..) | CutOneWay(_) | Break(..) | Isolate(_) | Split(_)) => {
-                    cut = Some(action);
-                }
-                Action::Network(Heal | Mend(..) | MendOneWay(_)) => cut = None,
-                Action::Process(ProcessAction::Pause(_, None)) => pause = Some(action),
-                Action::Process(ProcessAction::Resume(_)) => pause = None,
-                Action::Machine(MachineAction::Disk(_, state)) => {
-                    disk = Some(action).filter(|_| *state != DiskState::Works);
-                }
-                _ => {}
-            }
-        }
-        let faults = [(cut, "heal"), (pause, "resume"), (disk, "disk NODES works")];
-        let (fault, end) = faults
-            .into_iter()
-            .find_map(|(fault, end)| Some((fault?, end)))?;
-        Some([
-            format!("probably `{fault}`, which is still in effect"),
-            format!("end it with `{end}`, or ask only for what the cluster can do despite it"),
         ])
     }
 }

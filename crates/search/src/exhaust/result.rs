@@ -64,6 +64,20 @@ pub struct Counterexample {
     pub judgement: Judgement,
 }
 
+impl Counterexample {
+    /// The path as an example that stands for no other. Its count is 0, because [`SearchResult::examples`] counts it already.
+    #[doc(hidden)]
+    pub fn to_example(&self) -> PathExample {
+        PathExample {
+            count: 0,
+            judgement: self.judgement.clone(),
+            deviations: self.deviations.clone(),
+            commands: self.commands.clone(),
+            script: self.script.clone(),
+        }
+    }
+}
+
 /// The first of the paths that end in the same way and hit the same known bugs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[doc(hidden)]

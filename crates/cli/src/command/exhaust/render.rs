@@ -6,7 +6,7 @@ use records::NodeId;
 use scenario::action::{Declaration, MachineAction, MessageFault, NetworkAction, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Scenario};
-use search::exhaust::Bounds;
+use search::exhaust::{Bounds, Counterexample};
 use summary::{Block, Summary};
 use terminal::Exit;
 
@@ -54,39 +54,26 @@ pub(super) fn summary(
 
 fn findings(search: &SearchSummary, reproducer: &Reproducer<'_>) -> Findings {
     let expect_line = search.changes.moved_lines.first().copied();
-    let examples = search.results.examples.values();
-    let examples = examples.map(|path| {
-        (
-            &path.deviations,
-            &path.commands,
-            &path.script,
-            &path.judgement,
-            path.count,
-        )
-    });
-    // The counterexample is among the counted paths already.
-    let first = search.results.counterexample.iter();
-    let first = first.map(|path| {
-        (
-            &path.deviations,
-            &path.commands,
-            &path.script,
-            &path.judgement,
-            0,
-        )
-    });
-    let mut paths: Vec<_> = first.chain(examples).collect();
-    paths.sort_by_key(|(faults, ..)| faults.len());
+    let first = search
+        .results
+        .counterexample
+        .as_ref()
+        .map(Counterexample::to_example);
+    let mut paths: Vec<_> = first
+        .iter()
+        .chain(search.results.examples.values())
+        .collect();
+    paths.sort_by_key(|path| path.deviations.len());
     let mut findings = Findings::default();
-    for (faults, commands, script, judgement, count) in paths {
-        let found = Finding::all_of(judgement, (reproducer.source, reproducer.scenario));
-        findings.add(found, count, || Trigger {
-            faults: faults.iter().map(describe_fault).collect(),
+    for path in paths {
+        let found = Finding::all_of(&path.judgement, (reproducer.source, reproducer.scenario));
+        findings.add(found, path.count, || Trigger {
+            faults: path.deviations.iter().map(describe_fault).collect(),
             diagnosis: Vec::new(),
-            repeat_command: if commands.is_empty() {
+            repeat_command: if path.commands.is_empty() {
                 reproducer.plain_command()
             } else {
-                reproducer.command(script.as_ref(), (expect_line, commands))
+                reproducer.short_command(path.script.as_ref(), (expect_line, &path.commands))
             },
         });
     }

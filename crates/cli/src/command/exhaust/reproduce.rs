@@ -12,8 +12,21 @@ use terminal::Diagnosis;
 
 use crate::command::outcomes;
 use crate::command::run::report::{reproducer, with_text};
-use crate::command::run::run_scenario_without_causes;
+use crate::command::run::{insertion, run_scenario_without_causes};
 use crate::output::strings;
+
+/// A command, and the line before which it is added; `None` for the end.
+type Insertion = (Option<usize>, Command);
+
+/// Leaves out each line number that repeats the previous one, which `--insert` assumes.
+fn by_line(insertions: &[Insertion]) -> Vec<(Option<usize>, &[Command])> {
+    let mut previous = None;
+    let parts = insertions.iter().map(|(line, command)| {
+        let is_new = std::mem::replace(&mut previous, *line) != *line;
+        (line.filter(|_| is_new), std::slice::from_ref(command))
+    });
+    parts.collect()
+}
 
 pub(super) struct Reproducer<'a> {
     pub(super) source: &'a ScenarioText,
@@ -41,29 +54,94 @@ impl Reproducer<'_> {
     pub(super) fn command(
         &self,
         script: Option<&PathScript>,
-        (expect_line, commands): (Option<usize>, &[Command]),
+        added: (Option<usize>, &[Command]),
     ) -> String {
+        self.command_for(self.insertions(script, added).as_deref())
+    }
+
+    /// Like [`Self::command`], but without the last waits for the recovery, if a run without them has the same violations.
+    pub(super) fn short_command(
+        &self,
+        script: Option<&PathScript>,
+        added: (Option<usize>, &[Command]),
+    ) -> String {
+        let all = self.insertions(script, added);
+        self.command_for(all.as_deref().map(|all| self.shortest_prefix(all)))
+    }
+
+    fn shortest_prefix<'i>(&self, all: &'i [Insertion]) -> &'i [Insertion] {
+        let problems = |insertions: &[Insertion]| {
+            let mut source = with_text(self.source, &self.source.text);
+            insertion::insert(
+                &mut source,
+                &outcomes::insert_argument(self.scenario, &by_line(insertions)),
+            )
+            .ok()?;
+            let outcome = run_scenario_without_causes(source, &[], self.options)
+                .ok()?
+                .outcome;
+            let violations = outcome
+                .judgement
+                .violations()
+                .map(|entry| entry.violation.clone());
+            let lines = outcome.failures.iter().chain(&outcome.warnings);
+            let messages = strings(lines.map(|line| &line.message));
+            Some((
+                violations.collect::<Vec<_>>(),
+                messages,
+                outcome.bootstrap.clone(),
+            ))
+        };
+        // Without its waits, a line could fail alike only because it comes too early. So only a violation is evidence.
+        let Some(wanted) = problems(all).filter(|(violations, ..)| !violations.is_empty()) else {
+            return all;
+        };
+        let last_fault = all
+            .iter()
+            .rposition(|(_, command)| command.deferred().is_some());
+        (last_fault.unwrap_or(0) + 1..all.len())
+            .map(|length| &all[..length])
+            .find(|prefix| problems(prefix).as_ref() == Some(&wanted))
+            .unwrap_or(all)
+    }
+
+    /// `None` if the path adds a command to one round of a `repeat`.
+    fn insertions(
+        &self,
+        script: Option<&PathScript>,
+        (expect_line, commands): (Option<usize>, &[Command]),
+    ) -> Option<Vec<Insertion>> {
+        let Some(script) = script else {
+            return Some(
+                commands
+                    .iter()
+                    .map(|command| (expect_line, command.clone()))
+                    .collect(),
+            );
+        };
         let text = &self.source.text;
         let line_at = |position: Option<usize>| {
-            Some(position.map_or(text.lines().count() + 1, |position| {
+            position.map_or(text.lines().count() + 1, |position| {
                 LineColumn::from_offset(text, position).line
-            }))
+            })
         };
-        let insertions = match script.map(|script| &script.insertions) {
-            None => vec![(expect_line, commands.to_vec())],
-            Some(Some(insertions)) => {
-                let groups = insertions.chunk_by(|(a, _), (b, _)| a == b);
-                let commands = |group: &[(_, Command)]| group.iter().map(|(_, command)| command.clone()).collect();
-                groups.map(|group| (line_at(group[0].0), commands(group))).collect()
-            }
-            Some(None) => return "# --insert cannot add to one round of a `repeat`; --write saves a path that fails".to_owned(),
+        let insertions = script.insertions.as_ref()?.iter();
+        Some(
+            insertions
+                .map(|(position, command)| (Some(line_at(*position)), command.clone()))
+                .collect(),
+        )
+    }
+
+    fn command_for(&self, insertions: Option<&[Insertion]>) -> String {
+        let Some(insertions) = insertions else {
+            return "# --insert cannot add to one round of a `repeat`; --write saves a path that fails".to_owned();
         };
-        let insertions: Vec<_> = insertions
-            .iter()
-            .map(|(line, commands)| (*line, &commands[..]))
-            .collect();
-        outcomes::insert_command((self.source, self.scenario), self.options, &insertions)
-            + &self.flags
+        outcomes::insert_command(
+            (self.source, self.scenario),
+            self.options,
+            &by_line(insertions),
+        ) + &self.flags
     }
 
     /// The scenario of the counterexample, or else of a path on which a line fails; `None` if there is neither.

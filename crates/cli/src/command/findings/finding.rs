@@ -44,7 +44,8 @@ impl Finding {
             let line = judgement.failed_lines().next();
             findings.extend(line.map(|line| Finding::line(line, input, origin)));
             for entry in judgement.with_status(Status::Warning) {
-                let mut exit = Problem::of(entry, true);
+                let mut exit = Problem::of(judgement, entry);
+                exit.is_accepted = true;
                 let advice = "Begin the scenario with `version 3`; older versions only warn.";
                 exit.blocks.push(Block::step("to fail", advice));
                 let exit = Finding::Violation(exit, None);

@@ -7,10 +7,12 @@ use node_input::given::InputNode;
 use node_input::rehearsal::{ClusterFiles, LoadedCluster};
 use records::NodeId;
 use rehearse::planning::StepArg;
+use serde::Serialize;
 use summary::Block;
 use terminal::{CommandError, Console};
 
 use super::args::CopiesArgs;
+use crate::output::{join, node_numbers};
 
 /// Reads the nodes, builds the plans that start them and then apply `steps`, and prints the warnings.
 pub(in crate::command) fn read(
@@ -47,21 +49,54 @@ pub(in crate::command) fn stopped_nodes(cluster: &LoadedCluster) -> Vec<NodeId> 
     Vec::from_iter(ids)
 }
 
-/// Which nodes were running when their files were copied. Only an archive records that.
-pub(in crate::command) fn running_nodes(cluster: &LoadedCluster) -> Block {
-    let mut states: BTreeMap<&str, BTreeSet<NodeId>> = BTreeMap::new();
+/// The nodes by their state when their files were copied, which has a text and a key in JSON. Only an archive records it.
+fn states(cluster: &LoadedCluster) -> BTreeMap<(&'static str, &'static str), Vec<NodeId>> {
+    let mut states: BTreeMap<_, BTreeSet<NodeId>> = BTreeMap::new();
     for source in &cluster.sources {
         let state = match source.collection {
-            Some(collection) if collection.was_running => "running",
-            Some(_) => "not running",
-            None if cluster.copied_while_running => "assumed to be running",
-            None if source.has_lock_file => "running or killed, assumed killed (see --live-copies)",
-            None => "unknown, assumed stopped (see --live-copies)",
+            Some(collection) if collection.was_running => ("running", "running"),
+            Some(_) => ("not running", "not_running"),
+            None if cluster.copied_while_running => ("assumed to be running", "assumed_running"),
+            None if source.has_lock_file => (
+                "running or killed, assumed killed (see --live-copies)",
+                "assumed_killed",
+            ),
+            None => (
+                "unknown, assumed stopped (see --live-copies)",
+                "assumed_stopped",
+            ),
         };
         states.entry(state).or_default().insert(source.node());
     }
-    let states = states
+    states
         .into_iter()
-        .map(|(state, ids)| format!("{}: {state}", nodes(&Vec::from_iter(ids))));
-    Block::step("when copied", crate::output::join(states, "; "))
+        .map(|(state, ids)| (state, Vec::from_iter(ids)))
+        .collect()
+}
+
+/// Which nodes were running when their files were copied.
+pub(in crate::command) fn running_nodes(cluster: &LoadedCluster) -> Block {
+    let states = states(cluster).into_iter();
+    let states = states.map(|((text, _), ids)| format!("{}: {text}", nodes(&ids)));
+    Block::step("when copied", join(states, "; "))
+}
+
+/// Adds the key `when_copied`, which says the same as [`running_nodes`], to a JSON document.
+pub(in crate::command) fn with_running_nodes<T: Serialize>(
+    cluster: &LoadedCluster,
+    document: T,
+) -> impl Serialize + use<T> {
+    #[derive(Serialize)]
+    struct Document<T> {
+        #[serde(flatten)]
+        rest: T,
+        when_copied: BTreeMap<&'static str, Vec<i32>>,
+    }
+    let states = states(cluster).into_iter();
+    Document {
+        rest: document,
+        when_copied: states
+            .map(|((_, key), ids)| (key, node_numbers(&ids)))
+            .collect(),
+    }
 }

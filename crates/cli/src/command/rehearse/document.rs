@@ -66,7 +66,7 @@ pub(super) fn document(
             let groups = results.groups().iter();
             groups.map(|group| outcome(plan, group))
         });
-    Document {
+    let document = Document {
         result: verdict.result_report(),
         inputs: ByNode(sources.iter().map(input_files).collect()),
         phases: rehearsal
@@ -81,7 +81,8 @@ pub(super) fn document(
         rules_not_consulted,
         verdict: verdict.report(),
         jars: builds.caveats(),
-    }
+    };
+    super::cluster::with_running_nodes(cluster, document)
 }
 
 fn all_violations(run: &Rehearsal) -> Vec<Value> {

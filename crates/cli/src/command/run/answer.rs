@@ -8,6 +8,7 @@ use summary::{Block, Cell, Summary, Table, Tone, whole};
 use terminal::Exit;
 
 use super::findings::{self, Finding, bootstrap_loss};
+use super::insertion::FileLines;
 use super::kip_states::KipStates;
 use super::measurements;
 use super::report::{Change, RunReport, RunStatus, SeedRuns, all_runs, hash};
@@ -188,12 +189,16 @@ fn acceptance(reports: &[RunReport], bugs: &KnownBugsHit) -> Vec<Block> {
     steps
 }
 
-pub(super) fn warning_text(name: &str, text: &str, warning: &Problem) -> String {
+pub(super) fn warning_text(
+    name: &str,
+    (text, lines): (&str, &FileLines),
+    warning: &Problem,
+) -> String {
     // A warning about the whole run has no line.
-    let line = (warning.span != (0..0)).then(|| format!(":{}", warning.position(text).line));
+    let place = (warning.span != (0..0)).then(|| lines.place(name, warning.position(text).line));
     format!(
-        "{name}{}: warning: {}",
-        line.unwrap_or_default(),
+        "{}: warning: {}",
+        place.as_deref().unwrap_or(name),
         warning.message
     )
 }
@@ -407,7 +412,7 @@ pub(crate) fn warnings(report: &RunReport) -> Vec<Block> {
     let text = report.display_text();
     let all = all
         .iter()
-        .map(|warning| warning_text(&name, &text, warning));
+        .map(|warning| warning_text(&name, (&text, &report.lines), warning));
     let mut blocks: Vec<Block> = all
         .map(|text| Block::Text(Some(Tone::Warning), text))
         .collect();

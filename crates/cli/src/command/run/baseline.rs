@@ -85,9 +85,8 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
             if report.inserted.is_some() || !report.scenario.has_transcript() {
                 outcome.ignore_transcript();
             }
-            outcome.remove_timing_mismatches(&baseline_scenario, &mut |path| {
-                report.loaded.get(path).cloned().ok_or_else(String::new)
-            });
+            let mut load = search::file_loader(&report.loaded);
+            outcome.remove_timing_mismatches(&baseline_scenario, &mut load);
             failures(&outcome)
         });
     crate::jars_args::check_drivers([baseline])?;

@@ -13,6 +13,7 @@ use scenario::{Scenario, parse};
 use search::{ScenarioInputs, cause_of_violation};
 use world::TraceOptions;
 
+use super::insertion::FileLines;
 use super::report::RunReport;
 
 pub(crate) fn run_scenario(
@@ -29,7 +30,7 @@ pub(crate) fn run_with_loader(
     options: &Options,
     mut loader: Loader,
 ) -> Result<RunReport, LocatedProblem> {
-    let input = (source, jar_releases);
+    let input = (source, FileLines::default(), jar_releases);
     let mut report = run_once(input, options, &mut loader, None, Secrets::Redacted)?;
     find_causes(&mut report, loader);
     Ok(report)
@@ -41,7 +42,13 @@ pub(crate) fn run_scenario_with_secrets(
     secrets: Secrets,
 ) -> Result<RunReport, LocatedProblem> {
     let mut loader = Loader::for_scenario(&source.path);
-    let mut report = run_once((source, &[]), options, &mut loader, None, secrets)?;
+    let mut report = run_once(
+        (source, FileLines::default(), &[]),
+        options,
+        &mut loader,
+        None,
+        secrets,
+    )?;
     find_causes(&mut report, loader);
     Ok(report)
 }
@@ -63,18 +70,18 @@ pub(crate) fn run_scenario_without_causes(
     options: &Options,
 ) -> Result<RunReport, LocatedProblem> {
     let mut loader = Loader::for_scenario(&source.path);
-    let input = (source, jar_releases);
+    let input = (source, FileLines::default(), jar_releases);
     run_once(input, options, &mut loader, None, Secrets::Redacted)
 }
 
 pub(super) fn run_once(
-    (source, jar_releases): (ScenarioText, &[Release]),
+    (source, lines, jar_releases): (ScenarioText, FileLines, &[Release]),
     options: &Options,
     loader: &mut Loader,
     seed: Option<u64>,
     secrets: Secrets,
 ) -> Result<RunReport, LocatedProblem> {
-    let locate = |problem| LocatedProblem::new(&source, problem);
+    let locate = |problem| lines.locate(&source, problem);
     let mut scenario = parse(&source.text).map_err(locate)?.with_jars(jar_releases);
     if let Some(seed) = seed {
         scenario = scenario.with_schedule(seed);
@@ -94,6 +101,7 @@ pub(super) fn run_once(
         seed_runs: None,
         timing_lines: Vec::new(),
         inserted: None,
+        lines,
         accept_flag: String::new(),
         change: None,
         jars: jar_releases.to_vec(),
@@ -119,7 +127,7 @@ fn causal_events(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec
         states: playback::States::Recorded,
         ..options.clone()
     };
-    let mut load = |path: &str| loader.loaded.get(path).cloned().ok_or_else(String::new);
+    let mut load = search::file_loader(&loader.loaded);
     // If the rerun fails because it traces too many messages, no events are returned.
     let outcome =
         playback::run_with_shared_files(scenario, &options, &mut load, loader.shared.clone());

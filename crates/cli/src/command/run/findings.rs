@@ -148,10 +148,11 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
             .blocks
             .splice(..0, bootstrap_loss(report, &outcome.bootstrap));
         if let Some(first) = later.first() {
-            let line = line_number(&text, &first.span);
+            let mut line = report.lines.describe(line_number(&text, &first.span));
+            line[..1].make_ascii_uppercase();
             let more = (later.len() > 1).then(|| format!(", and {} more", later.len() - 1));
             let text = format!(
-                "Line {line} fails{}: {}",
+                "{line} fails{}: {}",
                 more.unwrap_or_default(),
                 first.message
             );
@@ -188,7 +189,10 @@ fn line_number(text: &str, span: &Span) -> usize {
 fn place(report: &RunReport, text: &str, span: &Span) -> Option<Block> {
     let command = text.get(span.clone())?.lines().next()?;
     let (name, line) = (whole(&report.source.name), line_number(text, span));
-    Some(Block::step("at", format!("{name}:{line}: {command}")))
+    Some(Block::step(
+        "at",
+        format!("{}: {command}", report.lines.place(&name, line)),
+    ))
 }
 
 /// The index of a violation in the journal, and the command during which it occurred.
@@ -286,21 +290,18 @@ fn failed_line(
         .judgement
         .failed_commands()
         .any(|line| line == failure);
-    let line = line_number(text, &failure.span);
+    let line = report.lines.describe(line_number(text, &failure.span));
     let (label, gist) = match statement.map(|statement| &statement.command.value) {
         _ if failure.span.is_empty() => ("error", "the run cannot be trusted".to_owned()),
         Some(Command::Judging(_)) if !is_command => (
             "failed expectation",
-            format!("the expectation in line {line} does not hold"),
+            format!("the expectation in {line} does not hold"),
         ),
         Some(Command::Timing(_)) if !is_command => (
             "failed wait",
-            format!("the cluster does not do what line {line} waits for"),
+            format!("the cluster does not do what {line} waits for"),
         ),
-        _ => (
-            "failed command",
-            format!("the command in line {line} fails"),
-        ),
+        _ => ("failed command", format!("the command in {line} fails")),
     };
     let bootstrap = &report.outcome.bootstrap;
     let loss =

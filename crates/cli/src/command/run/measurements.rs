@@ -64,7 +64,7 @@ fn measurements<'a>(report: &RunReport, seeds: &'a SeedRuns) -> Vec<Measurement<
     let (measurements, text) = (&seeds.measurements, report.display_text());
     let lines = measurements.lines(&text).map(|(line, command, times)| {
         (
-            format!("line {line}: {command}"),
+            format!("{}: {command}", report.lines.describe(line)),
             times,
             seconds as fn(u64) -> String,
         )

@@ -6,10 +6,12 @@ use engine::describe::escape_unprintable;
 use files::json;
 use files::scenarios::ScenarioText;
 use scenario::Problem;
+use summary::Summary;
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
 use super::answer::{Answer, warning_text};
+use super::insertion::FileLines;
 use super::report::RunReport;
 use super::{document, kafka_logs};
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -17,26 +19,26 @@ use crate::output_args::{OutputArgs, OutputFormat};
 pub(super) fn print(
     output: &OutputArgs,
     include: document::Include,
-    answer: &Answer<'_>,
+    (answer, summary): (&Answer<'_>, Option<&Summary>),
     console: &mut Console,
 ) -> Result<(), CommandError> {
     let reports = answer.reports;
-    match output.format() {
-        OutputFormat::Json => {
+    match (output.format(), summary) {
+        (OutputFormat::Json, _) => {
             let unused_rules = answer.unused_rules.to_vec();
             let document =
                 document::document(reports, answer.unreadable_count, unused_rules, include);
             json::print(console, &document)?;
         }
-        OutputFormat::Text if reports.is_empty() => {}
-        OutputFormat::Text => {
+        (OutputFormat::Text, None) => {}
+        (OutputFormat::Text, Some(summary)) => {
             for report in reports.iter().filter(|_| include.transcript) {
                 writeln!(console.out, "{}", report.transcript())?;
             }
             for report in reports.iter().filter(|_| include.trace) {
                 print_trace(console, report)?;
             }
-            console.print(&answer.summary(), output.detail())?;
+            console.print(summary, output.detail())?;
             for report in reports {
                 write!(console.out, "{}", kafka_logs::stack_traces_of(report)?)?;
             }
@@ -52,7 +54,13 @@ pub(crate) fn print_warnings(
 ) -> std::io::Result<()> {
     let (name, text) = (summary::whole(&source.name), source.masked_text());
     let mut warnings = warnings.iter();
-    warnings.try_for_each(|warning| console.notify(&warning_text(&name, &text, warning)))
+    warnings.try_for_each(|warning| {
+        console.notify(&warning_text(
+            &name,
+            (&text, &FileLines::default()),
+            warning,
+        ))
+    })
 }
 
 /// Prints the warnings that arose only in some fault-injected runs; `by_offset` is keyed by the command's byte offset. Only commands

@@ -14,6 +14,7 @@ use releases::Release;
 use scenario::action::{Action, ProcessAction};
 use scenario::{Command, Problem, Scenario, with_version_line};
 
+use super::insertion::FileLines;
 use super::seed_measurements::SeedMeasurements;
 use crate::command::outcomes::{self, Row, Tally};
 
@@ -36,6 +37,7 @@ pub(crate) struct RunReport {
     pub(crate) timing_lines: Vec<usize>,
     /// The commands that `--insert` added to the scenario, separated by semicolons.
     pub(crate) inserted: Option<String>,
+    pub(crate) lines: FileLines,
     /// `--accept` as printed commands repeat it.
     pub(crate) accept_flag: String,
     /// The comparison with the `--baseline` build; `None` without that option, or if the scenario passes on both builds.
@@ -357,7 +359,7 @@ fn to_current_version(
         states: States::Ignored,
         ..options.clone()
     };
-    let mut load = |path: &str| loaded.get(path).cloned().ok_or_else(String::new);
+    let mut load = search::file_loader(loaded);
     convert_scenario(text, &options, refusals, &mut load).ok()
 }
 

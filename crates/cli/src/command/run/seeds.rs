@@ -142,7 +142,11 @@ fn run_seed(
     report: &RunReport,
     seed: u64,
 ) -> (Option<SeedFailure>, Option<(ScenarioOutcome, Measurements)>) {
-    let describe = |problem: &Problem| problem.clone().with_line(&report.source.text).to_string();
+    let describe = |problem: &Problem| {
+        let mut problem = problem.clone().with_line(&report.source.text);
+        problem.line = problem.line.and_then(|line| report.lines.number(line));
+        problem.to_string()
+    };
     let scenario = report.scenario.with_schedule(seed);
     let options = without_tracing(&report.options);
     let (mut outcome, measurements) = match run_timed(&scenario, &options, &mut loader(report)) {
@@ -200,7 +204,7 @@ pub(super) fn add_examples(report: &mut RunReport, is_for_report: bool) {
 fn example(report: &RunReport, seed: u64) -> Option<RunReport> {
     let source = with_text(&report.source, &report.source.text);
     let mut loader = Loader::for_scenario(&source.path);
-    let input = (source, &report.jars[..]);
+    let input = (source, report.lines.clone(), &report.jars[..]);
     let mut run = super::execution::run_once(
         input,
         &report.options,
@@ -225,10 +229,9 @@ pub(super) fn ignore_timing_mismatches(report: &mut RunReport) {
     if report.outcome.mismatches.is_empty() || !report.has_real_node() {
         return;
     }
-    let mut load = |path: &str| report.loaded.get(path).cloned().ok_or_else(String::new);
     let mismatches = report
         .outcome
-        .remove_timing_mismatches(&report.scenario, &mut load);
+        .remove_timing_mismatches(&report.scenario, &mut search::file_loader(&report.loaded));
     let lines = mismatches.iter().map(|mismatch| {
         scenario::LineColumn::from_offset(&report.source.text, mismatch.span.start).line
     });

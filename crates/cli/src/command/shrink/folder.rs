@@ -38,9 +38,9 @@ pub(super) fn shrink_folder(
     let sources = scenarios::find(&[folder.to_owned()])?;
     let (total, mut rows) = (sources.len(), Vec::new());
     for source in sources {
-        let source = &rerun.apply(source)?;
+        let (source, lines) = &rerun.apply(source)?;
         let started_at = Instant::now();
-        let shrunk = match shrink(source, &[], jobs, max_events) {
+        let shrunk = match shrink((source, lines), &[], jobs, max_events) {
             Ok(shrunk) => shrunk,
             Err(problem) => return reject(console, &problem),
         };

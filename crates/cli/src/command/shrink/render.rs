@@ -42,7 +42,7 @@ pub(super) fn summary(
     };
     let label = if interrupted { "interrupted" } else { label };
     let failure = match (&shrunk.violation, &shrunk.expectation) {
-        (Some(entry), _) => problem(entry, &shrunk.text).summary(),
+        (Some(entry), _) => problem(&shrunk.judgement, entry, &shrunk.text).summary(),
         (None, message) => Summary::new(
             Tone::Bad,
             "failed line",
@@ -72,8 +72,9 @@ pub(super) fn summary(
 }
 
 /// The preserved violation of the scenario `text`. A rerun shows whether the scenario causes it by replacing disks.
-fn problem(entry: &JudgedViolation, text: &str) -> Problem {
-    let mut problem = Problem::of(entry, false);
+fn problem(judgement: &Judgement, entry: &JudgedViolation, text: &str) -> Problem {
+    let mut problem = Problem::of(judgement, entry);
+    problem.is_accepted = false;
     if let Ok(scenario) = scenario::parse(text)
         && !scenario.has_jars()
         && let Ok(run) = playback::run(&scenario, &Options::default(), &mut |_| Err(String::new()))

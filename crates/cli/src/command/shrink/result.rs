@@ -13,6 +13,7 @@ use search::{ScenarioInputs, ShrunkExpectation, ShrunkScenario, shrink_expectati
 use terminal::catch_interrupt;
 
 use super::shrinker::{Shrinker, filter_for};
+use crate::command::run::insertion::FileLines;
 
 pub(super) struct ShrinkResult {
     /// The scenario text, preceded by a comment that describes the failure.
@@ -105,14 +106,14 @@ impl ShrinkResult {
 
 /// Shrinks the scenario's failure. Returns `None` if nothing fails, or if Ctrl-C interrupted the first run.
 pub(super) fn shrink(
-    source: &ScenarioText,
+    (source, lines): (&ScenarioText, &FileLines),
     jar_releases: &[Release],
     jobs: &Jobs,
     max_events: u64,
 ) -> Result<Option<ShrinkResult>, LocatedProblem> {
     let (scenario, loaded) = parse_with_files(source)?;
     let scenario = scenario.with_jars(jar_releases);
-    let locate = |problem| LocatedProblem::new(source, problem);
+    let locate = |problem| lines.locate(source, problem);
     let options = Options::default();
     let inputs = ScenarioInputs::new(&scenario, &options, &loaded);
     let Some(judgement) = catch_interrupt(|| inputs.judge_up_to_error()) else {

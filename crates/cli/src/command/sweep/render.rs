@@ -30,7 +30,7 @@ pub(super) fn summary(results: &Results<'_>, unused_rules: &[String], exit: Exit
         unmet_liveness: results.sweep.unmet_liveness_property(),
     };
     let summary = answer.summary(&verdict(results), &|trigger| {
-        let mut shown = results.groups.iter().filter(|group| group.has_run());
+        let mut shown = results.reported_groups().into_iter();
         shown.position(|group| results.repeat_command(&group.trial) == trigger.repeat_command)
     });
     let advice = (results.planned == 0 && !results.findings.fails_without_fault()).then(|| {

@@ -46,7 +46,7 @@ impl Group<'_> {
     }
 
     /// False if the fault keeps a command from executing.
-    pub(super) fn has_run(&self) -> bool {
+    fn has_run(&self) -> bool {
         !matches!(self.trial.run.outcome(), SweepOutcome::Stuck(_))
     }
 
@@ -261,6 +261,13 @@ impl<'a> Results<'a> {
     fn line_numbers(&self, spans: &[Span]) -> BTreeSet<usize> {
         let line = |span: &Span| LineColumn::from_offset(&self.source.text, span.start).line;
         spans.iter().map(line).collect()
+    }
+
+    /// The groups whose first run is in the HTML report. The page opens the first one, so those that fail come first.
+    pub(super) fn reported_groups(&self) -> Vec<&Group<'a>> {
+        let mut groups: Vec<_> = self.groups.iter().filter(|group| group.has_run()).collect();
+        groups.sort_by_key(|group| !group.has_failed());
+        groups
     }
 
     pub(super) fn outcome_rows(&self) -> Vec<outcomes::Row> {

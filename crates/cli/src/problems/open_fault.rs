@@ -1,0 +1,115 @@
+//! Finds a cut, pause or disk fault that the commands of a scenario have not ended.
+
+use std::collections::BTreeSet;
+
+use disk::DiskState;
+use records::NodeId;
+use scenario::action::{MachineAction, NetworkAction, NodeSelector, ProcessAction};
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, Spanned};
+
+/// The kinds of faults, each named by the command that ends it, in the order in which they are suspected.
+const ENDS: [&str; 3] = [HEAL, RESUME, WORKS];
+const HEAL: &str = "heal";
+const RESUME: &str = "resume";
+const WORKS: &str = "disk NODES works";
+
+/// Directed links, or nodes as links to themselves. `None` if a role such as `leader` selects them.
+type Targets = Option<BTreeSet<(NodeId, NodeId)>>;
+type Side<'a> = &'a [Spanned<NodeSelector>];
+
+/// The last fault among `commands` that no later one may have ended, and how to end it. `all` has the nodes of the cluster.
+pub(super) fn open_fault<'a>(
+    commands: impl Iterator<Item = &'a Command>,
+    all: &BTreeSet<NodeId>,
+) -> Option<[String; 2]> {
+    let mut open: Vec<(&str, &Command, Targets)> = Vec::new();
+    for command in commands {
+        match effect(command.deferred().unwrap_or(command), all) {
+            // A deferred fault may not have begun.
+            Some((kind, true, targets)) if command.deferred().is_none() => {
+                open.push((kind, command, targets))
+            }
+            Some((ended_kind, false, ended)) => {
+                open.retain_mut(|(kind, _, targets)| match (targets, &ended) {
+                    _ if *kind != ended_kind => true,
+                    (Some(targets), Some(ended)) => {
+                        targets.retain(|target| !ended.contains(target));
+                        !targets.is_empty()
+                    }
+                    _ => false,
+                })
+            }
+            _ => {}
+        }
+    }
+    let (end, fault, _) = ENDS
+        .iter()
+        .find_map(|end| open.iter().rfind(|(kind, ..)| kind == end))?;
+    Some([
+        format!("probably `{fault}`, which is still in effect"),
+        format!("end it with `{end}`, or ask only for what the cluster can do despite it"),
+    ])
+}
+
+/// The kind of fault that a command concerns, whether it begins or ends it, and where.
+fn effect(command: &Command, all: &BTreeSet<NodeId>) -> Option<(&'static str, bool, Targets)> {
+    use ProcessAction::{Crash, LoseUnsynced, Pause, Resume, Stop};
+    let each = |nodes: Side<'_>| Some(ids(nodes, all)?.into_iter().map(|id| (id, id)).collect());
+    Some(match command {
+        Command::Action(Action::Network(action)) => {
+            let (begins, targets) = network_effect(action, all)?;
+            (HEAL, begins, targets)
+        }
+        Command::Action(Action::Process(Pause(nodes, None))) => (RESUME, true, each(&nodes.0)),
+        Command::Action(Action::Process(
+            Resume(nodes) | Crash(nodes) | Stop(nodes, _) | LoseUnsynced(nodes, _),
+        ))
+        | Command::Timing(Timing::Restart(nodes, _) | Timing::Roll(nodes, _)) => {
+            (RESUME, false, each(&nodes.0))
+        }
+        Command::Action(Action::Machine(MachineAction::Disk(nodes, state))) => {
+            (WORKS, *state != DiskState::Works, each(&nodes.0))
+        }
+        _ => return None,
+    })
+}
+
+fn network_effect(action: &NetworkAction, all: &BTreeSet<NodeId>) -> Option<(bool, Targets)> {
+    use NetworkAction::{Cut, CutOneWay, Heal, Isolate, Mend, MendOneWay, Split};
+    let one = |node| ids(std::slice::from_ref(node), all);
+    let sides: Option<Vec<BTreeSet<NodeId>>> = match action {
+        Cut(a, b) | Mend(a, b) => [a, b].into_iter().map(one).collect(),
+        CutOneWay(link) | MendOneWay(link) => [&link.from, &link.to].into_iter().map(one).collect(),
+        Isolate(nodes) => ids(&nodes.0, all).map(|inside| vec![all - &inside, inside]),
+        Split(sides) => sides.iter().map(|side| ids(&side.0, all)).collect(),
+        Heal => None,
+        _ => return None,
+    };
+    let is_one_way = matches!(action, CutOneWay(_) | MendOneWay(_));
+    let links = sides.map(|sides| {
+        let mut links = BTreeSet::new();
+        for (at, side) in sides.iter().enumerate() {
+            for &to in sides[at + 1..].iter().flatten() {
+                for &from in side.iter().filter(|from| **from != to) {
+                    links.insert((from, to));
+                    links.extend((!is_one_way).then_some((to, from)));
+                }
+            }
+        }
+        links
+    });
+    Some((!matches!(action, Heal | Mend(..) | MendOneWay(_)), links))
+}
+
+fn ids(side: Side<'_>, all: &BTreeSet<NodeId>) -> Option<BTreeSet<NodeId>> {
+    let mut ids = BTreeSet::new();
+    for selector in side {
+        match selector.value {
+            NodeSelector::Number(id) => _ = ids.insert(id),
+            NodeSelector::All => ids.extend(all),
+            _ => return None,
+        }
+    }
+    Some(ids)
+}
