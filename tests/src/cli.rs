@@ -10,6 +10,7 @@ use tempfile::TempDir;
 use crate::agree::{UnpackedCase, cases_in, node_folders, relocate_config};
 use crate::kafka_files::read_archive;
 use crate::repository::{golden, root};
+pub use crate::words::unwrapped;
 
 /// The log directories of a golden case (a recording of real Kafka in `tests/golden`), unpacked in a temporary folder.
 pub struct GoldenDir {
@@ -107,11 +108,6 @@ impl CliOutput {
     pub fn json(&self) -> serde_json::Value {
         serde_json::from_str(&self.out).unwrap_or_else(|_| panic!("{self:?}"))
     }
-}
-
-/// `text` with one space between its words, because line breaks and alignment depend on the length of names.
-pub fn unwrapped(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Runs one command line, without the name of the program.

@@ -27,4 +27,5 @@ pub mod repository;
 pub mod schedules;
 pub mod tier;
 pub mod upgrade_paths;
+mod words;
 pub mod xtask;

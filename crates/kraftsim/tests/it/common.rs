@@ -6,6 +6,12 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 use tempfile::TempDir;
 
+#[path = "../../../../tests/src/words.rs"]
+#[allow(unreachable_pub, reason = "the system tests export it")]
+mod words;
+
+pub(crate) use words::unwrapped;
+
 /// A temporary folder, which is deleted on drop. It is nested, so that the search around a log directory finds no other test's files.
 pub(crate) struct Workdir(
     TempDir,
@@ -40,11 +46,6 @@ impl Workdir {
     pub(crate) fn read(&self, name: &str) -> String {
         fs::read_to_string(self.join(name)).expect(name)
     }
-}
-
-/// `text` with one space between its words, because line breaks and alignment depend on the length of names.
-pub(crate) fn unwrapped(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[track_caller]

@@ -8,17 +8,10 @@ use clap::CommandFactory as _;
 use kraftsim::cli::Cli;
 use serde_json::Value;
 
-use crate::workdir::{Workdir, assert_contains};
+use crate::workdir::{PROPERTIES, Workdir, assert_contains};
 
 const CLUSTER_ID: &str = "MkU3OEVBNTcwNTJENDM2Qg";
 const FORMATTED: &str = "version 3\ncontrollers 1\nformat all\n";
-const PROPERTIES: &str = "process.roles=controller
-node.id=1
-controller.quorum.voters=1@localhost:9093
-listeners=CONTROLLER://localhost:9093
-controller.listener.names=CONTROLLER
-log.dirs=data
-";
 
 /// What shows that a command did its job.
 enum Proof {

@@ -6,6 +6,14 @@ use std::process::{Command, Output};
 pub(crate) use crate::common::{Workdir, assert_contains, list};
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_kraftsim");
+/// The configuration of a sole controller.
+pub(crate) const PROPERTIES: &str = "process.roles=controller
+node.id=1
+controller.quorum.voters=1@localhost:9093
+listeners=CONTROLLER://localhost:9093
+controller.listener.names=CONTROLLER
+log.dirs=data
+";
 
 pub(crate) fn repo_root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")

@@ -23,7 +23,7 @@ const TIMEOUT: Duration = Duration::from_mins(2);
 pub(super) const FIRST_SEGMENT: &str = "__cluster_metadata-0/00000000000000000000.log";
 
 pub(super) struct LiveCluster {
-    folder: Workdir,
+    pub folder: Workdir,
     pub ports: BTreeMap<i32, u16>,
     children: BTreeMap<i32, Child>,
 }

@@ -10,6 +10,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use cluster::{FIRST_SEGMENT, LiveCluster, exchange, try_write, wait_for};
 use live::limits::{MAX_CONNECTIONS, MAX_REQUEST_BYTES};
 
+use crate::summaries::{snapshot_masked, without_numbers};
 use crate::workdir::assert_contains;
 
 fn contains(log: &[u8], value: &str) -> bool {
@@ -109,6 +110,27 @@ fn a_replay_detects_changed_inputs_and_rules() {
     ] {
         fs::write(cluster.path("b.jsonl"), recording).unwrap();
         cluster.expect("live --replay b.jsonl", code, message);
+    }
+}
+
+#[test]
+fn summaries() {
+    let mut cluster = LiveCluster::new(1);
+    cluster.start(1, "--record a.jsonl");
+    cluster.commit_config("7000001");
+    assert_eq!(cluster.kill(1, "TERM"), Some(0));
+    let output = cluster.output(1);
+    assert!(
+        output.ends_with("stopped: node 1 has shut down on request\n"),
+        "{output}"
+    );
+    cluster.configure(1, "log.dirs=elsewhere");
+    for (name, line, status) in [
+        ("live-green", "live --replay a.jsonl", 0),
+        ("live-red", "live --replay a.jsonl --kafka 4.3.1", 1),
+        ("live-refused", "live -c 1.properties --kafka 4.4.0", 2),
+    ] {
+        snapshot_masked(&cluster.folder, name, line, status, without_numbers);
     }
 }
 

@@ -1,5 +1,7 @@
 //! `rehearse`, `diagnose` and `collect`.
 
+use serde_json::json;
+
 use super::{folder, snapshot};
 use crate::workdir::{Workdir, repo_root};
 
@@ -91,5 +93,20 @@ fn a_rehearsal_blames_the_step_that_does_the_harm() {
             .flat_map(str::split_whitespace)
             .collect();
         assert!(words.join(" ").contains(headline), "{text}");
+    }
+}
+
+#[test]
+fn the_json_says_which_nodes_were_running() {
+    let (archives, copies) = (collected(), cluster("damaged-log"));
+    for command in ["diagnose", "rehearse"] {
+        let result = archives.json(&format!(
+            "{command} 1.tar.gz 2.tar.gz 3.tar.gz --on 4.4.0 --seeds 1"
+        ));
+        assert_eq!(result["when_copied"], json!({"not_running": [1, 2, 3]}));
+        let result = copies.json(&format!(
+            "{command} -c 1.properties --on 3.9.2 {QUICK} --live-copies"
+        ));
+        assert_eq!(result["when_copied"], json!({"assumed_running": [1]}));
     }
 }

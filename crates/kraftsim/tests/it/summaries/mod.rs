@@ -2,6 +2,7 @@
 
 mod clusters;
 mod explore;
+mod failed_lines;
 mod scenarios;
 mod searches;
 mod tools;
@@ -26,7 +27,7 @@ fn snapshot(dir: &Workdir, name: &str, arguments: &str, status: i32) {
 
 /// Like [`snapshot`]. `mask` replaces what differs from run to run, such as a wall-clock time.
 #[track_caller]
-fn snapshot_masked(
+pub(crate) fn snapshot_masked(
     dir: &Workdir,
     name: &str,
     arguments: &str,
@@ -49,6 +50,20 @@ fn snapshot_masked(
     expect_test::expect_file![file].assert_eq(&format!("$ kraftsim {arguments}\n{output}"));
 }
 
+/// Masks each word that is a measured number, a time or a hash.
+pub(crate) fn without_numbers(text: &str) -> String {
+    let words = text.split_inclusive([' ', ',', ')', '\n']).map(|part| {
+        let word = part.trim_end_matches([' ', ',', ')', '\n']);
+        let is_hash = word.len() == 16 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
+        if is_hash || word == "?" || word.trim_end_matches('s').parse::<f64>().is_ok() {
+            part.replacen(word, "#", 1)
+        } else {
+            part.to_owned()
+        }
+    });
+    words.collect()
+}
+
 #[track_caller]
 fn run(dir: &Workdir, words: &[&str], status: i32) -> String {
     let mut command = Command::new(words[0]);
@@ -59,7 +74,8 @@ fn run(dir: &Workdir, words: &[&str], status: i32) -> String {
     text
 }
 
-/// Only a command to paste or a single word, such as a path, may be wider, alone or after a label.
+/// Only a command to paste or a single word, such as a path, may be wider, alone or after a label. So may the line of metadata
+/// that `info` prints as Kafka does.
 fn is_too_wide(line: &str, width: usize) -> bool {
     let line = line.trim_end();
     let content = line.trim_start();
@@ -67,7 +83,7 @@ fn is_too_wide(line: &str, width: usize) -> bool {
         .split_once("  ")
         .map_or(content, |(_, rest)| rest.trim_start());
     let is_whole = |text: &str| {
-        let starts = ["kraftsim ", "kafka-", "--accept "];
+        let starts = ["kraftsim ", "kafka-", "--accept ", "Found metadata: "];
         let is_quoted = text.starts_with('`') && text.rfind('`') >= text.rfind(' ');
         !text.contains(' ') || is_quoted || starts.iter().any(|start| text.starts_with(start))
     };

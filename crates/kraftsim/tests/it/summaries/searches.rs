@@ -1,7 +1,7 @@
 //! `sweep`, `exhaust` and `shrink`.
 
 use super::{folder, snapshot, snapshot_masked};
-use crate::workdir::Workdir;
+use crate::workdir::{Workdir, assert_contains};
 
 const ADDS_USER: &str = "version 3\ncontrollers 1\nformat all\nstart all\nrun until stable\nadmin set-credential alice SCRAM-SHA-256\n";
 /// 4.3.1 ignores the records that 4.4.0 has formatted.
@@ -76,4 +76,37 @@ fn shrink() {
         "shrink format.scenario --effort 20000",
         0,
     );
+}
+
+#[test]
+fn the_report_of_a_failed_sweep_opens_a_failing_run() {
+    let dir = scenarios();
+    let result = dir.json("sweep epoch.scenario --report a.html");
+    let endings = result["endings"].as_array().unwrap();
+    assert!(endings.iter().any(|ending| ending["held"] == true));
+    let failed = endings
+        .iter()
+        .find(|ending| ending["failed"] == true)
+        .unwrap();
+    let first = format!(
+        r#""runs":[{{"file":"epoch.scenario","title":{}"#,
+        failed["outcome"]
+    );
+    assert!(dir.read("a.html").contains(&first), "{first}");
+}
+
+#[test]
+fn the_short_command_of_a_path_repeats_its_violation() {
+    let dir = scenarios();
+    let output = dir.run("exhaust user.scenario --crashes 0 --drops 0 --power-losses 1");
+    let text = String::from_utf8(output.stdout).unwrap();
+    let step = |label| {
+        text.lines()
+            .find_map(|line| line.trim().strip_prefix(label))
+            .unwrap()
+    };
+    let words = shlex::split(step("repeat")).unwrap();
+    let repeated = dir.command(&words[1]).args(&words[2..]).output().unwrap();
+    assert_eq!(repeated.status.code(), Some(1));
+    assert_contains(&String::from_utf8(repeated.stdout).unwrap(), step("seen"));
 }

@@ -6,16 +6,9 @@ use std::fs;
 use kraftsim::{Console, Exit, Style};
 use serde_json::Value;
 
-use super::{assert_fits, folder, run, snapshot};
-use crate::workdir::{PROGRAM, assert_contains, repo_root};
+use super::{assert_fits, folder, run, snapshot, snapshot_masked, without_numbers};
+use crate::workdir::{PROGRAM, PROPERTIES, assert_contains, repo_root};
 
-const PROPERTIES: &str = "process.roles=controller
-node.id=1
-controller.quorum.voters=1@localhost:9093
-listeners=CONTROLLER://localhost:9093
-controller.listener.names=CONTROLLER
-log.dirs=data
-";
 const FORMAT: &str = "format -c 1.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1 --timestamp-ms 0 \
     --directory-id b8tRS7h4TJ2Vt43Dp85v2A";
 
@@ -45,6 +38,7 @@ fn storage_commands_and_inspect() {
     snapshot(&dir, "info-red", "info -c 1.properties --kafka 4.3.1", 1);
     snapshot(&dir, "format-red", &format!("{FORMAT} --standalone"), 1);
     snapshot(&dir, "format-green", FORMAT, 0);
+    snapshot(&dir, "info-green", "info -c 1.properties --kafka 4.3.1", 0);
     snapshot(&dir, "inspect-green", "inspect data --brief", 0);
     snapshot(&dir, "inspect-diff-green", "inspect data --diff data", 0);
     dir.shell("cp -r data other && sed s/node.id=1/node.id=2/ data/meta.properties > other/meta.properties");
@@ -62,6 +56,20 @@ fn storage_commands_and_inspect() {
     let line = "feature-dependencies --kafka 4.4.0 --feature eligible.leader.replicas.version";
     snapshot(&dir, "feature-dependencies-green", &format!("{line}=1"), 0);
     snapshot(&dir, "feature-dependencies-red", &format!("{line}=9"), 1);
+}
+
+#[test]
+fn bench() {
+    let dir = folder();
+    snapshot_masked(
+        &dir,
+        "bench-green",
+        "bench activate3 --runs 1",
+        0,
+        without_numbers,
+    );
+    // A benchmark judges nothing, so only its arguments can be wrong.
+    snapshot(&dir, "bench-red", "bench activate", 2);
 }
 
 #[test]

@@ -1,0 +1,85 @@
+//! What is blamed for a failed line, and which number the line gets.
+
+use crate::workdir::{Workdir, assert_contains};
+
+const START: &str = "version 3\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+
+/// Both outputs of `command` for a scenario that continues with `lines`, which are separated by semicolons.
+fn output(command: &str, lines: &str, options: &[&str]) -> String {
+    let dir = Workdir::new();
+    dir.write(
+        "a.scenario",
+        format!("{START}{}\n", lines.replace("; ", "\n")),
+    );
+    let output = dir
+        .command(&format!("{command} a.scenario"))
+        .args(options)
+        .output()
+        .unwrap();
+    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+}
+
+#[test]
+fn an_exit_is_blamed_only_while_it_keeps_its_node_down() {
+    let (wait, exit) = (
+        "run until writable within 1s",
+        "start 3 on 4.0.2; run 5s; expect exited 3",
+    );
+    for lines in [
+        format!("stop 2 3; run 9s; {wait}; start 2; run until writable within 20s; {exit}"),
+        format!("stop 3; {exit}; start 3 on 4.4.0; run 5s; stop 2 3; run 9s; {wait}"),
+    ] {
+        assert_contains(&output("run", &lines, &[]), "cause The quorum is lost");
+    }
+    let text = output(
+        "run",
+        &format!("stop 3; {exit}; stop 2; run 9s; {wait}"),
+        &[],
+    );
+    assert_contains(&text, "Node 3 exited without being stopped");
+}
+
+#[test]
+fn a_fault_is_blamed_until_all_of_it_has_ended() {
+    for (lines, fault) in [
+        ("cut 1 2; cut 1 3; repair 1 3", Some("cut 1 2")),
+        ("cut 1 2; repair 1 to 2", Some("cut 1 2")),
+        ("isolate 1; repair 1 2", Some("isolate 1")),
+        ("pause 1; pause 2; resume 2", Some("pause 1")),
+        (
+            "disk 1 full; disk 2 full; disk 2 works",
+            Some("disk 1 full"),
+        ),
+        ("isolate 1; repair 1 2; repair 3 1", None),
+        ("isolate leader; heal", None),
+        ("cut 1 2; at 5s heal; run 2s", None),
+        ("pause 1; crash 1; start 1", None),
+        ("break 1 2", None),
+    ] {
+        let lines = lines.replace("; ", "; try ").replace("try run", "run");
+        let text = output("run", &format!("try {lines}; expect scram-user alice"), &[]);
+        match fault {
+            Some(fault) => assert_contains(&text, &format!("Probably `{fault}`")),
+            None => assert_contains(&text, "More time does not help"),
+        }
+    }
+}
+
+#[test]
+fn inserted_commands_do_not_shift_the_lines_of_the_file() {
+    let insert = ["--insert", "5:run 1s; run 2s"];
+    let text = output("run", "expect down 1", &insert);
+    assert_contains(&text, "the expectation in line 6 does not hold");
+    assert_contains(&text, "a.scenario:6: expect down 1");
+    let text = output("run", "run 1s", &["--insert", "6:expect down 1"]);
+    assert_contains(&text, "a.scenario (--insert): expect down 1");
+    for command in ["run", "shrink"] {
+        let text = output(command, "wipe 1", &insert);
+        assert_contains(&text, "a.scenario:6:");
+        assert_contains(&text, "6 | wipe 1");
+        assert_contains(
+            &output(command, "run 1s", &["--insert", "6:wipe 1"]),
+            "--insert:1:",
+        );
+    }
+}
