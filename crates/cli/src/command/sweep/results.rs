@@ -46,7 +46,7 @@ impl Group<'_> {
     }
 
     /// False if the fault keeps a command from executing.
-    pub(super) fn has_run(&self) -> bool {
+    fn has_run(&self) -> bool {
         !matches!(self.trial.run.outcome(), SweepOutcome::Stuck(_))
     }
 
@@ -176,7 +176,7 @@ impl<'a> Results<'a> {
                 results.flags()
             ),
         };
-        let own = Finding::all_of(&sweep.judgement, (source, scenario));
+        let own = Finding::all_of(&sweep.judgement, source);
         results.findings.add(own, 0, || trigger.clone());
         let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
         let progress = progress_bar(points.len() as u64, template);
@@ -210,7 +210,7 @@ impl<'a> Results<'a> {
         let (mut result, mut known_bugs, mut violation) =
             (RunResult::Failed, KnownBugsHit::default(), None);
         let found = match &trial.outcome {
-            Some(outcome) => Finding::all_of(&outcome.judgement, (self.source, self.scenario)),
+            Some(outcome) => Finding::all_of(&outcome.judgement, self.source),
             None => vec![Finding::unplaced(
                 "a command cannot be executed",
                 &trial.run.text,
@@ -261,6 +261,13 @@ impl<'a> Results<'a> {
     fn line_numbers(&self, spans: &[Span]) -> BTreeSet<usize> {
         let line = |span: &Span| LineColumn::from_offset(&self.source.text, span.start).line;
         spans.iter().map(line).collect()
+    }
+
+    /// The groups whose first run is in the HTML report. The page opens the first one, so those that fail come first.
+    pub(super) fn reported_groups(&self) -> Vec<&Group<'a>> {
+        let mut groups: Vec<_> = self.groups.iter().filter(|group| group.has_run()).collect();
+        groups.sort_by_key(|group| !group.has_failed());
+        groups
     }
 
     pub(super) fn outcome_rows(&self) -> Vec<outcomes::Row> {
