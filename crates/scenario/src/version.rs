@@ -22,6 +22,8 @@ pub enum VersionDefault {
     Quantifiers,
     /// A condition that is always true or always false is an error.
     ConstantConditionsFail,
+    /// The environment is `lan`.
+    Lan,
 }
 
 impl VersionDefault {
@@ -35,6 +37,7 @@ impl VersionDefault {
             | Self::RollWaitsForIsrs
             | Self::ConstantConditionsFail
             | Self::Quantifiers => 3,
+            Self::Lan => 4,
         }
     }
 }

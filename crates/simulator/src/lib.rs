@@ -60,10 +60,10 @@ pub mod world {
     };
     pub use ::world::{
         ADMINISTRATOR, AdminRequest, AdminResponse, Choice, Direction, DiskFault, DiskState,
-        DnsResult, DownReason, EPOCH_MS, EnabledEvent, FaultEffect, FileView, LastError, LinkState,
-        Machine, MessageFault, MessageRule, MessageSummary, NamePattern, Network, NotEnabled,
-        PendingMessage, SCOPE_TARGET, STOP_TIMEOUT, SendOutcome, SimDisk, TraceEvent, TraceOptions,
-        Wire, World,
+        DnsResult, DownReason, EPOCH_MS, EnabledEvent, Environment, FaultEffect, FileView,
+        LastError, LinkState, Machine, MessageFault, MessageRule, MessageSummary, NamePattern,
+        Network, NotEnabled, PendingMessage, SCOPE_TARGET, STOP_TIMEOUT, SendOutcome, SimDisk,
+        TraceEvent, TraceOptions, Wire, World,
     };
     #[doc(hidden)]
     pub use ::world::{

@@ -12,6 +12,17 @@ use super::pending_message::Delivery;
 use super::scheduler::Scheduler;
 use crate::{Direction, DnsResult};
 
+/// Whether this is a request that a follower repeats. A leader accepts it as proof that the follower is alive.
+pub(super) fn is_follower_request(payload: &Payload) -> bool {
+    let Payload::RaftRequest { request, .. } = payload else {
+        return false;
+    };
+    matches!(
+        request,
+        Request::Fetch(_) | Request::FetchSnapshot(_) | Request::UpdateRaftVoter(_)
+    )
+}
+
 /// The leader's epoch, if this message is the response to a voter update that the voter will not repeat.
 pub(super) fn voter_update_epoch(payload: &Payload) -> Option<i32> {
     let Payload::RaftResponse {
@@ -93,6 +104,12 @@ impl World {
                 message.direction.to == id
                     && matches!(&message.content, Delivery::Message(payload)
                         if may_cause_change(payload, epoch))
+            })
+            || self.retransmissions.iter().any(|waiting| {
+                let message = &waiting.message;
+                message.direction.to == id
+                    && !self.is_silent(message.direction)
+                    && may_cause_change(&message.payload, epoch)
             })
     }
 }

@@ -104,6 +104,12 @@ impl Alarms {
         self.alarm_mut(machine, thread).busy_until = until;
     }
 
+    /// Keeps a thread from running before `until`. Its alarm moves when it is next set.
+    pub(super) fn hold(&mut self, machine: u16, thread: Thread, until: Time) {
+        let alarm = self.alarm_mut(machine, thread);
+        alarm.busy_until = alarm.busy_until.max(until);
+    }
+
     pub(super) fn is_busy(&self, machine: u16, thread: Thread, now: Time) -> bool {
         self.slots[slot(machine, thread)].busy_until > now
     }

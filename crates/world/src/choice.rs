@@ -25,7 +25,7 @@ pub struct EnabledEvent {
 pub enum Choice {
     /// The message with this number, or the failure of its connection, reaches its receiver.
     Deliver(u64),
-    /// The timer with this number halts, kills or resumes a process.
+    /// The timer with this number halts, kills or resumes a process, or sends a message that has waited.
     Timer(u64),
     /// A thread handles one event.
     Run(NodeId, Thread),
@@ -35,9 +35,11 @@ impl Choice {
     fn for_event(scheduled: &ScheduledEvent) -> Self {
         match scheduled.event {
             Event::Arrive { .. } | Event::AdminResponse { .. } => Choice::Deliver(scheduled.number),
-            Event::Halt(..) | Event::StopTimeout(..) | Event::Resume(..) => {
-                Choice::Timer(scheduled.number)
-            }
+            Event::Retransmit { .. }
+            | Event::Synced(_)
+            | Event::Halt(..)
+            | Event::StopTimeout(..)
+            | Event::Resume(..) => Choice::Timer(scheduled.number),
         }
     }
 }

@@ -16,6 +16,13 @@ pub(super) enum Event {
     AdminResponse {
         message: u32,
     },
+    /// TCP sends the message with this key in `World::retransmissions` again. The admin client has no machine.
+    Retransmit {
+        machine: Option<MachineIndex>,
+        key: u32,
+    },
+    /// The syncs of an event have ended, so its messages can leave.
+    Synced(MachineIndex),
     /// A process with a fatal fault exits. Ignored unless the generation still equals `Machine::starts`.
     Halt(MachineIndex, Generation),
     /// A clean shutdown times out. Ignored unless the generation still equals `Machine::starts`.
@@ -28,9 +35,11 @@ impl Event {
     pub(super) fn machine(self) -> Option<MachineIndex> {
         match self {
             Event::Arrive { machine, .. }
+            | Event::Synced(machine)
             | Event::Halt(machine, _)
             | Event::StopTimeout(machine, _)
             | Event::Resume(machine, _) => Some(machine),
+            Event::Retransmit { machine, .. } => machine,
             Event::AdminResponse { .. } => None,
         }
     }

@@ -11,10 +11,14 @@ impl World {
             now,
             machines,
             by_id,
+            environment,
+            sync_rng,
+            wake_up_seed,
             network,
             scheduler,
             alarms,
             messages,
+            retransmissions,
             in_flight,
             clients,
             root_rng,
@@ -44,8 +48,10 @@ impl World {
             may_reject,
             components,
         ));
+        hasher.add(&(environment, sync_rng, wake_up_seed, retransmissions));
         for machine in machines {
             machine.fingerprint(hasher);
+            hasher.add_hash(&(environment.has_tcp && machine.disk.has_lost_power()));
         }
     }
 }
@@ -71,6 +77,9 @@ impl Machine {
             busy_until,
             resumed_at,
             fetches,
+            held_messages,
+            busy_loop,
+            threads_paused_until,
             // Derived from the configuration, or already hashed as part of `process`.
             reparsed_config: _,
             partition_dir: _,
@@ -108,5 +117,6 @@ impl Machine {
             resumed_at,
             fetches,
         ));
+        hasher.add(&(held_messages, busy_loop, threads_paused_until));
     }
 }

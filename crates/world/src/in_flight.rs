@@ -1,14 +1,17 @@
 use std::collections::BTreeMap;
 
+use determinism::Time;
 use node::{Connection, RequestId};
 use records::NodeId;
 
 use crate::Direction;
 
 #[derive(Clone, Copy, Debug)]
-struct PendingRequest {
-    direction: Direction,
-    request: RequestId,
+pub(super) struct PendingRequest {
+    pub(super) direction: Direction,
+    pub(super) request: RequestId,
+    /// Zero where no timeout depends on it, so that it does not distinguish states.
+    pub(super) sent_at: Time,
 }
 
 /// The requests that await a response. Their senders must be notified if the connection is lost.
@@ -22,16 +25,35 @@ pub(super) struct InFlight {
 
 impl InFlight {
     pub(super) fn open(&mut self, direction: Direction, request: RequestId) -> Connection {
+        self.open_at(Time::ZERO, direction, request)
+    }
+
+    pub(super) fn open_at(
+        &mut self,
+        sent_at: Time,
+        direction: Direction,
+        request: RequestId,
+    ) -> Connection {
         self.connection_count += 1;
         let connection = Connection(self.connection_count);
-        self.pending
-            .insert(connection, PendingRequest { direction, request });
+        self.pending.insert(
+            connection,
+            PendingRequest {
+                direction,
+                request,
+                sent_at,
+            },
+        );
         connection
     }
 
     /// Closes the connection of a request. Returns whether the sender was still waiting for the response.
     pub(super) fn close(&mut self, connection: Connection) -> bool {
         self.pending.remove(&connection).is_some()
+    }
+
+    pub(super) fn get(&self, connection: Connection) -> Option<PendingRequest> {
+        self.pending.get(&connection).copied()
     }
 
     pub(super) fn is_open(&self, connection: Connection) -> bool {

@@ -1,21 +1,23 @@
 //! The simulated world: machines with their disks, clocks and processes, the network, and the order of events.
 //!
-//! Reading order: [`World`], [`Machine`], [`SimDisk`] (written data, durable data and faults), [`Network`] (delays, partitions,
+//! Reading order: [`World`], [`Environment`], [`Machine`], [`SimDisk`] (written data, durable data and faults), [`Network`] (delays, partitions,
 //! loss), `process` (starts and exits), `scheduler` (seeded or manual), `schedule` (handles an event), [`Choice`] (events in
-//! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `admin_client` (admin
-//! requests), [`TraceEvent`] (recorded messages and disk operations).
+//! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `retransmission` and `syncs`
+//! (TCP and the page cache), `admin_client` (admin requests), [`TraceEvent`] (recorded messages and disk operations).
 
 mod activity;
 mod admin_client;
 mod administrator;
 mod admission;
 mod alarms;
+mod busy_loop;
 mod choice;
 mod clock;
 mod compat;
 mod controller_traffic;
 mod direction;
 mod disk;
+mod environment;
 mod event;
 mod fingerprint;
 mod in_flight;
@@ -30,11 +32,13 @@ mod network_client;
 mod pending_message;
 mod process;
 mod replication;
+mod retransmission;
 mod schedule;
 mod scheduler;
 mod sending;
 mod sent_requests;
 mod slab;
+mod syncs;
 mod trace;
 #[doc(hidden)]
 pub mod unloaded_copies;
@@ -45,6 +49,7 @@ pub use choice::{Choice, EnabledEvent, NotEnabled};
 #[doc(hidden)]
 pub use controller_traffic::ControllerMessage;
 pub use direction::Direction;
+pub use environment::Environment;
 pub use last_error::LastError;
 pub use machine::{DownReason, EPOCH_MS, Machine};
 pub use message_rule::MessageRule;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use determinism::Time;
 use disk::path;
 use node::{
-    AddressMatch, AnyNode, ExitReason, Node, NodeConfig, NodeView, Process, StartRefusal,
-    Termination, Thread,
+    AddressMatch, AnyNode, Destination, ExitReason, Node, NodeConfig, NodeView, Payload, Process,
+    StartRefusal, Termination, Thread,
 };
 use raft::{Address, WallClock};
 use raft_log::log::METADATA_LOG_DIR_NAME;
@@ -14,6 +14,7 @@ use releases::Rules;
 
 use crate::LastError;
 use crate::SimDisk;
+use crate::busy_loop::BusyLoop;
 use crate::sent_requests::SentRequests;
 
 /// The default wall-clock time at the start of a run, as a Unix timestamp in ms: 2025-01-01T00:00:00Z. Unrelated to leader epochs.
@@ -115,6 +116,11 @@ pub struct Machine {
     pub(super) lost_unsynced_log: bool,
     /// The keys in `World::messages` of the messages that arrived during a pause.
     pub(super) buffered_messages: Vec<u32>,
+    /// The messages that wait for a sync, each with the time at which that ends.
+    pub(super) held_messages: Vec<(Time, Destination, Payload)>,
+    pub(super) busy_loop: BusyLoop,
+    /// For each thread, when its last pause ends.
+    pub(super) threads_paused_until: [Time; Thread::ALL.len()],
     pub(super) wall_clock: WallClock,
     /// The wall-clock time at the start of the run, without clock skew.
     pub(super) unskewed_start_ms: i64,
@@ -207,6 +213,9 @@ impl Machine {
             pause_generation: 0,
             starts: 0,
             buffered_messages: Vec::new(),
+            held_messages: Vec::new(),
+            busy_loop: BusyLoop::default(),
+            threads_paused_until: [Time::ZERO; Thread::ALL.len()],
             wall_clock: WallClock::starting_at(EPOCH_MS),
             unskewed_start_ms: EPOCH_MS,
             clock_behind_until: Time::ZERO,
@@ -295,6 +304,41 @@ impl Machine {
 
     pub fn is_paused(&self) -> bool {
         matches!(self.process, ProcessState::Paused(_))
+    }
+
+    /// When the last pause of this thread alone ends; zero if it had none in the latest process.
+    pub fn thread_paused_until(&self, thread: Thread) -> Time {
+        self.threads_paused_until[thread as usize]
+    }
+
+    /// When the last pause of a single thread ends; zero if the latest process had none.
+    pub fn threads_paused_until(&self) -> Time {
+        self.threads_paused_until
+            .into_iter()
+            .fold(Time::ZERO, Time::max)
+    }
+
+    /// A paused controller cannot become active, so the time for that counts from the end of its pause.
+    #[inline]
+    pub(super) fn excuse_paused_controller(&mut self, now: Time) {
+        if now < self.thread_paused_until(Thread::Controller)
+            && let ProcessState::Up(node) = &mut self.process
+            && let Some(model) = node.model_mut()
+        {
+            model.resume(now);
+        }
+    }
+
+    /// Takes the next message that the running process can send now.
+    #[inline]
+    pub(super) fn next_message(&mut self, now: Time) -> Option<(Destination, Payload)> {
+        let process = self.process.running()?;
+        let mut held = self.held_messages.iter();
+        let Some(index) = held.position(|(until, ..)| *until <= now) else {
+            return process.poll_send();
+        };
+        let (_, destination, payload) = self.held_messages.remove(index);
+        Some((destination, payload))
     }
 
     /// Whether a thread is blocked on disk I/O at this time.
@@ -387,6 +431,7 @@ impl Machine {
     pub(super) fn clear_faults(&mut self) {
         self.halt_reason = None;
         self.stopped_threads = [false; Thread::ALL.len()];
+        self.threads_paused_until = [Time::ZERO; Thread::ALL.len()];
     }
 }
 

@@ -4,6 +4,7 @@ use determinism::{Rng, Time};
 use protocol::delivery::MessageFault;
 use records::NodeId;
 
+use crate::environment::TimeRange;
 use crate::{Direction, MessageRule};
 
 /// The longest time that a delayed message holds up later ones: Kafka's default request timeout, after which the sender reconnects.
@@ -15,7 +16,7 @@ pub enum LinkState {
     /// Messages arrive after a delay.
     #[default]
     Open,
-    /// Messages are lost without an error. The sender waits for its timeout.
+    /// Messages are lost without an error. The environment decides whether they are sent again.
     Cut,
 }
 
@@ -79,6 +80,8 @@ pub enum SendOutcome {
 #[derive(Clone, Debug)]
 pub struct Network {
     default_delay: Time,
+    /// The RNG for the environment's link times, and by how much they can exceed the delay of a link.
+    spread: Option<(Rng, Time)>,
     links: BTreeMap<Direction, Link>,
     /// The active rules, each with its index in `has_applied`.
     rules: Vec<(MessageRule, Statistics<usize>)>,
@@ -104,6 +107,7 @@ impl Network {
     pub fn new(default_delay: Time) -> Self {
         Network {
             default_delay,
+            spread: None,
             links: BTreeMap::new(),
             rules: Vec::new(),
             has_applied: Statistics::default(),
@@ -118,7 +122,34 @@ impl Network {
         self.jitter = Some((rng, max_jitter));
     }
 
-    /// The delay of all links without their own delay.
+    /// Sets the times of all links. An added delay stays.
+    pub(crate) fn set_link_times(&mut self, times: TimeRange, rng: Rng) {
+        for link in self.links.values_mut() {
+            link.delay = (link.delay + times.min).since(self.default_delay);
+        }
+        self.default_delay = times.min;
+        self.spread = (times.spread > Time::ZERO).then_some((rng, times.spread));
+    }
+
+    /// The longest time of a message in this direction, without jitter.
+    fn longest_delay(&self, direction: Direction) -> Time {
+        self.delay(direction) + self.spread.as_ref().map_or(Time::ZERO, |(_, max)| *max)
+    }
+
+    /// Counts a message as lost, if its link is cut.
+    pub(crate) fn count_if_cut(
+        &mut self,
+        direction: Direction,
+        kind: &'static str,
+        subkind: Option<&'static str>,
+    ) {
+        if self.state(direction) == LinkState::Cut {
+            self.link(direction).traffic.0.cut += 1;
+            self.lost_kinds.extend([kind].into_iter().chain(subkind));
+        }
+    }
+
+    /// The shortest delay of all links without their own delay.
     pub fn default_delay(&self) -> Time {
         self.default_delay
     }
@@ -252,10 +283,10 @@ impl Network {
         kinds: &[&'static str],
         size: u64,
     ) -> SendOutcome {
-        let jitter = match &mut self.jitter {
-            Some((rng, max_jitter)) => Time::from_micros(rng.below(max_jitter.as_micros() + 1)),
-            None => Time::ZERO,
-        };
+        let jitter = (self.jitter.iter_mut().chain(&mut self.spread))
+            .fold(Time::ZERO, |sum, (rng, max)| {
+                sum + Time::from_micros(rng.below(max.as_micros().saturating_add(1)))
+            });
         // Every rule counts every matching message, even if another rule drops the message.
         let (mut dropped, mut extra_delay, mut delay_after_disconnect) = (false, Time::ZERO, None);
         for (rule, index) in &mut self.rules {
@@ -298,7 +329,7 @@ impl Network {
     ) -> Option<Time> {
         let link = self.links.get(&direction).cloned();
         let send_time = link.map_or(now, |mut link| link.transmit(now, size));
-        let mut latency = send_time.since(now) + self.delay(direction);
+        let mut latency = send_time.since(now) + self.longest_delay(direction);
         let rules = self.rules.iter().map(|(rule, _)| rule);
         for rule in rules.filter(|rule| rule.after == 0 && rule.matches(direction, kinds)) {
             match rule.fate {
@@ -311,7 +342,7 @@ impl Network {
 
     /// The lasting delay of these kinds of messages; `None` if all of them are lost. Faults that end by themselves do not count.
     pub(crate) fn lasting_delay(&self, direction: Direction, kinds: &[&str]) -> Option<Time> {
-        let mut delay = self.delay(direction);
+        let mut delay = self.longest_delay(direction);
         let rules = self.rules.iter().map(|(rule, _)| rule);
         let lasting = rules.filter(|rule| rule.after == 0 && rule.count == u64::MAX);
         for rule in lasting.filter(|rule| rule.matches(direction, kinds)) {

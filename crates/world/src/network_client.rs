@@ -19,7 +19,7 @@ use crate::Direction;
 /// The initial and the maximum backoff.
 const RECONNECT_BACKOFF_MS: (u64, u64) = (50, 500);
 /// How much later than `KafkaRaftClient` the network client detects a request timeout.
-const DETECTION_DELAY: Time = Time::from_millis(1);
+pub(super) const DETECTION_DELAY: Time = Time::from_millis(1);
 
 /// The reconnect state of each raft connection that has lost a message since its last successful delivery.
 #[derive(Clone, Debug, Default)]
@@ -109,6 +109,32 @@ impl NetworkClients {
         };
         self.attempts.insert(direction, attempt);
         fails_at.min(deadline)
+    }
+
+    /// Records that a connection was refused or reset, unless that is the failure which an earlier attempt has foreseen.
+    pub(super) fn on_disconnect(
+        &mut self,
+        direction: Direction,
+        now: Time,
+        rng: impl FnOnce() -> Rng,
+    ) {
+        let connect_count = match self.attempts.get(&direction) {
+            Some(attempt) if now < attempt.retry_at + DETECTION_DELAY => return,
+            Some(attempt) => attempt.connect_count + 1,
+            None => 0,
+        };
+        let attempt = Attempt {
+            fails_at: now,
+            retry_at: now + exponential_backoff(RECONNECT_BACKOFF_MS, connect_count, &mut rng()),
+            connect_count,
+        };
+        self.attempts.insert(direction, attempt);
+    }
+
+    /// Whether the client has lost its connection, and does not try to connect yet.
+    pub(super) fn is_backing_off(&self, direction: Direction, now: Time) -> bool {
+        let attempt = self.attempts.get(&direction);
+        attempt.is_some_and(|attempt| (attempt.fails_at..attempt.retry_at).contains(&now))
     }
 
     pub(super) fn on_delivery(&mut self, direction: Direction) {

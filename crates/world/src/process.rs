@@ -14,7 +14,7 @@ use super::event::Event;
 use super::machine::{DownReason, ProcessState};
 use super::pending_message::Delivery;
 use super::scheduler::{Order, Scheduler};
-use crate::{Direction, LinkState};
+use crate::Direction;
 
 /// The default timeout of a clean shutdown, after which the process is killed.
 pub const STOP_TIMEOUT: Time = Time::from_secs(30);
@@ -41,6 +41,8 @@ impl World {
             return;
         }
         machine.disk.recover();
+        // The syncs of the storage tool are not those of this process.
+        machine.disk.take_sync_count();
         if trace_options.disk {
             machine.disk.record_operations();
         }
@@ -93,10 +95,10 @@ impl World {
             }
         };
         machine.clear_faults();
-        self.disk_latency = machine.disk.take_latency();
+        let started_at = now + self.take_disk_time(index);
         self.alarms.clear(index);
-        self.alarms
-            .set_busy(index, Thread::Raft, now + self.disk_latency);
+        self.alarms.set_busy(index, Thread::Raft, started_at);
+        self.hold_outputs(index, Thread::Raft, started_at);
         drop(span);
         self.hash_event("start", id);
         self.flush_machine(index);
@@ -109,7 +111,7 @@ impl World {
 
     /// Simulates a power loss. Synced data survives and, with a `torn_write_seed`, so does a random part of the unsynced data.
     pub fn power_loss(&mut self, id: NodeId, torn_write_seed: Option<u64>) {
-        self.terminate(id, DownReason::Killed);
+        self.write_back(id);
         if let Some(machine) = self.machine_mut(id) {
             machine.lost_unsynced_log |= machine.started_with_unsynced_log;
             match torn_write_seed {
@@ -117,6 +119,7 @@ impl World {
                 None => machine.disk.power_loss(),
             }
         }
+        self.terminate(id, DownReason::Killed);
     }
 
     /// Whether any node lost power after its process had started with log data that was not yet synced to disk.
@@ -157,7 +160,21 @@ impl World {
                 other => other,
             };
         }
+        self.write_back(id);
         self.hash_event("pause", id);
+    }
+
+    /// Keeps one thread of a process from running for this long, while the others continue. [`Self::resume`] ends that early.
+    pub fn pause_thread(&mut self, id: NodeId, thread: Thread, length: Time) {
+        let Some(index) = self.by_id.get(&id).copied() else {
+            return;
+        };
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let until = machine.thread_paused_until(thread).max(self.now + length);
+        machine.threads_paused_until[thread as usize] = until;
+        self.alarms.hold(index, thread, until);
+        self.hash_event(thread.name(), id);
+        self.flush_machine(index);
     }
 
     /// Schedules [`Self::resume`]. A call of `pause` or `resume` in the meantime cancels it.
@@ -193,6 +210,16 @@ impl World {
         };
         machine.pause_generation += 1;
         machine.sent_requests.excuse_retry();
+        for (thread, until) in Thread::ALL
+            .into_iter()
+            .zip(&mut machine.threads_paused_until)
+        {
+            if *until > now {
+                *until = now;
+                self.alarms
+                    .set_busy(index, thread, now.max(machine.busy_until));
+            }
+        }
         for message in std::mem::take(&mut machine.buffered_messages) {
             let event = Event::Arrive {
                 machine: index,
@@ -219,6 +246,11 @@ impl World {
         for message in std::mem::take(&mut machine.buffered_messages) {
             self.messages.remove(message);
         }
+        machine.held_messages.clear();
+        for until in &mut machine.threads_paused_until {
+            *until = self.now.min(*until);
+        }
+        self.write_back(id);
         self.clients.on_process_exit(id);
         self.hash_event("end", id);
         self.fail_requests_to(id);
@@ -240,7 +272,7 @@ impl World {
             let direction = Direction { from, to };
             for request in self.in_flight.close_all(direction) {
                 // The failure needs a new connection, because a closed one delivers nothing to the requester.
-                let connection = self.in_flight.open(direction, request);
+                let connection = self.open_connection(direction, request);
                 self.notify_disconnected(to, from, request, connection);
             }
         }
@@ -274,8 +306,12 @@ impl World {
         connection: Connection,
         error: Errors,
     ) {
-        if self.network.state(direction) == LinkState::Cut {
-            self.in_flight.close(connection);
+        if self.is_silent(direction) {
+            if self.environment.has_tcp {
+                self.time_out(connection);
+            } else {
+                self.in_flight.close(connection);
+            }
             return;
         }
         if let Some(machine) = self.machine(direction.from) {

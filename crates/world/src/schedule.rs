@@ -5,17 +5,19 @@ use determinism::Time;
 use node::{Lifecycle, Payload, Process as _, RaftObserver, Sender, Termination, Thread, Versions};
 use protocol::delivery::Wire;
 use protocol::transit;
-use raft::message::{Request, Response};
+use raft::message::Response;
 use records::NodeId;
 use tracing::level_filters::LevelFilter;
 
 use super::World;
+use super::activity::is_follower_request;
 use super::alarms::Wakeup;
 use super::event::{Event, ScheduledEvent};
 use super::last_error::LastError;
 use super::machine::{DownReason, Machine, ProcessState};
 use super::pending_message::{Delivery, Envelope};
 use super::scheduler::{NextStep, Order, Scheduler};
+use super::syncs::led_epoch;
 use super::trace::TraceEvent;
 
 /// The target of the tracing spans with the simulated time and the node. A subscriber must always enable it.
@@ -38,17 +40,6 @@ impl fmt::Display for SpanLabel {
         let (seconds, micros) = (micros / 1_000_000, micros % 1_000_000);
         write!(f, "{seconds:>4}.{micros:06}s  node {}", self.1)
     }
-}
-
-/// Whether a leader accepts this request as proof that the follower is alive.
-fn counts_for_check_quorum(payload: &Payload) -> bool {
-    let Payload::RaftRequest { request, .. } = payload else {
-        return false;
-    };
-    matches!(
-        request,
-        Request::Fetch(_) | Request::FetchSnapshot(_) | Request::UpdateRaftVoter(_)
-    )
 }
 
 fn is_begin_epoch_response(payload: &Payload) -> bool {
@@ -96,6 +87,8 @@ impl World {
         match event {
             Event::Arrive { machine, message } => self.on_arrival(machine, message),
             Event::AdminResponse { message } => self.receive_admin_response(message),
+            Event::Retransmit { key, .. } => self.retransmit(key),
+            Event::Synced(machine) => self.send_all(machine),
             Event::Halt(machine, generation) => {
                 let machine = &self.machines[usize::from(machine)];
                 if machine.starts == generation
@@ -181,6 +174,8 @@ impl World {
     ) -> Result<(), Termination> {
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let led_before = led_epoch(machine.process());
+        machine.excuse_paused_controller(now);
         let Some(process) = machine.process.running() else {
             return Ok(());
         };
@@ -190,16 +185,25 @@ impl World {
         let disk = &mut machine.disk;
         let result = process.run(thread, self.scheduler.raft_event(), now, disk, observer);
         let stopped = process.lifecycle() == Lifecycle::Stopped;
-        self.disk_latency = machine.disk.take_latency();
-        if self.disk_latency > Time::ZERO {
-            machine.busy_until = now + self.disk_latency;
+        let disk_time = self.take_disk_time(index);
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        if disk_time > Time::ZERO {
+            machine.busy_until = now + disk_time;
         }
         match result {
             Ok(()) => {
                 if let Some(node) = machine.process() {
                     node.digest(&mut self.digest);
                 }
-                self.alarms.delay(index, thread, self.disk_latency);
+                // A leader completes waiting fetches and raises its high watermark before it syncs its log
+                // (`flushLeaderLog` in `4.4:raft/…/KafkaRaftClient.java`).
+                let syncs_last = thread == Thread::Raft
+                    && led_before.is_some()
+                    && led_before == led_epoch(machine.process());
+                if !syncs_last && !stopped {
+                    self.hold_outputs(index, thread, now + disk_time);
+                }
+                self.alarms.delay(index, thread, disk_time);
                 self.flush_machine(index);
                 if stopped {
                     self.terminate(id, DownReason::Ended(Termination::Stopped));
@@ -325,7 +329,7 @@ impl World {
                     .on_arrival(direction.to, connection, &payload);
                 machine.sent_requests.on_arrival(&payload);
                 LastError::on_response(&mut machine.last_error, now, from, &payload);
-                if counts_for_check_quorum(&payload) {
+                if is_follower_request(&payload) {
                     machine.record_fetch(direction.from, now);
                 } else if is_begin_epoch_response(&payload) {
                     machine.record_epoch_response(direction.from, now);
@@ -350,6 +354,7 @@ impl World {
                     process.request_failed(now, request, error);
                     machine.sent_requests.on_failure(now, request);
                     LastError::on_failure(&mut machine.last_error, now, direction.from, error);
+                    self.begin_backoff(direction.reversed(), request, error);
                 }
             }
         }
@@ -368,10 +373,13 @@ impl World {
             return;
         };
         for thread in Thread::ALL {
-            let next = if machine.stopped_threads[thread as usize] {
-                Time::MAX
-            } else {
-                node.next_at(thread).max(now)
+            let next = match node.next_at(thread) {
+                _ if machine.stopped_threads[thread as usize] => Time::MAX,
+                due if due <= now => now,
+                due => {
+                    let slot = u64::from(index) << 48 | (thread as u64) << 44;
+                    self.environment.wake_up_time(due, self.wake_up_seed ^ slot)
+                }
             };
             self.alarms
                 .set(index, thread, next, || self.scheduler.next_rank());

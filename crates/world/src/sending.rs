@@ -1,15 +1,17 @@
 use std::sync::Arc;
 
 use determinism::Time;
-use node::{AddressMatch, Connection, Destination, Payload, Process};
+use node::{AddressMatch, Connection, Destination, Payload};
 use protocol::transit;
 use raft::Address;
 use records::NodeId;
 use releases::Rules;
 
+use super::activity::is_follower_request;
 use super::event::Event;
 use super::machine::Machine;
 use super::pending_message::{Delivery, Envelope};
+use super::retransmission::Outgoing;
 use super::scheduler::{Order, Scheduler};
 use super::trace::TraceEvent;
 use super::{ADMINISTRATOR, World};
@@ -20,9 +22,7 @@ impl World {
         loop {
             let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
             let from = machine.id;
-            let Some((destination, payload)) =
-                machine.process.running().and_then(Process::poll_send)
-            else {
+            let Some((destination, payload)) = machine.next_message(self.now) else {
                 return;
             };
             machine.sent_requests.on_send(self.now, &payload);
@@ -46,7 +46,7 @@ impl World {
         self.controller_traffic
             .on_send(from, &destination, &payload);
         match self.scheduler {
-            Scheduler::Seeded(_) => self.transmit(from, sender_rules, &destination, payload),
+            Scheduler::Seeded(_) => self.transmit(from, sender_rules, destination, payload),
             Scheduler::Manual(_) => {
                 self.queue_for_manual_delivery(from, sender_rules, destination, payload);
             }
@@ -57,28 +57,52 @@ impl World {
         &mut self,
         from: NodeId,
         sender_rules: Arc<Rules>,
-        destination: &Destination,
+        destination: Destination,
         payload: Payload,
     ) {
         // If there is no receiver, the connection failure travels over the sender's link to itself.
-        let receiver = self.find_receiver(destination);
+        let receiver = self.find_receiver(&destination);
         let to = receiver.unwrap_or(from);
         let mut direction = Direction { from, to };
         if let Some(request) = payload.request_id() {
             match self.network.look_up(direction) {
                 DnsResult::Machine(to) if receiver.is_some() => direction.to = to,
                 _ => {
-                    let connection = self.in_flight.open(direction, request);
+                    let connection = self.open_connection(direction, request);
                     self.notify_disconnected(to, from, request, connection);
                     return;
                 }
             }
+            if self.fail_during_backoff(direction, request) {
+                return;
+            }
         }
+        let message = Outgoing {
+            direction,
+            destination,
+            sender_rules,
+            payload,
+        };
+        if self.environment.has_tcp && self.is_silent(direction) {
+            self.begin_retransmission(message);
+        } else {
+            self.put_on_link(message, None);
+        }
+    }
+
+    /// Sends a message. A `retransmitted` one already has its connection, and a timeout.
+    pub(super) fn put_on_link(&mut self, message: Outgoing, retransmitted: Option<Connection>) {
+        let Outgoing {
+            direction,
+            destination,
+            sender_rules,
+            payload,
+        } = message;
         let (outcome, kind) = (
             self.send_on_link(direction, &sender_rules, &payload),
             payload.kind(),
         );
-        let to = direction.to;
+        let Direction { from, to } = direction;
         let trace_event = match outcome {
             SendOutcome::Arrives(arrives) | SendOutcome::Stranded(arrives) => {
                 TraceEvent::Sent { to, kind, arrives }
@@ -88,7 +112,7 @@ impl World {
         self.trace
             .record_message(self.now, from, trace_event, &payload);
         // `Answer` addresses a response. `Stranded` means that the connection breaks while the message is in flight.
-        let connection = match (destination, payload.request_id(), outcome) {
+        let connection = match (&destination, payload.request_id(), outcome) {
             (Destination::Answer { connection, .. }, _, SendOutcome::Arrives(_)) => *connection,
             (Destination::Answer { connection, .. }, _, SendOutcome::Lost) => {
                 self.in_flight.close(*connection);
@@ -100,13 +124,16 @@ impl World {
                 }
                 return;
             }
-            (_, Some(request), SendOutcome::Lost) => {
+            (_, Some(request), SendOutcome::Lost) if retransmitted.is_none() => {
                 return self.on_request_lost(direction, &payload, request);
             }
             (_, Some(request), SendOutcome::Arrives(_) | SendOutcome::Stranded(_)) => {
-                self.clients.on_delivery(direction);
-                let connection = self.in_flight.open(direction, request);
-                if let Some(error) = self.rejection(direction, destination) {
+                if !self.will_refuse(to) {
+                    self.clients.on_delivery(direction);
+                }
+                let connection =
+                    retransmitted.unwrap_or_else(|| self.open_connection(direction, request));
+                if let Some(error) = self.rejection(direction, &destination) {
                     self.notify_failed(direction.reversed(), request, connection, error);
                     return;
                 }
@@ -136,7 +163,24 @@ impl World {
             Some(subkind) => &[payload.kind(), subkind],
             None => &[payload.kind()],
         };
-        self.network.send(sent_at, direction, kinds, size)
+        match self.network.send(sent_at, direction, kinds, size) {
+            // The link does not know of this delay, so a vote request that follows does not wait for it.
+            SendOutcome::Arrives(at) => {
+                SendOutcome::Arrives(at + self.busy_loop_delay(direction.from, payload))
+            }
+            outcome => outcome,
+        }
+    }
+
+    fn busy_loop_delay(&mut self, from: NodeId, payload: &Payload) -> Time {
+        let (now, environment) = (self.now, self.environment);
+        if environment.busy_loop_period == Time::ZERO || !is_follower_request(payload) {
+            return Time::ZERO;
+        }
+        self.machine_mut(from).map_or(Time::ZERO, |machine| {
+            let disk_operations = machine.disk.operations();
+            machine.busy_loop.delay(now, disk_operations, &environment)
+        })
     }
 
     /// The size of a message, or 0 if its link has no bandwidth limit.

@@ -14,12 +14,11 @@ use super::in_flight::InFlight;
 use super::machine::Machine;
 use super::network_client::NetworkClients;
 use super::pending_message::Envelope;
+use super::retransmission::Retransmission;
 use super::scheduler::{Scheduler, SeededScheduler};
 use super::slab::Slab;
 use super::trace::{TraceBuffer, TraceEvent, TraceOptions};
-use crate::{Network, SimDisk};
-
-const DEFAULT_LINK_DELAY: Time = Time::from_millis(5);
+use crate::{Environment, Network, SimDisk};
 
 /// The simulated world: machines with their disks, clocks and processes, the network, and the event scheduler.
 ///
@@ -34,10 +33,15 @@ pub struct World {
     pub(super) machines: Vec<Arc<Machine>>,
     /// The index of each node in `machines`.
     pub(super) by_id: BTreeMap<NodeId, u16>,
+    pub(super) environment: Environment,
+    /// Draws the times of syncs.
+    pub(super) sync_rng: Rng,
+    pub(super) wake_up_seed: u64,
     pub(super) network: Network,
     pub(super) scheduler: Scheduler,
     pub(super) alarms: Alarms,
     pub(super) messages: Slab<Envelope>,
+    pub(super) retransmissions: Slab<Retransmission>,
     pub(super) in_flight: InFlight,
     pub(super) clients: NetworkClients,
     pub(super) root_rng: Rng,
@@ -52,7 +56,7 @@ pub struct World {
     pub(super) wire_faults: Vec<String>,
     pub(super) trace: TraceBuffer,
     pub(super) controller_traffic: ControllerTraffic,
-    /// The disk latency of the current event, which delays the messages that the event sends.
+    /// Without a page cache: the disk latency of the current event, which delays the messages that the event sends.
     pub(super) disk_latency: Time,
     /// Whether any machine ever had listener or security settings that can reject a request.
     pub(super) may_reject: bool,
@@ -68,10 +72,14 @@ impl World {
             now: Time::ZERO,
             machines: Vec::new(),
             by_id: BTreeMap::new(),
-            network: Network::new(DEFAULT_LINK_DELAY),
+            environment: Environment::IDEAL,
+            sync_rng: root_rng.clone(),
+            wake_up_seed: 0,
+            network: Network::new(Environment::IDEAL.link.min),
             scheduler: Scheduler::Seeded(SeededScheduler::new(root_rng.fork("schedule"))),
             alarms: Alarms::default(),
             messages: Slab::new(),
+            retransmissions: Slab::new(),
             in_flight: InFlight::default(),
             clients: NetworkClients::default(),
             root_rng,
@@ -103,6 +111,22 @@ impl World {
         );
         self.root_rng = Rng::from_seed(seed);
         self.scheduler = Scheduler::Seeded(SeededScheduler::new(self.root_rng.fork("schedule")));
+        self.set_environment(self.environment);
+    }
+
+    /// Selects the environment of a world that has not run yet. The default is [`Environment::IDEAL`].
+    pub fn set_environment(&mut self, environment: Environment) {
+        self.environment = environment;
+        self.sync_rng = self.root_rng.fork("syncs");
+        self.wake_up_seed = self.root_rng.fork("wake-ups").next_u64();
+        self.network
+            .set_link_times(environment.link, self.root_rng.fork("links"));
+        self.clients.fails_all_requests |= environment.has_tcp;
+    }
+
+    /// How the network, the disks and the timers behave.
+    pub fn environment(&self) -> Environment {
+        self.environment
     }
 
     /// Adds a machine with an empty disk. If the machine exists, sets the configuration and the release for its next process.

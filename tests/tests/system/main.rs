@@ -82,6 +82,7 @@ mod searches;
 mod secrets;
 mod seed_measurements;
 mod served_rpcs;
+mod stalls;
 mod stored;
 mod strict;
 mod support;

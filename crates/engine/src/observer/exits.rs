@@ -167,7 +167,12 @@ impl MachineObserver<'_> {
                 .last_led
                 .get(&self.id)
                 .is_some_and(|(_, since)| at >= since)
-                && self.now.since(machine.resumed_at().max(*at)) <= MAX_EXIT_DELAY
+                && self.now.since(
+                    machine
+                        .resumed_at()
+                        .max(machine.threads_paused_until())
+                        .max(*at),
+                ) <= MAX_EXIT_DELAY
                 && is_removed(responder)
         });
         let is_too_old = |(feature, level): &(String, i16)| {

@@ -1,10 +1,14 @@
 //! Detects when the quorum is unavailable to a broker. A failed registration is not a violation during such an outage.
 
 use config::ProcessRole;
+use determinism::Time;
 use records::NodeId;
 use world::{Direction, Machine};
 
 use super::Run;
+
+/// The longest time for which the syncs of one event block a thread on a healthy disk.
+const ORDINARY_DISK_TIME: Time = Time::from_millis(50);
 
 impl Run {
     /// Records the brokers that cannot reach a quorum now. Called before each command, which may end an outage, and at each process exit.
@@ -22,6 +26,19 @@ impl Run {
         }
     }
 
+    /// Whether a pause or a slow disk holds up a machine. An ordinary sync does not count.
+    fn is_stalled(&self, machine: &Machine) -> bool {
+        let now = self.world.now();
+        let ordinary = if self.world.environment().is_ideal() {
+            Time::ZERO
+        } else {
+            ORDINARY_DISK_TIME
+        };
+        machine.is_paused()
+            || machine.threads_paused_until() > now
+            || machine.is_busy(now + ordinary)
+    }
+
     /// Whether an active controller can exchange messages with this broker, and with a majority of its voters.
     fn is_available_to(&self, broker: NodeId) -> bool {
         let Some(active) = self.active_process() else {
@@ -35,10 +52,11 @@ impl Run {
                 || !ids().any(|from| ids().any(|to| network.is_impaired(Direction { from, to }))));
         let is_faulty = |direction| has_message_fault || network.is_impaired(direction);
         let is_reachable = |id: NodeId| {
-            let is_stalled =
-                |machine: &Machine| machine.is_paused() || machine.is_busy(self.world.now());
             let directions = [(id, leader), (leader, id)].map(|(from, to)| Direction { from, to });
-            !self.world.machine(id).is_some_and(is_stalled)
+            !self
+                .world
+                .machine(id)
+                .is_some_and(|machine| self.is_stalled(machine))
                 && !directions.into_iter().any(is_faulty)
         };
         let voters = active.voters();

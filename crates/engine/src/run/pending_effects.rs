@@ -165,7 +165,10 @@ impl Run {
             Expectation::Pause(_, since) | Expectation::Drift(_, since) if now > since => {
                 Some(true)
             }
-            Expectation::Pause(id, _) => (!world.machine(id)?.is_paused()).then_some(false),
+            Expectation::Pause(id, _) => {
+                let machine = world.machine(id)?;
+                (!machine.is_paused() && machine.threads_paused_until() <= now).then_some(false)
+            }
             _ => None,
         });
     }

@@ -16,7 +16,7 @@ use super::phrase::{Phrase, Wording};
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{LastRequest, describe, kraft_version_detail, response_code};
-use super::setting::{ClusterSpec, Delays};
+use super::setting::ClusterSpec;
 use super::snapshot_readers::SnapshotReaders;
 use crate::observer::{
     CommandKind, EventDetail, JournalEntry, JournalEvent, Observer, ResponseCode,
@@ -24,16 +24,6 @@ use crate::observer::{
 
 /// The files of a directory, with their relative paths.
 pub type Files = Vec<(String, Bytes)>;
-
-/// Maximum additional delay of a message with `random delays`.
-const MAX_JITTER: Time = Time::from_millis(5);
-
-fn configure_jitter(world: &mut World, spec: &ClusterSpec) {
-    if spec.delays == Delays::Random {
-        let rng = world.fork_rng("delays");
-        world.network_mut().set_jitter(rng, MAX_JITTER);
-    }
-}
 
 /// A simulated cluster ([`World`]), and the [`Observer`] that journals its events and checks invariants (not a KRaft observer).
 ///
@@ -109,7 +99,7 @@ impl Run {
         if !spec.brokers.is_empty() {
             world.enable_brokers();
         }
-        configure_jitter(&mut world, &spec);
+        spec.configure_times(&mut world);
         if spec.is_strict {
             world.record_controller_messages();
         }
@@ -164,7 +154,7 @@ impl Run {
         let mut fork = self.clone();
         fork.spec.seed = seed;
         fork.world.reseed(seed);
-        configure_jitter(&mut fork.world, &fork.spec);
+        fork.spec.configure_times(&mut fork.world);
         fork
     }
 
@@ -181,8 +171,9 @@ impl Run {
         self.check_pending_effects();
         self.effects.begin(span);
         self.record_outages();
-        if let Action::Network(_) | Action::Machine(_) | Action::Process(ProcessAction::Pause(..)) =
-            action
+        if let Action::Network(_)
+        | Action::Machine(_)
+        | Action::Process(ProcessAction::Pause(..) | ProcessAction::PauseThread(..)) = action
         {
             self.last_fault_at = self.now();
         }

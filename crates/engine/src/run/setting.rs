@@ -8,21 +8,19 @@ use determinism::RecentResults;
 use node::NodeConfig;
 use records::NodeId;
 use releases::{Release, Rules, Variation};
-use scenario::action::{Declaration, QuorumKind};
+use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 use scenario::{Problem, Span, Spanned, VersionDefault};
 use world::{EPOCH_MS, Wire};
 
 use super::bug_overrides::{BugOverrides, remove_bug};
+pub use super::properties::{DIRECTORY, address, properties};
 
 #[doc(hidden)]
 pub use crate::compat::Setting;
 
 /// The cluster id in all scenarios.
 pub const CLUSTER_ID: &str = "c2NlbmFyaW8tY2x1c3Rlcg";
-const CONTROLLER_PORT: u16 = 9093;
 const BROKER_PORT: u16 = 9092;
-/// The directory of the metadata log on every node.
-pub const DIRECTORY: &str = "/data";
 
 /// The nodes, their releases and their configurations.
 #[derive(Clone, Debug)]
@@ -53,6 +51,8 @@ pub struct ClusterSpec {
     /// Whether the run may use `start-broker`, which simulates a broker without a machine.
     pub(crate) may_start_brokers: bool,
     pub(super) connection_errors: bool,
+    /// `None` for the default of the version.
+    pub(super) environment: Option<EnvironmentKind>,
     pub(super) is_strict: bool,
     pub(super) is_pedantic: bool,
     pub(super) format_seed: Option<u64>,
@@ -122,6 +122,7 @@ impl Default for ClusterSpec {
             version: 1,
             may_start_brokers: true,
             connection_errors: false,
+            environment: None,
             is_strict: false,
             is_pedantic: false,
             format_seed: None,
@@ -197,6 +198,7 @@ impl ClusterSpec {
             | Declaration::Version(_)
             | Declaration::Accept(_) => {}
             Declaration::ConnectionErrors => self.connection_errors = true,
+            Declaration::Environment(kind) => self.environment = Some(*kind),
             Declaration::Strict => self.is_strict = true,
             Declaration::Pedantic => (self.is_strict, self.is_pedantic) = (true, true),
             Declaration::FormatSeed(seed) => self.format_seed = Some(*seed),
@@ -462,38 +464,4 @@ impl ClusterSpec {
 fn push_length_prefixed(key: &mut Vec<u8>, text: &str) {
     key.extend(text.len().to_le_bytes());
     key.extend(text.as_bytes());
-}
-
-/// The `host:port` of a node's controller listener.
-pub fn address(node: NodeId) -> String {
-    format!("node-{node}:{CONTROLLER_PORT}")
-}
-
-/// A minimal `server.properties` for a controller.
-pub fn properties(
-    node: NodeId,
-    controllers: &[NodeId],
-    quorum: QuorumKind,
-) -> BTreeMap<String, String> {
-    let list_voters = |format: fn(NodeId) -> String| {
-        let voters: Vec<String> = controllers.iter().map(|id| format(*id)).collect();
-        voters.join(",")
-    };
-    let (voters_key, voters) = match quorum {
-        QuorumKind::Static => (
-            "controller.quorum.voters",
-            list_voters(|id| format!("{id}@{}", address(id))),
-        ),
-        QuorumKind::Dynamic => ("controller.quorum.bootstrap.servers", list_voters(address)),
-    };
-    [
-        ("process.roles", "controller".to_owned()),
-        ("node.id", node.to_string()),
-        ("listeners", format!("CONTROLLER://{}", address(node))),
-        ("controller.listener.names", "CONTROLLER".to_owned()),
-        ("log.dirs", DIRECTORY.to_owned()),
-        (voters_key, voters),
-    ]
-    .map(|(key, value)| (key.to_owned(), value))
-    .into()
 }

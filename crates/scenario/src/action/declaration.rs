@@ -1,3 +1,4 @@
+use determinism::Time;
 use protocol::delivery::Wire;
 use records::NodeId;
 use releases::Release;
@@ -60,6 +61,8 @@ pub enum Declaration {
     Version(u32),
     /// `accept KAFKA-17333`: the known bugs that do not fail the run, or `all` or `none`.
     Accept(Vec<Spanned<String>>),
+    /// `environment lan`: how the network, the disks and the timers behave.
+    Environment(EnvironmentKind),
 }
 
 impl Declaration {
@@ -83,8 +86,32 @@ impl Declaration {
                 | Declaration::Pedantic
                 | Declaration::Version(_)
                 | Declaration::Accept(_)
+                | Declaration::Environment(_)
         )
     }
+}
+
+/// How the network, the disks and the timers behave.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum EnvironmentKind {
+    /// `environment ideal`: fixed times, and free syncs.
+    Ideal,
+    /// `environment lan [link A..B] [sync A..B]`: like Linux servers in one network.
+    Lan {
+        /// The shortest and the longest time of a message; `None` for the default.
+        link: Option<(Time, Time)>,
+        /// The shortest and the longest time of a sync; `None` for the default.
+        sync: Option<(Time, Time)>,
+    },
+}
+
+impl EnvironmentKind {
+    /// `environment lan`, with the default times.
+    pub const LAN: Self = EnvironmentKind::Lan {
+        link: None,
+        sync: None,
+    };
 }
 
 /// How nodes discover the voter set.

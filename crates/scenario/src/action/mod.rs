@@ -18,13 +18,13 @@ pub use client::CompoundRequest;
 pub use client::{ClientAction, RELEASE_VERSION, UpgradeType};
 pub use client::{Incarnation, MetadataRequest, RegistrationFlaw, RequestFlaw, WrongEpoch};
 pub use compound::CompoundError;
-pub use declaration::{Declaration, QuorumKind};
+pub use declaration::{Declaration, EnvironmentKind, QuorumKind};
 pub use disk::{DiskAction, Format, FormatVoters, ReformatPolicy, TruncateTo, VoterListFlaw};
 pub use file_ref::FileRef;
 pub use machine::{ClockChange, MachineAction};
 pub use network::{LinkEnds, MessageKind, MessageRange, NetworkAction};
 pub use nodes::{NodeSelector, Nodes};
-pub use process::{DiskPoint, PowerLoss, ProcessAction};
+pub use process::{DiskPoint, PausedThread, PowerLoss, ProcessAction};
 pub use protocol::delivery::MessageFault;
 
 #[doc(hidden)]

@@ -34,6 +34,8 @@ pub enum ProcessAction {
     Pause(Nodes, Option<Time>),
     /// `resume NODES`
     Resume(Nodes),
+    /// `pause NODES controller|loader for TIME`: stalls one thread, while the others continue.
+    PauseThread(Nodes, PausedThread, Time),
 }
 
 impl ProcessAction {
@@ -49,7 +51,28 @@ impl ProcessAction {
             | ProcessAction::Disarm(nodes)
             | ProcessAction::LoseUnsynced(nodes, _)
             | ProcessAction::Pause(nodes, _)
+            | ProcessAction::PauseThread(nodes, ..)
             | ProcessAction::Resume(nodes) => nodes,
+        }
+    }
+}
+
+/// A thread that can stall alone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum PausedThread {
+    /// The event queue of the quorum controller.
+    Controller,
+    /// The event queue of the metadata loader.
+    Loader,
+}
+
+impl PausedThread {
+    /// The keyword in scenario files.
+    pub fn name(self) -> &'static str {
+        match self {
+            PausedThread::Controller => "controller",
+            PausedThread::Loader => "loader",
         }
     }
 }

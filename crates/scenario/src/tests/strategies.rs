@@ -1,5 +1,6 @@
 //! Proptest strategies for scenarios.
 
+use determinism::Time;
 use disk::DiskState;
 use proptest::collection::vec;
 use proptest::option;
@@ -13,9 +14,9 @@ use super::arguments::{
 };
 use super::conditions::condition;
 use crate::action::{
-    ClientAction, ClockChange, Declaration, DiskAction, DiskPoint, Format, FormatVoters, LinkEnds,
-    MachineAction, MessageFault, MessageRange, NetworkAction, PowerLoss, ProcessAction, QuorumKind,
-    ReformatPolicy, TruncateTo, UpgradeType,
+    ClientAction, ClockChange, Declaration, DiskAction, DiskPoint, EnvironmentKind, Format,
+    FormatVoters, LinkEnds, MachineAction, MessageFault, MessageRange, NetworkAction, PausedThread,
+    PowerLoss, ProcessAction, QuorumKind, ReformatPolicy, TruncateTo, UpgradeType,
 };
 use crate::verbs::assertion::Assertion;
 use crate::verbs::inspection::Inspection;
@@ -23,6 +24,17 @@ use crate::verbs::network::MESSAGE_KINDS;
 use crate::verbs::process::OPERATIONS;
 use crate::verbs::time::{ElseInvariant, Timing, WriteUntil};
 use crate::{Action, Command, ExpectedOutcome, Scenario, ScenarioLine, Spanned, Statement};
+
+fn environment() -> impl Strategy<Value = EnvironmentKind> {
+    let range = || {
+        let micros = (0..9_000_u64, 0..9_000_u64);
+        option::of(
+            micros.prop_map(|(min, more)| (Time::from_micros(min), Time::from_micros(min + more))),
+        )
+    };
+    let lan = (range(), range()).prop_map(|(link, sync)| EnvironmentKind::Lan { link, sync });
+    prop_oneof![Just(EnvironmentKind::Ideal), lan]
+}
 
 fn declaration() -> Gen<Declaration> {
     let unspanned = |text: Gen<String>| text.prop_map(Spanned::unspanned).boxed();
@@ -46,6 +58,7 @@ fn declaration() -> Gen<Declaration> {
         unspanned(Just("KAFKA-17333".to_owned()).boxed())
             .prop_map(|name| Declaration::Accept(vec![name])),
         Just(Declaration::RandomDelays),
+        environment().prop_map(Declaration::Environment),
         Just(Declaration::Strict),
         Just(Declaration::Pedantic),
         any::<u32>().prop_map(Declaration::SmallAppends),
@@ -124,6 +137,12 @@ fn process() -> Gen<ProcessAction> {
         (nodes(), option::of(time()))
             .prop_map(|(nodes, length)| ProcessAction::Pause(nodes, length)),
         nodes().prop_map(ProcessAction::Resume),
+        (
+            nodes(),
+            select(vec![PausedThread::Controller, PausedThread::Loader]),
+            time()
+        )
+            .prop_map(|(nodes, thread, length)| ProcessAction::PauseThread(nodes, thread, length)),
     ]
     .boxed()
 }

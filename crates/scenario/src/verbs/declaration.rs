@@ -7,6 +7,7 @@ use records::NodeId;
 use winnow::combinator::{alt, opt, preceded, repeat};
 use winnow::prelude::*;
 
+use super::environment::environment;
 use crate::action::{Declaration, QuorumKind};
 use crate::grammar::{
     Input, ParseResult, abort, after, keyword, node_number, number, one_of, release, text,
@@ -26,7 +27,8 @@ const QUORUM_KINDS: [(&str, QuorumKind); 2] = [
 const WIRE_MODES: [(&str, Wire); 2] = [("on", Wire::On), ("off", Wire::Off)];
 
 pub(crate) fn declaration(input: &mut Input<'_>) -> ParseResult<Declaration> {
-    alt((header, cluster, settings)).parse_next(input)
+    let environment = after("environment", environment).map(Declaration::Environment);
+    alt((header, cluster, settings, environment)).parse_next(input)
 }
 
 /// Parses the lines that describe the file itself. `shows` lists its labels for summary tables.
@@ -164,6 +166,7 @@ impl fmt::Display for Declaration {
             }
             Declaration::Version(version) => write!(f, "version {version}"),
             Declaration::ConnectionErrors => f.write_str("connection errors"),
+            Declaration::Environment(kind) => write!(f, "environment {kind}"),
             Declaration::Strict => f.write_str("strict"),
             Declaration::Pedantic => f.write_str("pedantic"),
             Declaration::RandomDelays => f.write_str("random delays"),

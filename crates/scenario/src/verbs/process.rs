@@ -7,7 +7,7 @@ use releases::Release;
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
-use crate::action::{DiskPoint, PowerLoss, ProcessAction};
+use crate::action::{DiskPoint, PausedThread, PowerLoss, ProcessAction};
 use crate::duration;
 use crate::grammar::{
     Input, ParseResult, after, after_either, number, one_of, ordinal, release, text, time,
@@ -30,6 +30,11 @@ pub(crate) const OPERATIONS: [(&str, Operation); 11] = [
     ("set-read-only", Operation::SetReadOnly),
 ];
 
+const THREADS: [(&str, PausedThread); 2] = [
+    ("controller", PausedThread::Controller),
+    ("loader", PausedThread::Loader),
+];
+
 pub(crate) fn process(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
     alt((lifecycle, faults)).parse_next(input)
 }
@@ -46,11 +51,22 @@ fn lifecycle(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
                 None => ProcessAction::Crash(nodes),
             },
         ),
-        after("pause", (nodes, opt(after("for", time))))
-            .map(|(nodes, length)| ProcessAction::Pause(nodes, length)),
+        after("pause", pause),
         after("resume", nodes).map(ProcessAction::Resume),
     ))
     .parse_next(input)
+}
+
+fn pause(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
+    let nodes = nodes(input)?;
+    Ok(
+        match opt(one_of("`controller` or `loader`", &THREADS)).parse_next(input)? {
+            Some(thread) => {
+                ProcessAction::PauseThread(nodes, thread, after("for", time).parse_next(input)?)
+            }
+            None => ProcessAction::Pause(nodes, opt(after("for", time)).parse_next(input)?),
+        },
+    )
 }
 
 /// Parses disk faults: an I/O error (`fail`), an fsync that persists nothing (`ignore`), a flipped bit in a read (`flip`),
@@ -131,6 +147,14 @@ impl fmt::Display for ProcessAction {
             ProcessAction::Pause(nodes, None) => write!(f, "pause {nodes}"),
             ProcessAction::Pause(nodes, Some(time)) => {
                 write!(f, "pause {nodes} for {}", duration::print(*time))
+            }
+            ProcessAction::PauseThread(nodes, thread, time) => {
+                write!(
+                    f,
+                    "pause {nodes} {} for {}",
+                    thread.name(),
+                    duration::print(*time)
+                )
             }
             ProcessAction::Resume(nodes) => write!(f, "resume {nodes}"),
         }

@@ -5,6 +5,7 @@
 )]
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod environment;
 mod fetch_snapshot;
 mod history;
 mod world;

@@ -22,6 +22,10 @@ impl SimDisk {
             pending_flip,
             disk_state,
             disk_latency,
+            write_back,
+            // Each event resets the first. The world hashes the second where it has an effect.
+            sync_count: _,
+            has_lost_power: _,
             // Indexes and caches of the above, and statistics.
             unlinked: _,
             changed_paths: _,
@@ -74,6 +78,7 @@ impl SimDisk {
             pending_flip,
             disk_state,
             disk_latency,
+            write_back,
         ));
     }
 }

@@ -72,6 +72,12 @@ impl SimDisk {
     /// Like `check_faults`, for a sync. Returns false if a fault turns the sync into a no-op.
     pub(super) fn check_sync_faults(&mut self, operation: Operation, path: &str) -> Result<bool> {
         self.check_faults(operation, path)?;
+        // Kafka syncs a segment's offset index and time index with it, and the model has no index files
+        // (`flush` in `4.4:storage/…/log/LogSegment.java`).
+        let is_segment = operation == Operation::Sync && path.strip_suffix(".log").is_some();
+        self.sync_count = self
+            .sync_count
+            .saturating_add(if is_segment { 3 } else { 1 });
         Ok(!std::mem::take(&mut self.ignores_sync))
     }
 

@@ -18,6 +18,7 @@ mod sim_disk;
 #[cfg(test)]
 mod tests;
 mod view;
+mod write_back;
 
 pub use disk::{DiskState, NamePattern};
 pub use fault::{DiskFault, FaultEffect};

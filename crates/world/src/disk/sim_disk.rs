@@ -10,6 +10,7 @@ use super::content::FileContent;
 use super::fault::DiskFault;
 use super::file::{File, FileId, Mode};
 use super::names::{DirEntry, descendants, is_root, is_shareable, normalize, prefix_of};
+use super::write_back::WriteBack;
 
 /// The disk of a machine, in memory.
 ///
@@ -54,6 +55,11 @@ pub struct SimDisk {
     pub(super) disk_state: DiskState,
     /// The I/O latency accumulated since the last call of `take_latency`.
     pub(super) disk_latency: Time,
+    /// The number of syncs since the last call of `take_sync_count`.
+    pub(super) sync_count: u32,
+    /// Whether the machine has lost power since the last [`Self::recover`].
+    pub(super) has_lost_power: bool,
+    pub(super) write_back: WriteBack,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -128,6 +134,14 @@ impl SimDisk {
         std::mem::take(&mut self.disk_latency)
     }
 
+    pub(crate) fn take_sync_count(&mut self) -> u32 {
+        std::mem::take(&mut self.sync_count)
+    }
+
+    pub(crate) fn has_lost_power(&self) -> bool {
+        self.has_lost_power
+    }
+
     pub fn disarm(&mut self) {
         self.faults.clear();
         self.crash_at_operation = None;
@@ -159,6 +173,7 @@ impl SimDisk {
     /// Allows operations again after a crash.
     pub fn recover(&mut self) {
         self.crash_state = CrashState::Up;
+        self.has_lost_power = false;
     }
 
     /// Simulates a power loss: only durable data stays.
@@ -173,6 +188,7 @@ impl SimDisk {
     }
 
     pub(super) fn lose_unsynced(&mut self, mut rng: Option<Rng>) {
+        self.has_lost_power = true;
         self.changes.invalidate(self.operations);
         let changes = std::mem::take(&mut self.unsynced_entries);
         let mut dir_changes_survive = changes.is_empty();
@@ -250,13 +266,17 @@ impl SimDisk {
         }
     }
 
-    /// Makes all written data durable. This is used after loading files from outside.
-    pub fn sync_all(&mut self) {
+    pub(super) fn sync_all_entries(&mut self) {
         self.changes.invalidate(self.operations);
         self.durable_names = self.names.clone();
         self.unsynced_entries.clear();
         self.changed_paths.clear();
         self.drop_unnamed_files();
+    }
+
+    /// Makes all written data durable. This is used after loading files from outside.
+    pub fn sync_all(&mut self) {
+        self.sync_all_entries();
         let unsynced = self
             .files
             .iter()

@@ -14,7 +14,6 @@ use releases::raft::{AutoJoin, KRaftVersionUpgrade, PreVote, UpdateVoter};
 use world::{Direction, DiskState, Machine};
 
 use super::Reason;
-use super::writable::append_obstacle;
 use crate::run::Run;
 
 /// What a round trip can take beyond the delay of its links: random delays, disk writes, and the linger before an append.
@@ -198,12 +197,16 @@ impl<'a> WritableCluster<'a> {
         if machine.is_paused() {
             return require(!world.will_resume(id), Pending::Resume);
         }
+        require(
+            machine.threads_paused_until() <= self.run.now(),
+            Pending::Resume,
+        )?;
         let leads = node.is_active() || node.role() == Role::Leader;
         require(id == self.leader.id() || !leads, Pending::Resignation)?;
         let Some(round_trip) = self.round_trip(node) else {
             return require(!self.can_depose_leader(node), Pending::Disruption);
         };
-        if let Some(obstacle) = append_obstacle(machine, self.run.now()) {
+        if let Some(obstacle) = self.run.append_obstacle(machine) {
             return Err(Pending::Append(obstacle));
         }
         // An observer does not fetch while it asks to join.

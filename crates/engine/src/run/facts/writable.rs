@@ -1,7 +1,7 @@
 //! Evaluates `writable`: the active controller can commit a write. This is inferred from state, without attempting a write.
 
 use determinism::Time;
-use node::{Lifecycle, NodeView};
+use node::{Lifecycle, NodeView, Thread};
 use raft::Role;
 use records::ReplicaKey;
 use world::{DiskState, Machine};
@@ -12,32 +12,38 @@ use crate::run::Run;
 /// How long a resumed leader needs to run its raft thread, and so to resign if the pause was too long.
 const RESUME_GRACE_PERIOD: Time = Time::from_millis(10);
 
-/// Why a process cannot append to its log; `None` if it can.
-pub(super) fn append_obstacle(machine: &Machine, now: Time) -> Option<&'static str> {
-    let timeout_ms = machine.started_config().server().quorum.fetch_timeout_ms;
-    let timeout = Time::from_millis(timeout_ms.unsigned_abs().into());
-    // A write incurs the delay twice: once for the append and once for the sync.
-    let is_slow = matches!(machine.disk().disk_state(), DiskState::Slow(delay)
-        if delay >= timeout || delay + delay >= timeout);
-    if machine.is_paused() {
-        Some("it is paused")
-    } else if machine.is_halting()
-        || machine.process().map(NodeView::lifecycle) != Some(Lifecycle::Running)
-    {
-        Some("it is shutting down")
-    } else if matches!(
-        machine.disk().disk_state(),
-        DiskState::Full | DiskState::ReadOnly
-    ) {
-        Some("its disk refuses writes")
-    } else if is_slow || machine.is_busy(now + timeout) {
-        Some("its disk takes longer than the fetch timeout")
-    } else {
-        None
-    }
-}
-
 impl Run {
+    /// Why a process cannot append to its log; `None` if it can.
+    pub(super) fn append_obstacle(&self, machine: &Machine) -> Option<&'static str> {
+        let timeout_ms = machine.started_config().server().quorum.fetch_timeout_ms;
+        let timeout = Time::from_millis(timeout_ms.unsigned_abs().into());
+        let environment = self.world.environment();
+        let slowdown = match machine.disk().disk_state() {
+            // Without a page cache, a write incurs the delay twice: once for the append and once for the sync.
+            DiskState::Slow(delay) if environment.is_ideal() => delay + delay,
+            DiskState::Slow(delay) => delay,
+            _ => Time::ZERO,
+        };
+        let write_time = slowdown + environment.sync().0;
+        let is_slow = write_time > Time::ZERO && write_time >= timeout;
+        if machine.is_paused() {
+            Some("it is paused")
+        } else if machine.is_halting()
+            || machine.process().map(NodeView::lifecycle) != Some(Lifecycle::Running)
+        {
+            Some("it is shutting down")
+        } else if matches!(
+            machine.disk().disk_state(),
+            DiskState::Full | DiskState::ReadOnly
+        ) {
+            Some("its disk refuses writes")
+        } else if is_slow || machine.is_busy(self.now() + timeout) {
+            Some("its disk takes longer than the fetch timeout")
+        } else {
+            None
+        }
+    }
+
     pub(super) fn is_writable(&self, reason: &mut Reason<'_>) -> bool {
         let is_ready = self.is_ready(reason);
         let Some(leader) = self.active_process().filter(|_| is_ready) else {
@@ -67,7 +73,11 @@ impl Run {
         if leader.role() != Role::Leader || leader.claim_epoch() != Some(leader.epoch()) {
             return Some("it no longer leads");
         }
-        append_obstacle(self.machine(leader.id())?, self.now()).or_else(|| {
+        let machine = self.machine(leader.id())?;
+        if self.now() < machine.thread_paused_until(Thread::Controller) {
+            return Some("its controller thread is paused");
+        }
+        self.append_obstacle(machine).or_else(|| {
             (!self.has_majority(leader, |_| true))
                 .then_some("no majority of the voters can replicate its log")
         })
@@ -84,7 +94,7 @@ impl Run {
         let voters = leader.voters();
         let replicas = self
             .machines()
-            .filter(|machine| append_obstacle(machine, self.now()).is_none())
+            .filter(|machine| self.append_obstacle(machine).is_none())
             .filter_map(Machine::process)
             .filter(|node| voters.is_voter(ReplicaKey::new(node.id(), node.directory_id())))
             .filter(|voter| voter.id() == leader.id() || follows(*voter));

@@ -72,7 +72,7 @@ impl Run {
                 ToolResult::AlreadyFormatted | ToolResult::Failed(_) => (None, None),
             };
             disk.recover();
-            disk.sync_all();
+            self.world.finish_tool(id);
             let change = match result_to_check {
                 Some(Ok(())) => DiskChange::Formatted,
                 Some(Err(_)) => DiskChange::LeftUnformatted,

@@ -1,10 +1,11 @@
 //! Performs `start`, `stop`, `crash`, `fail`, `ignore`, `flip`, `disarm`, `lose-unsynced`, `pause` and `resume`.
 
 use determinism::Time;
+use node::{NodeView, Thread};
 use records::NodeId;
 use releases::Release;
 use scenario::Span;
-use scenario::action::{DiskPoint, Nodes, PowerLoss, ProcessAction};
+use scenario::action::{DiskPoint, Nodes, PausedThread, PowerLoss, ProcessAction};
 use world::{DiskFault, DownReason, FaultEffect, Machine, NamePattern, STOP_TIMEOUT};
 
 use crate::run::Run;
@@ -81,12 +82,44 @@ impl Run {
                 self.report_if_unchanged(before);
             }
             ProcessAction::Pause(nodes, duration) => self.pause(nodes, *duration, span),
-            ProcessAction::Resume(nodes) => {
-                let reason = ("is not paused", PrintWarning::InVersion1);
-                for id in self.select_except(nodes, span, |run, id| !run.is_paused(id), reason) {
-                    self.world.resume(id);
-                    self.observe(id);
-                }
+            ProcessAction::PauseThread(nodes, thread, length) => {
+                self.pause_thread(nodes, *thread, *length, span);
+            }
+            ProcessAction::Resume(nodes) => self.resume(nodes, span),
+        }
+    }
+
+    fn resume(&mut self, nodes: &Nodes, span: &Span) {
+        let is_unpaused = |run: &Run, id| {
+            !run.machine(id).is_some_and(|machine| {
+                machine.is_paused() || machine.threads_paused_until() > run.now()
+            })
+        };
+        let reason = ("is not paused", PrintWarning::InVersion1);
+        for id in self.select_except(nodes, span, is_unpaused, reason) {
+            self.world.resume(id);
+            self.observe(id);
+        }
+    }
+
+    fn pause_thread(&mut self, nodes: &Nodes, thread: PausedThread, length: Time, span: &Span) {
+        if length == Time::ZERO {
+            self.warn(span, "a pause of 0s ends at once".to_owned());
+        }
+        let thread = match thread {
+            PausedThread::Controller => Thread::Controller,
+            _ => Thread::Loader,
+        };
+        let lacks_thread = |run: &Run, id| {
+            let node = run.machine(id).and_then(Machine::process);
+            thread == Thread::Controller && !node.is_some_and(NodeView::has_controller)
+        };
+        let running = self.select_running(nodes, span);
+        self.report_unaffected(nodes, &running, lacks_thread, "has no controller");
+        for id in running {
+            if !lacks_thread(self, id) {
+                self.expect_effect_on(nodes, id, Expectation::Pause(id, self.now()));
+                self.world.pause_thread(id, thread, length);
             }
         }
     }

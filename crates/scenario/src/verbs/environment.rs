@@ -1,0 +1,89 @@
+//! Parses and prints what follows `environment`: `ideal`, or `lan [link A..B] [sync A..B]`.
+
+use std::fmt;
+
+use determinism::Time;
+use winnow::combinator::{alt, opt};
+use winnow::prelude::*;
+
+use crate::action::EnvironmentKind;
+use crate::grammar::{Input, ParseResult, abort, after, keyword, word_of_kind};
+use crate::{Problem, duration};
+
+/// Every timeout of the quorum is far shorter, so a longer time is a mistake in the unit.
+const MAX_TIME: Time = Time::from_secs(60);
+
+pub(super) fn environment(input: &mut Input<'_>) -> ParseResult<EnvironmentKind> {
+    alt((
+        after("lan", lan),
+        keyword("ideal").value(EnvironmentKind::Ideal),
+    ))
+    .parse_next(input)
+}
+
+fn lan(input: &mut Input<'_>) -> ParseResult<EnvironmentKind> {
+    let mut link = opt(after("link", range)).parse_next(input)?;
+    let sync = opt(after("sync", range)).parse_next(input)?;
+    if link.is_none() {
+        link = opt(after("link", range)).parse_next(input)?;
+    }
+    Ok(EnvironmentKind::Lan { link, sync })
+}
+
+/// Parses `1ms..5ms`, or `2ms` for a fixed time.
+fn range(input: &mut Input<'_>) -> ParseResult<(Time, Time)> {
+    let word = word_of_kind(input, "times such as 1ms..5ms", |word| {
+        word.starts_with(|c: char| c.is_ascii_digit())
+            .then_some(word)
+    })?;
+    parse_range(word.value).or_else(|mut problem| {
+        problem.span = word.span.clone();
+        abort(input, problem)
+    })
+}
+
+fn parse_range(word: &str) -> Result<(Time, Time), Problem> {
+    let reject =
+        |message: String, hint: String| Err(Problem::new(0..0, message).with_suggestion(hint));
+    let (first, last) = word.split_once("..").unwrap_or((word, word));
+    if last.is_empty() {
+        return reject(
+            format!("`{word}` has no end"),
+            "write both times, as in 1ms..5ms".to_owned(),
+        );
+    }
+    let (min, max) = (duration::parse(first)?, duration::parse(last)?);
+    if min > max {
+        return reject(
+            format!("`{word}` ends before it begins"),
+            format!("write `{last}..{first}`"),
+        );
+    }
+    if max > MAX_TIME {
+        return reject(
+            format!("`{last}` is too long for every message or sync"),
+            format!("the longest time is {}", duration::print(MAX_TIME)),
+        );
+    }
+    Ok((min, max))
+}
+
+impl fmt::Display for EnvironmentKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let EnvironmentKind::Lan { link, sync } = self else {
+            return f.write_str("ideal");
+        };
+        f.write_str("lan")?;
+        for (name, range) in [("link", link), ("sync", sync)] {
+            if let Some((min, max)) = *range {
+                write!(
+                    f,
+                    " {name} {}..{}",
+                    duration::print(min),
+                    duration::print(max)
+                )?;
+            }
+        }
+        Ok(())
+    }
+}
