@@ -67,4 +67,4 @@ pub use problem::Problem;
 pub use secrets::without_secrets;
 pub use span::{LineColumn, Span, Spanned};
 pub use url::{is_secret, mask_urls};
-pub use version::{VersionDefault, with_version_line};
+pub use version::{GENERATED_VERSION, VersionDefault, with_version_line};

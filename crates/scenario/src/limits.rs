@@ -20,7 +20,7 @@ pub const MAX_TRACE_EVENTS: u64 = 2_000_000;
 pub const MAX_PRINTED_BYTES: usize = 64 << 20;
 
 /// The newest scenario format version that this build supports. A file without a `version` line has version 1.
-pub const VERSION: u32 = 3;
+pub const VERSION: u32 = 4;
 
 #[doc(hidden)]
 #[allow(deprecated, reason = "kept for backward compatibility")]

@@ -4,6 +4,9 @@ use super::command::Command;
 use super::document::Scenario;
 use crate::action::Declaration;
 
+/// The version of the scenarios that kraftsim generates. In a later one, the same commands would not repeat the recorded run.
+pub const GENERATED_VERSION: u32 = 3;
+
 /// A default behaviour that depends on the format version. The syntax is the same in all versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -22,6 +25,8 @@ pub enum VersionDefault {
     Quantifiers,
     /// A condition that is always true or always false is an error.
     ConstantConditionsFail,
+    /// Without an `environment` line, the environment is `lan`.
+    Lan,
 }
 
 impl VersionDefault {
@@ -35,6 +40,7 @@ impl VersionDefault {
             | Self::RollWaitsForIsrs
             | Self::ConstantConditionsFail
             | Self::Quantifiers => 3,
+            Self::Lan => 4,
         }
     }
 }

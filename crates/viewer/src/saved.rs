@@ -5,8 +5,8 @@ use releases::Release;
 use scenario::action::{Declaration, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{
-    Action, Command, ExpectedOutcome, Scenario, ScenarioLine, Spanned, Statement, VERSION,
-    VersionDefault, parse, without_secrets,
+    Action, Command, ExpectedOutcome, GENERATED_VERSION, Scenario, ScenarioLine, Spanned,
+    Statement, VersionDefault, parse, without_secrets,
 };
 use serde::Serialize;
 
@@ -76,14 +76,14 @@ impl Download {
     }
 }
 
-/// Converts `text` to the current version of the scenario language. `None` if it already has that version, if its outcome would change,
+/// Converts `text` to the version of generated scenarios. `None` if it has that or a later one, if its outcome would change,
 /// or if it runs Kafka jars, which are too slow for the extra runs.
 fn migrate_to_current_version(
     scenario: &Scenario,
     text: &str,
     recorded: &ScenarioOutcome,
 ) -> Option<String> {
-    if scenario.version() == Some(VERSION) || scenario.has_jars() {
+    if scenario.version() >= Some(GENERATED_VERSION) || scenario.has_jars() {
         return None;
     }
     let mut no_files = |_: &str| Err(String::new());

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use engine::{migrate_scenario, with_expected_violations};
 use kraftsim::recorded;
+use simulator::scenario::parse;
 use simulator::scenario::run::{Files, Options, Session, run};
-use simulator::scenario::{VERSION, parse};
 
 use super::align::{DiffOp, align, entries_match};
 use super::brokers::{BrokerVerdict, compare_brokers};
@@ -68,8 +68,8 @@ impl HistoryVerdict {
 pub fn compare_history(recording: &Recording) -> HistoryVerdict {
     let mut verdict = compare_against(recording, recording);
     let mut load = |path: &str| load_batches(recording, path);
-    // Migrate the scenario to the current format. Its stricter checks expose known Kafka bugs, so mark those violations as expected.
-    let migrated = migrate_scenario(&verdict.scenario, VERSION, &mut load).and_then(|text| {
+    // Migrate the scenario to version 3, the last one with this environment. Its stricter checks expose known Kafka bugs, so mark those violations as expected.
+    let migrated = migrate_scenario(&verdict.scenario, 3, &mut load).and_then(|text| {
         let outcome = run(&parse(&text)?, &Options::default(), &mut load)?;
         let violated = outcome
             .unexpected_violations()

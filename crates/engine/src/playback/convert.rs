@@ -1,11 +1,11 @@
-//! Converts the text of a scenario to the current version of the scenario language.
+//! Converts the text of a scenario to a later version of the scenario language.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use scenario::action::Declaration;
 use scenario::verbs::time::Timing;
 use scenario::{
-    Command, ExpectedOutcome, Problem, VERSION, VersionDefault, modernize_syntax, parse,
+    Command, ExpectedOutcome, GENERATED_VERSION, Problem, VersionDefault, modernize_syntax, parse,
 };
 
 use super::executor::{LoadFiles, Options, format_release_warning, run};
@@ -24,7 +24,7 @@ pub enum Refusals {
     OfRequestsFail,
 }
 
-/// Converts a scenario to the current version, updates its transcript, and puts `try` before each command that has no
+/// Converts a scenario to version 3 unless it has a later one, updates its transcript, and puts `try` before each command that has no
 /// effect. With the same options, the result runs identically and fails only on an expectation or an invariant.
 ///
 /// Exits that were warnings become expected violations. Falls back to version 2 if version 3 would change the hash or the failures.
@@ -38,12 +38,13 @@ pub fn convert_scenario(
     refusals: Refusals,
     load: &mut LoadFiles<'_>,
 ) -> Result<String, Problem> {
-    if parse(text)?.version() == Some(VERSION) {
-        return Ok(convert_to(text, VERSION, options, refusals, load)?.0);
+    let declared = parse(text)?.version();
+    if let Some(version) = declared.filter(|version| *version >= GENERATED_VERSION) {
+        return Ok(convert_to(text, version, options, refusals, load)?.0);
     }
     let (old_text, old) = convert_to(text, 2, options, refusals, load)?;
     let text = append_until_ready_to_rolls(&old_text)?;
-    let (text, new) = convert_to(&text, VERSION, options, refusals, load)?;
+    let (text, new) = convert_to(&text, GENERATED_VERSION, options, refusals, load)?;
     let old_violations: Vec<_> = old.unexpected_violations().collect();
     let added_violations = new
         .unexpected_violations()
