@@ -16,7 +16,7 @@ use super::phrase::{Phrase, Wording};
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{LastRequest, describe, kraft_version_detail, response_code};
-use super::setting::{ClusterSpec, Delays};
+use super::setting::ClusterSpec;
 use super::snapshot_readers::SnapshotReaders;
 use crate::observer::{
     CommandKind, EventDetail, JournalEntry, JournalEvent, Observer, ResponseCode,
@@ -24,16 +24,6 @@ use crate::observer::{
 
 /// The files of a directory, with their relative paths.
 pub type Files = Vec<(String, Bytes)>;
-
-/// Maximum additional delay of a message with `random delays`.
-const MAX_JITTER: Time = Time::from_millis(5);
-
-fn configure_jitter(world: &mut World, spec: &ClusterSpec) {
-    if spec.delays == Delays::Random {
-        let rng = world.fork_rng("delays");
-        world.network_mut().set_jitter(rng, MAX_JITTER);
-    }
-}
 
 /// A simulated cluster ([`World`]), and the [`Observer`] that journals its events and checks invariants (not a KRaft observer).
 ///
@@ -65,6 +55,8 @@ pub struct Run {
     pub(super) last_request: Option<LastRequest>,
     /// The latest attempt of the admin client, while it works on a request.
     pub(super) awaited_request: Option<LastRequest>,
+    /// The items that the response to that attempt refuses. The admin client removes those that an earlier attempt has carried out.
+    pub(crate) refused_items: Vec<super::RefusedItem>,
     /// The requests of a scenario that may still change the metadata without the admin client's knowledge, by number. The flag is set
     /// once one has been granted.
     pub(super) rival_requests: BTreeMap<u32, (ClientAction, bool)>,
@@ -109,7 +101,7 @@ impl Run {
         if !spec.brokers.is_empty() {
             world.enable_brokers();
         }
-        configure_jitter(&mut world, &spec);
+        spec.configure_times(&mut world);
         if spec.is_strict {
             world.record_controller_messages();
         }
@@ -137,6 +129,7 @@ impl Run {
             open_requests: BTreeMap::new(),
             last_request: None,
             awaited_request: None,
+            refused_items: Vec::new(),
             rival_requests: BTreeMap::new(),
             last_fault_at: Time::ZERO,
             responses: Vec::new(),
@@ -164,7 +157,7 @@ impl Run {
         let mut fork = self.clone();
         fork.spec.seed = seed;
         fork.world.reseed(seed);
-        configure_jitter(&mut fork.world, &fork.spec);
+        fork.spec.configure_times(&mut fork.world);
         fork
     }
 
@@ -181,8 +174,9 @@ impl Run {
         self.check_pending_effects();
         self.effects.begin(span);
         self.record_outages();
-        if let Action::Network(_) | Action::Machine(_) | Action::Process(ProcessAction::Pause(..)) =
-            action
+        if let Action::Network(_)
+        | Action::Machine(_)
+        | Action::Process(ProcessAction::Pause(..) | ProcessAction::PauseThread(..)) = action
         {
             self.last_fault_at = self.now();
         }
@@ -314,6 +308,7 @@ impl Run {
                 self.report_completion(number, Some((node, &command)), &response);
                 self.report_response(number, node, &response);
                 self.record_response_code(number, response_code(&response));
+                self.record_refused_items(number, &response);
                 let outcome = (describe(&response), response_code(&response));
                 self.observer.record_response(
                     self.world.now(),
