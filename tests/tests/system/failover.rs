@@ -1,132 +1,205 @@
-//! Compares the model's failover times with those of real controllers, which `kafka-oracle failover` has recorded.
-#![cfg(feature = "full-tests")]
+//! Compares the model's answers to questions about time with those of real controllers, which `kafka-oracle failover` has recorded.
+//!
+//! A question is a scenario in `tests/fixtures/timing`. Its empty line separates the setup from the experiment. `questions.tsv` says
+//! how the answers compare: the model `agrees`, it `differs`, or the outcome is a `race` that the model must be able to win and to lose.
 
-use engine::playback::Options;
+use std::collections::BTreeMap;
+
+use engine::playback::{Measurements, Options, ScenarioOutcome};
+use kraftsim_tests::tier;
 use serde::Deserialize;
 
 use crate::support::read_repo_file;
 
-const SEEDS: u64 = 100;
-const UNEQUAL_LINKS: &str = "delay 1 to 2 by 20ms\ndelay 2 to 3 by 20ms\ndelay 3 to 1 by 20ms\n";
-
-#[derive(Deserialize)]
-struct Recording {
-    release: String,
-    kill: Vec<Failover>,
-    stop: Vec<Failover>,
+/// What a question asks about.
+#[derive(Clone, Copy)]
+enum Event {
+    Election,
+    SplitVote,
 }
 
-#[derive(Deserialize)]
-struct Failover {
-    write_ms: u64,
-    epochs: u64,
-}
-
-struct Summary {
-    min: u64,
-    median: u64,
-    max: u64,
-    /// The number of failovers that took more than one election.
-    repeated: usize,
-    count: usize,
-}
-
-impl Summary {
-    fn new(failovers: &[Failover]) -> Self {
-        let mut times = failovers
-            .iter()
-            .map(|failover| failover.write_ms)
-            .collect::<Vec<_>>();
-        times.sort_unstable();
-        let count = times.len();
-        Summary {
-            min: times[0],
-            median: times[(count - 1) / 2],
-            max: times[count - 1],
-            repeated: failovers
-                .iter()
-                .filter(|failover| failover.epochs > 1)
-                .count(),
-            count,
+impl Event {
+    fn is_in(self, trial: &Trial) -> bool {
+        match self {
+            Event::Election => trial.epochs > 0,
+            Event::SplitVote => trial.epochs > 1,
         }
     }
 }
 
-fn simulate(release: &str, links: &str, fault: &str) -> Summary {
-    let failovers = (1..=SEEDS).map(|seed| {
-        let measure = |lines: &str| {
-            let pause_ms = 3000 + 500 * seed / SEEDS;
-            let text = format!(
-                "version 3\ncontrollers 1 2 3\nrelease {release}\nformat all\nstart all\n{links}\
-                 run until writable within 20s\nrun {pause_ms}ms\n{lines}"
-            );
-            let scenario = simulator::scenario::parse(&text)
-                .unwrap()
-                .with_schedule(seed);
-            let result =
-                engine::run_timed(&scenario, &Options::default(), &mut |_| Err(String::new()));
-            let (outcome, measurements) = result.unwrap();
-            assert!(outcome.expectations_hold(), "seed {seed}");
-            (
-                measurements.unwritable,
-                measurements.won_elections + measurements.undecided_elections,
-            )
-        };
-        // The first election can take several epochs too.
-        let before = measure("");
-        let after = measure(&format!("{fault} leader\nrun until writable within 20s\n"));
-        Failover {
-            write_ms: after.0.since(before.0).as_millis(),
-            epochs: after.1 - before.1,
+#[derive(Deserialize)]
+struct Recording {
+    /// For each traced formatter, the names of the files that it synced.
+    synced: BTreeMap<String, Vec<String>>,
+    link_us: (u64, u64),
+    sync_us: (u64, u64),
+    trials: BTreeMap<String, Vec<Trial>>,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+struct Trial {
+    /// By how much the epoch had risen when the next write was acknowledged.
+    epochs: u64,
+    /// The time until then, if the question asks for it.
+    write_ms: Option<u64>,
+}
+
+#[derive(Debug)]
+struct Answer {
+    /// The number of trials with the event.
+    hits: usize,
+    count: usize,
+    median_ms: Option<u64>,
+}
+
+impl Answer {
+    fn new(trials: &[Trial], event: Event) -> Self {
+        let mut times: Vec<u64> = trials.iter().filter_map(|trial| trial.write_ms).collect();
+        times.sort_unstable();
+        Answer {
+            hits: trials.iter().filter(|trial| event.is_in(trial)).count(),
+            count: trials.len(),
+            median_ms: times.get(times.len().saturating_sub(1) / 2).copied(),
         }
-    });
-    Summary::new(&failovers.collect::<Vec<_>>())
+    }
+
+    fn is_usual(&self) -> bool {
+        2 * self.hits > self.count
+    }
+
+    /// The usual outcome must be the same, and a median of more than a second must be within 25 % of the real one.
+    fn agrees_with(&self, real: &Answer) -> bool {
+        let is_close =
+            |(model, real): (u64, u64)| model.max(real) <= 1000 || 4 * model.abs_diff(real) <= real;
+        self.is_usual() == real.is_usual()
+            && self.median_ms.zip(real.median_ms).is_none_or(is_close)
+    }
+}
+
+fn recording(name: &str) -> Recording {
+    let text = read_repo_file(&format!("tests/fixtures/timing/{name}.json"));
+    serde_json::from_str(&text).unwrap()
+}
+
+/// Returns the scenario of a question, after checking that its input is the measured one.
+fn question(name: &str) -> String {
+    let Recording {
+        link_us, sync_us, ..
+    } = recording("first");
+    let environment = format!(
+        "environment lan link {}us..{}us sync {}us..{}us\n",
+        link_us.0, link_us.1, sync_us.0, sync_us.1
+    );
+    let text = read_repo_file(&format!("tests/fixtures/timing/{name}.scenario"));
+    assert!(text.contains(&environment), "{name} lacks {environment}");
+    text
+}
+
+fn measure(text: &str, seed: u64) -> (ScenarioOutcome, Measurements) {
+    let scenario = simulator::scenario::parse(text).unwrap();
+    let (options, mut load) = (Options::default(), |_: &str| Err(String::new()));
+    engine::run_timed(&scenario.with_schedule(seed), &options, &mut load).unwrap()
+}
+
+fn simulate(text: &str, seed: u64) -> Trial {
+    let (setup, _) = text.split_once("\n\n").unwrap();
+    // The first election can take several epochs too.
+    let (_, before) = measure(setup, seed);
+    let (outcome, after) = measure(text, seed);
+    assert!(outcome.expectations_hold(), "seed {seed} of\n{text}");
+    let won = after.won_elections - before.won_elections;
+    let undecided = after.undecided_elections - before.undecided_elections;
+    let waits = after.waits[before.waits.len()..].iter();
+    Trial {
+        epochs: if won == 0 { 0 } else { won + undecided },
+        write_ms: Some(waits.map(|(_, time)| time.unwrap().as_millis()).sum()),
+    }
+}
+
+fn simulate_seeds(text: &str, count: u64) -> Vec<Trial> {
+    (1..=count).map(|seed| simulate(text, seed)).collect()
+}
+
+/// The median of a race jumps with its usual outcome, so each outcome is compared by itself.
+fn assert_same_race(name: &str, model: &[Trial], real: &[Trial], event: Event) {
+    for outcome in [false, true] {
+        let [model, real] = [model, real].map(|trials| {
+            let mut trials = trials.to_vec();
+            trials.retain(|trial| event.is_in(trial) == outcome);
+            Answer::new(&trials, event)
+        });
+        assert!(
+            model.count > 0 && real.count > 0 && model.agrees_with(&real),
+            "{name}: {model:?}, but Kafka has {real:?}"
+        );
+    }
 }
 
 #[test]
-fn failover_times_agree_and_differ_as_the_manual_says() {
-    let recording = read_repo_file("tests/fixtures/chance/failover.json");
-    let Recording {
-        release,
-        kill,
-        stop,
-    } = serde_json::from_str(&recording).unwrap();
-    let (real_kill, real_stop) = (Summary::new(&kill), Summary::new(&stop));
-    let kill = simulate(&release, "", "crash");
-    let unequal = simulate(&release, UNEQUAL_LINKS, "crash");
-    let stop = simulate(&release, "", "stop");
+fn the_model_answers_questions_about_time_as_the_manual_says() {
+    let table = read_repo_file("tests/fixtures/timing/questions.tsv");
+    for row in table.lines().skip(1) {
+        let cells: Vec<&str> = row.split('\t').collect();
+        let [name, file, event, comparison] = cells[..] else {
+            panic!("not four columns: {row}");
+        };
+        let event = match event {
+            "election" => Event::Election,
+            "split-vote" => Event::SplitVote,
+            _ => panic!("unknown event: {row}"),
+        };
+        // One seed shows neither the usual outcome nor the median of a failover.
+        if tier::IS_DEFAULT && (name.starts_with("failover") || comparison != "agrees") {
+            continue;
+        }
+        let real = &recording(file).trials[name];
+        let model = simulate_seeds(&question(name), tier::by_tier(1, 50, 200));
+        if comparison == "race" {
+            assert_same_race(name, &model, real, event);
+            continue;
+        }
+        let (model, real) = (Answer::new(&model, event), Answer::new(real, event));
+        let found = if model.agrees_with(&real) {
+            "agrees"
+        } else {
+            "differs"
+        };
+        assert_eq!(found, comparison, "{name}: {model:?}, Kafka: {real:?}");
+    }
+}
 
-    // Both wait for the fetch timeout after a kill, and for no timeout after a clean stop.
-    assert!((kill.min..kill.min + 500).contains(&real_kill.min));
-    assert!(real_stop.max < kill.min && stop.max < real_stop.min);
-    assert_eq!((real_stop.repeated, stop.repeated), (0, 0));
-    // How often the vote is split depends on the links, and the real median lies between the two cases.
-    assert!((unequal.median..kill.median).contains(&real_kill.median));
+#[test]
+fn the_ideal_environment_does_not_agree() {
+    let name = "leader-cut-600ms-4.4.0";
+    let text = question(name);
+    let environment = text.lines().find(|line| line.starts_with("environment"));
+    let ideal = text.replace(environment.unwrap(), "environment ideal");
+    let model = Answer::new(&simulate_seeds(&ideal, 3), Event::Election);
+    let real = Answer::new(&recording("first").trials[name], Event::Election);
+    assert!(!model.agrees_with(&real), "{model:?}, Kafka: {real:?}");
+}
 
-    let rows = [
-        ("kill | Kafka", real_kill),
-        ("kill | the model", kill),
-        ("kill | the model, with unequal links", unequal),
-        ("clean stop | Kafka", real_stop),
-        ("clean stop | the model", stop),
-    ];
-    let rows = rows.map(
-        |(
-            name,
-            Summary {
-                min,
-                median,
-                max,
-                repeated,
-                count,
-            },
-        )| {
-            format!("| {name} | {min} ms | {median} ms | {max} ms | {repeated} of {count} |\n")
-        },
-    );
-    let table = rows.concat();
-    assert!(
-        read_repo_file("docs/validation.md").contains(&table),
-        "docs/validation.md lacks:\n{table}"
-    );
+#[test]
+fn a_formatted_directory_survives_a_power_loss_if_the_real_tool_syncs_its_checkpoint() {
+    let synced = recording("first").synced;
+    let answers = ["format-4.1.2", "format-4.4.0"].map(|name| {
+        let is_synced = synced[name].iter().any(|file| file.contains(".checkpoint"));
+        (is_synced, measure(&question(name), 1).1.ends_writable)
+    });
+    assert_eq!(answers, [(false, false), (true, true)]);
+}
+
+#[test]
+fn a_clean_stop_waits_for_no_timeout() {
+    #[derive(Deserialize)]
+    struct Signals {
+        stop: Vec<Trial>,
+    }
+    let text = read_repo_file("tests/fixtures/chance/failover.json");
+    let Signals { stop } = serde_json::from_str(&text).unwrap();
+    let real = Answer::new(&stop, Event::SplitVote);
+    let scenario = question("failover-4.4.0").replace("pause leader", "stop leader");
+    let trials = simulate_seeds(&scenario, tier::by_tier(3, 20, 100));
+    let model = Answer::new(&trials, Event::SplitVote);
+    assert!(model.agrees_with(&real), "{model:?}, {real:?}");
 }
