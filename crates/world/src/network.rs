@@ -136,16 +136,21 @@ impl Network {
         self.delay(direction) + self.spread.as_ref().map_or(Time::ZERO, |(_, max)| *max)
     }
 
-    /// Counts a message as lost, if its link is cut.
-    pub(crate) fn count_if_cut(
+    /// Counts an attempt that gets no further than its sender. It is among the messages that a rule lets pass first, as on a cut link
+    /// without TCP, so a position in the trace selects the same message in a rule.
+    pub(crate) fn count_silent_attempt(
         &mut self,
         direction: Direction,
         kind: &'static str,
         subkind: Option<&'static str>,
     ) {
+        let kinds = [kind, subkind.unwrap_or(kind)];
+        for (rule, _) in self.rules.iter_mut().filter(|(rule, _)| rule.after > 0) {
+            rule.count_message(direction, &kinds);
+        }
         if self.state(direction) == LinkState::Cut {
             self.link(direction).traffic.0.cut += 1;
-            self.lost_kinds.extend([kind].into_iter().chain(subkind));
+            self.lost_kinds.extend(kinds);
         }
     }
 

@@ -73,7 +73,7 @@ impl World {
         } = &retransmission.message;
         let (to, kind) = (direction.to, payload.kind());
         self.network
-            .count_if_cut(*direction, kind, payload.subkind());
+            .count_silent_attempt(*direction, kind, payload.subkind());
         self.trace.record_message(
             self.now,
             direction.from,
