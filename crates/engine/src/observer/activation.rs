@@ -64,6 +64,12 @@ pub fn legacy_records(machine: &Machine) -> Vec<VersionedRecord> {
     parsed.map_or_else(Vec::new, |file| file.records().cloned().collect())
 }
 
+/// Whether `bootstrap.checkpoint` exists, and has no readable record.
+pub(super) fn has_empty_legacy_file(machine: &Machine) -> bool {
+    let path = path::join(machine.metadata_dir(), legacy::FILE_NAME);
+    machine.disk().file(&path).is_some() && legacy_records(machine).is_empty()
+}
+
 /// The zero checkpoint and `bootstrap.checkpoint`. A missing file is empty.
 pub(super) fn bootstrap_files(machine: &Machine) -> [Bytes; 2] {
     let legacy_path = path::join(machine.metadata_dir(), legacy::FILE_NAME);

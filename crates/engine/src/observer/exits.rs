@@ -16,6 +16,7 @@ use releases::admin::{AdminRules, TWO_PHASE_COMMIT};
 use releases::raft::PreVote;
 use world::{DownReason, FaultEffect};
 
+use super::activation::has_empty_legacy_file;
 use super::feature_levels::{Levels, committed_levels, has_unsupported_level, stored_levels};
 use super::machine_observer::MachineObserver;
 use super::machine_state::MachineState;
@@ -122,6 +123,10 @@ impl MachineObserver<'_> {
             damage.extend([Damage::Election, Damage::Content]);
         }
         let is_refused_start = matches!(down, DownReason::Refused(_));
+        if is_refused_start && has_empty_legacy_file(machine) {
+            let invariants = &mut self.results.invariants;
+            invariants.begin_precondition(self.now, Precondition::EmptyLegacyFile);
+        }
         let mut preconditions = self.preconditions(state, &levels);
         preconditions.extend(self.mechanisms_of_exit(state, reason, is_refused_start));
         let exit = Exit {
