@@ -1,7 +1,10 @@
 use releases::Release;
 use scenario::{Scenario, parse};
 
-use super::{DEFAULT_EVENT_BUDGET, Failure, InputFiles, ShrunkScenario, find_sequentially, shrink};
+use super::{
+    DEFAULT_EVENT_BUDGET, Failure, InputFiles, ShrunkScenario, causes_of_violation,
+    find_sequentially, shrink,
+};
 use crate::explore::{BugOverrides, Exploration, Profile};
 
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
@@ -56,4 +59,39 @@ fn waits_are_replaced_by_timestamps() {
         .to_string();
     assert_eq!(text.matches("run ").count(), 1, "{text}");
     assert!(text.contains("s isolate leader"), "{text}");
+}
+
+const POWER_LOSS_AFTER_FORMAT: &str = "controllers 1 2 3\nrelease 4.3.1\nenvironment lan sync 1ms..9ms\nstrict\nformat all\nstart all\n\
+    at 1s pause 2 loader for 2s\nat 5s lose-unsynced 1\nat 6s start 1\nrun 8s\n";
+
+#[test]
+fn only_a_power_loss_is_blamed_on_the_unsynced_bootstrap_file() {
+    let causes =
+        |text: &str| causes_of_violation(&parse(text).unwrap(), "EXIT-1", &InputFiles::new());
+    assert_eq!(
+        causes(POWER_LOSS_AFTER_FORMAT),
+        Some(vec!["UNSYNCED-BOOTSTRAP"])
+    );
+    for (old, new) in [
+        ("4.3.1", "4.4.0"),
+        ("lan sync 1ms..9ms", "ideal"),
+        ("strict", "strict\nwithout UNSYNCED-BOOTSTRAP"),
+    ] {
+        assert_eq!(
+            causes(&POWER_LOSS_AFTER_FORMAT.replace(old, new)),
+            None,
+            "{new}"
+        );
+    }
+}
+
+#[test]
+fn shrinking_keeps_lan_if_the_failure_needs_it_and_drops_its_times() {
+    let text = run_shrink(&parse(POWER_LOSS_AFTER_FORMAT).unwrap(), 400_000)
+        .scenario
+        .to_string();
+    assert!(
+        text.contains("environment lan\n") && !text.contains("pause"),
+        "{text}"
+    );
 }
