@@ -220,6 +220,14 @@ impl ExhaustiveSearch {
         }
     }
 
+    /// The environment of every path. Its times are those that the scenario's seed draws, and the search does not vary them.
+    pub fn environment(&self) -> world::Environment {
+        match &self.paths {
+            Paths::Walked(walks) => walks.stored_states[0].cluster.run.world().environment(),
+            Paths::Replayed(replays) => replays.environment(),
+        }
+    }
+
     /// The liveness property, if any, that the scenario leaves unmet by an exit or the loss of the majority. No path is checked for it.
     pub fn unmet_liveness_property(&self) -> Option<&'static str> {
         match &self.paths {

@@ -125,6 +125,10 @@ impl Replays {
         self.plan.recovery.unmet_property()
     }
 
+    pub(super) fn environment(&self) -> world::Environment {
+        self.start.run().world().environment()
+    }
+
     pub(super) fn fails_without_faults(&self) -> bool {
         !self.fault_free.judgement.passed()
     }

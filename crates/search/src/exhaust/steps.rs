@@ -154,11 +154,15 @@ fn unroll(
 /// Whether a command can mean something else while these nodes are down. `crash leader` does not, so it can add to a fault.
 fn may_need(command: &Command, run: &Run, killed: &[NodeId]) -> bool {
     use NodeSelector::{Active, Leader, Number};
-    use ProcessAction::{Crash, LoseUnsynced, Pause, Stop};
+    use ProcessAction::{Crash, LoseUnsynced, Pause, PauseThread, Stop};
     match command {
         Command::Action(Action::Network(_) | Action::Client(_)) => false,
         Command::Action(Action::Process(
-            Crash(nodes) | Stop(nodes, _) | Pause(nodes, _) | LoseUnsynced(nodes, _),
+            Crash(nodes)
+            | Stop(nodes, _)
+            | Pause(nodes, _)
+            | PauseThread(nodes, ..)
+            | LoseUnsynced(nodes, _),
         )) => nodes.0.iter().any(|node| {
             !matches!(node.value, Leader | Active | Number(_))
                 || killed

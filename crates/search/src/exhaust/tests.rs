@@ -49,7 +49,12 @@ fn counterexample(search: &ExhaustiveSearch, depth: u32) -> Option<Counterexampl
 
 #[test]
 fn a_counterexample_is_a_scenario_with_the_same_hash() {
-    let text = ONE_NODE.to_owned();
+    for environment in ["ideal", "lan"] {
+        assert_a_power_loss_replays(format!("environment {environment}\n{ONE_NODE}"));
+    }
+}
+
+fn assert_a_power_loss_replays(text: String) {
     let mut bounds = bounds(0, 0);
     bounds.power_losses = 1;
     let search = search(&text, bounds);

@@ -180,3 +180,24 @@ fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
         "node 1 crashes at 0.000000s, before rename of /data/__cluster_metadata-0/quorum-state";
     assert_eq!((fatal_points.len(), fatal_points[5].as_str()), (6, last));
 }
+
+#[test]
+fn a_loss_hits_its_message_after_attempts_that_met_a_cut() {
+    let text = "version 3\nenvironment lan\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n\
+                isolate leader\nrun 800ms\nheal\nrun 1s\nisolate leader\nrun 800ms\nmend 1 2\nmend 1 3\nmend 2 3\nrun 1s\n";
+    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
+    let sweep = Sweep::of(&scenario, &files).unwrap();
+    let is_loss = |point: &&SweepPoint| matches!(point, SweepPoint::Loss { .. });
+    let point = sweep.points.iter().rfind(is_loss).unwrap();
+    let mut options = Options::default();
+    options.detail.messages = true;
+    let outcome = run(&sweep.scenario_with_fault(point), &options, &mut |_| {
+        Err(String::new())
+    });
+    let is_lost = |entry: &&engine::observer::JournalEntry| {
+        matches!(entry.what.as_trace(), Some(world::TraceEvent::Lost { .. }))
+    };
+    let journal = outcome.unwrap().journal;
+    assert!(journal.iter().filter(is_lost).count() > 2);
+    assert_eq!(journal.iter().rfind(is_lost).unwrap().at, point.at());
+}

@@ -270,6 +270,9 @@ fn changes(changes: &ScenarioChanges) -> Block {
             "It does not wait for nodes that are paused, or cut off from the leader.".to_owned(),
         );
     }
+    if changes.has_seeded_times {
+        notes.push("The times of links, syncs and timers are fixed by the scenario's `seed`; it tries no others.".to_owned());
+    }
     Block::note(notes.join(" "))
 }
 

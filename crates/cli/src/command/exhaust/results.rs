@@ -33,6 +33,9 @@ pub(super) struct ScenarioChanges {
     pub(super) from_line: Option<usize>,
     #[serde(skip)]
     pub(super) is_line_chosen: bool,
+    /// Whether the environment draws its times from the seed, which all paths share.
+    #[serde(skip)]
+    pub(super) has_seeded_times: bool,
     #[serde(rename = "unreached_without_fault")]
     pub(super) unmet_liveness_property: Option<&'static str>,
 }
@@ -53,6 +56,7 @@ impl ScenarioChanges {
             partitioned: search.is_partitioned(),
             from_line,
             is_line_chosen,
+            has_seeded_times: !search.environment().is_ideal(),
             unmet_liveness_property: search.unmet_liveness_property(),
         }
     }
