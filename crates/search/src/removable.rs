@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use invariants::LIVENESS_PROPERTIES;
 use scenario::Command;
 use scenario::action::{
-    Action, ClockChange, Declaration, DiskAction, MachineAction, NetworkAction, NodeSelector,
-    Nodes, ProcessAction,
+    Action, ClockChange, Declaration, DiskAction, EnvironmentKind, MachineAction, NetworkAction,
+    NodeSelector, Nodes, ProcessAction,
 };
 use world::DiskState;
 
@@ -16,7 +16,7 @@ use super::script::{Script, action_of};
 /// The commands that shrinking may remove.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Removable {
-    /// All commands except those that select the release, its bugs, what is accepted, and whether connection errors are simulated.
+    /// All commands except those that select the release, its bugs, what is accepted, connection errors, and `lan`.
     Anything,
     /// Only faults. Removing a command that ends a fault, or a request, could make a liveness condition unreachable.
     Faults,
@@ -43,6 +43,7 @@ impl Removable {
                         | Declaration::With(_)
                         | Declaration::Without(_)
                         | Declaration::ConnectionErrors
+                        | Declaration::Environment(EnvironmentKind::Lan { .. })
                         | Declaration::Accept(_)
                 )
             ),
@@ -74,6 +75,7 @@ pub(super) fn is_fault(action: &Action) -> bool {
                 | ProcessAction::Flip { .. }
                 | ProcessAction::LoseUnsynced(..)
                 | ProcessAction::Pause(..)
+                | ProcessAction::PauseThread(..)
         ),
         Action::Network(network) => !matches!(
             network,

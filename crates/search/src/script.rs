@@ -7,8 +7,8 @@ use determinism::Time;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{
-    Action, ClockChange, Declaration, DiskAction, Format, MachineAction, MessageFault,
-    NetworkAction, Nodes, ProcessAction,
+    Action, ClockChange, Declaration, DiskAction, EnvironmentKind, Format, MachineAction,
+    MessageFault, NetworkAction, Nodes, ProcessAction,
 };
 use scenario::document::{ScenarioLine, Statement, statements};
 use scenario::verbs::assertion::Assertion;
@@ -252,6 +252,38 @@ impl Script {
         self.without(0..self.len(), is_jitter)
     }
 
+    /// If the script declares `lan`, the same script in `ideal` and in `lan` with its default times.
+    pub(super) fn in_simpler_environments(&self) -> Vec<Self> {
+        let is_lan = |command: &Command| {
+            matches!(
+                command,
+                Command::Declaration(Declaration::Environment(EnvironmentKind::Lan { .. }))
+            )
+        };
+        let Some(at) = self.commands.iter().position(is_lan) else {
+            return Vec::new();
+        };
+        let replaced = |declarations: &[Declaration]| {
+            let mut commands = self.commands.clone();
+            commands.splice(
+                at..=at,
+                declarations.iter().cloned().map(Command::Declaration),
+            );
+            Script { commands }
+        };
+        // `lan` implies connection errors, without which a node can wait for a response for ever.
+        let ideal = [
+            Declaration::Environment(EnvironmentKind::Ideal),
+            Declaration::ConnectionErrors,
+        ];
+        let mut scripts = vec![
+            replaced(&ideal),
+            replaced(&[Declaration::Environment(EnvironmentKind::LAN)]),
+        ];
+        scripts.retain(|script| script != self);
+        scripts
+    }
+
     /// Removes the lines that disable the known `MetadataDelta` bugs; `None` if there are none, or if a command could trigger such a bug.
     pub(super) fn without_delta_bug_fixes(&self) -> Option<Self> {
         let is_safe = !self.commands.iter().any(metadata_delta_bugs::is_deletion);
@@ -343,7 +375,9 @@ fn action_mut(command: &mut Command) -> Option<&mut Action> {
 /// How long an action lasts, or how much it changes a time.
 fn duration_mut(action: &mut Action) -> Option<&mut Time> {
     match action {
-        Action::Process(ProcessAction::Pause(_, Some(length)))
+        Action::Process(
+            ProcessAction::Pause(_, Some(length)) | ProcessAction::PauseThread(_, _, length),
+        )
         | Action::Network(
             NetworkAction::Delay(_, length)
             | NetworkAction::Single {

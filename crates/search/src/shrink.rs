@@ -350,6 +350,11 @@ impl Search<'_> {
 
     /// Looks for a failing variant with less randomness. Removing a command then disturbs the rest of the run less.
     fn reduce_randomness(&mut self) {
+        for simpler in self.script.in_simpler_environments() {
+            if self.try_with_seeds(&[simpler], MAX_SEEDS_TO_DERANDOMIZE) {
+                break;
+            }
+        }
         let script = &self.script;
         let started = script.with_simultaneous_start();
         let variants = [

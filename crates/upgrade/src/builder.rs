@@ -5,7 +5,7 @@ use records::feature::{FeatureTable, METADATA_VERSION, ReleaseLine};
 use releases::Release;
 use releases::topic_configs::TopicConfig;
 use scenario::Spanned;
-use scenario::action::{QuorumKind, RELEASE_VERSION};
+use scenario::action::{EnvironmentKind, QuorumKind, RELEASE_VERSION};
 
 use crate::error::Error;
 use crate::expected::{ExpectedState, finalization};
@@ -84,6 +84,12 @@ impl UpgradePathBuilder {
     /// Sets the kind of quorum at the first start.
     pub fn quorum(mut self, quorum: QuorumKind) -> Self {
         self.path.setup.quorum = quorum;
+        self
+    }
+
+    /// Sets the network and the disks. The default is [`EnvironmentKind::Ideal`].
+    pub fn environment(mut self, environment: EnvironmentKind) -> Self {
+        self.path.setup.environment = environment;
         self
     }
 

@@ -6,7 +6,7 @@ mod formats;
 use determinism::Rng;
 use records::feature::KRAFT_VERSION;
 use releases::Release;
-use scenario::action::QuorumKind;
+use scenario::action::{EnvironmentKind, QuorumKind};
 
 use self::draft::{Draft, pick};
 use crate::error::Error;
@@ -15,7 +15,7 @@ use crate::format::FormatOptions;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::{Fault, Step};
 use crate::stored_config::{Scope, differing_configs, differing_properties};
-use workload::{keeps_frozen_run, supports};
+use workload::{keeps_frozen_run, random_environment, supports};
 
 /// Generates an upgrade path from a seed. Each parameter is sampled from a list, in which repeating a value raises its weight.
 ///
@@ -32,6 +32,7 @@ pub struct Generator {
     faults: Vec<Fault>,
     max_steps: usize,
     is_latest: bool,
+    environment: Option<EnvironmentKind>,
     /// The only path, which each seed gives another timing.
     fixed: Option<Box<UpgradePath>>,
 }
@@ -56,6 +57,7 @@ impl Generator {
             faults: Fault::ALL.to_vec(),
             max_steps: usize::MAX,
             is_latest: false,
+            environment: None,
             fixed: None,
         }
     }
@@ -94,6 +96,12 @@ impl Generator {
     /// The kind of quorum at the first start. By default, each seed chooses one.
     pub fn quorum(mut self, quorum: QuorumKind) -> Self {
         self.quorum = Some(quorum);
+        self
+    }
+
+    /// The network and the disks of every path. The default is [`EnvironmentKind::Ideal`], and with [`Self::latest`] mostly `lan`.
+    pub fn environment(mut self, environment: EnvironmentKind) -> Self {
+        self.environment = Some(environment);
         self
     }
 
@@ -173,7 +181,9 @@ impl Generator {
             let mut setup = self.random_setup(from, &mut rng);
             if is_latest {
                 formats::vary(&mut setup, to, &mut rng);
+                setup.environment = random_environment(seed);
             }
+            setup.environment = self.environment.unwrap_or(setup.environment);
             let Ok(state) = ExpectedState::new(setup) else {
                 continue;
             };

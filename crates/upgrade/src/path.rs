@@ -7,7 +7,7 @@ use engine::describe::{counted, version_name};
 use records::NodeId;
 use records::feature::MetadataVersion;
 use releases::Release;
-use scenario::action::QuorumKind;
+use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 
 use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::step::{Fault, Step};
@@ -61,6 +61,8 @@ pub struct Setup {
     pub early_upgrade: Option<(Release, EarlyUpgrade)>,
     /// Whether clients write each kind of record whose version changes on the path, before the first step and after each change.
     pub touches_records: bool,
+    /// The network and the disks.
+    pub environment: EnvironmentKind,
 }
 
 /// The brokers of a cluster.
@@ -104,12 +106,19 @@ impl Setup {
             later_format: FormatOptions::default(),
             early_upgrade: None,
             touches_records: false,
+            environment: EnvironmentKind::Ideal,
         }
     }
 
     /// The release that formats the initial nodes.
     pub(crate) fn tool(&self) -> Release {
         self.format.release.unwrap_or(self.release)
+    }
+
+    /// The declaration of the environment, unless that is the default.
+    pub(crate) fn environment_line(&self) -> Option<String> {
+        (self.environment != EnvironmentKind::Ideal)
+            .then(|| Declaration::Environment(self.environment).to_string())
     }
 
     pub(crate) fn voter_ids(&self) -> Vec<NodeId> {
@@ -243,6 +252,9 @@ impl fmt::Display for Setup {
         }
         if self.later_format != FormatOptions::default() {
             write!(f, "; later nodes are formatted{}", self.later_format)?;
+        }
+        if let Some(environment) = self.environment_line() {
+            write!(f, "; {environment}")?;
         }
         Ok(())
     }

@@ -8,7 +8,8 @@ use std::str::FromStr;
 use records::NodeId;
 use releases::definitions::Default;
 use releases::{Definitions, Release};
-use scenario::action::QuorumKind;
+use scenario::action::{Declaration, QuorumKind};
+use scenario::{Command, parse_command};
 
 use crate::builder::UpgradePathBuilder;
 use crate::error::Error;
@@ -161,6 +162,7 @@ impl UpgradePath {
             flag(!setup.has_clients, "no-clients"),
             flag(setup.has_wildcard_listener, "wildcard-listener"),
             flag(setup.touches_records, "touch-records"),
+            setup.environment_line(),
             setup
                 .early_upgrade
                 .map(|(release, moment)| format!("early-upgrade {} {moment:?}", release.name())),
@@ -216,6 +218,10 @@ impl UpgradePath {
             ["no-clients"] => setup.has_clients = false,
             ["wildcard-listener"] => setup.has_wildcard_listener = true,
             ["touch-records"] => setup.touches_records = true,
+            ["environment", ..] => match parse_command(&words.join(" ")).ok()? {
+                Command::Declaration(Declaration::Environment(kind)) => setup.environment = kind,
+                _ => return None,
+            },
             ["early-upgrade", release, moment] => {
                 setup.early_upgrade = Some((value(release)?, variant(EarlyUpgrade::ALL, moment)?));
             }

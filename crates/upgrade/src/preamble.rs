@@ -6,7 +6,9 @@ use engine::run::setting::address;
 use records::NodeId;
 use records::feature::MetadataVersion;
 use releases::Release;
-use scenario::action::{Declaration, DiskAction, Format, FormatVoters, QuorumKind, ReformatPolicy};
+use scenario::action::{
+    Declaration, DiskAction, EnvironmentKind, Format, FormatVoters, QuorumKind, ReformatPolicy,
+};
 use scenario::{Action, Command, Spanned};
 
 use crate::expected::ExpectedState;
@@ -14,7 +16,7 @@ use crate::format::FormatOptions;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::Step;
 use crate::stored_config::Scope;
-use workload::{Cluster, parse_action, set_config};
+use workload::{Cluster, parse_action, set_config, timing_declaration};
 
 fn set(key: &str, value: &str) -> Declaration {
     set_config(None, key, value)
@@ -144,10 +146,11 @@ pub(crate) fn cluster(
     }
     declarations.extend([
         Declaration::Quorum(setup.quorum),
-        Declaration::RandomDelays,
-        Declaration::ConnectionErrors,
-        Declaration::Strict,
+        timing_declaration(setup.environment),
     ]);
+    let is_ideal = setup.environment == EnvironmentKind::Ideal;
+    declarations.extend(is_ideal.then_some(Declaration::ConnectionErrors));
+    declarations.push(Declaration::Strict);
     declarations.extend(bugs.declarations());
     if initial_state.has_bootstrap_servers && added_count > 0 {
         declarations.push(bootstrap_servers(controllers.iter().copied()));

@@ -2,7 +2,7 @@
 
 use records::NodeId;
 use releases::Release;
-use scenario::action::QuorumKind;
+use scenario::action::{EnvironmentKind, QuorumKind};
 
 use crate::checker::Checker;
 use crate::error::Error;
@@ -95,6 +95,11 @@ impl UpgradePath {
         add(&|path| path.setup.has_wildcard_listener = false);
         add(&|path| path.setup.metadata_version = Setup::new(path.setup.release).metadata_version);
         add(&|path| path.setup.touches_records = false);
+        if self.setup.environment != EnvironmentKind::Ideal {
+            for environment in [EnvironmentKind::Ideal, EnvironmentKind::LAN] {
+                add(&|path| path.setup.environment = environment);
+            }
+        }
         add(&|path| path.configs.clear());
         (0..self.configs.len()).for_each(|index| add(&|path| drop(path.configs.remove(index))));
         add(&|path| path.setup.early_upgrade = None);

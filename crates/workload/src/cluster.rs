@@ -21,6 +21,8 @@ pub struct Cluster {
     pub run: Run,
     pub director: Director,
     preamble: Vec<Command>,
+    /// The time that the first [`Self::start_all`] lets pass.
+    pub(crate) time_before_start: Option<Time>,
 }
 
 impl Cluster {
@@ -36,6 +38,7 @@ impl Cluster {
             director: Director::new(releases, supervision, restart_rng),
             run,
             preamble,
+            time_before_start: None,
         }
     }
 
@@ -183,6 +186,9 @@ impl Cluster {
 
     /// Starts all nodes, each after its own delay.
     pub fn start_all(&mut self, mut start_delay: impl FnMut() -> Time) {
+        if let Some(time) = self.time_before_start.take() {
+            self.run_for(time);
+        }
         for id in self.ids() {
             self.director.start_at(self.run.now() + start_delay(), id);
         }

@@ -212,7 +212,7 @@ impl Director {
         self.act_at(now, NetworkAction::Heal);
         self.act_at(now, ProcessAction::Disarm(Nodes::all()));
         for machine in run.world().machines() {
-            if machine.is_paused() {
+            if machine.is_paused() || machine.threads_paused_until() > now {
                 self.act_at(now, ProcessAction::Resume(Nodes::single(machine.id())));
             }
             if !machine.wall_clock().is_drift_free() {

@@ -38,10 +38,12 @@ pub(crate) enum FaultKind {
     /// The disk has no space left for a while, or is read-only.
     FullDisk,
     SlowDisk,
+    /// The controller or the metadata loader stalls, while the raft thread goes on.
+    ThreadPause,
 }
 
 /// Each kind with its description. The descriptions appear in generated scenarios, so they must not change.
-pub(crate) const KINDS: [(FaultKind, &str); 21] = [
+pub(crate) const KINDS: [(FaultKind, &str); 22] = [
     (FaultKind::Crash, "crash"),
     (FaultKind::CrashAtDisk, "crash at a disk operation"),
     (FaultKind::PowerLoss, "power loss"),
@@ -63,7 +65,11 @@ pub(crate) const KINDS: [(FaultKind, &str); 21] = [
     (FaultKind::EarlyStop, "hasty stops"),
     (FaultKind::FullDisk, "full disks"),
     (FaultKind::SlowDisk, "slow disks"),
+    (FaultKind::ThreadPause, "thread pauses"),
 ];
+
+/// The frozen profiles draw a random number for this many leading entries of [`KINDS`]. Later ones need a stream of their own.
+pub(crate) const FROZEN_KIND_COUNT: usize = 21;
 
 /// The built-in profiles sample from this many leading entries of [`KINDS`]. A larger number would change the run of every seed.
 pub(crate) const DEFAULT_KIND_COUNT: usize = 9;

@@ -5,8 +5,9 @@ use determinism::{Rng, Time};
 use records::NodeId;
 
 use crate::fault_kind::{
-    DEFAULT_KIND_COUNT, FaultKind, KINDS, UnknownFault, fault_name, parse_kind,
+    DEFAULT_KIND_COUNT, FROZEN_KIND_COUNT, FaultKind, KINDS, UnknownFault, fault_name, parse_kind,
 };
+use crate::shape::ClusterShape;
 
 /// When faults happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,7 +113,9 @@ impl Faults {
 
     /// Enables a random subset of the plan's fault kinds for one run.
     pub fn from_plan(mut rng: Rng, mut ids: Vec<NodeId>, plan: &FaultPlan) -> Self {
-        let is_disabled: Vec<bool> = KINDS.iter().map(|_| rng.chance(1, 3)).collect();
+        let (frozen, later) = KINDS.split_at(FROZEN_KIND_COUNT);
+        let mut is_disabled: Vec<bool> = frozen.iter().map(|_| rng.chance(1, 3)).collect();
+        is_disabled.extend(later.iter().map(|(_, name)| rng.fork(name).chance(1, 3)));
         let mut kinds = plan.kinds.clone();
         kinds.retain(|(kind, _)| !is_disabled[*kind as usize]);
         rng.shuffle(&mut ids);
@@ -185,6 +188,16 @@ impl Faults {
 
     pub(crate) fn can_lose_data(&self) -> bool {
         !self.lossy_nodes.is_empty()
+    }
+
+    /// In a run of the profile `latest`, adds a random subset of the kinds that no frozen profile has.
+    #[must_use]
+    pub fn with_inputs_of(mut self, shape: &ClusterShape) -> Self {
+        let later = KINDS[FROZEN_KIND_COUNT..].iter();
+        let added =
+            later.filter(|(_, name)| shape.has_all_inputs && self.rng.fork(name).chance(1, 2));
+        self.kinds.extend(added);
+        self
     }
 
     /// Allows `brokers` to lose unsynced data, which is safe because they are not voters.

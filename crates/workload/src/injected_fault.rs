@@ -1,5 +1,6 @@
 //! Generates the scenario actions that begin and end one random fault.
 
+use config::ProcessRole;
 use determinism::{Rng, Time};
 use disk::Operation;
 use engine::run::Run;
@@ -8,7 +9,7 @@ use releases::raft::VoterRecords;
 use scenario::Action;
 use scenario::action::{
     ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFault, MessageKind, MessageRange,
-    NetworkAction, Nodes, PowerLoss, ProcessAction,
+    NetworkAction, Nodes, PausedThread, PowerLoss, ProcessAction,
 };
 use world::{DiskState, Machine};
 
@@ -104,6 +105,7 @@ impl Faults {
             | FaultKind::EarlyStop
             | FaultKind::Pause
             | FaultKind::LongPause => one_shot(params.process_fault(kind, rng)?),
+            FaultKind::ThreadPause => one_shot(random_thread_pause(run, id, rng)?),
             FaultKind::ClockSkew => params.clock_fault(run.world().machine(id)?, run.now(), rng)?,
             FaultKind::FullDisk | FaultKind::SlowDisk => params.disk_fault(kind)?,
             FaultKind::Partition
@@ -122,6 +124,19 @@ impl Faults {
             length,
         })
     }
+}
+
+/// Stalls one thread of a node; `None` if the node is down. The longer pauses outlast several elections.
+pub fn random_thread_pause(run: &Run, id: NodeId, rng: &mut Rng) -> Option<ProcessAction> {
+    let thread = if rng.chance(1, 2) && run.has_role(id, ProcessRole::Controller) {
+        PausedThread::Controller
+    } else {
+        PausedThread::Loader
+    };
+    let longest_ms = if rng.chance(1, 2) { 3_000 } else { 20_000 };
+    let length = Time::from_millis(rng.range(100, longest_ms));
+    run.is_up(id)
+        .then(|| ProcessAction::PauseThread(Nodes::single(id), thread, length))
 }
 
 impl FaultParams {

@@ -15,6 +15,7 @@ use scenario::{Action, Command, Spanned};
 use crate::cluster::Cluster;
 use crate::commands::set_config;
 use crate::director::Supervision;
+use crate::environment::timing_declaration;
 use crate::shape::ClusterShape;
 
 impl ClusterShape {
@@ -48,7 +49,9 @@ impl ClusterShape {
             run.stop_at_endless_loop();
         }
         let releases = self.releases().chain(self.brokers.iter().copied());
-        Cluster::from_run(run, preamble, releases.collect(), supervision)
+        let mut cluster = Cluster::from_run(run, preamble, releases.collect(), supervision);
+        cluster.time_before_start = self.time_after_format();
+        cluster
     }
 
     pub(crate) fn preamble(&self) -> Vec<Command> {
@@ -68,7 +71,7 @@ impl ClusterShape {
             declarations.push(Declaration::Brokers(spanned(&brokers)));
         }
         declarations.push(Declaration::Quorum(self.quorum));
-        declarations.push(Declaration::RandomDelays);
+        declarations.push(timing_declaration(self.environment()));
         declarations.extend(self.is_strict.then_some(Declaration::Strict));
         declarations.extend(self.is_pedantic.then_some(Declaration::Pedantic));
         declarations.extend(self.bootstrap_batch_size.map(Declaration::SmallAppends));
@@ -142,7 +145,7 @@ impl ClusterShape {
     }
 
     /// The release on which the cluster first starts. The default is the oldest release of any node.
-    fn initial_release(&self) -> Option<Release> {
+    pub(crate) fn initial_release(&self) -> Option<Release> {
         let nodes = self.releases().chain(self.brokers.iter().copied());
         let oldest = nodes.map(|(_, release)| release).min();
         self.first_release.or(oldest)

@@ -6,7 +6,7 @@ use engine::run::BugOverrides;
 use records::NodeId;
 use releases::raft::VoterRecords;
 use releases::{BugProperty, Definitions, KnownBug, Release, Rules};
-use scenario::action::QuorumKind;
+use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 
 /// The topology and configuration of a generated cluster: its quorum, its nodes and their releases.
 #[derive(Clone, Debug)]
@@ -441,6 +441,9 @@ impl fmt::Display for ClusterShape {
         }
         if let Some(records) = self.bootstrap_batch_size {
             write!(f, ", transactions in batches of {records}")?;
+        }
+        if self.environment() != EnvironmentKind::Ideal {
+            write!(f, ", {}", Declaration::Environment(self.environment()))?;
         }
         Ok(())
     }

@@ -53,7 +53,8 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
     set_bootstrap_servers(&mut cluster, &mut rng);
     cluster.start_all(|| Time::from_millis(rng.below(500)));
-    let faults = Faults::weighted(cluster.rng("faults"), cluster.ids(), &FAULTS, 5_000);
+    let faults = Faults::weighted(cluster.rng("faults"), cluster.ids(), &FAULTS, 5_000)
+        .with_inputs_of(&shape);
     let description = format!(
         "{shape}, idle interval {} ms, snapshots after {} bytes; {faults}",
         settings[0].1, settings[1].1

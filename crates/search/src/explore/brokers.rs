@@ -73,7 +73,8 @@ pub(super) fn run_seed(
         .into_iter()
         .partition(|id| cluster.run.has_role(*id, ProcessRole::Controller));
     let faults = Faults::random(cluster.rng("faults"), voters, FaultTiming::AFTER_ELECTIONS)
-        .allow_data_loss_on(broker_only);
+        .allow_data_loss_on(broker_only)
+        .with_inputs_of(&shape);
     let description = format!("{shape}; {faults}");
     let mut recovered_in = cluster
         .await_controller()

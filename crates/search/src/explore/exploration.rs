@@ -283,7 +283,7 @@ impl Exploration {
             .then(|| format!("; {}", directories::prepare(&mut cluster, &shape, seed)));
         let mut start_rng = cluster.rng("pauses between starts");
         cluster.start_all(|| Time::from_millis(start_rng.below(START_SPREAD_MS)));
-        let faults = random_faults(&cluster, FaultTiming::AFTER_ELECTIONS);
+        let faults = random_faults(&cluster, &shape, FaultTiming::AFTER_ELECTIONS);
         let description = format!("{shape}{}; {faults}", directory_states.unwrap_or_default());
         let mut rng = cluster.rng("length of the faults");
         let length = Time::from_millis(rng.range(2_000, 20_000));
@@ -302,7 +302,7 @@ impl Exploration {
             .with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         let mut recovered_in = situation.run(&mut cluster);
-        let mut faults = random_faults(&cluster, FaultTiming::RANDOM);
+        let mut faults = random_faults(&cluster, &shape, FaultTiming::RANDOM);
         if situation == Situation::DiskLost {
             faults = faults.without_data_loss();
         }
@@ -325,8 +325,8 @@ impl Exploration {
             .with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         cluster.start_all(|| Time::ZERO);
-        let faults =
-            random_faults(&cluster, FaultTiming::AFTER_ELECTIONS).limit_data_loss_to_one_node();
+        let faults = random_faults(&cluster, &shape, FaultTiming::AFTER_ELECTIONS)
+            .limit_data_loss_to_one_node();
         let mut description = format!("{shape}; {faults}");
         let mut recovered_in = cluster.await_controller();
         if recovered_in.is_some() {
@@ -368,8 +368,8 @@ impl Exploration {
     }
 }
 
-fn random_faults(cluster: &Cluster, timing: FaultTiming) -> Faults {
-    Faults::random(cluster.rng("faults"), cluster.ids(), timing)
+fn random_faults(cluster: &Cluster, shape: &ClusterShape, timing: FaultTiming) -> Faults {
+    Faults::random(cluster.rng("faults"), cluster.ids(), timing).with_inputs_of(shape)
 }
 
 fn run_with_faults(cluster: &mut Cluster, faults: Faults, length: Time) {

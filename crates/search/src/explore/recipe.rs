@@ -140,7 +140,8 @@ impl Recipe {
         shape = shape.with_random_idle_interval();
         let mut cluster = shape.cluster(Supervision::RESTART_ALL);
         cluster.start_all(|| Time::ZERO);
-        let mut faults = Faults::from_plan(cluster.rng("faults"), cluster.ids(), plan);
+        let mut faults =
+            Faults::from_plan(cluster.rng("faults"), cluster.ids(), plan).with_inputs_of(&shape);
         if self.changes {
             // The voter set may shrink, and the voters that can lose data must stay a minority.
             faults = faults.limit_data_loss_to_one_node();

@@ -17,7 +17,7 @@ use scenario::action::{
 };
 use workload::{
     Cluster, Faults, MetadataRequests, SCRIPTED_BROKERS, add_voter, any_request_in_any_form,
-    leader_voters, non_voters, remove_voter, supports, upgrade_request,
+    leader_voters, non_voters, random_thread_pause, remove_voter, supports, upgrade_request,
 };
 use world::{Direction, LinkState, Machine};
 
@@ -38,13 +38,14 @@ pub(super) struct FaultBudget {
 type Kind = fn(&mut Step<'_>) -> Option<()>;
 
 /// Each kind of step with its weight. It returns `None` if it is impossible in the current state.
-const KINDS: [(Kind, usize); 12] = [
+const KINDS: [(Kind, usize); 13] = [
     (|step| step.random_fault(), 4),
     (|step| step.partition(), 3),
     (|step| step.heal(), 3),
     (|step| step.stop(), 3),
     (|step| step.start(), 2),
     (|step| step.crash_at_disk(), 2),
+    (|step| step.pause_thread(), 1),
     (|step| step.advance_clock(), 1),
     (|step| step.change_voters(), 4),
     (|step| step.any_request(), 2),
@@ -293,6 +294,14 @@ impl Step<'_> {
             Nodes::single(id),
             DiskPoint { what, nth },
         ));
+        Some(())
+    }
+
+    /// Lets a controller or a loader miss what the next steps do.
+    fn pause_thread(&mut self) -> Option<()> {
+        let id = self.target()?;
+        let pause = random_thread_pause(&self.cluster.run, id, &mut self.rng)?;
+        self.inject(pause);
         Some(())
     }
 

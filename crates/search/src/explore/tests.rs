@@ -144,3 +144,35 @@ a_seed_passes_and_replays! {
     a_seed_of_limits_passes_and_replays: Limits,
     a_seed_of_storage_passes_and_replays: Storage,
 }
+
+#[test]
+fn seeds_of_latest_replay_in_lan_and_with_paused_threads() {
+    let exploration = explore(
+        Profile::Bootstrap,
+        &[Release::V4_3_1],
+        BugOverrides::default(),
+    )
+    .latest();
+    let mut unseen = vec![
+        "environment lan",
+        "run 40s",
+        " controller for ",
+        " loader for ",
+    ];
+    for seed in 1..200 {
+        let outcome = exploration.run_seed(seed);
+        let (text, count) = (outcome.scenario().to_string(), unseen.len());
+        unseen.retain(|part| !text.contains(part));
+        if unseen.len() < count {
+            let replay = run(&parse(&text).unwrap(), &Options::default(), &mut |_| {
+                Err(String::new())
+            })
+            .unwrap();
+            assert_eq!(replay.hash, outcome.hash, "{text}");
+        }
+        if unseen.is_empty() {
+            return;
+        }
+    }
+    panic!("no seed has {unseen:?}");
+}
