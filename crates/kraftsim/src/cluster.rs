@@ -11,7 +11,7 @@ use releases::{Release, Rules};
 use simulator::DownReason;
 use simulator::invariants::CustomInvariant;
 use simulator::observer::{EventData, JournalEntry, JournalEvent, ResponseCode};
-use simulator::run::action::QuorumKind;
+use simulator::run::action::{Declaration, EnvironmentKind, QuorumKind};
 use simulator::run::condition::{Condition, Fact};
 use simulator::scenario::run::{Files, Session};
 use simulator::scenario::verbs::assertion::Assertion;
@@ -62,10 +62,22 @@ impl Cluster {
     /// # Errors
     /// If there is no voter.
     pub fn strict(seed: u64, voters: u8, quorum: QuorumKind) -> Result<Self, Problem> {
-        Self::described(&format!(
-            "version 3\n{}",
-            declarations(seed, voters, quorum)
-        ))
+        Self::strict_in(EnvironmentKind::Ideal, seed, voters, quorum)
+    }
+
+    /// Like [`Self::strict`], with this network and these disks. Questions about time and about short outages need
+    /// [`EnvironmentKind::LAN`].
+    ///
+    /// # Errors
+    /// If there is no voter, or a range of times is not valid.
+    pub fn strict_in(
+        environment: EnvironmentKind,
+        seed: u64,
+        voters: u8,
+        quorum: QuorumKind,
+    ) -> Result<Self, Problem> {
+        let declarations = declarations(environment, seed, voters, quorum);
+        Self::described(&format!("version 3\n{declarations}"))
     }
 
     /// Like [`Self::strict`], but as a scenario of version 1: the strict properties are not checked, and a process may exit.
@@ -73,7 +85,7 @@ impl Cluster {
     /// # Errors
     /// If there is no voter.
     pub fn new(seed: u64, voters: u8, quorum: QuorumKind) -> Result<Self, Problem> {
-        Self::described(&declarations(seed, voters, quorum))
+        Self::described(&declarations(EnvironmentKind::Ideal, seed, voters, quorum))
     }
 
     /// Creates a cluster from scenario declarations, one per line, such as `controllers 1 2 3`, `observers 4` and `quorum dynamic`.
@@ -98,7 +110,7 @@ impl Cluster {
         }
         // For compatibility, `execute` returns the output of language version 1, unless version 3 or later is declared.
         let version = scenario.version().filter(|version| *version >= 3);
-        let version = simulator::run::action::Declaration::Version(version.unwrap_or(1));
+        let version = Declaration::Version(version.unwrap_or(1));
         let header = scenario.with_declaration(&format!("{}\n", declarations.trim_end()), &version);
         // The session needs a `'static` file loader. This closure is zero-sized, so `Box::leak` wastes no memory.
         let reject_load = |path: &str| -> Result<Files, String> {
@@ -326,10 +338,11 @@ impl Cluster {
     }
 }
 
-fn declarations(seed: u64, voters: u8, quorum: QuorumKind) -> String {
+fn declarations(environment: EnvironmentKind, seed: u64, voters: u8, quorum: QuorumKind) -> String {
     let node_ids: Vec<String> = (1..=voters).map(|id| id.to_string()).collect();
     let (node_ids, name) = (node_ids.join(" "), quorum.name());
-    format!("seed {seed}\ncontrollers {node_ids}\nquorum {name}\nrandom delays")
+    let timing = simulator::search::cluster::timing_declaration(environment);
+    format!("seed {seed}\ncontrollers {node_ids}\nquorum {name}\n{timing}")
 }
 
 fn parse_condition(text: &str) -> Result<Condition, Problem> {

@@ -43,6 +43,7 @@ mod scenario;
 pub mod upgrade;
 
 pub use cluster::{Action, Cluster, Error, Request, Response, State, Target};
+pub use determinism::Time;
 pub use records::NodeId;
 pub use releases::{Release, RuleChange, RuleError, Rules};
 pub use scenario::{judge, play, verify};
@@ -56,7 +57,7 @@ pub use simulator::judge;
 pub use simulator::observer::{
     BootstrapItem, BootstrapOutcome, Difference, EventData, ResponseCode,
 };
-pub use simulator::run::action::QuorumKind;
+pub use simulator::run::action::{EnvironmentKind, QuorumKind};
 pub use simulator::scenario::run::ScenarioOutcome;
 pub use simulator::scenario::{Problem, Scenario, rule_set};
 pub use upgrade::Path;

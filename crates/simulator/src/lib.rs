@@ -149,7 +149,7 @@ pub mod search {
         pub use workload::{
             Cluster, ClusterShape, FAULT_ALIASES, FIRST_BROKER, FaultContract, FaultPlan,
             FaultTiming, Faults, SCRIPTED_BROKERS, Strikes, Supervision, UnknownFault,
-            stored_fault,
+            stored_fault, timing_declaration,
         };
     }
 

@@ -9,6 +9,7 @@
 
 #[allow(unreachable_pub, reason = "the manual shows this program")]
 mod cluster_example;
+mod environment_example;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -272,12 +273,14 @@ fn every_example_prints_what_its_page_shows() {
 #[test]
 fn the_rust_examples_are_code_that_runs() {
     cluster_example::main().unwrap();
+    environment_example::main().unwrap();
     let read = |name: &str| fs::read_to_string(repository::root().join(name)).unwrap();
     let page = read("docs/library.md")
         + &read("docs/upgrade-properties.md")
         + &read("docs/guides/upgrade-properties.md");
     let sources = [
         "tests/tests/system/scenario_pages/cluster_example.rs",
+        "tests/tests/system/scenario_pages/environment_example.rs",
         "crates/kraftsim/tests/it/first_property.rs",
         "crates/kraftsim/examples/upgrade_property.rs",
     ];
