@@ -7,7 +7,7 @@ use engine::run::ClusterSpec;
 use records::NodeId;
 use releases::{is_known_key, may_be_secret};
 use scenario::Spanned;
-use scenario::action::{Declaration, QuorumKind};
+use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 
 use super::plan::Plan;
 
@@ -34,7 +34,7 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
     declarations.extend((!brokers.is_empty()).then_some(Declaration::Brokers(brokers)));
     declarations.extend(release.map(Declaration::Release));
     declarations.push(Declaration::Quorum(QuorumKind::Static));
-    declarations.push(Declaration::RandomDelays);
+    declarations.push(Declaration::Environment(EnvironmentKind::LAN));
     declarations.push(Declaration::Clock(plan.clock_ms));
     declarations.extend(plan.bug_overrides().declarations());
     let mut spec = ClusterSpec::default();
