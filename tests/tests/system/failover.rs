@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use engine::playback::{Measurements, Options, ScenarioOutcome};
+use engine::Measurements;
+use engine::playback::{Options, ScenarioOutcome};
 use kraftsim_tests::tier;
 use serde::Deserialize;
 
