@@ -46,7 +46,9 @@ fn a_failed_upgrade_begins_with_its_failure() {
 
 #[test]
 fn a_bug_of_a_client_request_is_not_blamed_on_restarts() {
-    let line = "explore --profile latest --from 4.3.1 --to 4.4.0 --seeds 7310011";
+    let line = "explore --from 4.3.1 --to 4.4.0 --seeds 7310011 --steps 'on 4.3.1; level 11; voters 1; touch-records; \
+        config Topic errors.deadletterqueue.group.enable=false; config Server group.consumer.assignor.offload.enable=true; fault Crash; \
+        upgrade metadata.version=4.3-IV0; roll 4.4.0 LeaderFirst'";
     snapshot(&folder(), "explore-request-bug", line, 0);
 }
 
