@@ -1,8 +1,8 @@
 //! Lets the voters of 3.9 and 4.0 report new endpoints.
 //!
 //! They try once in three fetch timeouts, and give up if a fetch is in flight at that moment (`pollFollowerAsVoter` in
-//! `4.0:raft/…/KafkaRaftClient.java`). A simulated voter sends its next fetch in no time, so it practically never succeeds. A real one
-//! does when it is slow to handle a response: on a busy machine, that took 6 to 25 s. Short pauses stand for that slowness.
+//! `4.0:raft/…/KafkaRaftClient.java`). An attempt succeeds only between a response and the next fetch, so an idle voter usually
+//! needs minutes, and no limit is certain. An operator has to wait for that. Short pauses widen the gap, and so shorten the wait.
 
 use determinism::Time;
 use engine::run::Run;
@@ -57,8 +57,8 @@ fn is_late(run: &Run, id: NodeId) -> bool {
 }
 
 pub(crate) fn warning() -> Finding {
-    let description = "before Kafka 4.1, a voter reports its new endpoints only by chance, and the rehearsal has waited for that: before \
-        each further restart, check that `kafka-metadata-quorum describe --status` shows them";
+    let description = "before Kafka 4.1, a voter reports its new endpoints only by chance, which can take many minutes; the rehearsal \
+        has waited for that: before each further restart, check that `kafka-metadata-quorum describe --status` shows them";
     Finding::new(Cause::OtherAddress, description)
         .with_headline("voters can be slow to report their new endpoints".to_owned())
 }

@@ -47,7 +47,9 @@ pub(crate) use next_restart::NextRestart;
 pub use procedure::ProcedureKind;
 pub use quorum::voter_directory;
 pub use shared_procedures::UNKNOWN_CLUSTER_ID;
-pub(crate) use stuck::{resignation_finding, short_fetch_timeout, timeouts_without_leader};
+pub(crate) use stuck::{
+    resignation_finding, short_fetch_timeout, short_vote_timeout, timeouts_without_leader,
+};
 use world::{Machine, World};
 
 use self::quorum::Quorum;

@@ -1,5 +1,8 @@
 //! Findings about a leader that makes no progress or does not last, and about timeouts that prevent its election.
 
+use std::collections::BTreeSet;
+
+use config::ProcessRole;
 use engine::describe::nodes;
 use engine::run::fetch_hold_ms;
 use records::NodeId;
@@ -10,7 +13,7 @@ use super::facts::NodeFacts;
 use super::finding::Finding;
 use super::quorum::Quorum;
 use super::shared_procedures::missing_version_procedures;
-use crate::plan::Edit;
+use crate::plan::{Edit, Plan};
 use crate::timeouts::{MAX_EXTRA_WAIT, QUORUM_TIMEOUTS};
 
 const FETCH_TIMEOUT: &str = "controller.quorum.fetch.timeout.ms";
@@ -45,6 +48,31 @@ pub(crate) fn timeouts_without_leader(world: &World) -> Vec<Finding> {
         }
     }
     findings
+}
+
+/// Warns of a timeout that only fast links and disks can meet. The simulated ones may elect a leader where real ones do not.
+pub(crate) fn short_vote_timeout(plan: &Plan) -> Option<Finding> {
+    let controllers = || {
+        let configs = plan.all_configs();
+        configs.filter(|config| config.server().has_role(ProcessRole::Controller))
+    };
+    // A sole voter asks nobody for a vote.
+    let first = controllers().next()?.node_id();
+    controllers().find(|config| config.node_id() != first)?;
+    let mut timeouts = QUORUM_TIMEOUTS.iter().filter(|timeout| timeout.limits_vote);
+    timeouts.find_map(|timeout| {
+        let too_short =
+            controllers().filter(|config| (timeout.value_ms)(&config.server().quorum) < VOTE_MS);
+        let ids: BTreeSet<NodeId> = too_short.map(node::NodeConfig::node_id).collect();
+        ids.first()?;
+        let (key, named) = (timeout.key, nodes(&Vec::from_iter(ids)));
+        let headline = format!("{key} of {named} is below {VOTE_MS} ms");
+        let description = format!(
+            "{headline}, so it can expire before a vote is answered: set it to its default, {}",
+            timeout.default_ms
+        );
+        Some(Finding::new(Cause::Configuration, description).with_headline(headline))
+    })
 }
 
 /// Reports the voters whose fetch timeout can expire while an idle leader holds their fetch. This matters only if the cluster does

@@ -166,6 +166,15 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults, messages: &Message
     problems
 }
 
+/// The warning of a timeout that is too short for a vote, unless `problems` already blame the configuration.
+pub(super) fn timeout_warning(plan: &Plan, problems: &[Problem]) -> Option<Problem> {
+    let is_reported = problems.iter().any(|problem| {
+        matches!(&problem.kind, ProblemKind::Fault(finding) if finding.cause == Cause::Configuration)
+    });
+    let finding = crate::diagnose::short_vote_timeout(plan).filter(|_| !is_reported)?;
+    Some(ProblemKind::Irregularity(finding).into())
+}
+
 fn metadata_loss(results: &RunResults, index: usize) -> Option<Problem> {
     let runs = results.count_where(|run| run.phases[index].loses_metadata());
     let phases = || results.phase_outcomes(index);

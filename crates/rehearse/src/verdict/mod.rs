@@ -114,6 +114,7 @@ impl<'a> Verdict<'a> {
         verdict.add(detection::input_problems(inputs, plan));
         let observers = inputs.observers_finding(plan, results);
         verdict.add(observers.map(|finding| ProblemKind::Irregularity(finding).into()));
+        verdict.add(detection::timeout_warning(plan, &verdict.problems));
         if verdict.is_lossless() {
             verdict.add(detection::majority_behind(inputs, results).map(Problem::from));
         }

@@ -85,7 +85,7 @@ fn the_waits_follow_long_timeouts() {
 #[test]
 fn a_timeout_that_prevents_elections_is_the_cause() {
     for (key, value, default) in [
-        ("request.timeout.ms", 5, 2_000),
+        ("request.timeout.ms", 1, 2_000),
         ("election.timeout.ms", 2, 1_000),
         ("election.timeout.ms", i32::MAX, 1_000),
     ] {
@@ -93,6 +93,16 @@ fn a_timeout_that_prevents_elections_is_the_cause() {
         assert_eq!(causes(&diagnosis), ["configuration"], "{key}={value}");
         let commands = diagnosis["procedures"][0]["commands"].to_string();
         assert!(commands.contains(&format!("{key}={default}")), "{commands}");
+    }
+}
+
+#[test]
+fn a_timeout_that_only_fast_servers_meet_is_a_warning() {
+    for key in ["request.timeout.ms", "election.timeout.ms"] {
+        for (value, status) in [(99, "warning"), (100, "passed")] {
+            let verdict = &with_setting("rehearse", "4.4.0", &format!("{key}={value}"))["verdict"];
+            assert_eq!(verdict["status"], status, "{key}={value}: {verdict}");
+        }
     }
 }
 
