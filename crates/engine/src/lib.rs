@@ -14,7 +14,8 @@ pub mod run;
 
 // These are internal. They are exported here because the facade crates re-export everything in `playback`.
 pub use playback::continued::{Continuation, PendingChecks, run_continued};
-pub use playback::convert::{migrate_scenario, with_expected_violations};
+pub use playback::convert::with_expected_violations;
+pub use playback::migration::{migrate_scenario, with_accepted_bugs};
 pub use playback::partial::{judge_until_error, run_partially};
 pub use playback::paused::PausedRun;
 pub use playback::stopwatch::Measurements;

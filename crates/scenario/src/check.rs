@@ -1,6 +1,7 @@
 //! Checks a scenario for errors before it runs.
 
 mod conditions;
+mod disks;
 
 use std::mem::Discriminant;
 
@@ -17,11 +18,11 @@ use super::verbs::assertion::Assertion;
 use super::verbs::inspection::Inspection;
 use super::verbs::time::{ElseInvariant, Timing};
 use crate::action::{
-    Action, ClientAction, ClockChange, Declaration, DiskAction, FileRef, MachineAction,
-    MetadataRequest, NetworkAction, NodeSelector, Nodes, ProcessAction,
+    Action, ClientAction, ClockChange, Declaration, MachineAction, MetadataRequest, NetworkAction,
+    NodeSelector, Nodes, ProcessAction,
 };
 use crate::invariant_ids::LIVENESS;
-use crate::{Problem, Span, Spanned, VersionDefault, duration, feature_level};
+use crate::{Problem, Span, Spanned, duration, feature_level};
 
 const MAX_DRIFT_PER_SECOND: Time = Time::from_millis(500);
 
@@ -88,8 +89,8 @@ pub struct Checker {
     node_ids: Vec<NodeId>,
     has_controllers: bool,
     is_header_complete: bool,
-    /// Whether the format version requires `any of` or `all of` in ambiguous conditions on several nodes.
-    needs_quantifiers: bool,
+    /// The format version, once a part has declared it.
+    version: u32,
     saved_file_names: Vec<String>,
     backup_names: Vec<String>,
     seen_declarations: Vec<Discriminant<Declaration>>,
@@ -104,7 +105,7 @@ fn reject(span: &Span, message: impl Into<String>, hint: &str) -> CheckResult {
 impl Checker {
     /// Checks `scenario` as a continuation of the parts checked so far.
     pub fn check_part(&mut self, scenario: &Scenario) -> CheckResult {
-        self.needs_quantifiers |= scenario.has_default(VersionDefault::Quantifiers);
+        self.version = self.version.max(scenario.version().unwrap_or(1));
         for statement in scenario.all_statements() {
             self.check_command(&statement.command.value, &statement.command.span)?;
             check_outcome_prefix(statement)?;
@@ -143,7 +144,7 @@ impl Checker {
 
     fn check_action(&mut self, action: &Action, span: &Span) -> CheckResult {
         match action {
-            Action::Disk(disk) => self.check_disk(disk),
+            Action::Disk(disk) => self.check_disk(disk, span),
             Action::Process(process) => {
                 if let ProcessAction::Ignore(_, point) = process
                     && !matches!(
@@ -305,41 +306,6 @@ impl Checker {
         nodes.0.iter().try_for_each(|node| self.check_node(node))
     }
 
-    fn check_file(&self, file: &Spanned<FileRef>) -> CheckResult {
-        self.check_node(&Spanned::new(file.value.node, file.span.clone()))
-    }
-
-    fn check_disk(&mut self, disk: &DiskAction) -> CheckResult {
-        match disk {
-            DiskAction::Format(format) => self.check_nodes(&format.nodes),
-            DiskAction::Load { node, .. } => self.check_node_id(node),
-            DiskAction::Copy { file, name } => {
-                self.saved_file_names.push(name.value.clone());
-                self.check_file(file)
-            }
-            DiskAction::Put { name, file } => {
-                check_saved(name, &self.saved_file_names, "copy 1:FILE")?;
-                self.check_file(file)
-            }
-            DiskAction::BackUp { node, name } => {
-                self.backup_names.push(name.value.clone());
-                self.check_node_id(node)
-            }
-            DiskAction::Restore { name, node } => {
-                check_saved(name, &self.backup_names, "back-up 1")?;
-                self.check_node_id(node)
-            }
-            DiskAction::Remove(file)
-            | DiskAction::Truncate { file, .. }
-            | DiskAction::Corrupt { file, .. } => self.check_file(file),
-            DiskAction::Wipe(nodes) => self.check_nodes(nodes),
-            DiskAction::Swap(a, b) | DiskAction::Clone { from: a, to: b } => {
-                self.check_node_id(a)?;
-                self.check_node_id(b)
-            }
-        }
-    }
-
     fn check_timing(&mut self, timing: &Timing, span: &Span) -> CheckResult {
         self.end_header(span)?;
         match timing {
@@ -354,6 +320,7 @@ impl Checker {
             Timing::Admin(request) => {
                 check_admin_request(request, span).and(self.check_client(request))
             }
+            Timing::MakeLeader(node, _) => self.check_node(node),
             Timing::RollUntil(nodes, _, until) => {
                 self.check_nodes(nodes).and(self.check_condition(until))
             }
@@ -377,6 +344,11 @@ impl Checker {
                 span,
                 "`restart`, `upgrade` and `roll` take time, so they cannot be scheduled",
                 "write `stop`, and later `start`",
+            ),
+            Command::Timing(Timing::MakeLeader(..)) => reject(
+                span,
+                "`make-leader` takes time, so it cannot be scheduled",
+                "write it after a `run` or a `run until`",
             ),
             Command::Timing(Timing::Admin(_)) => reject(
                 span,
@@ -421,9 +393,9 @@ impl Checker {
 
     fn check_client(&self, command: &ClientAction) -> CheckResult {
         match command {
-            ClientAction::AddVoter(node) | ClientAction::DescribeFeatures(node) => {
-                self.check_node(node)
-            }
+            ClientAction::AddVoter(node)
+            | ClientAction::AddVoterWithDirectory { node, .. }
+            | ClientAction::DescribeFeatures(node) => self.check_node(node),
             ClientAction::UpdateFeature { feature, level, .. } => {
                 // Only the level is validated. An unknown feature name is allowed, so that a scenario can test the response to it.
                 feature_level(&feature.value, level).map(|_| ())
@@ -466,16 +438,6 @@ fn check_admin_request(request: &ClientAction, span: &Span) -> CheckResult {
         ),
         _ => Ok(()),
     }
-}
-
-/// Checks that an earlier `save_command` has saved a file or disk under `name`.
-fn check_saved(name: &Spanned<String>, saved_names: &[String], save_command: &str) -> CheckResult {
-    if saved_names.contains(&name.value) {
-        return Ok(());
-    }
-    let problem = Problem::new(name.span.clone(), format!("nothing is saved as `{name}`"));
-    let problem = problem.with_suggestion(format!("`{save_command} as {name}` comes first"));
-    Err(problem.suggest_nearest(&name.value, saved_names.iter().map(String::as_str)))
 }
 
 /// Checks that the id in `… else ID`, the invariant to report if the condition fails, is a liveness property.

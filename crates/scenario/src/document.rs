@@ -73,21 +73,6 @@ impl Scenario {
         scenario
     }
 
-    /// Returns a copy that runs with `seed` and with random message delays. Source positions are preserved.
-    #[must_use]
-    pub fn with_schedule(&self, seed: u64) -> Self {
-        let is_replaced = |line: &&ScenarioLine| {
-            matches!(line, ScenarioLine::Statement(statement)
-                if matches!(statement.command.value, Command::Declaration(Declaration::Seed(_) | Declaration::RandomDelays)))
-        };
-        let header = [Declaration::Seed(seed), Declaration::RandomDelays];
-        let header = header.map(Command::Declaration).map(statement_line);
-        let rest = self.lines.iter().filter(|line| !is_replaced(line)).cloned();
-        Scenario {
-            lines: header.into_iter().chain(rest).collect(),
-        }
-    }
-
     /// A copy of the scenario in which each of these real Kafka builds replaces the modelled release of the same name.
     #[doc(hidden)]
     #[must_use]

@@ -43,6 +43,7 @@ pub mod parse;
 mod problem;
 pub mod quantifier;
 pub mod rule_file;
+mod schedule;
 pub mod secrets;
 mod span;
 mod token;

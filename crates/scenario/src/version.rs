@@ -2,7 +2,7 @@
 
 use super::command::Command;
 use super::document::Scenario;
-use crate::action::Declaration;
+use crate::action::{Declaration, EnvironmentKind};
 
 /// The version of the scenarios that kraftsim generates. In a later one, the same commands would not repeat the recorded run.
 pub const GENERATED_VERSION: u32 = 3;
@@ -13,6 +13,8 @@ pub const GENERATED_VERSION: u32 = 3;
 pub enum VersionDefault {
     /// A command that is refused or has no effect fails the run.
     Effects,
+    /// A file without expected output is not compared with its output.
+    OptionalTranscript,
     /// The invariants that the `strict` declaration enables are checked without that declaration.
     Strict,
     /// A process exit that the scenario neither injects nor expects fails the run.
@@ -25,30 +27,74 @@ pub enum VersionDefault {
     Quantifiers,
     /// A condition that is always true or always false is an error.
     ConstantConditionsFail,
+    /// Failures quote conditions by their standard names.
+    StandardNames,
+    /// `back-up` of a killed node saves all that it has written.
+    BackupKeepsUnsynced,
     /// Without an `environment` line, the environment is `lan`.
     Lan,
+    /// In `lan`, another seed also moves the first fault in time.
+    SeedsVaryPhase,
+    /// `roll` keeps the written order, and skips the stopped nodes of a group.
+    RollAsWritten,
+    /// The quotes around a value of `scram` are no part of it.
+    QuotedScram,
+    /// `resolve` also changes how a combined node resolves its own name.
+    OwnNameResolution,
+    /// Only the file or an option accepts a known bug.
+    NothingAccepted,
+    /// Transcripts show fencing, restarts and kraft.version.
+    DetailedTranscript,
 }
 
 impl VersionDefault {
     /// The first version that has this default.
     pub fn since(self) -> u32 {
         match self {
-            Self::Effects => 2,
+            Self::Effects | Self::OptionalTranscript => 2,
             Self::Strict
             | Self::ExitsFail
             | Self::IgnoredSettingsFail
             | Self::RollWaitsForIsrs
             | Self::ConstantConditionsFail
-            | Self::Quantifiers => 3,
-            Self::Lan => 4,
+            | Self::Quantifiers
+            | Self::StandardNames
+            | Self::BackupKeepsUnsynced => 3,
+            Self::Lan
+            | Self::SeedsVaryPhase
+            | Self::RollAsWritten
+            | Self::QuotedScram
+            | Self::OwnNameResolution
+            | Self::NothingAccepted
+            | Self::DetailedTranscript => 4,
         }
+    }
+
+    /// Whether scenarios of this version have the default.
+    pub fn applies_to(self, version: u32) -> bool {
+        version >= self.since()
     }
 }
 
 impl Scenario {
     /// Whether `default` applies to the scenario's format version.
     pub fn has_default(&self, default: VersionDefault) -> bool {
-        self.version() >= Some(default.since())
+        default.applies_to(self.version().unwrap_or(1))
+    }
+
+    /// The declared environment, or else that of the scenario's version.
+    pub fn environment(&self) -> EnvironmentKind {
+        let declared = self
+            .statements()
+            .find_map(|statement| match statement.command.value {
+                Command::Declaration(Declaration::Environment(kind)) => Some(kind),
+                _ => None,
+            });
+        declared.unwrap_or(if self.has_default(VersionDefault::Lan) {
+            EnvironmentKind::LAN
+        } else {
+            EnvironmentKind::Ideal
+        })
     }
 
     /// The declared format version; `None` if there is no `version` line.

@@ -429,7 +429,9 @@ fn relies_on(expectation: &Command, request: &ClientAction) -> bool {
             | Fact::Voters(_)
             | Fact::NonVoters(_) => matches!(
                 request,
-                ClientAction::AddVoter(_) | ClientAction::RemoveVoter { .. }
+                ClientAction::AddVoter(_)
+                    | ClientAction::AddVoterWithDirectory { .. }
+                    | ClientAction::RemoveVoter { .. }
             ),
             Fact::Records(..)
             | Fact::Partitions(..)

@@ -87,6 +87,7 @@ fn action_without(action: &Action, removed: NodeId) -> Option<Action> {
         Action::Machine(machine) => retain_others(machine.nodes_mut(), removed),
         Action::Client(
             ClientAction::AddVoter(node)
+            | ClientAction::AddVoterWithDirectory { node, .. }
             | ClientAction::RemoveVoter { node, .. }
             | ClientAction::DescribeFeatures(node),
         ) => !is_removed(node),

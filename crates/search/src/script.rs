@@ -56,7 +56,7 @@ impl Script {
     /// Like [`Self::scenario`], but in this version of the scenario language. A command that has no effect does not fail the run.
     pub(super) fn scenario_in(&self, version: u32) -> Scenario {
         let mut scenario = self.scenario();
-        if version > 1 {
+        if scenario::VersionDefault::Effects.applies_to(version) {
             let version = Statement::new(Command::Declaration(Declaration::Version(version)));
             scenario.lines.insert(0, ScenarioLine::Statement(version));
             scenario = scenario.with_outcomes_unchecked();

@@ -217,6 +217,7 @@ fn parse_action(command: &str) -> Option<ActionAttributes> {
         Action::Client(
             ClientAction::UpdateFeature { .. }
             | ClientAction::AddVoter(_)
+            | ClientAction::AddVoterWithDirectory { .. }
             | ClientAction::RemoveVoter { .. },
         ) => ActionAttributes::Reconfigure,
         _ => return None,

@@ -243,6 +243,12 @@ impl Network {
         self.has_applied.0.push(false);
     }
 
+    /// Removes the rules with these positions in [`Self::rules_used`].
+    pub fn remove_rules(&mut self, positions: std::ops::Range<usize>) {
+        self.rules
+            .retain(|(_, index)| !positions.contains(&index.0));
+    }
+
     /// For each rule in the order of [`Self::add_rule`]: whether it has dropped or delayed a message.
     pub fn rules_used(&self) -> &[bool] {
         &self.has_applied.0

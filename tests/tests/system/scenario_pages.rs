@@ -23,11 +23,14 @@ use crate::support::run_captured;
 const SCENARIO_LANGUAGE_PAGES: [&str; 2] = ["docs/scenarios.md", "docs/brokers.md"];
 
 /// The first words of every scenario command. Each must have an example in `SCENARIO_LANGUAGE_PAGES`.
-const COMMANDS: [&str; 85] = [
+const COMMANDS: [&str; 88] = [
     "admin ",
     "try ",
     "refused ",
     "roll ",
+    "make-leader ",
+    "environment lan",
+    "environment ideal",
     "brokers ",
     "start-broker ",
     "stop-broker ",

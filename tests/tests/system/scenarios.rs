@@ -65,6 +65,27 @@ fn every_scenario_passes_with_and_without_encoded_messages() {
 }
 
 #[test]
+fn every_older_scenario_keeps_its_run_in_version_4() {
+    let check = |path: &PathBuf| {
+        let old = files::scenarios::find_one(path).unwrap().text;
+        let mut loader = files::loader::Loader::for_scenario(path);
+        let mut load = |path: &str| loader.load(path);
+        let new = engine::migrate_scenario(&old, 4, &mut load).unwrap();
+        let [old, new] = [old, new].map(|text| {
+            let scenario = kraftsim::simulator::scenario::parse(&text).unwrap();
+            let options = engine::playback::Options::default();
+            let outcome = engine::playback::run(&scenario, &options, &mut load).unwrap();
+            (outcome.hash_with_files, outcome.verdict())
+        });
+        assert_eq!(old, new, "{}", path.display());
+    };
+    let paths = scenarios().into_iter();
+    let paths = paths.filter(|path| !(tier::IS_DEFAULT && is_long(path)));
+    let sample: Vec<PathBuf> = paths.step_by(by_tier(16, 4, 1)).collect();
+    sample.par_iter().for_each(check);
+}
+
+#[test]
 fn every_scenario_has_a_description_a_source_and_a_title() {
     for path in scenarios() {
         let name = path.display();

@@ -5,11 +5,12 @@ use std::path::PathBuf;
 
 use clap::Args;
 use engine::describe::counted;
+use engine::judge::Acceptance;
 use engine::playback::Options;
-use engine::{migrate_scenario, with_expected_violations};
+use engine::{migrate_scenario, with_accepted_bugs, with_expected_violations};
 use files::scenarios;
 use scenario::action::Declaration;
-use scenario::{Command, LineColumn, Statement, VERSION, with_version_line};
+use scenario::{Command, LineColumn, Statement, VERSION, VersionDefault, with_version_line};
 use summary::{Block, Summary, Tone, whole};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 
@@ -22,7 +23,9 @@ const AFTER_HELP: &str = "\
 A scenario without a `version` line gets version 1 and, if its transcript differs, the current transcript. This happens only if all its \
 expectations and invariants hold; no command is changed. Files that have that version or a later one are left alone. With --to 2, \
 the transcript gets the wording of version 2, and commands without effect get `try` or `refused`. With --to 3, \
-conditions also get their standard names and `all of`, and the result must pass the checks of version 3. The files are \
+conditions also get their standard names and `all of`, and the result must pass the checks of version 3. With --to 4, \
+a file keeps its run: it gets `environment ideal`, an `accept` line for the known bugs that it has tolerated, and equivalents of the \
+commands whose meaning has changed. The files are \
 rewritten in place, so keep them under version control and read the diff.\n\n\
 Exit status: 0 all scenarios have the version; 1 some need your decision; 2 a scenario cannot be read.";
 
@@ -133,7 +136,9 @@ fn migrate(mut run: RunReport, args: &MigrateArgs) -> Result<Migration, Diagnosi
         "all expectations hold; the transcript is updated"
     }
     .to_owned();
-    if run.scenario.version() >= Some(2) && !run.outcome.mismatches.is_empty() {
+    if run.scenario.has_default(VersionDefault::OptionalTranscript)
+        && !run.outcome.mismatches.is_empty()
+    {
         let advice = "Its transcript differs, and `kraftsim run --bless` renews it.";
         return Ok(failure(&run, advice));
     }
@@ -198,6 +203,9 @@ fn write(
 /// Converts to version 2 or later. The file is written only if the new text passes.
 fn convert(old: &RunReport, args: &MigrateArgs) -> Result<Migration, Diagnosis> {
     let (mut new, version) = (convert_and_run(old, args.to)?, args.to);
+    if VersionDefault::NothingAccepted.applies_to(version) {
+        new = accept_known_bugs(old, new)?;
+    }
     let violated: BTreeSet<&str> = new
         .outcome
         .unexpected_violations()
@@ -221,7 +229,21 @@ fn convert(old: &RunReport, args: &MigrateArgs) -> Result<Migration, Diagnosis> 
     if !old.outcome.mismatches.is_empty() {
         lines.push(Block::text("Its transcript differed, and is updated."));
     }
-    if (old.outcome.events, old.outcome.simulated) != (new.outcome.events, new.outcome.simulated) {
+    let is_as_long =
+        (old.outcome.events, old.outcome.simulated) == (new.outcome.events, new.outcome.simulated);
+    if VersionDefault::Lan.applies_to(version) && old.outcome.hash != new.outcome.hash {
+        // The hash covers violations too, and older versions check less.
+        if !is_as_long || old.outcome.violations == new.outcome.violations {
+            let advice = format!(
+                "Its run would change in version {version}: a `roll`, `resolve` or `back-up` has no equivalent there. \
+                 Keep the file as it is, or change its version yourself and check the result."
+            );
+            return Ok(failure(old, &advice));
+        }
+        lines.push(Block::text(
+            "Its hash has changed, because more invariants are checked.",
+        ));
+    } else if !is_as_long {
         lines.push(Block::text(
             "Its run has changed, because `roll` waits for the ISRs.",
         ));
@@ -230,10 +252,25 @@ fn convert(old: &RunReport, args: &MigrateArgs) -> Result<Migration, Diagnosis> 
     write(old, &new.source.text, lines)
 }
 
+/// Declares the known bugs that fail the converted scenario. The old one has passed with them.
+fn accept_known_bugs(old: &RunReport, new: RunReport) -> Result<RunReport, Diagnosis> {
+    let bugs = new.known_bugs();
+    let names: Vec<&str> = bugs
+        .iter()
+        .filter_map(|(name, acceptance)| (acceptance == Acceptance::NotAccepted).then_some(name))
+        .collect();
+    if names.is_empty() {
+        return Ok(new);
+    }
+    let text = with_accepted_bugs(&new.source.text, &names)
+        .map_err(|problem| Diagnosis::new(problem.message).at(&old.source.name))?;
+    rerun(old, &text)
+}
+
 /// Whether only `expect` lines fail, and they pass after conversion to `version`, e.g. because `roll` waits for the ISRs in version 3.
 fn is_fixed_by_conversion(version: u32, run: &RunReport) -> bool {
     let judgement = &run.outcome.judgement;
-    version >= 3
+    VersionDefault::RollWaitsForIsrs.applies_to(version)
         && judgement.failures().next().is_none()
         && judgement.failed_commands().next().is_none()
         && convert_and_run(run, version).is_ok_and(|new| new.status() == RunStatus::Passed)
@@ -244,7 +281,9 @@ fn convert_and_run(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis
     let invalid = |problem: scenario::Problem| Diagnosis::new(problem.message).at(&old.source.name);
     let mut text = migrate_scenario(&old.source.text, version, &mut load).map_err(invalid)?;
     // The transcript is optional from version 2 on, so do not add one.
-    if old.scenario.version() >= Some(2) && !old.scenario.has_transcript() {
+    if old.scenario.has_default(VersionDefault::OptionalTranscript)
+        && !old.scenario.has_transcript()
+    {
         let scenario = scenario::parse(&text).map_err(invalid)?;
         text = scenario.bless(&text, &vec![Vec::new(); scenario.statements().count()]);
     }
@@ -265,7 +304,7 @@ fn commands(run: &RunReport) -> impl Iterator<Item = &Statement> {
     all.filter(|statement| {
         !matches!(
             statement.command.value,
-            Command::Declaration(Declaration::Version(_))
+            Command::Declaration(Declaration::Version(_) | Declaration::Environment(_))
         )
     })
 }
@@ -274,6 +313,13 @@ fn commands(run: &RunReport) -> impl Iterator<Item = &Statement> {
 fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<Block> {
     let (mut old_commands, text) = (commands(old), new.display_text());
     let changed = commands(new).filter(|statement| {
+        if matches!(
+            statement.command.value,
+            Command::Declaration(Declaration::Accept(_))
+        ) && commands(old).all(|old| old.command.value != statement.command.value)
+        {
+            return true;
+        }
         // `demand` is the outcome that the command expects, as set by a `try` or `refused` prefix.
         old_commands.next().is_none_or(|old| {
             old.expected_outcome() != statement.expected_outcome()

@@ -74,7 +74,7 @@ pub struct RunArgs {
     /// The known bugs that give exit status 0.
     #[command(flatten)]
     pub accept: AcceptArgs,
-    /// Also check the expectations with other seeds, each with random delays, and print how long the waits take: 1 to N, A..B without B, or A..=B
+    /// Also check the expectations with other seeds, which vary the timing, and print how long the waits take: 1 to N, A..B without B, or A..=B
     #[arg(long, value_name = "N|A..B", value_parser = seeds::parse_seeds)]
     pub seeds: Option<Seeds>,
     /// Number of worker threads; the default is the number of processors

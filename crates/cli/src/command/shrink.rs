@@ -215,7 +215,10 @@ pub(crate) fn run_shrunk_scenario(
 ) -> Result<RunReport, Diagnosis> {
     let source = &original.source;
     let mut text = with_violation_comment(shrunk);
-    if shrunk.scenario.version().is_some_and(|version| version > 1) {
+    if shrunk
+        .scenario
+        .has_default(scenario::VersionDefault::Effects)
+    {
         text = run_text(source, &original.jars, &text)?.file_text();
     }
     let report = run::run_scenario_without_causes(

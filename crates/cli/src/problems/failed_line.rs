@@ -169,13 +169,15 @@ impl FailedLine<'_> {
             ineffective.any(|line| line.problem.span == *self.span && line.is_definite_refusal());
         let state = self.state_after(index);
         let obstacle = match action {
-            ClientAction::AddVoter(node) => match node.value {
-                NodeSelector::Number(id) if !state.up.contains(&id) => Some([
-                    format!("node {id} is not running, so it cannot catch up"),
-                    format!("start node {id} before this line"),
-                ]),
-                _ => None,
-            },
+            ClientAction::AddVoter(node) | ClientAction::AddVoterWithDirectory { node, .. } => {
+                match node.value {
+                    NodeSelector::Number(id) if !state.up.contains(&id) => Some([
+                        format!("node {id} is not running, so it cannot catch up"),
+                        format!("start node {id} before this line"),
+                    ]),
+                    _ => None,
+                }
+            }
             _ => None,
         };
         let obstacle = obstacle.or_else(|| self.obstacle(&state).filter(|_| !is_refused));

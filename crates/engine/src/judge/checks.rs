@@ -53,7 +53,7 @@ pub enum NotChecked {
 impl fmt::Display for NotChecked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            NotChecked::NotStrict => f.write_str("It needs `strict` or version 3."),
+            NotChecked::NotStrict => f.write_str("It needs `strict` or version 4."),
             NotChecked::Skipped(skip) => f.write_str(skip.reason()),
             NotChecked::NoInput(input) => write!(f, "It needs {input}."),
         }

@@ -44,6 +44,7 @@ pub struct Judgement {
     /// The commands whose output differs from the transcript, each with `true` if it has any expected output (`|` lines).
     pub(crate) mismatches: Vec<(Problem, bool)>,
     pub(crate) warnings: Vec<Problem>,
+    pub(crate) notes: Vec<Problem>,
 }
 
 impl Judgement {
@@ -311,6 +312,11 @@ impl Judgement {
         &self.warnings
     }
 
+    /// Where a command has done something else than its line suggests, such as a `roll` that skipped a node. A note never fails a run.
+    pub fn notes(&self) -> &[Problem] {
+        &self.notes
+    }
+
     /// The faults that real nodes have logged and survived, the first of each kind. Each is a warning.
     pub fn logged_faults(&self) -> &[LoggedFault] {
         &self.summary.logged_faults
@@ -389,6 +395,7 @@ impl Judgement {
         let lines = self.failed_lines.iter_mut().map(|line| &mut line.problem);
         for problem in lines
             .chain(&mut self.warnings)
+            .chain(&mut self.notes)
             .chain(self.mismatches.iter_mut().map(|(problem, _)| problem))
         {
             *problem = problem.clone().with_line(text);
@@ -423,6 +430,9 @@ impl fmt::Display for Judgement {
         }
         for warning in &self.warnings {
             write!(f, "\nwarning: {warning}")?;
+        }
+        for note in &self.notes {
+            write!(f, "\nnote: {note}")?;
         }
         for fault in self.logged_faults() {
             write!(f, "\nwarning: {fault}\n{}", fault.stack_trace)?;

@@ -181,11 +181,14 @@ impl Policy {
                     _ => None,
                 });
         let names: Vec<&str> = declared.flatten().map(|name| &*name.value).collect();
-        let policy = Policy {
+        let mut policy = Policy {
             exits,
             requires_effects: scenario.is_version_2_or_later(),
             ..Policy::default()
         };
+        if scenario.has_default(VersionDefault::NothingAccepted) {
+            policy.accepted = AcceptedBugs::NONE;
+        }
         policy.accepting((!names.is_empty()).then(|| AcceptedBugs::named(names)))
     }
 

@@ -52,7 +52,7 @@ pub fn omission_notes(checks: &Checks, details_flag: &str) -> Vec<String> {
         .values()
         .any(|result| *result == needs_strict)
     {
-        lines.push("some checks need `strict` or `version 3`".to_owned());
+        lines.push("some checks need `strict` or `version 4`".to_owned());
     }
     lines
 }

@@ -85,8 +85,8 @@ impl DetailTracker {
         let mut changes = Vec::new();
         for (id, broker, is_fenced) in news {
             self.committed.insert(id);
-            // A broker reports its first unfencing itself.
-            if self.fenced.remove(&broker) || is_fenced {
+            // A broker reports its first unfencing itself, and can be fenced again while it is fenced.
+            if self.fenced.remove(&broker) != is_fenced {
                 changes.push((broker, is_fenced));
             }
             self.fenced.extend(is_fenced.then_some(broker));

@@ -128,6 +128,7 @@ impl Observer {
             reports_all_exits: _,
             journal: _,
             keeps_progress: _,
+            keeps_details: _,
             details: _,
             activations: _,
             leaders: _,
@@ -169,6 +170,12 @@ impl Observer {
     /// Makes the journal also record appended batches, high watermarks and listener callbacks.
     pub fn keep_progress(&mut self) {
         self.results.keeps_progress = true;
+        self.keep_details();
+    }
+
+    /// Attaches details to the entries of the journal, and keeps the high watermarks that have one.
+    pub(crate) fn keep_details(&mut self) {
+        self.results.keeps_details = true;
     }
 
     /// The number of crashes that were injected at a disk operation.
@@ -339,7 +346,7 @@ impl Observer {
         self.results.record(at, Some(node), event);
     }
 
-    /// Attaches a detail to the entry that was just recorded. `detail` is called only in a traced run.
+    /// Attaches a detail to the entry that was just recorded. `detail` is called only if details are kept.
     pub(crate) fn add_detail(&mut self, detail: impl FnOnce() -> Option<super::EventDetail>) {
         self.results.add_detail(detail);
     }

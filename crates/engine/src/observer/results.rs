@@ -25,11 +25,16 @@ pub(crate) struct InjectedFaults {
 
 /// Everything that the observer has collected in a run: the journal, the activations and the violations.
 #[derive(Clone, Debug, Default)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "they are independent options"
+)]
 pub(super) struct Results {
     pub(super) invariants: Invariants,
     pub(super) journal: Vec<JournalEntry>,
-    /// Whether the journal also records appended batches, high watermarks and listener callbacks, and the details of entries.
+    /// Whether the journal also records appended batches, high watermarks and listener callbacks.
     pub(super) keeps_progress: bool,
+    pub(super) keeps_details: bool,
     pub(super) details: DetailTracker,
     pub(super) activations: Vec<ActivationRow>,
     pub(super) bootstraps: super::bootstraps::Bootstraps,
@@ -76,7 +81,8 @@ impl Results {
         event: JournalEvent,
         data: EventData,
     ) {
-        if self.keeps_progress || !event.is_progress() {
+        let is_kept = self.keeps_progress || !event.is_progress();
+        if is_kept || self.keeps_details {
             let mut entry = JournalEntry {
                 at,
                 node,
@@ -85,16 +91,18 @@ impl Results {
                 exception: None,
                 detail: None,
             };
-            if self.keeps_progress {
+            if self.keeps_details {
                 entry.detail = self.details.detail_of(&entry).map(Box::new);
             }
-            self.journal.push(entry);
+            if is_kept || entry.detail.is_some() {
+                self.journal.push(entry);
+            }
         }
     }
 
-    /// Attaches a detail to the entry that was just recorded. `detail` is called only in a traced run.
+    /// Attaches a detail to the entry that was just recorded. `detail` is called only if details are kept.
     pub(super) fn add_detail(&mut self, detail: impl FnOnce() -> Option<EventDetail>) {
-        if self.keeps_progress
+        if self.keeps_details
             && let Some(entry) = self.journal.last_mut()
         {
             entry.detail = detail().map(Box::new);

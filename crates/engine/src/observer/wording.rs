@@ -45,7 +45,7 @@ impl JournalEntry {
         }
     }
 
-    /// Whether the entry is a restart or a change of fencing. Transcripts omit these, but they matter as much as their lines.
+    /// Whether the entry is a restart or a change of fencing. Older transcripts omit these, but they matter as much as their lines.
     pub fn is_restart_or_fencing(&self) -> bool {
         matches!(
             self.detail.as_deref(),

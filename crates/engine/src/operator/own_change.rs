@@ -48,7 +48,9 @@ impl Subject {
             _ => None,
         };
         let (part, errors): (_, &[_]) = match request {
-            ClientAction::AddVoter(node) => (Part::Voter(id(node.value)?), &["DUPLICATE_VOTER"]),
+            ClientAction::AddVoter(node) | ClientAction::AddVoterWithDirectory { node, .. } => {
+                (Part::Voter(id(node.value)?), &["DUPLICATE_VOTER"])
+            }
             ClientAction::RemoveVoter { node, .. } => {
                 (Part::Voter(id(node.value)?), &["VOTER_NOT_FOUND"])
             }

@@ -73,20 +73,6 @@ fn failed_assertion_count(outcome: &ScenarioOutcome) -> usize {
     outcome.failures.len() - outcome.judgement.failed_commands().count()
 }
 
-/// Migrates a scenario to version 2 or 3, updates its transcript, and adds `try` or `refused` where needed. The defaults of the new
-/// version apply, so the run can differ or fail.
-///
-/// # Errors
-///
-/// If the scenario is invalid, or a command cannot be executed.
-pub fn migrate_scenario(
-    text: &str,
-    version: u32,
-    load: &mut LoadFiles<'_>,
-) -> Result<String, Problem> {
-    Ok(convert_to(text, version, &Options::default(), Refusals::Expected, load)?.0)
-}
-
 /// Appends an `expect violation` line for each of the invariants.
 pub fn with_expected_violations(text: &str, invariants: &BTreeSet<&str>) -> String {
     let mut text = text.to_owned();
@@ -98,7 +84,7 @@ pub fn with_expected_violations(text: &str, invariants: &BTreeSet<&str>) -> Stri
 }
 
 /// Appends `until ready` to each `roll` in a cluster with brokers, so that it does not wait for the ISRs as version 3 would.
-fn append_until_ready_to_rolls(text: &str) -> Result<String, Problem> {
+pub(super) fn append_until_ready_to_rolls(text: &str) -> Result<String, Problem> {
     let (scenario, mut text) = (parse(text)?, text.to_owned());
     let commands = scenario
         .all_statements()
@@ -115,7 +101,7 @@ fn append_until_ready_to_rolls(text: &str) -> Result<String, Problem> {
     Ok(text)
 }
 
-fn convert_to(
+pub(super) fn convert_to(
     text: &str,
     version: u32,
     options: &Options,
@@ -123,7 +109,7 @@ fn convert_to(
     load: &mut LoadFiles<'_>,
 ) -> Result<(String, ScenarioOutcome), Problem> {
     let mut text = text.to_owned();
-    if version >= VersionDefault::Quantifiers.since() {
+    if VersionDefault::Quantifiers.applies_to(version) {
         text = modernize_syntax(&text)?;
     }
     if format_release_warning(&parse(&text)?, options).is_some() {

@@ -151,6 +151,9 @@ impl<'l, 's> Executor<'l, 's> {
                 || scenario.all_statements().iter().any(prints_log_progress),
             ..options.detail
         });
+        if scenario.has_default(VersionDefault::DetailedTranscript) {
+            run.observer_mut().keep_details();
+        }
         run.effects.is_tracked = true;
         let mut agent = ScenarioAgent::default();
         agent.is_version_2_or_later = scenario.is_version_2_or_later();

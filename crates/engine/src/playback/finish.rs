@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use invariants::Violation;
 use scenario::document::{Scenario, Statement};
 use scenario::secrets::output_without_secrets;
-use scenario::{Problem, Span};
+use scenario::{Problem, Span, VersionDefault};
 use world::Machine;
 
 use super::executor::{Executor, Options, coverage_warnings, format_release_warning};
@@ -67,6 +67,7 @@ impl ScenarioAgent {
             .unacknowledged
             .clone_from(&self.requirements.unacknowledged);
         judgement.warnings.clone_from(&self.warnings);
+        judgement.notes.clone_from(&self.notes);
         judgement
     }
 
@@ -97,7 +98,8 @@ impl Executor<'_, '_> {
     ) -> ScenarioOutcome {
         let ineffective = self.agent.finish_pending_commands(&mut self.run);
         let checks_output = options.has_no_overrides()
-            && (scenario.has_transcript() || !self.agent.is_version_2_or_later);
+            && (scenario.has_transcript()
+                || !scenario.has_default(VersionDefault::OptionalTranscript));
         // An endless loop in Kafka's code fails the run, unless the output is checked against a transcript, which shows the loop.
         let looping_nodes = self.run.observer().unchecked_endless_loops();
         if !(looping_nodes.is_empty() || checks_output && scenario.has_transcript()) {

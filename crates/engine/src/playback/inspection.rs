@@ -4,6 +4,7 @@ use invariants::one_line::joined;
 use node::NodeView;
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
+use scenario::VersionDefault;
 use scenario::action::Nodes;
 use scenario::verbs::inspection::Inspection;
 use world::Machine;
@@ -11,7 +12,7 @@ use world::Machine;
 use super::show;
 use super::table::Table;
 use crate::describe::escape_unprintable;
-use crate::observer::{JournalEntry, JournalEvent};
+use crate::observer::{EventDetail, JournalEntry, JournalEvent};
 use crate::run::{Run, is_active};
 
 /// Returns the output of an inspection command, with random ids replaced by placeholders.
@@ -175,6 +176,18 @@ fn callbacks(run: &Run, id: NodeId, node_count: usize) -> Vec<String> {
     lines
 }
 
+/// The line of an entry that older transcripts omit or shorten, if the scenario's version prints it.
+pub(super) fn detailed_line(run: &Run, entry: &JournalEntry) -> Option<String> {
+    if !run.spec().has_default(VersionDefault::DetailedTranscript) {
+        return None;
+    }
+    match entry.detail.as_deref()? {
+        fencing @ EventDetail::Fencing(_) => Some(fencing.to_string()),
+        EventDetail::Restart(_) | EventDetail::KRaftVersion(_) => Some(entry.description()),
+        EventDetail::Message(_) | EventDetail::Violation(..) => None,
+    }
+}
+
 fn timeline(run: &Run, uses_v2_wording: bool) -> Vec<String> {
     let mut table = Table::with_first_column_right_aligned();
     // A run for an HTML report also records commands and trace events, but must print the same output.
@@ -183,7 +196,8 @@ fn timeline(run: &Run, uses_v2_wording: bool) -> Vec<String> {
     };
     let journal = run.observer().journal();
     for entry in journal.iter().filter(|entry| !is_report_only(entry)) {
-        if let Some(line) = entry.transcript_line(uses_v2_wording) {
+        let detailed = detailed_line(run, entry).map(|_| entry.description());
+        if let Some(line) = detailed.or_else(|| entry.transcript_line(uses_v2_wording)) {
             table.row([entry.at.to_string(), line]);
         }
     }

@@ -21,6 +21,8 @@ mod history;
 mod inspection;
 #[cfg(test)]
 mod limit_tests;
+mod make_leader;
+pub(crate) mod migration;
 mod never;
 mod operations;
 #[cfg(test)]
@@ -33,6 +35,7 @@ mod real_output;
 mod real_timing;
 mod recorder;
 mod requirements;
+mod roll_order;
 mod saver;
 mod scenario_agent;
 mod session;
@@ -45,6 +48,8 @@ mod tests;
 pub(crate) mod timed_run;
 mod timing;
 pub mod trial;
+#[cfg(test)]
+mod version_4_tests;
 #[cfg(test)]
 mod version_tests;
 pub(crate) mod violation_filter;

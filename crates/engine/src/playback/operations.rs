@@ -9,7 +9,9 @@ use scenario::{Condition, Problem, Span, VersionDefault};
 
 use super::executor::Executor;
 use super::saver::SavePoint;
-use crate::operator::{Host, IsrWait, Moment, Operator, Pacing, Purpose, pending_isr_condition};
+use crate::operator::{
+    Host, IsrWait, Moment, Operator, Pacing, Purpose, RollOrder, pending_isr_condition,
+};
 use crate::run::{Outcome, Run};
 
 /// One line of a scenario, as the host of an operator.
@@ -33,7 +35,7 @@ impl<'l, 's> Executor<'l, 's> {
     }
 
     /// Ends a change that was made outside the event loop, so that the debugger can replay the run from there.
-    fn end_step(&mut self) -> Result<(), Problem> {
+    pub(super) fn end_step(&mut self) -> Result<(), Problem> {
         self.agent.end_step(&mut self.run)?;
         self.agent
             .save_state(&mut self.run, SavePoint::PartOfAction);
@@ -59,7 +61,7 @@ impl<'l, 's> Executor<'l, 's> {
         Operator::new(&mut self.line(span), Pacing::SCENARIO).start(nodes.clone(), release)
     }
 
-    /// Restarts the followers, the leader, and then the broker-only nodes. Stops at the first node that does not recover.
+    /// Restarts the nodes one at a time. Stops at the first node that does not recover.
     /// If `until` is given, the roll waits for it after each node, instead of waiting for the ISRs.
     pub(super) fn roll(
         &mut self,
@@ -68,17 +70,10 @@ impl<'l, 's> Executor<'l, 's> {
         until: Option<&Condition>,
         span: &Span,
     ) -> Result<(), Problem> {
-        // Expand groups to ids, so that each node that is down gets reported. Otherwise it would silently keep its old release.
-        let selected = self.run.select_all(nodes);
-        let targets = if selected.is_empty() {
-            nodes.clone()
-        } else {
-            Nodes::from_ids(selected)
-        };
-        let ids = self.run.select_running(&targets, span);
-        self.agent.print_output(&mut self.run);
+        let ids = self.nodes_to_roll(nodes, span);
         let waits_for_isrs = (self.run.spec()).has_default(VersionDefault::RollWaitsForIsrs);
         let mut pacing = Pacing::SCENARIO;
+        pacing.order = RollOrder::AsGiven;
         if until.is_some() || !waits_for_isrs {
             pacing.isr_wait = IsrWait::Skipped;
         }

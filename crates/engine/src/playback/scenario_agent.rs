@@ -1,16 +1,17 @@
 //! [`ScenarioAgent`] runs a scenario's deferred commands, checks its `never` assertions, and collects its output.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use records::NodeId;
-use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
+use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, Nodes, RELEASE_VERSION};
 use scenario::command::Command;
 use scenario::condition::Polarity;
 use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
 use scenario::verbs::assertion::Assertion;
 use scenario::{Condition, Problem, Span};
 
+use super::inspection::detailed_line;
 use super::never::NeverAssertion;
 use super::pitfalls::weak_assertion_warning;
 use super::recorder::Recorder;
@@ -59,6 +60,9 @@ pub(super) struct ScenarioAgent {
     pub(super) deferred: Vec<DeferredCommand>,
     pub(super) failures: Vec<Problem>,
     pub(super) warnings: Vec<Problem>,
+    pub(super) notes: Vec<Problem>,
+    /// Before version 4: the ways to write each `roll` so that it keeps its order in that version.
+    pub(super) roll_spellings: BTreeMap<usize, Vec<Nodes>>,
     pub(super) policy: Policy,
     pub(super) expected: ExpectedFailures,
     /// For each exit of a process, the statement during which it happened.
@@ -472,7 +476,9 @@ impl ScenarioAgent {
     pub(super) fn print_journal(&mut self, run: &Run) {
         let journal = run.observer().journal();
         for entry in journal.iter().skip(self.printed_entries) {
-            if entry.what.importance() == Importance::Headline
+            if let Some(line) = detailed_line(run, entry) {
+                self.print(run, &line);
+            } else if entry.what.importance() == Importance::Headline
                 && let Some(line) = entry.transcript_line(self.is_version_2_or_later)
             {
                 self.print(run, &line);

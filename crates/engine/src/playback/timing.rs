@@ -78,6 +78,7 @@ impl Executor<'_, '_> {
                 self.roll(nodes, *release, Some(until), span)
             }
             Timing::Admin(request) => self.admin(request, span),
+            Timing::MakeLeader(node, within) => self.make_leader(node, *within, span),
             Timing::MarkLeader => {
                 if !self.run.mark_leader() {
                     self.agent
@@ -94,6 +95,7 @@ impl Executor<'_, '_> {
         let end_time = match timing {
             Timing::RunFor(length)
             | Timing::RunUntil(_, length, _)
+            | Timing::MakeLeader(_, length)
             | Timing::RunWhile(_, length, _) => self.run.now() + *length,
             Timing::At(at, _) => *at,
             _ => return Ok(()),

@@ -28,6 +28,7 @@ impl Run {
     pub(crate) fn pin_request(&self, request: &ClientAction) -> ClientAction {
         let mut request = request.clone();
         if let ClientAction::AddVoter(node)
+        | ClientAction::AddVoterWithDirectory { node, .. }
         | ClientAction::RemoveVoter { node, .. }
         | ClientAction::UnregisterController(node)
         | ClientAction::DescribeFeatures(node) = &mut request

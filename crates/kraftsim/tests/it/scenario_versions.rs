@@ -1,4 +1,4 @@
-//! Tests `kraftsim migrate` to scenario format versions 2 and 3, and the defaults of version 3 in the library.
+//! Tests `kraftsim migrate` to later scenario format versions, and what depends on the version in the program and the library.
 
 use kraftsim::{Cluster, Release};
 
@@ -73,6 +73,50 @@ fn cluster_roll_keeps_partitions_online() {
             assert_eq!(cluster.roll(Release::V4_4_0), Ok(true), "{nodes} {seed}");
         }
     }
+}
+
+#[test]
+fn migration_to_version_4_declares_what_the_file_relied_on() {
+    let lines = "controllers 1\nformat all with 4.4.0 metadata-version 4.0-IV3 scram alice\nstart all on 4.3.1\nrun until stable\n";
+    let header = "version 4\naccept formatted-by-4.4-for-an-older-server\nenvironment ideal\n";
+    assert_eq!(
+        migrate(&format!("version 2\n{lines}"), "--to 4"),
+        (0, format!("{header}{lines}"))
+    );
+    // In version 3 that bug fails the file, and a migration must not hide it.
+    assert_eq!(migrate(&format!("version 3\n{lines}"), "--to 4").0, 1);
+}
+
+#[test]
+fn a_file_whose_run_would_change_is_not_migrated() {
+    let text = "version 3\ncontrollers 1 2\nbrokers 1 2\nformat all\nstart all\nrun until stable\nresolve leader to nothing\nrun 3s\n";
+    assert_eq!(migrate(text, "--to 3").0, 0);
+    assert_eq!(migrate(text, "--to 4").0, 1);
+}
+
+#[test]
+fn the_note_of_a_seed_says_how_to_keep_its_run() {
+    let dir = Workdir::new();
+    let start = "version 4\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n";
+    let fault = "crash leader\nrun until stable\n";
+    dir.write("a.scenario", format!("{start}{fault}"));
+    let output =
+        String::from_utf8(dir.run_ok("run a.scenario --seed 7 --transcript").stdout).unwrap();
+    let note = output.split_once("a.scenario:6: note:").unwrap().1;
+    let note = note.split_whitespace().collect::<Vec<_>>().join(" ");
+    let lines: Vec<&str> = note.split('`').collect();
+    dir.write(
+        "b.scenario",
+        format!("{}\n{start}{}\n{fault}", lines[1], lines[3]),
+    );
+    let hash = |arguments| {
+        dir.json(arguments)["scenarios"][0]["hash"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    };
+    assert_eq!(hash("run a.scenario --seed 7"), hash("run b.scenario"));
+    assert_eq!(hash("run a.scenario --seed 1"), hash("run a.scenario"));
 }
 
 #[test]

@@ -67,6 +67,12 @@ pub enum ClientAction {
     DescribeQuorum,
     /// Any other request that changes the metadata (not Kafka's Metadata API), or one of the above with further options.
     Metadata(MetadataRequest),
+    /// `add-voter N directory ID`: like [`Self::AddVoter`], with this directory id instead of the one on the node's disk.
+    AddVoterWithDirectory {
+        node: Spanned<NodeSelector>,
+        /// A directory id, or its placeholder.
+        directory: Spanned<String>,
+    },
 }
 
 impl ClientAction {

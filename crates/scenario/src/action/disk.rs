@@ -75,6 +75,8 @@ pub enum TruncateTo {
 }
 
 /// `format NODES [with RELEASE] [QUORUM] [cluster-id ID] [metadata-version V] [feature F=L]… [scram USER]… [again|ignore-formatted]`
+///
+/// The options can be in any order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Format {
     pub nodes: Nodes,
@@ -115,13 +117,40 @@ impl Format {
     /// The values of `--add-scram`.
     pub fn scram_arguments(&self) -> impl Iterator<Item = String> {
         self.scram.iter().map(|text| {
-            if text.starts_with("SCRAM-") && text.contains('=') {
+            if is_scram_argument(text) {
                 text.clone()
             } else {
                 format!("SCRAM-SHA-256=[name={text},password={text}-secret]")
             }
         })
     }
+
+    /// A copy without the single quotes that a shell would remove from each value of `scram`.
+    #[must_use]
+    pub fn with_unquoted_scram(&self) -> Self {
+        let unquote = |text: &String| {
+            let inner = text
+                .strip_prefix('\'')
+                .and_then(|rest| rest.strip_suffix('\''));
+            inner.unwrap_or(text).to_owned()
+        };
+        Format {
+            scram: self.scram.iter().map(unquote).collect(),
+            ..self.clone()
+        }
+    }
+
+    /// Whether a value of `scram` would be taken for a user name, although it has quotes or looks like a whole `--add-scram`.
+    pub fn has_doubtful_scram_user(&self) -> bool {
+        let mut users = self.scram.iter().filter(|text| !is_scram_argument(text));
+        users.any(|user| user.starts_with(QUOTES) || user.ends_with(QUOTES) || user.contains("=["))
+    }
+}
+
+const QUOTES: [char; 7] = ['\'', '"', '`', '‘', '’', '“', '”'];
+
+fn is_scram_argument(text: &str) -> bool {
+    text.starts_with("SCRAM-") && text.contains('=')
 }
 
 /// The `kafka-storage format` options that set the initial voters of a dynamic quorum.

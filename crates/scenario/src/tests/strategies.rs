@@ -223,7 +223,13 @@ fn client() -> Gen<ClientAction> {
         }
     });
     prop_oneof![
-        node().prop_map(ClientAction::AddVoter),
+        (node(), option::of(any_text())).prop_map(|(node, directory)| match directory {
+            Some(id) => ClientAction::AddVoterWithDirectory {
+                node,
+                directory: Spanned::unspanned(id)
+            },
+            None => ClientAction::AddVoter(node),
+        }),
         (node(), option::of(any_text())).prop_map(|(node, directory)| ClientAction::RemoveVoter {
             node,
             directory: directory.map(Spanned::unspanned),
@@ -323,6 +329,7 @@ fn timing() -> Gen<Timing> {
         (nodes(), option::of(release()), condition())
             .prop_map(|(nodes, to, until)| Timing::RollUntil(nodes, to, until)),
         Just(Timing::MarkLeader),
+        (node(), time()).prop_map(|(node, within)| Timing::MakeLeader(node, within)),
         client().prop_map(Timing::Admin),
         (
             any_text(),

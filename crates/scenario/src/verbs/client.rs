@@ -51,13 +51,14 @@ fn refuse<T>(input: &mut Input<'_>, span: Span, error: CompoundError) -> ParseRe
 }
 
 fn item(input: &mut Input<'_>) -> ParseResult<ClientAction> {
+    let voter = || (node, opt(after("directory", text("a directory id"))));
     alt((
-        after("add-voter", node).map(ClientAction::AddVoter),
-        after(
-            "remove-voter",
-            (node, opt(after("directory", text("a directory id")))),
-        )
-        .map(|(node, directory)| ClientAction::RemoveVoter { node, directory }),
+        after("add-voter", voter()).map(|(node, directory)| match directory {
+            Some(directory) => ClientAction::AddVoterWithDirectory { node, directory },
+            None => ClientAction::AddVoter(node),
+        }),
+        after("remove-voter", voter())
+            .map(|(node, directory)| ClientAction::RemoveVoter { node, directory }),
         after("unregister-controller", node).map(ClientAction::UnregisterController),
         after(
             "register-brokers",
@@ -120,6 +121,13 @@ impl fmt::Display for ClientAction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             ClientAction::AddVoter(node) => write!(f, "add-voter {node}"),
+            ClientAction::AddVoterWithDirectory { node, directory } => {
+                write!(
+                    f,
+                    "add-voter {node} directory {}",
+                    word_or_quoted(&directory.value)
+                )
+            }
             ClientAction::RemoveVoter { node, directory } => {
                 let directory = directory.as_ref().map(|id| word_or_quoted(&id.value));
                 write!(f, "remove-voter {node}{}", optional("directory", directory))

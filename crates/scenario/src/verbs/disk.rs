@@ -2,22 +2,26 @@
 
 use std::fmt;
 
-use winnow::combinator::{alt, opt, preceded, repeat};
+use releases::Release;
+use winnow::combinator::{alt, opt, preceded};
 use winnow::prelude::*;
+use winnow::stream::Stream;
 
 use super::metadata_text::keyword_for;
-use crate::action::{DiskAction, Format, FormatVoters, ReformatPolicy, TruncateTo, VoterListFlaw};
+use crate::Problem;
+use crate::action::{
+    DiskAction, Format, FormatVoters, RELEASE_VERSION, ReformatPolicy, TruncateTo, VoterListFlaw,
+};
 use crate::condition_syntax::metadata_version;
 use crate::file_ref::file_ref;
 use crate::grammar::one_of;
 use crate::grammar::{
-    Input, ParseResult, abort, after, formatted_feature_level, keyword, node_number, number,
-    release, spanned, text,
+    Input, ParseResult, abort, after, after_either, formatted_feature_level, keyword, node_number,
+    number, release, spanned, text,
 };
 use crate::metadata_syntax::word;
 use crate::nodes::nodes;
 use crate::token::{optional, word_or_quoted};
-use crate::{Problem, Spanned};
 
 pub(crate) fn disk(input: &mut Input<'_>) -> ParseResult<DiskAction> {
     alt((whole_disks, files)).parse_next(input)
@@ -83,67 +87,89 @@ fn truncation_point(input: &mut Input<'_>) -> ParseResult<TruncateTo> {
 }
 
 enum FormatOption {
-    ClusterId(Spanned<String>),
-    MetadataVersion(Spanned<String>),
+    Release(Release),
+    Voters(FormatVoters),
+    ClusterId(String),
+    MetadataVersion(String),
     Feature((String, i16)),
     Scram(String),
+    Formatted(ReformatPolicy),
 }
 
-fn format(input: &mut Input<'_>) -> ParseResult<Format> {
+/// Parses what follows `initial-controllers`. There, `with` can begin the next option too, and only a release has a digit or a dot.
+fn initial_controllers(input: &mut Input<'_>) -> ParseResult<FormatVoters> {
+    let names_release = input.iter_offsets().nth(1).is_some_and(|(_, token)| {
+        let word = token.kind.as_written();
+        word.contains(|c: char| c.is_ascii_digit() || c == '.')
+    });
+    if names_release {
+        return Ok(FormatVoters::InitialControllers);
+    }
     let flaw = one_of("a mistake such as no-port", VoterListFlaw::NAMES);
+    let flaw = opt(after("with", flaw)).parse_next(input)?;
+    Ok(flaw.map_or(
+        FormatVoters::InitialControllers,
+        FormatVoters::FlawedControllers,
+    ))
+}
+
+fn format_option(input: &mut Input<'_>) -> ParseResult<FormatOption> {
     let voters = alt((
         keyword("standalone").value(FormatVoters::Standalone),
-        after("initial-controllers", opt(after("with", flaw))).map(|flaw| {
-            flaw.map_or(
-                FormatVoters::InitialControllers,
-                FormatVoters::FlawedControllers,
-            )
-        }),
+        after("initial-controllers", initial_controllers),
         keyword("no-initial-controllers").value(FormatVoters::NoInitialControllers),
     ));
-    let options = repeat(
-        0..,
-        alt((
-            after("cluster-id", text("a cluster id")).map(FormatOption::ClusterId),
-            after("metadata-version", spanned(metadata_version)).map(FormatOption::MetadataVersion),
-            after("feature", formatted_feature_level).map(FormatOption::Feature),
-            after("scram", text("a user")).map(|user| FormatOption::Scram(user.value)),
-        )),
-    );
     let reformat_policy = alt((
         keyword("again").value(ReformatPolicy::Again),
         keyword("ignore-formatted").value(ReformatPolicy::IgnoreFormatted),
     ));
-    let (nodes, release, voters, options, reformat_policy): (_, _, _, Vec<FormatOption>, _) = (
-        nodes,
-        opt(after("with", release)),
-        opt(voters),
-        options,
-        opt(reformat_policy),
-    )
-        .parse_next(input)?;
+    alt((
+        after("with", release).map(FormatOption::Release),
+        voters.map(FormatOption::Voters),
+        after("cluster-id", text("a cluster id")).map(|id| FormatOption::ClusterId(id.value)),
+        after_either(["metadata-version", RELEASE_VERSION], metadata_version)
+            .map(FormatOption::MetadataVersion),
+        after("feature", formatted_feature_level).map(FormatOption::Feature),
+        after("scram", text("a user")).map(|user| FormatOption::Scram(user.value)),
+        reformat_policy.map(FormatOption::Formatted),
+    ))
+    .parse_next(input)
+}
+
+fn format(input: &mut Input<'_>) -> ParseResult<Format> {
+    fn set<T>(field: &mut Option<T>, value: T, name: &'static str) -> Option<&'static str> {
+        field.replace(value).map(|_| name)
+    }
     let mut format = Format {
-        nodes,
-        formatted: reformat_policy,
-        ..Format::new([], release, voters)
+        nodes: nodes(input)?,
+        ..Format::new([], None, None)
     };
-    for option in options {
-        let (field, option_name, argument) = match option {
-            FormatOption::ClusterId(id) => (&mut format.cluster_id, "cluster id", id),
+    while let Some(option) = opt(spanned(format_option)).parse_next(input)? {
+        let repeated = match option.value {
+            FormatOption::Release(release) => set(&mut format.release, release, "release"),
+            FormatOption::Voters(voters) => set(&mut format.voters, voters, "choice of voters"),
+            FormatOption::ClusterId(id) => set(&mut format.cluster_id, id, "cluster id"),
             FormatOption::MetadataVersion(version) => {
-                (&mut format.metadata_version, "metadata.version", version)
+                set(&mut format.metadata_version, version, "metadata.version")
             }
+            FormatOption::Formatted(policy) => set(
+                &mut format.formatted,
+                policy,
+                "treatment of a formatted directory",
+            ),
             FormatOption::Feature(feature) => {
                 format.features.push(feature);
-                continue;
+                None
             }
             FormatOption::Scram(user) => {
                 format.scram.push(user);
-                continue;
+                None
             }
         };
-        if field.replace(argument.value).is_some() {
-            let problem = Problem::new(argument.span, format!("the {option_name} is given twice"));
+        if let Some(name) = repeated {
+            let last = input.previous_tokens().next();
+            let span = last.map_or(option.span, |token| token.span.clone());
+            let problem = Problem::new(span, format!("the {name} is given twice"));
             return abort(input, problem.with_suggestion("keep one of them"));
         }
     }

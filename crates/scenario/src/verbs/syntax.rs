@@ -5,7 +5,7 @@ use releases::Release;
 
 use super::assertion::{Assertion, ElseInvariant};
 use super::inspection::Inspection;
-use crate::action::{ClientAction, Declaration, Nodes};
+use crate::action::{ClientAction, Declaration, NodeSelector, Nodes};
 use crate::{Action, Condition, Spanned};
 
 /// One command of the language.
@@ -57,6 +57,8 @@ pub enum Timing {
     MarkLeader,
     /// `admin REQUEST`: sends the request as Kafka's admin client does, with retries, and waits for its result.
     Admin(ClientAction),
+    /// `make-leader NODE [within TIME]`: holds the other voters back until this one has won an election.
+    MakeLeader(Spanned<NodeSelector>, Time),
 }
 
 /// The state that each batch must reach before `write` appends the next.

@@ -1,4 +1,4 @@
-//! Parses and prints the commands that advance simulated time (`run`, `restart`, `upgrade`, `write`, `admin`, and `roll`, a rolling
+//! Parses and prints the commands that advance simulated time (`run`, `restart`, `upgrade`, `write`, `admin`, `make-leader`, and `roll`, a rolling
 //! restart) or schedule other commands (`at`, `after`, `when`, `repeat`).
 
 use std::fmt;
@@ -16,7 +16,7 @@ use crate::condition_syntax::condition;
 use crate::grammar::{
     Input, ParseResult, abort, after, after_either, keyword, nested, number, release, text, time,
 };
-use crate::nodes::nodes;
+use crate::nodes::{node, nodes};
 use crate::token::{optional, word_or_quoted};
 use crate::verbs::syntax::Command;
 pub use crate::verbs::syntax::{Timing, WriteUntil};
@@ -24,6 +24,9 @@ use crate::{Problem, duration};
 
 #[doc(hidden)]
 pub use crate::compat::Else;
+
+/// The default limit of `make-leader`. Before 4.0, the chosen voter can lose many rounds to rivals that have voted for themselves.
+const ELECTION_TIMEOUT: Time = Time::from_secs(120);
 
 /// Parses a timing command, using `command` for a nested command. The caller parses the body of a `repeat`.
 pub(crate) fn timing(
@@ -49,6 +52,8 @@ pub(crate) fn timing(
         alt((
             after("roll", roll),
             after("admin", client).map(Timing::Admin),
+            after("make-leader", (node, opt(after("within", time))))
+                .map(|(node, within)| Timing::MakeLeader(node, within.unwrap_or(ELECTION_TIMEOUT))),
             keyword("mark-leader").value(Timing::MarkLeader),
         )),
         after("write", (text("a path"), opt(keyword("uncommitted")))).map(|(path, flag)| {
@@ -141,6 +146,10 @@ impl fmt::Display for Timing {
                 write!(f, "{} until {until}", Timing::Roll(nodes.clone(), *release))
             }
             Timing::Admin(request) => write!(f, "admin {request}"),
+            Timing::MakeLeader(node, within) => {
+                let within = (*within != ELECTION_TIMEOUT).then(|| duration::print(*within));
+                write!(f, "make-leader {node}{}", optional("within", within))
+            }
             Timing::MarkLeader => f.write_str("mark-leader"),
             Timing::Write { path, until } => {
                 write!(f, "write {}", word_or_quoted(&path.value))?;

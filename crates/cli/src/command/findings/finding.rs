@@ -44,7 +44,7 @@ impl Finding {
             for entry in judgement.with_status(Status::Warning) {
                 let mut exit = Problem::of(judgement, entry);
                 exit.is_accepted = true;
-                let advice = "Begin the scenario with `version 3`; older versions only warn.";
+                let advice = "Begin the scenario with `version 4`; versions 1 and 2 only warn.";
                 exit.blocks.push(Block::step("to fail", advice));
                 let exit = Finding::Violation(exit, None);
                 if !findings.iter().any(|old| old.covers(&exit)) {

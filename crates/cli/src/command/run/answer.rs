@@ -416,6 +416,10 @@ pub(crate) fn warnings(report: &RunReport) -> Vec<Block> {
     let mut blocks: Vec<Block> = all
         .map(|text| Block::Text(Some(Tone::Warning), text))
         .collect();
+    blocks.extend(report.notes().iter().map(|note| {
+        let line = note.position(&text).line;
+        Block::text(format!("{name}:{line}: note: {}", note.message))
+    }));
     if let Some((forced, target)) = report.overridden_upgrade() {
         blocks.push(Block::text(format!(
             "{name}: note: no node is upgraded to {target}, because --kafka runs every process on {forced}"

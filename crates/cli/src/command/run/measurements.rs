@@ -1,6 +1,7 @@
 //! Summarizes the simulated times of `run --seeds`, as text, as JSON, and for the HTML report.
 
 use engine::describe::counted;
+use scenario::action::EnvironmentKind;
 use serde::Serialize;
 use summary::{Block, Table};
 use viewer::{Bin, DistributionRow, DistributionTable};
@@ -35,9 +36,13 @@ fn row((label, values, format): Measurement<'_>) -> DistributionRow {
 }
 
 /// What a reader must know before trusting the figures.
-fn notes(seeds: &SeedRuns) -> Vec<String> {
+fn notes(report: &RunReport, seeds: &SeedRuns) -> Vec<String> {
     let measurements = &seeds.measurements;
     let mut notes = Vec::new();
+    if report.scenario.environment() == EnvironmentKind::Ideal {
+        let note = "In the ideal environment, these times do not compare releases or settings; use `environment lan`.";
+        notes.push(note.to_owned());
+    }
     if seeds.failed.len() as u64 > unmeasured(seeds) {
         notes.push("The figures include the lines after a seed's failure.".to_owned());
     }
@@ -101,7 +106,8 @@ pub(super) fn table(report: &RunReport) -> Option<DistributionTable> {
         counted(seeds.run_count, "seed")
     );
     let rows = measurements(report, seeds).into_iter().map(row).collect();
-    (seeds.run_count > 0).then(|| DistributionTable::new(title, &HEADINGS, rows, notes(seeds)))
+    (seeds.run_count > 0)
+        .then(|| DistributionTable::new(title, &HEADINGS, rows, notes(report, seeds)))
 }
 
 /// The [`table`] for a summary. The column `not reached` is left out if it has only zeros.
@@ -129,7 +135,7 @@ pub(super) fn blocks(report: &RunReport) -> Vec<Block> {
         let labels = crate::output::join(unreached.iter().map(|(label, ..)| label), "; ");
         blocks.push(Block::text(format!("No seed has a time for: {labels}")));
     }
-    blocks.extend(notes(seeds).into_iter().map(Block::text));
+    blocks.extend(notes(report, seeds).into_iter().map(Block::text));
     blocks
 }
 

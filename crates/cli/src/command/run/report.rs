@@ -236,6 +236,20 @@ impl RunReport {
         self.options.release.zip(target)
     }
 
+    /// What a reader should know about single lines. Unlike a warning, it never fails the run.
+    pub(crate) fn notes(&self) -> Vec<scenario::Problem> {
+        let phase = self.seed.zip(self.scenario.phase_wait());
+        let phase = phase.map(|(seed, wait)| {
+            let length = scenario::duration::print(wait.value);
+            let message = format!(
+                "this seed waits {length} before this line; to keep its run, declare `seed {seed}` and add `run {length}` here"
+            );
+            scenario::Problem::new(wait.span, message)
+        });
+        let of_run = self.outcome.judgement.notes().iter().cloned();
+        phase.into_iter().chain(of_run).collect()
+    }
+
     /// The number of warnings in this run and in those of `--seeds`.
     pub(crate) fn warning_count(&self) -> usize {
         self.outcome.warnings.len()

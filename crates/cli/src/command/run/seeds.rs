@@ -1,4 +1,4 @@
-//! Implements `run --seeds`, which reruns a scenario with random delays to check that its expectations do not depend on timing.
+//! Implements `run --seeds`, which reruns a scenario with other seeds to check that its expectations do not depend on timing.
 
 use std::ops::ControlFlow;
 

@@ -102,7 +102,7 @@ pub(super) fn nothing_to_shrink(file: &str, judgement: &Judgement) -> Summary {
         ),
         _ if is_tolerated => (
             "has an exit of which its version only warns",
-            "With `version 3`, that fails and can be shrunk.",
+            "With `version 4`, that fails and can be shrunk.",
         ),
         _ => (
             "violates no invariant, and no expectation fails",

@@ -226,7 +226,10 @@ impl Run {
     /// Formats a condition for a failure or a warning. Scenario versions 1 and 2 use the older keywords.
     pub(crate) fn format_condition(&self, condition: &Condition) -> String {
         let shown = condition.without_secrets();
-        if self.spec.version >= 3 {
+        if self
+            .spec
+            .has_default(scenario::VersionDefault::StandardNames)
+        {
             format!("{shown:#}")
         } else {
             shown.to_string()

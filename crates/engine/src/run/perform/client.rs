@@ -119,7 +119,10 @@ impl Run {
         span: &Span,
     ) -> Result<Option<AdminRequest>, Problem> {
         Ok(match action {
-            ClientAction::AddVoter(node) => self.add_voter(node, span),
+            ClientAction::AddVoter(node) => self.add_voter(node, None, span),
+            ClientAction::AddVoterWithDirectory { node, directory } => {
+                self.add_voter(node, Some(self.parse_directory_id(directory)?), span)
+            }
             ClientAction::RemoveVoter { node, directory } => {
                 self.remove_voter(leader, node, directory.as_ref(), span)?
             }
@@ -179,9 +182,14 @@ impl Run {
         ))
     }
 
-    fn add_voter(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<AdminRequest> {
+    fn add_voter(
+        &mut self,
+        node: &Spanned<NodeSelector>,
+        directory: Option<Uuid>,
+        span: &Span,
+    ) -> Option<AdminRequest> {
         let id = self.select_one(node, span)?;
-        let Some(directory) = self.directory_id_on_disk(id) else {
+        let Some(directory) = directory.or_else(|| self.directory_id_on_disk(id)) else {
             self.warn(
                 span,
                 format!("node {id} is not formatted: it has no directory id"),
@@ -350,7 +358,11 @@ impl Run {
     }
 
     /// The node that a selector matches. Warns and returns `None` unless there is exactly one.
-    fn select_one(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<NodeId> {
+    pub(crate) fn select_one(
+        &mut self,
+        node: &Spanned<NodeSelector>,
+        span: &Span,
+    ) -> Option<NodeId> {
         match self.select(node.value).as_slice() {
             [id] => Some(*id),
             ids => {

@@ -125,7 +125,9 @@ impl Run {
         let mut disk = self.disk_of(id);
         // The seeds of random runs, and their scenarios in versions 1 and 2, depend on what a killed process loses here.
         let down = self.machine(id).and_then(Machine::down_reason);
-        let was_killed = self.spec.version < 3
+        let was_killed = !self
+            .spec
+            .has_default(scenario::VersionDefault::BackupKeepsUnsynced)
             && down.is_some_and(|down| {
                 *down == DownReason::Killed || down.crashed_at_disk() || down.is_error_exit()
             });

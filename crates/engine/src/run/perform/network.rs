@@ -1,6 +1,7 @@
 //! Performs `cut`, `break`, `isolate`, `split`, `mend`, `heal`, `delay`, `limit`, `drop`, `strand` and `resolve`.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use config::ProcessRole;
 use determinism::Time;
@@ -8,7 +9,7 @@ use records::NodeId;
 use scenario::action::{
     LinkEnds, MessageFault, MessageKind, MessageRange, NetworkAction, NodeSelector, Nodes,
 };
-use scenario::{Span, Spanned};
+use scenario::{Span, Spanned, VersionDefault};
 use world::{Direction, DnsResult, LinkState, Machine, MessageRule};
 
 use crate::run::Run;
@@ -43,6 +44,34 @@ impl Run {
         if self.effects.is_tracked {
             self.check_pending_network_effects(is_heal);
         }
+    }
+
+    /// Drops these messages until [`Self::end_dropping`] gets the result. Unlike with `drop`, none has to match.
+    pub(crate) fn begin_dropping(
+        &mut self,
+        kind: MessageKind,
+        links: Vec<Direction>,
+    ) -> Range<usize> {
+        self.record_outages();
+        self.last_fault_at = self.now();
+        let network = self.world.network_mut();
+        let first = network.rules_used().len();
+        for link in links {
+            network.add_rule(MessageRule {
+                direction: Some(link),
+                kind: Some(kind.name()),
+                after: 0,
+                count: u64::MAX,
+                fate: MessageFault::Dropped,
+            });
+        }
+        first..network.rules_used().len()
+    }
+
+    pub(crate) fn end_dropping(&mut self, rules: Range<usize>) {
+        self.record_outages();
+        self.last_fault_at = self.now();
+        self.world.network_mut().remove_rules(rules);
     }
 
     /// Records that the impairment should affect a message, so that an ineffective command is reported. Must precede the change.
@@ -183,12 +212,28 @@ impl Run {
             // The empty selection has already caused a warning.
             Some([]) => return,
         };
-        let directions = links_between(clients, &[name]);
+        let mut directions = links_between(clients, &[name]);
+        // The broker of a combined node reaches its own controller by the voter's name, like any other.
+        let is_combined = [ProcessRole::Broker, ProcessRole::Controller]
+            .into_iter()
+            .all(|role| self.has_role(name, role));
+        if is_combined
+            && clients.contains(&name)
+            && self.spec.has_default(VersionDefault::OwnNameResolution)
+        {
+            directions.push(Direction {
+                from: name,
+                to: name,
+            });
+        }
         let is_unchanged = |direction: &Direction| {
             self.world.network().dns_result(*direction)
                 == resolved.unwrap_or(DnsResult::Machine(name))
         };
         match resolved {
+            Some(_) if directions.is_empty() && clients.contains(&name) => {
+                self.effects.no_effect("a node's lookup of its own name is simulated only for a combined node, and from version 4 on");
+            }
             _ if directions.iter().all(is_unchanged) => {
                 self.effects.no_effect("the name already resolves this way");
             }

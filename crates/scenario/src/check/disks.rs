@@ -1,0 +1,61 @@
+//! Checks the commands that edit the disks of nodes.
+
+use super::{CheckResult, Checker, reject};
+use crate::action::{DiskAction, FileRef};
+use crate::{Problem, Span, Spanned, VersionDefault};
+
+impl Checker {
+    pub(super) fn check_file(&self, file: &Spanned<FileRef>) -> CheckResult {
+        self.check_node(&Spanned::new(file.value.node, file.span.clone()))
+    }
+
+    pub(super) fn check_disk(&mut self, disk: &DiskAction, span: &Span) -> CheckResult {
+        match disk {
+            DiskAction::Format(format)
+                if VersionDefault::QuotedScram.applies_to(self.version)
+                    && format.with_unquoted_scram().has_doubtful_scram_user() =>
+            {
+                let message =
+                    "a value of `scram` is neither a user name nor a value of --add-scram";
+                let hint = "check its quotes, and write it like `scram alice` or `scram SCRAM-SHA-512=[name=alice,…]`";
+                reject(span, message, hint)
+            }
+            DiskAction::Format(format) => self.check_nodes(&format.nodes),
+            DiskAction::Load { node, .. } => self.check_node_id(node),
+            DiskAction::Copy { file, name } => {
+                self.saved_file_names.push(name.value.clone());
+                self.check_file(file)
+            }
+            DiskAction::Put { name, file } => {
+                check_saved(name, &self.saved_file_names, "copy 1:FILE")?;
+                self.check_file(file)
+            }
+            DiskAction::BackUp { node, name } => {
+                self.backup_names.push(name.value.clone());
+                self.check_node_id(node)
+            }
+            DiskAction::Restore { name, node } => {
+                check_saved(name, &self.backup_names, "back-up 1")?;
+                self.check_node_id(node)
+            }
+            DiskAction::Remove(file)
+            | DiskAction::Truncate { file, .. }
+            | DiskAction::Corrupt { file, .. } => self.check_file(file),
+            DiskAction::Wipe(nodes) => self.check_nodes(nodes),
+            DiskAction::Swap(a, b) | DiskAction::Clone { from: a, to: b } => {
+                self.check_node_id(a)?;
+                self.check_node_id(b)
+            }
+        }
+    }
+}
+
+/// Checks that an earlier `save_command` has saved a file or disk under `name`.
+fn check_saved(name: &Spanned<String>, saved_names: &[String], save_command: &str) -> CheckResult {
+    if saved_names.contains(&name.value) {
+        return Ok(());
+    }
+    let problem = Problem::new(name.span.clone(), format!("nothing is saved as `{name}`"));
+    let problem = problem.with_suggestion(format!("`{save_command} as {name}` comes first"));
+    Err(problem.suggest_nearest(&name.value, saved_names.iter().map(String::as_str)))
+}
