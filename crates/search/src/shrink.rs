@@ -17,6 +17,8 @@ pub const DEFAULT_EVENT_BUDGET: u64 = 15_000_000;
 const MAX_SEEDS: usize = 100;
 /// The number of seeds that are tried when reducing randomness. It is low because shrinking works without that step.
 const MAX_SEEDS_TO_DERANDOMIZE: usize = 15;
+/// The number of seeds with which a simpler environment is tried. A failure that needs `lan` must leave most of the budget.
+const MAX_SEEDS_PER_ENVIRONMENT: usize = 4;
 /// Times are rounded to the first of these steps that preserves the failure.
 const ROUNDING_STEPS: [Time; 5] = [
     Time::from_secs(1),
@@ -351,7 +353,7 @@ impl Search<'_> {
     /// Looks for a failing variant with less randomness. Removing a command then disturbs the rest of the run less.
     fn reduce_randomness(&mut self) {
         for simpler in self.script.in_simpler_environments() {
-            if self.try_with_seeds(&[simpler], MAX_SEEDS_TO_DERANDOMIZE) {
+            if self.try_with_seeds(&[simpler], MAX_SEEDS_PER_ENVIRONMENT) {
                 break;
             }
         }

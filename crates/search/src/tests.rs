@@ -61,8 +61,8 @@ fn waits_are_replaced_by_timestamps() {
     assert!(text.contains("s isolate leader"), "{text}");
 }
 
-const POWER_LOSS_AFTER_FORMAT: &str = "controllers 1 2 3\nrelease 4.3.1\nenvironment lan sync 1ms..9ms\nstrict\nformat all\nstart all\n\
-    at 1s pause 2 loader for 2s\nat 5s lose-unsynced 1\nat 6s start 1\nrun 8s\n";
+const POWER_LOSS_AFTER_FORMAT: &str = "controllers 1\nrelease 4.3.1\nenvironment lan sync 1ms..9ms\nstrict\nformat all\nstart all\n\
+    at 1s pause 1 loader for 100ms\nat 2250ms lose-unsynced 1\nat 3s start 1\nrun 4s\n";
 
 #[test]
 fn only_a_power_loss_is_blamed_on_the_unsynced_bootstrap_file() {
@@ -87,7 +87,7 @@ fn only_a_power_loss_is_blamed_on_the_unsynced_bootstrap_file() {
 
 #[test]
 fn shrinking_keeps_lan_if_the_failure_needs_it_and_drops_its_times() {
-    let text = run_shrink(&parse(POWER_LOSS_AFTER_FORMAT).unwrap(), 400_000)
+    let text = run_shrink(&parse(POWER_LOSS_AFTER_FORMAT).unwrap(), 50_000)
         .scenario
         .to_string();
     assert!(

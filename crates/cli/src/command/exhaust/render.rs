@@ -85,10 +85,10 @@ fn fault_model_warning(search: &SearchSummary, scenario: &Scenario) -> Option<Bl
     let has_sole_voter = scenario.statements().any(|statement| {
         matches!(&statement.command.value, Command::Declaration(Declaration::Controllers(ids)) if ids.len() == 1)
     });
-    let has_power_loss = search
-        .results
-        .counterexample
-        .as_ref()?
+    let example = search.results.counterexample.as_ref();
+    // An exit is no loss of a committed record.
+    let has_power_loss = example
+        .filter(|example| example.violation.breach.exit_reason().is_none())?
         .deviations
         .iter()
         .any(|fault| {
