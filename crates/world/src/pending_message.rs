@@ -1,5 +1,6 @@
 use std::sync::Arc;
 
+use determinism::Time;
 use node::{Connection, Destination, Payload, RequestId};
 use raft::message::{Errors, Response};
 use records::NodeId;
@@ -24,6 +25,25 @@ pub(super) enum Delivery {
     Message(Payload),
     /// The request with this id lost its connection, or was rejected.
     Failed(RequestId, Errors),
+}
+
+/// A message that has a receiver, and is not on its link yet.
+#[derive(Clone, Debug)]
+pub(super) struct Outgoing {
+    pub(super) direction: Direction,
+    pub(super) destination: Destination,
+    pub(super) sender_rules: Arc<Rules>,
+    pub(super) payload: Payload,
+}
+
+/// A message that TCP will send again.
+#[derive(Clone, Debug)]
+pub(super) struct Retransmission {
+    pub(super) message: Outgoing,
+    pub(super) connection: Connection,
+    pub(super) first_sent_at: Time,
+    /// How often the two ends had started at the first attempt.
+    pub(super) starts: u32,
 }
 
 /// An undelivered message that the caller owns. The caller can deliver it, let it fail, or drop it.

@@ -1,13 +1,11 @@
 //! TCP: a message that meets a cut or a host without power is sent again, until its request times out.
 
-use std::sync::Arc;
-
 use determinism::Time;
-use node::{Connection, Destination, Payload};
-use releases::Rules;
+use node::Destination;
 
 use super::World;
 use super::event::Event;
+use super::pending_message::{Outgoing, Retransmission};
 use super::scheduler::Order;
 use super::trace::TraceEvent;
 use crate::{Direction, LinkState};
@@ -15,24 +13,6 @@ use crate::{Direction, LinkState};
 /// Linux's smallest retransmission timeout, which applies in a fast network. A tail loss probe comes first, and then the timeout
 /// doubles, so a segment is sent again after 200, 400, 800 and 1,600 ms.
 const MIN_TIMEOUT: Time = Time::from_millis(200);
-
-/// A message that has a receiver, and is not on its link yet.
-#[derive(Clone, Debug)]
-pub(super) struct Outgoing {
-    pub(super) direction: Direction,
-    pub(super) destination: Destination,
-    pub(super) sender_rules: Arc<Rules>,
-    pub(super) payload: Payload,
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct Retransmission {
-    pub(super) message: Outgoing,
-    connection: Connection,
-    first_sent_at: Time,
-    /// How often the two ends had started at the first attempt.
-    starts: u32,
-}
 
 impl World {
     /// Whether nothing gets through in this direction, and nothing tells the sender so.

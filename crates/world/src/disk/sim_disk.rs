@@ -1,3 +1,4 @@
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -10,7 +11,6 @@ use super::content::FileContent;
 use super::fault::DiskFault;
 use super::file::{File, FileId, Mode};
 use super::names::{DirEntry, descendants, is_root, is_shareable, normalize, prefix_of};
-use super::write_back::WriteBack;
 
 /// The disk of a machine, in memory.
 ///
@@ -67,6 +67,14 @@ pub(super) enum CrashState {
     #[default]
     Up,
     Crashed,
+}
+
+/// Since when the kernel has seen unsynced changes, and when it looks again.
+#[derive(Clone, Debug, Default, Hash)]
+pub(super) struct WriteBack {
+    pub(super) files: BTreeMap<FileId, Time>,
+    pub(super) entries: Option<Time>,
+    pub(super) next_at: Time,
 }
 
 /// One atomic change of directory entries. `None` removes an entry.

@@ -5,19 +5,11 @@ use std::collections::BTreeMap;
 use determinism::Time;
 
 use super::file::FileId;
-use super::sim_disk::SimDisk;
+use super::sim_disk::{SimDisk, WriteBack};
 
 /// Linux's defaults for `vm.dirty_expire_centisecs` and `vm.dirty_writeback_centisecs`.
 const EXPIRY: Time = Time::from_secs(30);
 const INTERVAL: Time = Time::from_secs(5);
-
-/// Since when the kernel has seen unsynced changes.
-#[derive(Clone, Debug, Default, Hash)]
-pub(super) struct WriteBack {
-    files: BTreeMap<FileId, Time>,
-    entries: Option<Time>,
-    next_at: Time,
-}
 
 impl SimDisk {
     #[inline]
