@@ -149,8 +149,8 @@ fn the_model_answers_questions_about_time_as_the_manual_says() {
             "split-vote" => Event::SplitVote,
             _ => panic!("unknown event: {row}"),
         };
-        // One seed shows neither the usual outcome nor the median of a failover.
-        if tier::IS_DEFAULT && (name.starts_with("failover") || comparison != "agrees") {
+        // The failovers and the held-back questions depend on races, so one seed does not show their usual outcome.
+        if tier::IS_DEFAULT && (name.starts_with("failover") || file == "held-back") {
             continue;
         }
         let real = &recording(file).trials[name];
