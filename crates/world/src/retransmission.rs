@@ -10,8 +10,8 @@ use super::scheduler::Order;
 use super::trace::TraceEvent;
 use crate::{Direction, LinkState};
 
-/// Linux's smallest retransmission timeout, which applies in a fast network. A tail loss probe comes first, and then the timeout
-/// doubles, so a segment is sent again after 200, 400, 800 and 1,600 ms.
+/// Linux's smallest retransmission timeout, which applies in a fast network. It doubles with each attempt, so a message is sent
+/// again after 200, 600 and 1,400 ms. Kafka's connections showed no earlier tail loss probe (`docs/validation.md`).
 const MIN_TIMEOUT: Time = Time::from_millis(200);
 
 impl World {
@@ -60,7 +60,7 @@ impl World {
             TraceEvent::Lost { to, kind },
             payload,
         );
-        let at = self.now + MIN_TIMEOUT.max(self.now.since(retransmission.first_sent_at));
+        let at = self.now + MIN_TIMEOUT + self.now.since(retransmission.first_sent_at);
         let machine = self.by_id.get(&direction.from).copied();
         let key = self.retransmissions.insert(retransmission);
         self.scheduler

@@ -84,10 +84,10 @@ fn a_message_that_meets_a_cut_is_sent_again() {
         }
         run_for(&mut world, ms(700));
         world.network_mut().heal();
-        run_for(&mut world, ms(100));
+        run_for(&mut world, ms(700));
         fetch_attempts(&mut world, direction)
     });
-    assert_eq!(lan, [(0, true), (200, true), (400, true), (800, false)]);
+    assert_eq!(lan, [(0, true), (200, true), (600, true), (1_400, false)]);
     assert_eq!(ideal, [(0, true)]);
 }
 
