@@ -54,6 +54,12 @@ fn a_long_pause_of_the_controller_is_no_failure_to_become_active() {
 }
 
 #[test]
+fn a_paused_controller_need_not_fence_a_silent_broker() {
+    let commands = "crash 11\npause leader controller for 30s\nrun 29s\nexpect no fenced 11\nrun until fenced 11 within 5s";
+    assert!(passes_after_start("lan\npedantic", commands));
+}
+
+#[test]
 fn a_broker_has_no_controller_to_pause() {
     assert!(!passes_after_start(
         "lan",

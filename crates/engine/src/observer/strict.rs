@@ -90,7 +90,9 @@ impl MachineObserver<'_> {
             snapshot: state.checked.durable_snapshot,
             has_injected_error,
         });
-        if self.now >= state.next_inspection && !self.machine.is_paused() {
+        // Time limits count these inspections, and a paused thread cannot meet them.
+        let is_paused = self.machine.is_paused() || self.now < self.machine.threads_paused_until();
+        if self.now >= state.next_inspection && !is_paused {
             state.next_inspection = self.now + PERIOD;
             self.check_periodically(state, node);
         }
