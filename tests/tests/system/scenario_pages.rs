@@ -9,6 +9,7 @@
 
 #[allow(unreachable_pub, reason = "the manual shows this program")]
 mod cluster_example;
+#[allow(unreachable_pub, reason = "the manual shows this program")]
 mod environment_example;
 
 use std::fs;

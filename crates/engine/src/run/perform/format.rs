@@ -30,8 +30,8 @@ impl Run {
     }
 
     pub(super) fn format(&mut self, format: &Format, span: &Span) -> Result<(), Problem> {
-        let unquotes = self.spec.has_default(VersionDefault::QuotedScram);
-        let unquoted = unquotes.then(|| format.with_unquoted_scram());
+        let reads_quotes = self.spec.has_default(VersionDefault::QuotedScram);
+        let unquoted = reads_quotes.then(|| format.with_unquoted_scram());
         let format = unquoted.as_ref().unwrap_or(format);
         let release = self.spec.tool_release(format.release);
         self.spec.check_rules(release, span)?;
