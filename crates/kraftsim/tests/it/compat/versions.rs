@@ -165,7 +165,7 @@ fn a_file_of_a_newer_version_is_refused_and_unchanged() {
     ] {
         let files = Fixture::extract(&RELEASES[0]);
         let old = files.read(file);
-        let version = if file == "small.scenario" { 4 } else { 2 };
+        let version = if file == "small.scenario" { 5 } else { 2 };
         let newer_text = match file.rsplit('.').next() {
             Some("json") => old.replacen('{', "{\"version\": 2,", 1),
             Some("toml") => format!("version = 2\n{old}"),
