@@ -75,6 +75,7 @@ fn check_level(release: Release, feature: &'static str, level: i16) -> Result<()
 }
 
 impl ExpectedState {
+    #[expect(clippy::large_types_passed_by_value, reason = "the value is stored")]
     pub(crate) fn new(setup: Setup) -> Result<Self, Unsupported> {
         let has_valid_brokers = !matches!(setup.brokers, Brokers::Separate(count)
             if !(1..=MAX_BROKERS).contains(&count));
@@ -102,6 +103,7 @@ impl ExpectedState {
     }
 
     /// The levels and voters with which a cluster is formatted. It checks nothing, and records no format.
+    #[expect(clippy::large_types_passed_by_value, reason = "the value is stored")]
     pub(crate) fn initial(setup: Setup, downgrades: Downgrades) -> Self {
         let (features, version) = (setup.tool().features(), setup.metadata_version);
         let is_dynamic = setup.quorum == QuorumKind::Dynamic;

@@ -135,6 +135,7 @@ impl Setup {
 }
 
 impl UpgradePath {
+    #[expect(clippy::large_types_passed_by_value, reason = "the value is stored")]
     pub(crate) fn new(seed: u64, setup: Setup) -> Self {
         let mut path = UpgradePath {
             seed,

@@ -84,7 +84,7 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     }
     match (args.output.format(), args.procedure) {
         (OutputFormat::Json, _) => {
-            json::print(console, &cluster::with_running_nodes(&cluster, &diagnosis))?
+            json::print(console, &cluster::with_running_nodes(&cluster, &diagnosis))?;
         }
         (OutputFormat::Text, Some(number)) => {
             console.print_blocks(&[commands(&diagnosis, number)?])?;

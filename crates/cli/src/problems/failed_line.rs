@@ -248,7 +248,7 @@ impl FailedLine<'_> {
 
     /// What keeps the cluster from doing what the line asks for, and how to remove that.
     fn obstacle(&self, state: &ClusterState) -> Option<[String; 2]> {
-        let exited = Vec::from_iter(state.exited.iter().copied());
+        let exited: Vec<_> = state.exited.iter().copied().collect();
         if let Some(first) = exited.first() {
             let (exited, reason) = (nodes(&exited), &state.down[first]);
             return Some([

@@ -28,7 +28,7 @@ pub(super) fn open_fault<'a>(
         match effect(command.deferred().unwrap_or(command), all) {
             // A deferred fault may not have begun.
             Some((kind, true, targets)) if command.deferred().is_none() => {
-                open.push((kind, command, targets))
+                open.push((kind, command, targets));
             }
             Some((ended_kind, false, ended)) => {
                 open.retain_mut(|(kind, _, targets)| match (targets, &ended) {
@@ -38,7 +38,7 @@ pub(super) fn open_fault<'a>(
                         !targets.is_empty()
                     }
                     _ => false,
-                })
+                });
             }
             _ => {}
         }

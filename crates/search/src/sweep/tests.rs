@@ -194,10 +194,10 @@ fn a_loss_hits_its_message_after_attempts_that_met_a_cut() {
     let outcome = run(&sweep.scenario_with_fault(point), &options, &mut |_| {
         Err(String::new())
     });
-    let is_lost = |entry: &&engine::observer::JournalEntry| {
+    let records_a_loss = |entry: &&engine::observer::JournalEntry| {
         matches!(entry.what.as_trace(), Some(world::TraceEvent::Lost { .. }))
     };
     let journal = outcome.unwrap().journal;
-    assert!(journal.iter().filter(is_lost).count() > 2);
-    assert_eq!(journal.iter().rfind(is_lost).unwrap().at, point.at());
+    assert!(journal.iter().filter(records_a_loss).count() > 2);
+    assert_eq!(journal.iter().rfind(records_a_loss).unwrap().at, point.at());
 }

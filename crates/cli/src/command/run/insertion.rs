@@ -96,7 +96,8 @@ pub(crate) fn insert(source: &mut ScenarioText, argument: &str) -> Result<FileLi
                 .at(&source.name)
                 .advice("without a number, the commands are added at the end"));
         }
-        lines.extend(command.trim().split('\n').map(|text| (line, None, text)));
+        let command = command.trim();
+        lines.extend(command.split('\n').map(|text| (line, None, text)));
     }
     lines.extend(
         (1..)
