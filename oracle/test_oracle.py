@@ -283,10 +283,10 @@ class Timing(unittest.TestCase):
         with tempfile.TemporaryDirectory() as scratch:
             control = syncs.Syncs(Path(scratch))
             control.slow(400)
-            program = "import os; file = open('a', 'w'); os.fsync(file); os.fdatasync(file)"
+            program = "import mmap, os; file = open('a', 'w'); os.fsync(file); os.fdatasync(file); mmap.mmap(-1, 1).flush()"
             began = time.monotonic()
             subprocess.run([sys.executable, "-c", program], cwd=scratch, env=os.environ | control.environment, check=True)
-            self.assertGreater(time.monotonic() - began, 0.8)
+            self.assertGreater(time.monotonic() - began, 1.2)
             self.assertEqual(len(control.durations_us()), 2)
 
 

@@ -1,4 +1,4 @@
-/* A library for LD_PRELOAD that delays and times each fsync and fdatasync, but not msync.
+/* A library for LD_PRELOAD that delays and times each fsync and fdatasync, and delays each msync that waits.
  *
  * The file $SYNC_DELAY holds the delay in milliseconds, and is read for each call. The file $SYNC_LOG gets one line
  * for each call: the microseconds that it took without the delay, the wall clock at its end, and the path.
@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -54,3 +55,9 @@ static int slowly(long call, int fd) {
 int fsync(int fd) { return slowly(SYS_fsync, fd); }
 
 int fdatasync(int fd) { return slowly(SYS_fdatasync, fd); }
+
+/* Kafka 3.9 flushes the indexes of a segment this way. */
+int msync(void *address, size_t length, int flags) {
+    if (flags & MS_SYNC) delay();
+    return (int)syscall(SYS_msync, address, length, flags);
+}
