@@ -259,6 +259,10 @@ pub trait Disk {
     fn writes_may_fail(&self) -> bool {
         true
     }
+    /// Whether the operations since the caller last read its clock have taken simulated time, so that this reading is outdated.
+    fn has_taken_time(&self) -> bool {
+        false
+    }
     /// Size of a file in bytes; `None` if the file does not exist.
     fn size(&mut self, path: &str) -> Result<Option<u64>>;
     /// Makes a file read-only (mode 0400, as Kafka does for a complete checkpoint). After that, it can be read,

@@ -17,7 +17,6 @@ mod facts;
 mod feature_update;
 mod host;
 mod inventory;
-mod late_voters;
 mod leftover;
 mod log_differences;
 mod loss;

@@ -16,6 +16,9 @@ use crate::quiet::{Goal, Instability, QuiescenceDetector, brokers_to_start, time
 const MIN_TIME_TO_REPORT: Time = Time::from_secs(6);
 /// Bounds the cost of a configuration with a huge fetch timeout.
 const MAX_TIME_TO_REPORT: Time = Time::from_secs(300);
+/// A voter of 3.9 or 4.0 tries to report new endpoints once in three fetch timeouts, and gives up if a fetch is in flight
+/// (`pollFollowerAsVoter` in `4.0:raft/…/KafkaRaftClient.java`). An idle voter usually needs minutes, and no limit is certain.
+const MAX_TIME_FOR_LATE_VOTERS: Time = Time::from_secs(3600);
 
 impl PlanRunner<'_> {
     /// Runs the simulation until the cluster has settled or the phase times out. Returns whether it has settled.
@@ -63,7 +66,10 @@ impl PlanRunner<'_> {
 
     /// Gives the nodes the time to report to the leader. Returns whether the cluster has settled, and otherwise records why not.
     fn await_reports(&mut self, quiet: &mut QuiescenceDetector) -> bool {
-        self.await_late_voter_updates();
+        if self.run().has_late_voter() {
+            self.has_late_voter = true;
+            self.run_until(MAX_TIME_FOR_LATE_VOTERS, |run| !run.has_late_voter());
+        }
         let (before, limit) = (self.activation_count(), time_to_report(self.run()));
         if self.run_until(limit, |run| quiet.observe_and_check_quiet(run)) {
             return true;

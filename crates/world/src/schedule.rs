@@ -183,6 +183,7 @@ impl World {
             .write_u64(now.as_micros() << 16 | u64::from(index) << 4 | thread as u64);
         let id = machine.id;
         let disk = &mut machine.disk;
+        disk.syncs_take_time = self.environment.has_page_cache;
         let result = process.run(thread, self.scheduler.raft_event(), now, disk, observer);
         let stopped = process.lifecycle() == Lifecycle::Stopped;
         let disk_time = self.take_disk_time(index);

@@ -10,9 +10,12 @@ const ONE_VOTE: Time = Time::from_millis(2_250);
 
 /// Runs `lines` on three stable controllers, with the seeds of `--seeds`. Returns the sorted durations of the last line that waits.
 fn last_waits(header: &str, lines: &str) -> Vec<Time> {
-    let text = format!(
-        "version 4\ncontrollers 1 2 3\n{header}\nformat all\nstart all\nrun until stable\n{lines}\n"
-    );
+    last_waits_after_format(&format!("{header}\nformat all"), lines)
+}
+
+fn last_waits_after_format(header: &str, lines: &str) -> Vec<Time> {
+    let text =
+        format!("version 4\ncontrollers 1 2 3\n{header}\nstart all\nrun until stable\n{lines}\n");
     let scenario = simulator::scenario::parse(&text).unwrap();
     let waits = (1..=by_tier(20_u64, 100, 400)).into_par_iter().map(|seed| {
         let scenario = scenario.with_schedule(seed);
@@ -83,4 +86,17 @@ fn a_leader_is_elected_although_every_sync_is_slow() {
         (ONE_VOTE..Time::from_secs(8)).contains(&median(&times)),
         "{times:?}"
     );
+}
+
+/// The voter's timer must expire between two fetches, which it can while it syncs a no-op record. Two of five real voters
+/// had succeeded after 150 s.
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_voter_of_3_9_reports_its_new_address_after_minutes() {
+    let times = last_waits_after_format(
+        "release 3.9.2\nquorum dynamic\nset 1 controller.quorum.election.timeout.ms 200\nformat all initial-controllers",
+        "set 3 listeners CONTROLLER://node-3:9193\nrestart 3\nrun until voter 3 port 9193 within 1h",
+    );
+    let minutes = median(&times).as_millis() / 60_000;
+    assert!((1..10).contains(&minutes), "{times:?}");
 }

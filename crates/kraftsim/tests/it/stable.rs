@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use crate::tier::{by_tier, sample};
 use determinism::{Rng, Time};
 use kraftsim::Release;
-use kraftsim::releases::raft::UpdateVoter;
 use kraftsim::simulator::explore::{BugOverrides, Exploration, Profile, SeedOutcome};
 use kraftsim::simulator::run::Run;
 use kraftsim::simulator::run::action::{Action, NetworkAction, Nodes, ProcessAction};
@@ -205,7 +204,7 @@ fn a_run_becomes_stable_after_its_faults_and_stays_so() {
             let mut exits = run.world().machines().filter_map(Machine::down_reason);
             let is_unloadable = name.starts_with(Profile::Directories.name())
                 && exits.any(world::DownReason::is_error_exit);
-            !is_unloadable && !has_moved_old_voter(&run)
+            !is_unloadable && !run.has_late_voter()
         };
         failures.extend(
             has_failed.then(|| format!("{name}, at {}: {}", run.now(), run.explain(&stable))),
@@ -216,14 +215,4 @@ fn a_run_becomes_stable_after_its_faults_and_stays_so() {
         count >= by_tier(1, 25, 25),
         "only {count} runs had no violation"
     );
-}
-
-/// Whether a voter before 4.1 has a new address. It can wait very long for a chance to report that.
-fn has_moved_old_voter(run: &Run) -> bool {
-    let mut nodes = run.world().machines().filter_map(Machine::process);
-    nodes.any(|node| {
-        let entry = node.voters().voter(node.id());
-        node.rules().raft.update_voter == UpdateVoter::WhenOutOfDate
-            && entry.is_some_and(|entry| entry.listeners != *node.config().endpoints())
-    })
 }

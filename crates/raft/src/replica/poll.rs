@@ -35,6 +35,7 @@ impl Replica {
     /// Runs the raft thread until it next blocks on its queue: handles at most one message, updates the listeners, and polls the role.
     ///
     /// The call returns early at a role change, so that the caller can observe each role and inject a fault before the role acts.
+    /// It also returns after a sync that takes time, because Kafka reads the clock again before it polls the role.
     ///
     /// Call this function whenever a message waits in the queue, and without a message at [`Replica::next_poll`].
     pub fn run(
@@ -48,7 +49,7 @@ impl Replica {
         if was_waiting {
             let role_and_epoch = (self.role(), self.epoch());
             self.end_wait(cx, queue)?;
-            if (self.role(), self.epoch()) != role_and_epoch {
+            if (self.role(), self.epoch()) != role_and_epoch || cx.disk.has_taken_time() {
                 self.shared.schedule.schedule_poll_at(now);
                 return Ok(());
             }

@@ -243,7 +243,7 @@ fn lasting_problems(
     }
     kinds.extend(empty_leader_warning(phases, index).map(ProblemKind::Irregularity));
     if audit.has_late_voter {
-        kinds.push(ProblemKind::Irregularity(crate::late_voters::warning()));
+        kinds.push(ProblemKind::Irregularity(late_voter_warning()));
     }
     let blocked_earlier_step = |id: NodeId| {
         let mut earlier = phases[..index]
@@ -355,4 +355,11 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind>
         .filter(|rollback| rollback.obstacle().is_some());
     kinds.extend(blocked.map(|rollback| ProblemKind::NoRollback(rollback.release)));
     kinds
+}
+
+fn late_voter_warning() -> Finding {
+    let description = "before Kafka 4.1, a voter reports its new endpoints only by chance, which can take many minutes; the rehearsal \
+        has waited for that: before each further restart, check that `kafka-metadata-quorum describe --status` shows them";
+    Finding::new(Cause::OtherAddress, description)
+        .with_headline("voters can be slow to report their new endpoints".to_owned())
 }

@@ -23,8 +23,10 @@ impl SimDisk {
             disk_state,
             disk_latency,
             write_back,
-            // Each event resets the first. The world hashes the second where it has an effect.
+            // Each event resets these.
             sync_count: _,
+            syncs_take_time: _,
+            // The world hashes this where it has an effect.
             has_lost_power: _,
             // Indexes and caches of the above, and statistics.
             unlinked: _,

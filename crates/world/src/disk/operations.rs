@@ -199,6 +199,10 @@ impl Disk for SimDisk {
         Ok(self.apply_flip(bytes))
     }
 
+    fn has_taken_time(&self) -> bool {
+        self.syncs_take_time && self.sync_count > 0
+    }
+
     fn writes_may_fail(&self) -> bool {
         !self.faults.is_empty()
             || self.crash_at_operation.is_some()

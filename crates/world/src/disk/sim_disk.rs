@@ -57,6 +57,8 @@ pub struct SimDisk {
     pub(super) disk_latency: Time,
     /// The number of syncs since the last call of `take_sync_count`.
     pub(super) sync_count: u32,
+    /// Whether a sync blocks its thread. The world sets this before each event.
+    pub(crate) syncs_take_time: bool,
     /// Whether the machine has lost power since the last [`Self::recover`].
     pub(super) has_lost_power: bool,
     pub(super) write_back: WriteBack,

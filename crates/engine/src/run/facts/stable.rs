@@ -96,6 +96,12 @@ fn is_voter(node: NodeView<'_>) -> bool {
         .is_voter(ReplicaKey::new(node.id(), node.directory_id()))
 }
 
+/// Whether the node's voter set has other endpoints for it than its configuration.
+fn has_outdated_endpoints(node: NodeView<'_>) -> bool {
+    let entry = node.voters().voter(node.id());
+    entry.is_some_and(|entry| entry.listeners != *node.config().endpoints())
+}
+
 /// A cluster whose active controller can commit writes.
 #[derive(Clone, Copy)]
 struct WritableCluster<'a> {
@@ -141,6 +147,19 @@ impl Run {
             Some(refusal) => format!("node {id}: the controller refuses its broker: {refusal}"),
             None => format!("node {id}: {pending}"),
         }
+    }
+
+    /// Whether a follower has new endpoints, and a release that reports them only by chance.
+    #[doc(hidden)]
+    pub fn has_late_voter(&self) -> bool {
+        let mut nodes = self.machines().filter_map(Machine::process);
+        nodes.any(|node| {
+            node.rules().raft.update_voter == UpdateVoter::WhenOutOfDate
+                && node.role() == Role::Follower
+                && node.kraft_version() > 0
+                && is_voter(node)
+                && has_outdated_endpoints(node)
+        })
     }
 
     /// A running voter that can reach the leader, and does not follow it.
@@ -321,8 +340,7 @@ impl<'a> WritableCluster<'a> {
             return true;
         }
         if leader.kraft_version() > 0 {
-            let entry = node.voters().voter(node.id());
-            return entry.is_none_or(|entry| entry.listeners == *node.config().endpoints());
+            return !has_outdated_endpoints(node);
         }
         node.rules().raft.update_voter == UpdateVoter::WhenOutOfDate
             || leader.rules().raft.kraft_version_upgrade != KRaftVersionUpgrade::Online
