@@ -1,7 +1,7 @@
 //! Executes the inspection commands `files`, `log`, `quorum`, `image`, `diff`, `callbacks`, `timeline` and `versions`.
 
 use invariants::one_line::joined;
-use node::NodeView;
+use node::{BrokerState, NodeView};
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
 use scenario::VersionDefault;
@@ -182,10 +182,25 @@ pub(super) fn detailed_line(run: &Run, entry: &JournalEntry) -> Option<String> {
         return None;
     }
     match entry.detail.as_deref()? {
-        fencing @ EventDetail::Fencing(_) => Some(fencing.to_string()),
+        EventDetail::Fencing(changes) => {
+            let mut changes = changes.clone();
+            // A broker that is starting gets a line of its own once it learns that it is unfenced.
+            changes.retain(|(id, is_fenced)| *is_fenced || !is_starting(run, *id, entry));
+            (!changes.is_empty()).then(|| EventDetail::Fencing(changes).to_string())
+        }
         EventDetail::Restart(_) | EventDetail::KRaftVersion(_) => Some(entry.description()),
         EventDetail::Message(_) | EventDetail::Violation(..) => None,
     }
+}
+
+fn is_starting(run: &Run, broker: NodeId, at: &JournalEntry) -> bool {
+    let journal = run.observer().journal();
+    let earlier = &journal[..journal.partition_point(|entry| entry.at <= at.at)];
+    let state = earlier.iter().rev().find_map(|entry| match entry.what {
+        JournalEvent::Broker(id, state) if id == broker => Some(state),
+        _ => None,
+    });
+    state.is_some_and(|state| state < BrokerState::Running)
 }
 
 fn timeline(run: &Run, uses_v2_wording: bool) -> Vec<String> {

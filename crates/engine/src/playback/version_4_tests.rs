@@ -125,14 +125,16 @@ fn nothing_is_accepted_by_default() {
 #[test]
 fn transcripts_show_fencing_restarts_and_the_kraft_version() {
     let lines = "environment ideal;release 4.3.1;controllers 1;brokers 11;format all standalone;start all;run until stable;\
-                 crash 11;run until stable;start 11 on 4.4.0;run until stable;admin describe-features 1";
+                 crash 11;run until stable;start 11 on 4.4.0;run until stable;\
+                 pause 11 for 20s;run until stable;admin describe-features 1";
     let [old, new] = [3, 4].map(|version| passing(version, lines));
     assert_eq!(old.hash, new.hash);
-    for words in [
-        "broker 11 is fenced",
-        "node 11 restarts on 4.4.0, after running 4.3.1",
-        "broker 11 is no longer fenced",
-        "; kraft.version 1",
+    for (words, counts) in [
+        ("broker 11 is fenced", [0, 2]),
+        ("node 11 restarts on 4.4.0, after running 4.3.1", [0, 1]),
+        ("broker 11 is unfenced", [2, 2]),
+        ("broker 11 is no longer fenced", [0, 1]),
+        ("; kraft.version 1", [0, 1]),
     ] {
         let count = |outcome: &ScenarioOutcome| {
             outcome
@@ -142,7 +144,7 @@ fn transcripts_show_fencing_restarts_and_the_kraft_version() {
                 .filter(|line| line.ends_with(words))
                 .count()
         };
-        assert_eq!([&old, &new].map(count), [0, 1], "{words}");
+        assert_eq!([&old, &new].map(count), counts, "{words}");
     }
 }
 
