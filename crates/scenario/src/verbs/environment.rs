@@ -52,7 +52,11 @@ fn parse_range(word: &str) -> Result<(Time, Time), Problem> {
             "write both times, as in 1ms..5ms".to_owned(),
         );
     }
-    let (min, max) = (duration::parse(first)?, duration::parse(last)?);
+    let time = |text| {
+        let hint = "give each time its unit, as in 2ms or 500us..5ms";
+        duration::parse(text).map_err(|problem| problem.with_suggestion(hint))
+    };
+    let (min, max) = (time(first)?, time(last)?);
     if min > max {
         return reject(
             format!("`{word}` ends before it begins"),
