@@ -155,7 +155,12 @@ fn mask_command(line: &str) -> Option<String> {
             mask(value.span.clone());
             has_secret = true;
         } else if let Some(start) = secret_start(&line[value.span.clone()]) {
-            let closing_quote = usize::from(line[value.span.clone()].ends_with('"'));
+            let word = &line[value.span.clone()];
+            let closing_quote = if word.starts_with("'SCRAM-") && word[start..].ends_with("]'") {
+                2
+            } else {
+                usize::from(word.ends_with('"'))
+            };
             mask(value.span.start + start..value.span.end - closing_quote);
         }
     }

@@ -1,10 +1,10 @@
 //! Splits a line of a scenario into tokens. Each token has its position in the whole text.
 
-use winnow::combinator::{alt, cut_err, delimited, preceded, repeat};
+use winnow::combinator::{alt, cut_err, delimited, eof, peek, preceded, repeat, terminated};
 use winnow::error::{ContextError, ErrMode};
 use winnow::prelude::*;
 use winnow::stream::LocatingSlice;
-use winnow::token::{any, none_of, take_while};
+use winnow::token::{any, none_of, take_until, take_while};
 
 use crate::{Problem, Span};
 
@@ -44,7 +44,7 @@ pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> 
             lexed.comment = Some(comment.trim_end().to_owned());
             return Ok(lexed);
         }
-        let Ok((kind, span)) = alt((text, escaped_text, bar, word))
+        let Ok((kind, span)) = alt((text, escaped_text, bar, scram_value, word))
             .with_span()
             .parse_next(&mut input)
         else {
@@ -107,6 +107,14 @@ fn escaped_text(input: &mut Input<'_>) -> LexResult<TokenKind> {
 
 fn bar(input: &mut Input<'_>) -> LexResult<TokenKind> {
     '|'.value(TokenKind::Bar).parse_next(input)
+}
+
+/// A value of `--add-scram` as a shell has it. Its single quotes can enclose spaces and double quotes, and stay part of the word.
+fn scram_value(input: &mut Input<'_>) -> LexResult<TokenKind> {
+    let end = peek(alt((eof, take_while(1, char::is_whitespace))));
+    terminated(("'SCRAM-", take_until(0.., "]'"), "]'").take(), end)
+        .map(|word: &str| TokenKind::Word(word.to_owned()))
+        .parse_next(input)
 }
 
 fn word(input: &mut Input<'_>) -> LexResult<TokenKind> {

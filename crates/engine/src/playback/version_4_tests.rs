@@ -92,6 +92,10 @@ fn a_scram_value_in_quotes_is_no_user_name() {
     let quoted = "'SCRAM-SHA-512=[name=alice,password=example]'";
     let _ = passing(4, &format!("{} SCRAM-SHA-512", lines(quoted)));
     let _ = passing(4, &lines("'alice'"));
+    let spaced = lines(r#"'SCRAM-SHA-512=[name="alice",password="an example"]'"#);
+    let _ = passing(4, &spaced);
+    let masked = scenario::without_secrets(&text(4, &spaced));
+    assert!(!masked.contains("example") && parse(&masked).is_ok());
     assert!(!outcome(&text(3, &lines(quoted))).expectations_hold());
     for value in [
         &quoted[..quoted.len() - 1],
