@@ -40,12 +40,18 @@ impl IneffectiveCommand {
         )
     }
 
+    /// Whether the fault has had no time to take effect.
+    #[doc(hidden)]
+    pub fn lacks_time(&self) -> bool {
+        self.effect == Effect::NoTime
+    }
+
     /// The scenario failure for this command, with a suggested fix.
     pub(super) fn failure(&self) -> Problem {
         let Problem { span, message, .. } = &self.problem;
         let prefix = match self.effect {
             Effect::Refused(_) | Effect::Undecided(_) => "",
-            Effect::Unanswered => "this request has no response, and its change may be committed: ",
+            Effect::Unanswered => "this request has no response, so its outcome is unknown: ",
             _ => "this command has no effect: ",
         };
         let advice = match self.effect {

@@ -117,15 +117,19 @@ impl Run {
             code: Some(code),
         });
         self.effects.begin(span);
+        // Kafka's message can quote a value, which may be a secret.
+        let has_secret = |run: &Run| run.spec.echo(request) != request.to_string();
+        let last_text = |run: &Run, code| {
+            let response = run.responses().last().map(|(_, response)| response);
+            response
+                .filter(|last| response_code(last) == code)
+                .map(describe)
+        };
         if let Some(number) = number.filter(|_| outcome != Outcome::GaveUp) {
             self.effects.add_pending(Expectation::Response(number));
             self.record_response_code(number, code);
-            // Kafka's message can quote a value, which may be a secret.
-            let has_secret = self.spec.echo(request) != request.to_string();
-            let response = self.responses().last().map(|(_, response)| response);
-            let response = response.filter(|last| response_code(last) == code);
             let text = refused_item.map(|item| format!("{}: {}", code.name, item.error));
-            if let Some(text) = text.or(response.map(describe)).filter(|_| !has_secret) {
+            if let Some(text) = text.or(last_text(self, code)).filter(|_| !has_secret(self)) {
                 self.effects.explain_refusal(code, &text);
             }
         } else {
@@ -133,7 +137,9 @@ impl Run {
             let attempt = match last_attempt.and_then(|attempt| attempt.code) {
                 Some(last) => format!(
                     "its last attempt got {}, and the change can still be committed",
-                    last.name
+                    last_text(self, last)
+                        .filter(|_| !has_secret(self))
+                        .unwrap_or_else(|| last.name.to_owned())
                 ),
                 None => "it found no active controller".to_owned(),
             };

@@ -30,6 +30,8 @@ pub(crate) enum Effect {
     Undecided(Refusal),
     /// A request was sent and got no response, so its change may be committed.
     Unanswered,
+    /// The fault needs time, and none has passed. A later line that fails at once can be the reason.
+    NoTime,
     None,
 }
 
@@ -171,6 +173,9 @@ impl Effects {
         self.results
             .extend(failed.iter().map(|pending| match pending.expected {
                 Expectation::Response(_) => (Effect::Unanswered, pending.no_effect_problem()),
+                Expectation::Pause(..) | Expectation::Drift(..) => {
+                    (Effect::NoTime, pending.no_effect_problem())
+                }
                 _ => (Effect::None, pending.no_effect_problem()),
             }));
         self.effective.retain(|group| open_groups.contains(group));
@@ -298,6 +303,12 @@ impl PendingEffect {
                     .to_owned()
             }
         };
-        Problem::new(self.span.clone(), why)
+        let problem = Problem::new(self.span.clone(), why);
+        match self.expected {
+            Expectation::Response(_) => problem.with_suggestion(
+                "write `admin` before it to wait for the response, or `try` to allow this",
+            ),
+            _ => problem,
+        }
     }
 }

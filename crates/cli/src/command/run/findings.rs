@@ -131,8 +131,13 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
         // A line in a loop can fail many times.
         .filter(|failure| failure.span.is_empty() || seen.insert(failure.span.start))
         .partition(|failure| origin.is_some_and(|origin| failure.span.start >= origin));
-    // A command without effect is judged last, but is the likely reason of the lines after it.
-    failures.sort_by_key(|failure| failure.span.start);
+    // A command without effect is judged last, but is the likely reason of the lines after it. One that lacks time is their result.
+    failures.sort_by_key(|failure| {
+        let mut ineffective = outcome.ineffective.iter();
+        let lacks_time =
+            ineffective.any(|command| command.lacks_time() && command.problem.span == failure.span);
+        (lacks_time, failure.span.start)
+    });
     let failures = failures.into_iter().enumerate();
     all.extend(failures.map(|(at, failure)| failed_line(report, &text, failure, at == 0)));
     let mut mismatches: Vec<&Mismatch> = outcome.mismatches.iter().collect();

@@ -29,7 +29,7 @@ impl Run {
         );
         let before = self.disks_for_comparison().filter(|_| !skips_comparison);
         self.perform_disk(action, span)?;
-        self.report_if_unchanged(before);
+        self.report_if_unchanged(before, "no file changes");
         Ok(())
     }
 
@@ -39,7 +39,7 @@ impl Run {
         self.effects.is_tracked.then(|| disks.collect())
     }
 
-    pub(super) fn report_if_unchanged(&mut self, before: Option<Vec<SimDisk>>) {
+    pub(super) fn report_if_unchanged(&mut self, before: Option<Vec<SimDisk>>, why: &str) {
         let is_same = |(machine, old): (&Machine, SimDisk)| {
             let [new_files, old_files] = [machine.disk(), &old].map(|disk| {
                 disk.files_in("")
@@ -48,7 +48,7 @@ impl Run {
             new_files.eq(old_files)
         };
         if before.is_some_and(|before| self.machines().zip(before).all(is_same)) {
-            self.effects.no_effect("no file changes");
+            self.effects.no_effect(why);
         }
     }
 

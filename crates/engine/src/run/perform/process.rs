@@ -79,7 +79,7 @@ impl Run {
                     self.world.power_loss(id, *torn);
                     self.observe(id);
                 }
-                self.report_if_unchanged(before);
+                self.report_if_unchanged(before, "no file changes, because all data is synced");
             }
             ProcessAction::Pause(nodes, duration) => self.pause(nodes, *duration, span),
             ProcessAction::PauseThread(nodes, thread, length) => {
