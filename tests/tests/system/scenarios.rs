@@ -75,7 +75,7 @@ fn every_older_scenario_keeps_its_run_in_version_4() {
             let scenario = kraftsim::simulator::scenario::parse(&text).unwrap();
             let options = engine::playback::Options::default();
             let outcome = engine::playback::run(&scenario, &options, &mut load).unwrap();
-            (outcome.hash_with_files, outcome.verdict())
+            (outcome.hash, outcome.events, outcome.verdict())
         });
         assert_eq!(old, new, "{}", path.display());
     };

@@ -94,8 +94,13 @@ fn every_incident_has_the_same_diagnosis() {
     // Check every 12th incident, or all of them in a long test run.
     let stride = crate::tier::by_tier(12, 12, 1);
     let mismatches = names.iter().step_by(stride).filter(|name| {
-        let [mut from_dirs, from_archives] = diagnose_both(name, "");
-        // An archive records whether its node was running, so only plain directories get the hint about `--live-copies`.
+        let [mut from_dirs, mut from_archives] = diagnose_both(name, "");
+        // Only an archive records whether its node was running, and only plain directories get the hint about `--live-copies`.
+        for document in [&mut from_dirs, &mut from_archives] {
+            if let Some(keys) = document.as_object_mut() {
+                keys.remove("when_copied");
+            }
+        }
         if let Some(Value::Array(notes)) = from_dirs.pointer_mut("/verdict/notes") {
             notes.retain(|note| !note.as_str().unwrap().ends_with("--live-copies"));
         }

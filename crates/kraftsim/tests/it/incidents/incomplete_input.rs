@@ -2,6 +2,7 @@
 //! diagnosed without one of its nodes, and without topic segments. The results are compared with those for the complete input.
 #![cfg(feature = "full-tests")]
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
@@ -20,6 +21,8 @@ use super::evidence::strip_segments;
 use super::{Incident, incidents_with, read_recording, strings};
 
 const SEED_COUNT: u64 = 2;
+/// The default of `diagnose`. Two seeds can miss a loss that depends on a race, and so blame it on the incomplete input.
+const USUAL_SEED_COUNT: u64 = 32;
 /// The broken clusters in `tests/incidents` that always run. The others run only in the long tier.
 const REGRESSIONS: [&str; 9] = [
     "disk-lost-while-node-down",
@@ -137,9 +140,9 @@ impl IncidentInput {
         }
     }
 
-    fn diagnose(&self, nodes: &Nodes) -> Outcome {
+    fn diagnose(&self, nodes: &Nodes, seed_count: u64) -> Outcome {
         let inputs = self.inputs(nodes);
-        let plans = (1..=SEED_COUNT).map(|seed| Plan {
+        let plans = (1..=seed_count).map(|seed| Plan {
             seed,
             ..inputs.plans()[0].clone()
         });
@@ -253,15 +256,20 @@ fn incomplete_input_never_gives_a_misleading_diagnosis() {
         let Some(input) = IncidentInput::load(name) else {
             continue;
         };
-        let full = input.diagnose(&input.full);
+        let full = input.diagnose(&input.full, SEED_COUNT);
+        let usual = LazyCell::new(|| input.diagnose(&input.full, USUAL_SEED_COUNT));
         for (variant, nodes) in input.incomplete_variants() {
-            let mut partial = input.diagnose(&nodes);
+            let mut partial = input.diagnose(&nodes, SEED_COUNT);
             partial.procedures.retain(|procedure| {
                 nodes.len() == input.full.len() || !presumes_lost_nodes(procedure)
             });
             variant_count += 1;
             procedure_count += partial.procedures.len();
-            for violation in input.violations(&full, &partial) {
+            if input.violations(&full, &partial).is_empty() {
+                continue;
+            }
+            println!("{name}, {variant}: compared with {USUAL_SEED_COUNT} seeds");
+            for violation in input.violations(&usual, &partial) {
                 let line = format!("{name}, {variant}: {violation:?}");
                 println!("{line}");
                 failures.push(line);
@@ -282,7 +290,7 @@ fn each_kind_of_violation_is_detected() {
     ]
     .map(|name| IncidentInput::load(name).unwrap());
     let [mut with_loss, without_loss, full, mut bad_repair] =
-        [&damaged, &healthy, &stale, &stale].map(|input| input.diagnose(&input.full));
+        [&damaged, &healthy, &stale, &stale].map(|input| input.diagnose(&input.full, SEED_COUNT));
     with_loss.procedures.clear();
     assert_eq!(
         damaged.violations(&with_loss, &without_loss),
