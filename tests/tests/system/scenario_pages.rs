@@ -262,7 +262,11 @@ fn every_example_prints_what_its_page_shows() {
                 let shift = |offset| updated.len() - (page.len() - offset);
                 let span = shift(block.byte_range.start)..shift(block.byte_range.end);
                 updated.replace_range(span, &updated_block);
-            } else if let Err(error) = result {
+            }
+            // Output with `…` is not renewed, so its difference is an error even then.
+            if let Err(error) = result
+                && (!update || block.text.contains("\n…\n"))
+            {
                 errors.push(format!("{name}:{line}: {error}"));
             }
         }
