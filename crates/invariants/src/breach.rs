@@ -347,6 +347,7 @@ breaches! {
     KnownResourceRefused "known-resource-refused" "a change of its configs is refused as if it did not exist";
     RemovedConfigBlocks "removed-config-blocks" "a valid change is refused, because the topic has a config that Kafka has removed";
     PartitionLimitBypassed "partition-limit-bypassed" "they have more than 10,000 partitions in total, and the request is not refused as a whole";
+    Unrequested "unrequested" "it is committed, although no request has asked for it, and it is neither a bootstrap record nor a duty of the controller";
 }
 
 impl Breach {

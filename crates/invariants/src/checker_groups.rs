@@ -16,8 +16,9 @@ use super::promise::{
     reported_features, responses_match_log, single_leader, snapshots,
 };
 use super::promise::{
-    bootstrap_records, directories, elections, eligible_leaders, feature_levels, inactive_brokers,
-    partitions, reassignments, refusals, registration, responses, sessions, valid_records,
+    bootstrap_records, causes, directories, elections, eligible_leaders, feature_levels,
+    inactive_brokers, partitions, reassignments, refusals, registration, responses, sessions,
+    valid_records,
 };
 use super::violation::Definition;
 use super::{Breach, CheckKind, Checker, Context, Coverage, Invariant, Observation, Observed};
@@ -184,6 +185,7 @@ promises! {
     reassignments_are_safe: reassignments::ReassignmentsAreSafe,
     responses_are_true: responses::ResponsesAreTrue,
     refusals_are_true: refusals::RefusalsAreTrue,
+    changes_have_causes: causes::ChangesHaveCauses,
 }
 
 promises! {

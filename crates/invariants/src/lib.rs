@@ -64,6 +64,7 @@ mod occasion;
 mod offset_map;
 #[doc(hidden)]
 pub mod one_line;
+mod open_requests;
 mod outcome_check;
 mod plain_entries;
 mod plain_state;

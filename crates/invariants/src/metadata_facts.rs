@@ -14,6 +14,7 @@ use records::{NodeId, Uuid};
 
 pub(crate) use self::operations::{Course, Operations};
 use crate::inspection::LeaderSettings;
+use crate::open_requests::OpenRequests;
 
 pub(crate) const NO_LEADER: i32 = -1;
 /// The `leader_recovery_state` after an unclean election.
@@ -232,6 +233,9 @@ pub struct Change<'a> {
     pub(crate) may_be_split: bool,
     /// The writer; `None` for a recorded log, whose requests are unknown.
     pub(crate) leader: Option<&'a Leader>,
+    /// The records of the writer's activation, if that has bootstrapped the cluster and they are not all committed yet.
+    pub(crate) bootstrap: &'a [VersionedRecord],
+    pub(crate) requests: &'a OpenRequests,
 }
 
 impl<'a> Change<'a> {

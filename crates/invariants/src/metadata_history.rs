@@ -16,6 +16,7 @@ use crate::fact::Fact;
 use crate::inspection::{Inspection, RequestKey};
 use crate::metadata_facts::{Change, Course, EarlierPartitions, Exchange, Leader, Metadata};
 use crate::observation::{Observed, ObservedImage};
+use crate::open_requests::OpenRequests;
 use crate::skip::Skip;
 
 /// One way to apply records for every run, whatever its releases are. This release rejects the fewest records, and keeps every config.
@@ -42,6 +43,9 @@ pub(crate) struct MetadataHistory {
     /// The records that a scenario has made a controller write.
     injected: Vec<VersionedRecord>,
     pending: BTreeMap<(NodeId, RequestKey), Pending>,
+    open_requests: OpenRequests,
+    /// The records with which the controller of each epoch has bootstrapped the cluster, until the last one is committed.
+    bootstraps: BTreeMap<i32, Vec<VersionedRecord>>,
     /// Whether the records that were written before the run are passed on too.
     pub(crate) includes_recorded_log: bool,
     /// Counts what is not passed on.
@@ -69,8 +73,14 @@ impl MetadataHistory {
         emit: &mut dyn FnMut(&Fact<'_>),
     ) {
         match *event {
-            Observed::Started => self.pending.retain(|(receiver, _), _| *receiver != node),
-            Observed::Leads(epoch) => _ = self.elected_at.entry(epoch).or_insert(now),
+            Observed::Started => {
+                self.pending.retain(|(receiver, _), _| *receiver != node);
+                self.open_requests.on_restart(node);
+            }
+            Observed::Leads(epoch) => {
+                self.elected_at.entry(epoch).or_insert(now);
+                self.open_requests.on_election(node, epoch);
+            }
             Observed::BrokerStarted { incarnation, .. } => emit(&Fact::BrokerStarted(incarnation)),
             Observed::Committed(batch) => self.on_commit(now, batch, emit),
             Observed::RecordsFromZeroCheckpoint => self.forget_until(self.end.0),
@@ -109,6 +119,7 @@ impl MetadataHistory {
                     },
                 );
                 if let Some(bootstrap) = bootstrap {
+                    self.bootstraps.insert(epoch, bootstrap.written.to_vec());
                     emit(&Fact::Bootstrap {
                         offset: self.end.0,
                         bootstrap,
@@ -117,6 +128,7 @@ impl MetadataHistory {
             }
             Inspection::RequestArrived { key, request } => {
                 self.on_request(now, node, key, request);
+                self.open_requests.on_arrival(node, key, request);
                 emit(&Fact::RequestArrived { now, request });
             }
             Inspection::Processed {
@@ -130,6 +142,7 @@ impl MetadataHistory {
                 }
             }
             Inspection::ResponseSent { key, outcome } => {
+                self.open_requests.on_response(node, key, outcome);
                 let Some(pending) = self.pending.remove(&(node, key)) else {
                     return;
                 };
@@ -233,6 +246,7 @@ impl MetadataHistory {
         }
         if previous_epoch != epoch {
             self.drop_open_operation();
+            self.open_requests.on_commit(epoch);
         }
         let leader = self.leaders.get(&epoch).copied();
         let is_no_op = |record: &VersionedRecord| {
@@ -275,8 +289,11 @@ impl MetadataHistory {
                 earlier: &earlier,
                 may_be_split,
                 leader: leader.as_ref(),
+                bootstrap: self.bootstraps.get(&epoch).map_or(&[], Vec::as_slice),
+                requests: &self.open_requests,
             };
             emit(&Fact::Change(&change));
+            let is_last_of_bootstrap = change.bootstrap.last() == Some(record);
             if matches!(record.record, MetadataRecord::AbortTransaction(_)) {
                 self.operations = None;
             } else {
@@ -284,6 +301,9 @@ impl MetadataHistory {
                     .operations
                     .get_or_insert_with(|| Course::new(before.clone()));
                 course.add(&change);
+            }
+            if is_last_of_bootstrap {
+                self.bootstraps.remove(&epoch);
             }
             if offset < batch.last_offset()
                 && let MetadataRecord::PartitionChange(changed) = &record.record

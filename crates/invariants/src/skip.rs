@@ -150,16 +150,16 @@ impl Skip {
     }
 }
 
-const METADATA_PROMISES: [&str; 21] = [
+const METADATA_PROMISES: [&str; 22] = [
     "META-1", "BOOT-4", "BRK-3", "BRK-4", "BRK-5", "BRK-6", "BRK-7", "DIR-1", "DIR-2", "ELR-1",
     "ELR-2", "FEAT-3", "FEAT-4", "LIN-4", "LIN-5", "META-2", "META-3", "PART-1", "PART-2",
-    "PART-3", "PART-4",
+    "PART-3", "PART-4", "META-4",
 ];
 
 /// The checks that judge what a controller has decided to write.
-const RECORD_CHECKS: [&str; 18] = [
+const RECORD_CHECKS: [&str; 19] = [
     "META-1", "BOOT-3", "LIN-2", "BRK-4", "BRK-5", "BRK-6", "DIR-1", "DIR-2", "ELR-1", "ELR-2",
-    "FEAT-3", "FEAT-4", "META-2", "META-3", "PART-1", "PART-2", "PART-3", "PART-4",
+    "FEAT-3", "FEAT-4", "META-2", "META-3", "PART-1", "PART-2", "PART-3", "PART-4", "META-4",
 ];
 
 skips! {
@@ -265,13 +265,13 @@ skips! {
         "A record that a scenario has injected is not the controller's decision.";
     RecordedLog, "META-1/recorded-log", RECORD_CHECKS,
         "A record that was written before the run is not judged.";
-    UnknownRequest, "PART-1/unknown-request", ["PART-1", "BRK-5", "DIR-1", "ELR-1", "FEAT-3"],
+    UnknownRequest, "PART-1/unknown-request", ["PART-1", "BRK-5", "DIR-1", "ELR-1", "FEAT-3", "META-4"],
         "A record was written before the run, so the request for it and the settings of its writer are unknown.";
     UnknownBeginning, "BOOT-1/unknown-beginning", ["BOOT-1", "BRK-3", "FEAT-2", "LOG-1", "SNAP-1"],
         "The check needs records from before the first one that the run has seen.";
     UnknownVoters, "Q-1/unknown-voters", ["Q-1", "LIN-1", "SNAP-4"],
         "The voter set to compare with is in a snapshot or in the configuration, and not in the log.";
-    SplitOperation, "PART-1/split-operation", ["PART-1", "BRK-6", "ELR-1", "ELR-2", "META-2", "META-3"],
+    SplitOperation, "PART-1/split-operation", ["PART-1", "BRK-6", "ELR-1", "ELR-2", "META-2", "META-3", "META-4"],
         "A record is in or after a full batch, so the record that justifies it may be in another batch.";
     UnfinishedOperation, "PART-2/unfinished-operation", ["PART-2", "BRK-6", "DIR-1", "ELR-2", "FEAT-4"],
         "The epoch or the run has ended after a full batch, so the controller may not have written all records of its operation.";

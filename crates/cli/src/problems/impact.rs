@@ -28,6 +28,7 @@ const IMPACTS: &[(&[&str], Severity, &str)] = &[
     (&["LIN-2", "LIN-3", "LIN-5"], Medium, "a request has a wrong response or effect"),
     (&["META-1", "META-2"], Medium, "an invalid record is committed"),
     (&["META-3"], Low, "a needless record is committed"),
+    (&["META-4"], High, "metadata changes although nobody has asked for it"),
     (&["FEAT-1"], Low, "clients see wrong feature levels"),
     (&["FEAT-2", "FEAT-3", "FEAT-4", "BRK-2"], Medium, "a feature level or a version is in use where it is not supported"),
     (&["BRK-3", "PART-1"], High, "a partition has a leader or an ISR that can lose messages"),

@@ -5,6 +5,7 @@
 pub mod acknowledged_is_durable;
 pub(crate) mod bootstrap_records;
 pub mod callback_contract;
+pub(crate) mod causes;
 pub mod check_quorum;
 pub mod checkpoint_voters;
 pub(crate) mod checkpoints;

@@ -176,8 +176,11 @@ pub(super) struct Cluster {
     checks: MetadataChecks,
     pub(super) now: Time,
     offset: i64,
+    pub(super) epoch: i32,
     requests: u32,
     pub(super) symptoms: Vec<Symptom>,
+    /// Most tests commit their records without the requests for them.
+    pub(super) needs_causes: bool,
 }
 
 impl Cluster {
@@ -187,8 +190,10 @@ impl Cluster {
             checks: MetadataChecks::new(true),
             now: Time::ZERO,
             offset: 0,
+            epoch: 1,
             requests: 0,
             symptoms: Vec::new(),
+            needs_causes: false,
         };
         cluster.activate(None);
         let levels = [
@@ -235,21 +240,27 @@ impl Cluster {
             small_appends: None,
         };
         self.inspect(&Inspection::Activated {
-            epoch: 1,
+            epoch: self.epoch,
             settings,
             bootstrap,
         });
     }
 
     pub(super) fn commit(&mut self, records: &[VersionedRecord]) -> &mut Self {
-        let batch = CommittedBatch::new(testing::data(self.offset, 1, records), None);
+        let batch = CommittedBatch::new(testing::data(self.offset, self.epoch, records), None);
         assert_eq!(batch.metadata().len(), records.len());
         self.offset = batch.next_offset();
-        let observation = Observation {
-            node: NodeId(1),
-            what: Observed::Committed(&batch),
+        self.observe(Observed::Committed(&batch))
+    }
+
+    pub(super) fn observe(&mut self, what: Observed<'_>) -> &mut Self {
+        let node = NodeId(1);
+        let observation = Observation { node, what };
+        let report = &mut |_, breach: crate::Breach| {
+            if self.needs_causes || breach.symptom() != Symptom::Unrequested {
+                self.symptoms.push(breach.symptom());
+            }
         };
-        let report = &mut |_, breach: crate::Breach| self.symptoms.push(breach.symptom());
         self.checks
             .observe(self.now, &Logs::default(), &observation, report);
         self

@@ -1,0 +1,78 @@
+//! [`OpenRequests`]: the requests for the quorum controller whose records can still be committed.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
+use records::NodeId;
+
+use crate::inspection::RequestKey;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct OpenRequests {
+    waiting: BTreeMap<(NodeId, RequestKey), Arc<ControllerRequest>>,
+    /// The requests that have ended without a result, each with the last epoch in which its receiver can have written its records.
+    undecided: Vec<(i32, Arc<ControllerRequest>)>,
+    /// The last epoch that each node has led.
+    last_led: BTreeMap<NodeId, i32>,
+    committed_epoch: i32,
+}
+
+impl OpenRequests {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &ControllerRequest> {
+        let undecided = self.undecided.iter().map(|(_, request)| request);
+        self.waiting.values().chain(undecided).map(|it| &**it)
+    }
+
+    pub(crate) fn on_election(&mut self, node: NodeId, epoch: i32) {
+        self.last_led.insert(node, epoch);
+    }
+
+    pub(crate) fn on_arrival(
+        &mut self,
+        node: NodeId,
+        key: RequestKey,
+        request: &Arc<ControllerRequest>,
+    ) {
+        self.waiting.insert((node, key), request.clone());
+    }
+
+    /// A controller sends a result only after the records of the request are committed.
+    pub(crate) fn on_response(
+        &mut self,
+        node: NodeId,
+        key: RequestKey,
+        outcome: &Result<ControllerResponse, RequestError>,
+    ) {
+        use RequestError::{NotController, TimedOut, Unknown};
+        let request = self.waiting.remove(&(node, key));
+        if matches!(outcome, Err(NotController { .. } | TimedOut | Unknown(_))) {
+            self.leave_undecided(node, request);
+        }
+    }
+
+    pub(crate) fn on_restart(&mut self, node: NodeId) {
+        let lost = self.waiting.extract_if(.., |(other, _), _| *other == node);
+        let lost: Vec<_> = lost.map(|(_, request)| request).collect();
+        self.leave_undecided(node, lost);
+    }
+
+    /// No record of an earlier epoch is committed after one of `epoch`.
+    pub(crate) fn on_commit(&mut self, epoch: i32) {
+        self.committed_epoch = epoch;
+        self.undecided.retain(|(last, _)| *last >= epoch);
+    }
+
+    fn leave_undecided(
+        &mut self,
+        node: NodeId,
+        requests: impl IntoIterator<Item = Arc<ControllerRequest>>,
+    ) {
+        if let Some(&epoch) = self.last_led.get(&node)
+            && epoch >= self.committed_epoch
+        {
+            self.undecided
+                .extend(requests.into_iter().map(|request| (epoch, request)));
+        }
+    }
+}

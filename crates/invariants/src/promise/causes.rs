@@ -1,0 +1,309 @@
+//! META-4: nothing changes unless somebody has asked for it.
+
+use image::parts::configs::{BROKER, TOPIC};
+use protocol::controller::{
+    AclBinding, ConfigChange, ConfigForm, ConfigOperation, ConfigResource, ControllerRequest,
+    Execution,
+};
+use records::Uuid;
+use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
+use records::metadata::{
+    AccessControlEntryRecord, BrokerRegistrationChangeRecord, ClientQuotaRecord, ConfigRecord,
+    MetadataRecord, PartitionRecord,
+};
+
+use super::{Fact, Promise, describe, judge_change};
+use crate::metadata_facts::{Change, MIN_ISR, NO_LEADER, first_missing};
+use crate::{Breach, Context, Skip};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ChangesHaveCauses;
+
+impl Promise for ChangesHaveCauses {
+    const ID: &str = "META-4";
+    const STATEMENT: &str = "Every committed record has a cause: a request that asks for it and has no final response yet, the bootstrap, \
+        or a duty of the controller, such as fencing a broker and moving its leaderships.";
+    const SOURCE: &str = "KIP-631; KIP-778; KIP-868; KIP-966";
+    const EXERCISED_BY: &str = "a committed metadata record";
+
+    fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        let Fact::Change(change) = *fact else {
+            return Ok(());
+        };
+        if cx.excuse_if(change.leader.is_none(), Skip::UnknownRequest) {
+            return Ok(());
+        }
+        cx.coverage.mark();
+        judge_change(cx.coverage, change, |_, change| {
+            let is_bootstrap = || {
+                change
+                    .bootstrap
+                    .iter()
+                    .any(|it| it.record == *change.record)
+            };
+            let is_asked_for = || change.requests.iter().any(|it| asks_for(it, change));
+            if is_duty(change) || is_bootstrap() || is_asked_for() {
+                return Ok(());
+            }
+            Err(Breach::Unrequested {
+                subject: describe(change.record),
+                offset: change.offset,
+            })
+        })
+    }
+}
+
+/// Whether a controller writes such a record by itself. Other promises judge its moment and its content.
+fn is_duty(change: &Change<'_>) -> bool {
+    use MetadataRecord as Record;
+    match change.record {
+        // An activation aborts an open transaction and advances a migration, and tokens and sessions expire.
+        Record::NoOp(_)
+        | Record::AbortTransaction(_)
+        | Record::ZkMigrationState(_)
+        | Record::RemoveDelegationToken(_)
+        | Record::FenceBroker(_) => true,
+        Record::BrokerRegistrationChange(record) => is_only_fencing(record),
+        Record::ClearElr(_) => {
+            change.may_come_with(|other| matches!(other, Record::Config(it) if it.name == MIN_ISR))
+        }
+        Record::PartitionChange(_) => change
+            .partition()
+            .is_none_or(|(old, new)| is_partition_duty(change, old, new)),
+        Record::RegisterBroker(_)
+        | Record::UnregisterBroker(_)
+        | Record::UnfenceBroker(_)
+        | Record::RegisterController(_)
+        | Record::UnregisterController(_)
+        | Record::Topic(_)
+        | Record::Partition(_)
+        | Record::RemoveTopic(_)
+        | Record::Config(_)
+        | Record::FeatureLevel(_)
+        | Record::UserScramCredential(_)
+        | Record::RemoveUserScramCredential(_)
+        | Record::DelegationToken(_)
+        | Record::AccessControlEntry(_)
+        | Record::RemoveAccessControlEntry(_)
+        | Record::ClientQuota(_)
+        | Record::ProducerIds(_)
+        | Record::BeginTransaction(_)
+        | Record::EndTransaction(_) => false,
+    }
+}
+
+fn is_only_fencing(record: &BrokerRegistrationChangeRecord) -> bool {
+    record.fenced > 0 && record.in_controlled_shutdown == 0 && record.log_dirs.is_empty()
+}
+
+/// Leaders and ISRs follow the state of the brokers, and periodic tasks elect the preferred replica, or any if there is no leader.
+fn is_partition_duty(change: &Change<'_>, old: &PartitionRecord, new: &PartitionRecord) -> bool {
+    use MetadataRecord as Record;
+    let is_periodic_election = new.leader != old.leader
+        && (old.leader == NO_LEADER || old.replicas.first() == Some(&new.leader));
+    !is_reassigned(old, new)
+        && (is_periodic_election
+            || change.may_come_with(|other| {
+                matches!(
+                    other,
+                    Record::RegisterBroker(_)
+                        | Record::UnregisterBroker(_)
+                        | Record::BrokerRegistrationChange(_)
+                        | Record::FenceBroker(_)
+                        | Record::UnfenceBroker(_)
+                )
+            }))
+}
+
+/// Whether the replicas change in another way than by the completion of a reassignment.
+fn is_reassigned(old: &PartitionRecord, new: &PartitionRecord) -> bool {
+    let is_dropped = |id: &i32| !new.replicas.contains(id) && !old.removing_replicas.contains(id);
+    first_missing(&new.replicas, &old.replicas).is_some()
+        || first_missing(&new.removing_replicas, &old.removing_replicas).is_some()
+        || old.replicas.iter().any(is_dropped)
+}
+
+fn asks_for(request: &ControllerRequest, change: &Change<'_>) -> bool {
+    use {ControllerRequest as Request, MetadataRecord as Record};
+    let topic_name = |id: Uuid| change.before.topic_name(id);
+    match (change.record, request) {
+        (
+            Record::RegisterBroker(record),
+            Request::RegisterBroker(it) | Request::RegisterForeignBroker(it, _),
+        ) => (it.broker_id.0, it.incarnation_id) == (record.broker_id, record.incarnation_id),
+        (Record::UnregisterBroker(record), Request::UnregisterBroker(id)) => {
+            id.0 == record.broker_id
+        }
+        (Record::UnfenceBroker(record), Request::BrokerHeartbeat(it)) => {
+            it.broker_id.0 == record.id
+        }
+        (Record::BrokerRegistrationChange(record), Request::BrokerHeartbeat(it)) => {
+            it.broker_id.0 == record.broker_id
+                && (record.in_controlled_shutdown == 0 || it.want_shut_down())
+                && (record.log_dirs.is_empty() || !it.offline_log_dirs.is_empty())
+        }
+        (Record::RegisterController(record), Request::RegisterController(it)) => {
+            (it.controller_id.0, it.incarnation_id) == (record.controller_id, record.incarnation_id)
+        }
+        (Record::UnregisterController(record), Request::UnregisterController(id)) => {
+            id.0 == record.controller_id
+        }
+        (Record::Topic(record), _) => creates_topic(request, &record.name),
+        (Record::Partition(record), Request::CreatePartitions(it)) => {
+            let topic = topic_name(record.topic_id);
+            let mut items = it.topics.iter();
+            it.execution == Execution::Apply
+                && items.any(|item| item.topic == topic && record.partition_id < item.count)
+        }
+        (Record::Partition(record), _) => creates_topic(request, topic_name(record.topic_id)),
+        (Record::RemoveTopic(record), Request::DeleteTopics(names)) => {
+            names.iter().any(|name| name == topic_name(record.topic_id))
+        }
+        (Record::RemoveTopic(record), Request::DeleteTopicsById(ids)) => {
+            ids.contains(&record.topic_id)
+        }
+        (Record::PartitionChange(_), _) => change.partition().is_some_and(|(old, new)| {
+            changes_partition(request, topic_name(old.topic_id), old, new)
+        }),
+        (Record::Config(record), _) => changes_config(request, record),
+        (Record::FeatureLevel(record), Request::UpdateFeatures(it)) => {
+            let mut updates = it.updates.iter();
+            it.execution == Execution::Apply
+                && updates.any(|it| it.feature == record.name && it.level == record.feature_level)
+        }
+        (Record::UserScramCredential(record), Request::AlterScramCredentials(it)) => {
+            it.upsertions.iter().any(|new| {
+                (&new.user, new.mechanism, &new.salt)
+                    == (&record.name, record.mechanism, &record.salt)
+            })
+        }
+        (Record::RemoveUserScramCredential(record), Request::AlterScramCredentials(it)) => {
+            let mut deletions = it.deletions.iter();
+            deletions.any(|(user, kind)| *user == record.name && *kind == record.mechanism)
+        }
+        (Record::AccessControlEntry(record), Request::CreateAcls(bindings)) => {
+            bindings.iter().any(|binding| is_same_acl(binding, record))
+        }
+        (Record::RemoveAccessControlEntry(record), Request::DeleteAcls(filters)) => {
+            let acl = change.before.image.acls().get(record.id);
+            let allows = |filter: &Option<String>, value| filter.iter().all(|it| it == value);
+            acl.is_none_or(|acl| {
+                let mut filters = filters.iter();
+                filters
+                    .any(|it| allows(&it.principal, &acl.principal) && allows(&it.host, &acl.host))
+            })
+        }
+        (Record::ClientQuota(record), _) => changes_quota(request, record),
+        (Record::ProducerIds(record), Request::AllocateProducerIds { broker, .. }) => {
+            broker.0 == record.broker_id
+        }
+        _ => false,
+    }
+}
+
+fn creates_topic(request: &ControllerRequest, name: &str) -> bool {
+    match request {
+        ControllerRequest::CreateTopics(topics) => topics.iter().any(|it| it.name == name),
+        ControllerRequest::CreateConfiguredTopics(it) => {
+            it.execution == Execution::Apply && it.topics.iter().any(|it| it.topic.name == name)
+        }
+        _ => false,
+    }
+}
+
+fn changes_partition(
+    request: &ControllerRequest,
+    topic: &str,
+    old: &PartitionRecord,
+    new: &PartitionRecord,
+) -> bool {
+    let index = old.partition_id;
+    match request {
+        ControllerRequest::Reassign(it) => it.topics.iter().any(|(name, targets)| {
+            name == topic && targets.iter().any(|(other, _)| *other == index)
+        }),
+        _ if is_reassigned(old, new) => false,
+        ControllerRequest::AlterPartition(it) => it.topics.iter().any(|item| {
+            (item.id == old.topic_id || item.name == topic)
+                && item.partitions.iter().any(|it| it.partition == index)
+        }),
+        ControllerRequest::ElectLeaders(it) => {
+            let mut topics = it.partitions.iter();
+            topics.any(|(name, indexes)| name == topic && indexes.contains(&index))
+        }
+        ControllerRequest::ElectAllLeaders(_) => true,
+        ControllerRequest::AssignReplicas(it) => old.replicas.contains(&it.broker),
+        // Only the first heartbeat of a controlled shutdown changes the broker's registration.
+        ControllerRequest::BrokerHeartbeat(it) => {
+            old.replicas.contains(&it.broker_id.0)
+                && (it.want_shut_down() || !it.offline_log_dirs.is_empty())
+        }
+        _ => false,
+    }
+}
+
+fn changes_config(request: &ControllerRequest, record: &ConfigRecord) -> bool {
+    let is_resource = |resource: &ConfigResource| {
+        resource.kind as i8 == record.resource_type && resource.name == record.resource_name
+    };
+    let is_change = |change: &ConfigChange| {
+        change.name == record.name
+            && match change.operation {
+                ConfigOperation::Set => change.value == record.value,
+                ConfigOperation::Delete => record.value.is_none(),
+                _ => true,
+            }
+    };
+    match request {
+        ControllerRequest::SetConfigs(it) => {
+            let is_set = |(key, value): &(String, String)| {
+                *key == record.name && record.value.as_ref() == Some(value)
+            };
+            is_resource(&it.resource) && it.values.iter().any(is_set)
+        }
+        ControllerRequest::AlterConfigs(it) if it.execution == Execution::Apply => {
+            let is_left_out = it.form == ConfigForm::Legacy && record.value.is_none();
+            it.resources.iter().any(|(resource, changes)| {
+                is_resource(resource) && (is_left_out || changes.iter().any(is_change))
+            })
+        }
+        ControllerRequest::CreateConfiguredTopics(it) if it.execution == Execution::Apply => {
+            let is_set = |(key, value): &(String, Option<String>)| {
+                *key == record.name && *value == record.value
+            };
+            let mut topics = it.topics.iter();
+            record.resource_type == TOPIC
+                && topics.any(|it| {
+                    it.topic.name == record.resource_name && it.configs.iter().any(is_set)
+                })
+        }
+        // Enabling ELR moves the minimum from the nodes to the cluster.
+        ControllerRequest::UpdateFeatures(it) if it.execution == Execution::Apply => {
+            let mut updates = it.updates.iter();
+            (record.resource_type, &*record.name) == (BROKER, MIN_ISR)
+                && updates.any(|it| it.feature == ELIGIBLE_LEADER_REPLICAS_VERSION && it.level > 0)
+        }
+        _ => false,
+    }
+}
+
+/// Leaves out the operation, because a release stores one that it does not know as `UNKNOWN`.
+fn is_same_acl(binding: &AclBinding, record: &AccessControlEntryRecord) -> bool {
+    (&binding.principal, &binding.host, &binding.resource_name)
+        == (&record.principal, &record.host, &record.resource_name)
+        && (binding.resource_type, binding.permission_type)
+            == (record.resource_type, record.permission_type)
+}
+
+fn changes_quota(request: &ControllerRequest, record: &ClientQuotaRecord) -> bool {
+    let ControllerRequest::AlterClientQuotas(request) = request else {
+        return false;
+    };
+    let value = (!record.remove).then_some(record.value);
+    request.execution == Execution::Apply
+        && request.entries.iter().any(|(entity, changes)| {
+            let mut parts = record.entity.iter();
+            parts.all(|part| entity.get(&part.entity_type) == Some(&part.entity_name))
+                && changes.iter().any(|it| it.0 == record.key && it.1 == value)
+        })
+}
