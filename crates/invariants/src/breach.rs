@@ -287,6 +287,10 @@ breaches! {
     AddressNotReported "address-not-reported" { seconds: u64 } => (
         "the voter set has another address for it, and it has sent no UPDATE_RAFT_VOTER for {seconds} s");
     SlowRetry "slow-retry" { millis: u64 } => ("it sent no request for {millis} ms after the connection of its FETCH_SNAPSHOT had failed");
+    FormatChangedFile "format-changed-file" { file: String } => ("the storage tool has changed {file}, in a directory that it must leave as it is");
+    FormatWroteFile "format-wrote-file" { file: String } => ("the storage tool has changed {file}, which the node's roles do not call for");
+    FormatOmittedFile "format-omitted-file" { directory: String, missing: &'static str } => (
+        "the storage tool reports success, and has written no {missing} into {directory}");
 
     // The promises about metadata name what is wrong, such as a broker or a replica, and the offset of the record that shows it.
     @metadata

@@ -11,9 +11,9 @@ use super::inspection::Inspection;
 use super::logs::Logs;
 use super::promise::{
     acknowledged_is_durable, callback_contract, check_quorum, checkpoint_voters, checkpoints,
-    committed_is_kept, exits, log_matching, log_start, majority_holds, memory_is_stored,
-    metadata_version_first, monotonic_epoch, one_voter_change, process, raft_requests,
-    reported_features, responses_match_log, single_leader, snapshots,
+    committed_is_kept, exits, formatted_files, log_matching, log_start, majority_holds,
+    memory_is_stored, metadata_version_first, monotonic_epoch, one_voter_change, process,
+    raft_requests, reported_features, responses_match_log, single_leader, snapshots,
 };
 use super::promise::{
     bootstrap_records, causes, directories, elections, eligible_leaders, feature_levels,
@@ -132,6 +132,7 @@ checkers! {
     snapshots_continue: snapshots::SnapshotsContinue,
     no_busy_loop: process::NoBusyLoop,
     format_matches: format_matches::FormatMatches,
+    format_changes_no_more: formatted_files::FormatChangesNoMore,
     requests_are_validated: raft_requests::RequestsAreValidated,
 }
 

@@ -14,7 +14,7 @@ use records::control::VotersRecord;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 
 use crate::content::CommittedBatch;
-use crate::inspection::{Bootstrap, EventRate, Inspection, LogFiles};
+use crate::inspection::{Bootstrap, EventRate, FormattedFiles, Inspection, LogFiles};
 use crate::metadata_facts::{Change, Exchange, Operations};
 use crate::observation::{
     AdminChange, AdminOutcome, ElectionState, Leadership, LogStartState, Observed, SnapshotContent,
@@ -108,6 +108,7 @@ pub enum Fact<'a> {
         longest_snapshot_retry: Time,
     },
     EventRate(EventRate),
+    FormattedFiles(&'a FormattedFiles),
     /// A controller has written the bootstrap records. The committed log ends at `offset`.
     Bootstrap {
         offset: i64,
@@ -225,6 +226,7 @@ impl<'a> Fact<'a> {
                 longest_snapshot_retry,
             },
             Inspection::EventRate(rate) => Fact::EventRate(rate),
+            Inspection::FormattedFiles(files) => Fact::FormattedFiles(files),
             _ => return None,
         })
     }

@@ -66,6 +66,8 @@ pub enum Inspection<'a> {
         /// The bootstrap records, or the refusal.
         outcome: Result<&'a [VersionedRecord], &'a str>,
     },
+    /// The storage tool has run on any disk.
+    FormattedFiles(&'a FormattedFiles),
     /// A sample of recent events, most of which belonged to this node.
     EventRate(EventRate),
     /// An administrator has sent a request.
@@ -172,6 +174,30 @@ pub struct Bootstrap<'a> {
     pub written: &'a [VersionedRecord],
     /// The metadata records of the zero checkpoint and of `bootstrap.checkpoint`, even if the server has deleted a file since.
     pub files: [&'a [VersionedRecord]; 2],
+}
+
+/// What one run of the storage tool has done to a disk.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct FormattedFiles {
+    /// The configured log directories.
+    pub directories: Vec<FormattedDirectory>,
+    /// The path of each file that was written, changed or removed, and whether it exists now.
+    pub changed: Vec<(String, bool)>,
+    pub has_succeeded: bool,
+}
+
+/// A log directory of [`FormattedFiles`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct FormattedDirectory {
+    pub path: String,
+    /// Whether it had a `meta.properties` before.
+    pub was_formatted: bool,
+    /// Whether it is the metadata log directory of a controller.
+    pub is_of_controller_log: bool,
+    /// Whether it has a zero checkpoint or a `bootstrap.checkpoint` now.
+    pub has_bootstrap_file: bool,
 }
 
 /// An unrequested process exit or a failed start, with the facts that decide whether it is expected.

@@ -22,6 +22,7 @@ pub enum StrictProperty {
     EffectsMatch,
     NoBusyLoop,
     RequestsAreValidated,
+    FormatChangesNoMore,
 }
 
 impl StrictProperty {
@@ -40,7 +41,9 @@ impl StrictProperty {
 
     /// Every strict property, including those that [`Self::ALL`] lacks.
     pub fn all() -> impl Iterator<Item = Self> {
-        Self::ALL.into_iter().chain([Self::RequestsAreValidated])
+        Self::ALL
+            .into_iter()
+            .chain([Self::RequestsAreValidated, Self::FormatChangesNoMore])
     }
 
     /// Describes what a run must contain for this property to be exercised.
@@ -58,6 +61,7 @@ impl StrictProperty {
             Self::EffectsMatch => "a modelled request to an idle controller",
             Self::NoBusyLoop => "a running process",
             Self::RequestsAreValidated => "a raft request",
+            Self::FormatChangesNoMore => "a run of the storage tool",
         }
     }
 
@@ -113,6 +117,12 @@ impl StrictProperty {
                 "LIVE-5",
                 "No thread runs in a busy loop, and a raft thread does not poll without waiting.",
                 "4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClientDriver.java",
+            ),
+            Self::FormatChangesNoMore => (
+                "TOOL-3",
+                "The storage tool changes only the log directories without a meta.properties. Each gets that file, a controller's \
+                 metadata log directory gets bootstrap records, and no other directory gets a zero checkpoint.",
+                "KIP-631; KIP-785; KIP-858; KIP-1170",
             ),
             Self::FormatMatches => (
                 "TOOL-2",

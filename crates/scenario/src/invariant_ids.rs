@@ -9,7 +9,7 @@ pub(crate) const INVARIANTS: &[&str] = &[
     "LIN-1", "LIN-2", "LIN-3", "LIN-4", "LIN-5", "LIVE-1", "LIVE-2", "LIVE-3", "LIVE-4", "LIVE-5",
     "LOG-1", "LOG-2", "LOG-3", "META-1", "META-2", "META-3", "META-4", "PART-1", "PART-2",
     "PART-3", "PART-4", "Q-1", "RPC-1", "SNAP-1", "SNAP-2", "SNAP-3", "SNAP-4", "SNAP-5", "SNAP-6",
-    "TOOL-1", "TOOL-2", "TXN-1",
+    "TOOL-1", "TOOL-2", "TOOL-3", "TXN-1",
 ];
 
 /// The liveness properties, which the `else ID` clause of an assertion accepts.

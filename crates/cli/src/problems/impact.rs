@@ -24,6 +24,7 @@ const IMPACTS: &[(&[&str], Severity, &str)] = &[
     (&["BOOT-3"], High, "the wrong bootstrap records are committed"),
     (&["BOOT-4"], High, "bootstrap records are lost"),
     (&["TOOL-1", "TOOL-2"], Medium, "the storage tool does not format as requested"),
+    (&["TOOL-3"], High, "the storage tool writes the wrong files"),
     (&["LIN-1", "LIN-4"], High, "a request's effect contradicts its response"),
     (&["LIN-2", "LIN-3", "LIN-5"], Medium, "a request has a wrong response or effect"),
     (&["META-1", "META-2"], Medium, "an invalid record is committed"),

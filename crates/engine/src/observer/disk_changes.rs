@@ -70,7 +70,11 @@ fn is_log_file(file: &str, machine: &world::Machine) -> bool {
     name.is_some_and(|name| name.starts_with(|first: char| first.is_ascii_digit()))
 }
 
-fn changed_files<'a>(old: &'a SimDisk, new: &'a SimDisk) -> impl Iterator<Item = &'a str> {
+/// The paths of the files that differ between two disks.
+pub(crate) fn changed_files<'a>(
+    old: &'a SimDisk,
+    new: &'a SimDisk,
+) -> impl Iterator<Item = &'a str> {
     let names: BTreeSet<&str> = old
         .files_in("")
         .chain(new.files_in(""))

@@ -44,7 +44,7 @@ pub(crate) use activation::data_records;
 pub use activation::{ActivationRow, checkpoint_content, legacy_records, source};
 pub use bootstraps::{BootstrapItem, BootstrapOutcome, Difference};
 pub use detail::EventDetail;
-pub(crate) use disk_changes::DiskChange;
+pub(crate) use disk_changes::{DiskChange, changed_files};
 pub use event_data::{ActivationDecision, CommandKind, EventData, ResponseCode};
 pub use journal::{Importance, JournalEntry, JournalEvent};
 pub use log_batches::LogBatches;

@@ -81,6 +81,7 @@ impl Run {
                 Some(Err(_)) => DiskChange::LeftUnformatted,
                 None => DiskChange::Edited,
             };
+            self.check_files(id, config.server(), &before, formatted_version.is_some());
             self.report_disk_change(id, before, change);
             if let Some(version) = formatted_version.filter(|_| is_controller) {
                 self.report_formatted_disk(id, format, version, &rules);

@@ -1,19 +1,63 @@
 //! Reports the content of formatted disks to the invariants.
 
+use config::{ProcessRole, ServerConfig, meta_properties};
+use disk::path;
 use invariants::Observed;
 use invariants::format_model::{DirectoryState, FormatOptions, QuorumOption};
-use invariants::inspection::Inspection;
+use invariants::inspection::{FormattedDirectory, FormattedFiles, Inspection};
 use invariants::observation::FormattedDisk;
-use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
+use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, snapshot_file_name};
+use raft_log::legacy;
+use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions};
 use releases::Rules;
 use scenario::action::{Format, FormatVoters, ReformatPolicy};
+use world::{Machine, SimDisk};
 
-use crate::observer::{checkpoint_content, legacy_records};
+use crate::observer::{changed_files, checkpoint_content, legacy_records};
 use crate::run::Run;
 
 impl Run {
+    /// In strict mode, reports which files the tool has changed since `before`.
+    pub(super) fn check_files(
+        &mut self,
+        id: NodeId,
+        config: &ServerConfig,
+        before: &SimDisk,
+        has_succeeded: bool,
+    ) {
+        let Some(disk) = self
+            .machine(id)
+            .map(Machine::disk)
+            .filter(|_| self.spec.is_strict)
+        else {
+            return;
+        };
+        let zero_checkpoint = snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID);
+        let zero_checkpoint = path::join(METADATA_LOG_DIR_NAME, &zero_checkpoint);
+        let mut files = FormattedFiles::default();
+        for path in config.all_directories() {
+            let has = |disk: &SimDisk, name| disk.has_entry(&path::join(&path, name));
+            let mut directory = FormattedDirectory::default();
+            directory.path = path::normalize(&path);
+            directory.was_formatted = has(before, meta_properties::FILE_NAME);
+            directory.is_of_controller_log = config.has_role(ProcessRole::Controller)
+                && directory.path == path::normalize(&config.metadata_log_dir);
+            directory.has_bootstrap_file =
+                has(disk, &zero_checkpoint) || has(disk, legacy::FILE_NAME);
+            files.directories.push(directory);
+        }
+        let changed = changed_files(before, disk);
+        files.changed = changed
+            .map(|file| (path::normalize(file), disk.has_entry(file)))
+            .collect();
+        files.has_succeeded = has_succeeded;
+        let now = self.now();
+        self.observer
+            .inspect(now, id, &Inspection::FormattedFiles(&files));
+    }
+
     /// In strict mode, compares the tool's `result` with the reference model of `kafka-storage format`. `None` skips the comparison.
     pub(super) fn check_format(
         &mut self,
