@@ -155,6 +155,7 @@ impl FindingMechanisms {
             (Symptom::StaleElrWhileDisabled | Symptom::CandidatesLostWhileDisabled, _) => {
                 (Precondition::StaleElr, true)
             }
+            (Symptom::OfflineBeforeElr, _) => (Precondition::OfflineWithoutElr, true),
             (_, Breach::IneligibleReplicaInElr { offset, .. }) => {
                 (Precondition::StaleElr, has_stale_elr(logs, *offset)?)
             }

@@ -285,6 +285,8 @@ skips! {
         "A partition's old leader seems able to lead, but the metadata cannot say that its last directory has failed.";
     ReplicaCameOnline, "PART-2/came-online", ["PART-2"],
         "The assignment of an offline replica to a working directory starts no election.";
+    ForgottenLeader, "PART-2/forgotten-leader", ["PART-2"],
+        "A record has erased the last leader of an offline partition, or has disabled ELR. ELR-1, ELR-2 and LIVE-2 judge that.";
     EligibleAfterCancellation, "PART-3/eligible-replica", ["PART-3"],
         "A cancellation leaves only a member of the ELR, which has all committed records.";
     OverwrittenIsr, "PART-3/unclean-election", ["PART-3"],

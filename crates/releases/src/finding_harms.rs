@@ -34,6 +34,7 @@ const FINDING_HARMS: &[(&str, Harm)] = &[
     ("stuck-snapshot-download", Harm::new(Low, "One broker receives no metadata until it is restarted.")),
     ("unclean-election-ends-recovery",
         Harm::new(Low, "Where unclean elections are enabled, one can lose messages without being marked as unclean.")),
+    ("elr-enabled-while-offline", Harm::new(Medium, "A partition stays offline until an operator forces an unclean election.")),
     ("formatted-during-an-outage",
         Harm::new(High, "Committed metadata can be lost with a disk that is erased while other voters are down.")),
     ("forgotten-old-epochs", Harm::new(Low, "A node forgets the leader epochs of old records, which does no harm after a clean stop.")),

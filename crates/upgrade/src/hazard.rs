@@ -30,7 +30,8 @@ const BUGS_OF_UPGRADES: [&KnownBug; 8] = [
 ];
 
 /// The preconditions that only such a change can make true.
-const PRECONDITIONS_OF_UPGRADES: [Precondition; 9] = [
+const PRECONDITIONS_OF_UPGRADES: [Precondition; 10] = [
+    Precondition::OfflineWithoutElr,
     Precondition::DisabledElr,
     Precondition::OldFirstLevel,
     Precondition::Downgrade,
@@ -61,7 +62,10 @@ impl Hazard {
         let has_elr =
             |to: Release| to.rules().replication.eligible_leaders == EligibleLeaders::ByFeature;
         let can_enable_elr = pairs.iter().any(|(_, to)| has_elr(*to));
-        Vec::from_iter(can_enable_elr.then_some(Self::MIN_ISR_OVERRIDDEN))
+        let hazards = [Self::MIN_ISR_OVERRIDDEN]
+            .into_iter()
+            .chain(Self::named("elr-enabled-while-offline"));
+        hazards.filter(|_| can_enable_elr).collect()
     }
 
     /// Whether an upgrade between one of these pairs of releases causes the hazard: it needs another release or level, or the upgrade brings the bug.

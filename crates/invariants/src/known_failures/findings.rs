@@ -120,6 +120,13 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    election replaces it, the new leader counts as recovered.")
         .symptoms(&[&[PartitionState]]).needs(&[ElectionEndsRecovery, ElectedAsRecovered])
         .workaround("Keep unclean.leader.election.enable=false."),
+    finding("elr-enabled-while-offline", "If ELR is enabled while a partition is offline, and its last leader then returns from an unclean \
+                   shutdown, the partition stays without a leader.")
+        .symptoms(&[&[OfflineBeforeElr]]).needs(&[OfflineWithoutElr]).with_page()
+        .in_upgrades("`upgrade --release-version` enables ELR from 4.1 on. A partition that is offline at that moment stays without a \
+            leader if its last leader returns from an unclean shutdown.")
+        .workaround("Run `kafka-features.sh upgrade` only while `kafka-topics.sh --describe --unavailable-partitions` prints nothing. To \
+            repair a partition, start only its last leader, and run `kafka-leader-election.sh --election-type unclean`."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")

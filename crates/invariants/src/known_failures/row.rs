@@ -95,6 +95,8 @@ pub enum Precondition {
     ElectedAsRecovered,
     /// A wait has ended under an active controller, or while the voters that run with their listed directories were no majority.
     LostVoterBlocks,
+    /// The partition has lost its leader while ELR was disabled.
+    OfflineWithoutElr,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. It says what a failure on real nodes resembles,

@@ -1,12 +1,15 @@
 //! PART-1 and PART-2: which replica becomes the leader of a partition.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::controller::{ControllerRequest, ElectionKind};
+use records::Uuid;
 use records::metadata::PartitionRecord;
 
 use super::{Fact, Promise, judge_change};
-use crate::metadata_facts::{Change, Metadata, NO_LEADER, elr, has_unclean_election, is_handover};
+use crate::metadata_facts::{
+    Change, Metadata, NO_LEADER, Operations, elr, has_unclean_election, is_handover,
+};
 use crate::{Breach, Context, Coverage, Skip};
 
 const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
@@ -151,18 +154,34 @@ fn can_lead(change: &Change<'_>, old: &PartitionRecord, new: &PartitionRecord, i
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct PartitionsHaveLeaders;
+pub(crate) struct PartitionsHaveLeaders {
+    /// By topic and index, for the partitions without a leader.
+    last_leaders: BTreeMap<(Uuid, i32), LastLeader>,
+}
+
+/// The last leader of a partition, and the state in which it lost the leadership.
+#[derive(Clone, Copy, Debug)]
+struct LastLeader {
+    id: i32,
+    had_elr: bool,
+    was_stored: bool,
+}
 
 impl Promise for PartitionsHaveLeaders {
     const ID: &str = "PART-2";
     const STATEMENT: &str = "When a partition loses its leader, or a broker is unfenced, a member of the ISR that can lead is elected at \
-        once. With an empty ISR, the same holds for the ELR.";
+        once. With an empty ISR, the same holds for the ELR. If both are empty, the last leader is elected when it is unfenced.";
     const SOURCE: &str = "KIP-631; KIP-966";
     const EXERCISED_BY: &str = "a partition whose leader is fenced, or that has none";
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        let Fact::Operations(operations) = *fact else {
-            return Ok(());
+        let operations = match *fact {
+            Fact::Change(change) => {
+                self.track_last_leader(change);
+                return Ok(());
+            }
+            Fact::Operations(operations) => operations,
+            _ => return Ok(()),
         };
         let after = operations.after;
         for (_, old, new) in operations.partitions() {
@@ -170,6 +189,7 @@ impl Promise for PartitionsHaveLeaders {
             if new.leader != NO_LEADER {
                 continue;
             }
+            self.check_last_leader(cx, operations, new)?;
             for id in candidates(after, new) {
                 let has_unfenced = operations.has_unfenced(new, id);
                 if old.leader == NO_LEADER && !has_unfenced {
@@ -189,6 +209,71 @@ impl Promise for PartitionsHaveLeaders {
         }
         Ok(())
     }
+}
+
+impl PartitionsHaveLeaders {
+    fn track_last_leader(&mut self, change: &Change<'_>) {
+        let Some((old, new)) = change
+            .partition()
+            .filter(|(old, new)| old.leader != new.leader)
+        else {
+            return;
+        };
+        let key = (new.topic_id, new.partition_id);
+        if new.leader == NO_LEADER {
+            let last = LastLeader {
+                id: old.leader,
+                had_elr: change.before.is_elr_enabled(),
+                was_stored: is_last_known(new, old.leader),
+            };
+            self.last_leaders.insert(key, last);
+        } else {
+            self.last_leaders.remove(&key);
+        }
+    }
+
+    fn check_last_leader(
+        &self,
+        cx: &mut Context<'_>,
+        operations: &Operations<'_>,
+        partition: &PartitionRecord,
+    ) -> Result<(), Breach> {
+        let after = operations.after;
+        let last = self
+            .last_leaders
+            .get(&(partition.topic_id, partition.partition_id));
+        let Some(last) = last.filter(|last| {
+            partition.isr.is_empty()
+                && elr(partition).is_empty()
+                && operations.has_unfenced(partition, last.id)
+                && after.can_lead(partition, last.id)
+        }) else {
+            return Ok(());
+        };
+        let is_forgotten =
+            last.was_stored && !is_last_known(partition, last.id) || !after.is_elr_enabled();
+        if cx.excuse_if(is_forgotten, Skip::ForgottenLeader)
+            || cx.excuse_if(
+                operations.has_moved_while_offline(partition, last.id),
+                Skip::ReplicaCameOnline,
+            )
+        {
+            return Ok(());
+        }
+        let (subject, offset) = (
+            after.describe_replica(partition, last.id),
+            operations.offset,
+        );
+        Err(if last.had_elr {
+            Breach::CandidateNotElected { subject, offset }
+        } else {
+            Breach::OfflineBeforeElr { subject, offset }
+        })
+    }
+}
+
+fn is_last_known(partition: &PartitionRecord, id: i32) -> bool {
+    partition.last_known_elr.as_deref() == Some(&[id])
 }
 
 fn candidates<'a>(

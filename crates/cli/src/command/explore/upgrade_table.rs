@@ -127,9 +127,10 @@ impl RollbackRow {
 impl UpgradeTable {
     pub(super) fn new(args: &ExploreArgs, summary: &Summary) -> Self {
         let pairs = args.upgrade.pairs(args.quorum);
+        let is_unseen = |hazard: &Hazard| hazards(summary).all(|(seen, _)| seen != *hazard);
+        let side_effects = Hazard::side_effects(&pairs).into_iter().filter(is_unseen);
         let hazards =
             hazards(summary).map(|(hazard, count)| (hazard, count.times, count.first_seed));
-        let side_effects = Hazard::side_effects(&pairs).into_iter();
         let hazards = hazards.chain(side_effects.map(|hazard| (hazard, 0, args.seeds.from)));
         let hazards = hazards.map(|(hazard, paths, first_seed)| HazardRow {
             name: hazard.name,

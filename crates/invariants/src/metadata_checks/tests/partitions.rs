@@ -1,10 +1,12 @@
 use image::parts::configs::{BROKER, TOPIC};
-use protocol::controller::{AssignReplicas, ControllerRequest, ElectLeaders, ElectionKind};
+use protocol::controller::{
+    AssignReplicas, ControllerRequest, ElectLeaders, ElectionKind, RequestedBrokerState,
+};
 use records::metadata::{ClearElrRecord, VersionedRecord};
 
 use super::cluster::{
     Cluster, MIN_ISR, assert_only_if_wrong, assignment, broker, change, change_broker, config,
-    fence, id, partition, register, registration, state,
+    fence, heartbeat, id, partition, register, registration, state,
 };
 use crate::Symptom;
 
@@ -244,5 +246,29 @@ fn a_replica_that_is_added_again_is_not_eligible() {
                 record.eligible_leader_replicas = Some(vec![3]);
             })])
             .commit(&[assignment(&[1, 2, added], &[1, 2], &[added], &[])])
+    });
+}
+
+#[test]
+fn the_last_leader_is_elected_if_no_candidate_is_left() {
+    assert_only_if_wrong(Symptom::CandidateNotElected, |cluster, wrong| {
+        let offline = change(|record| {
+            (record.leader, record.isr) = (-1, Some(Vec::new()));
+            record.eligible_leader_replicas = Some(vec![1]);
+            record.last_known_elr = Some(vec![1]);
+        });
+        let is_alone = assignment(&[1], &[1], &[], &[]);
+        let unfence = change_broker(1, |record| (record.broker_epoch, record.fenced) = (9, -1));
+        let elected = change(|record| {
+            (record.leader, record.isr) = (1, Some(vec![1]));
+            record.leader_recovery_state = 1;
+        });
+        cluster
+            .commit(&[is_alone])
+            .commit(&[offline, fence(1)])
+            .receive(registration(1, 10, None))
+            .commit(&[state(-2, &[], &[]), register(broker(1, 10, 9))])
+            .receive(heartbeat(1, 9, RequestedBrokerState::Serve))
+            .commit(&[elected, unfence][usize::from(wrong)..])
     });
 }
