@@ -353,6 +353,7 @@ breaches! {
     PartitionLimitBypassed "partition-limit-bypassed" "they have more than 10,000 partitions in total, and the request is not refused as a whole";
     Unrequested "unrequested" "it is committed, although no request has asked for it, and it is neither a bootstrap record nor a duty of the controller";
     OfflineBeforeElr "offline-before-elr" "it was the last leader and is back, but the partition went offline before ELR was enabled, and stays without a leader";
+    LevelNotOfVoter "level-not-of-voter" "the level is finalized, although this voter runs without supporting it, and has not registered";
 }
 
 impl Breach {

@@ -132,7 +132,11 @@ impl Invariants {
     /// Records a process exit, and checks it in a strict run. Returns the violation, if one belongs in the run's event journal.
     #[doc(hidden)]
     pub fn on_exit(&mut self, now: Time, node: NodeId, exit: &Exit) -> Option<Violation> {
-        self.reports.record_exit(now, node, exit);
+        let is_left_behind = self
+            .metadata
+            .as_ref()
+            .is_some_and(|it| it.is_left_behind(node));
+        self.reports.record_exit(now, node, exit, is_left_behind);
         self.strict.as_ref()?;
         self.reports.report_exit(node, exit)
     }

@@ -14,6 +14,8 @@ pub enum ExitJustification {
     Outage,
     /// The log has a feature level that is too new for the release.
     UnsupportedLevel,
+    /// Such a level was finalized while the controller was running, so nobody has rolled it back.
+    FinalizedWhileRunning,
 }
 
 impl ExitJustification {
@@ -29,6 +31,9 @@ impl ExitJustification {
             }
             Self::UnsupportedLevel => {
                 "the node's release does not support a finalized feature level, and Kafka does not support a rollback to such a release"
+            }
+            Self::FinalizedWhileRunning => {
+                "a feature level that the node's release lacks was finalized while it ran, because Kafka checks only the registered nodes"
             }
         }
     }

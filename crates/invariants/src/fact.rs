@@ -11,6 +11,7 @@ use protocol::controller::ControllerRequest;
 use raft::{Role, VoterSet};
 use raft_log::batch::Batch;
 use records::control::VotersRecord;
+use records::feature::VersionRange;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 
 use crate::content::CommittedBatch;
@@ -116,6 +117,7 @@ pub enum Fact<'a> {
     },
     /// A broker process has started with this incarnation id. Other registrations come from a scenario's own requests.
     BrokerStarted(Uuid),
+    ControllerProcess(Option<&'a [(&'static str, VersionRange)]>),
     Change(&'a Change<'a>),
     Operations(&'a Operations<'a>),
     RequestArrived {

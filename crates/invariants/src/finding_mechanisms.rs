@@ -156,6 +156,7 @@ impl FindingMechanisms {
                 (Precondition::StaleElr, true)
             }
             (Symptom::OfflineBeforeElr, _) => (Precondition::OfflineWithoutElr, true),
+            (Symptom::LevelNotOfVoter, _) => (Precondition::UnregisteredVoter, true),
             (_, Breach::IneligibleReplicaInElr { offset, .. }) => {
                 (Precondition::StaleElr, has_stale_elr(logs, *offset)?)
             }

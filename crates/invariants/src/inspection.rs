@@ -9,7 +9,7 @@ use determinism::Time;
 use node::{ExitReason, NodeView, ProcessedRequest};
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::OffsetAndEpoch;
-use records::feature::FeatureTable;
+use records::feature::{FeatureTable, VersionRange};
 use records::metadata::VersionedRecord;
 use releases::Rules;
 
@@ -107,6 +107,8 @@ pub enum Inspection<'a> {
         /// The highest raft epoch among the nodes.
         highest_epoch: i32,
     },
+    /// A process with the controller role has started, and supports these feature levels; `None` if it has ended.
+    ControllerProcess(Option<&'a [(&'static str, VersionRange)]>),
     /// A controller has completed its activation.
     Activated {
         epoch: i32,

@@ -41,6 +41,12 @@ impl MetadataChecks {
         self.promises.all().into_iter().chain(pedantic).collect()
     }
 
+    /// Whether a level that the controller's process lacks was finalized while it ran.
+    pub(crate) fn is_left_behind(&self, node: NodeId) -> bool {
+        let promise = &self.promises.levels_are_supported.checker;
+        promise.left_behind.contains(&node)
+    }
+
     #[inline]
     pub(crate) fn observe(
         &mut self,

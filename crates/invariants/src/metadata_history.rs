@@ -126,6 +126,7 @@ impl MetadataHistory {
                     });
                 }
             }
+            Inspection::ControllerProcess(levels) => emit(&Fact::ControllerProcess(levels)),
             Inspection::RequestArrived { key, request } => {
                 self.on_request(now, node, key, request);
                 self.open_requests.on_arrival(node, key, request);

@@ -114,8 +114,21 @@ impl Reports {
         is_journaled
     }
 
-    /// Adds an exit to `summary.process_exits`. Only [`Self::report_exit`] turns it into a reported violation.
-    pub(crate) fn record_exit(&mut self, at: Time, node: NodeId, exit: &Exit) {
+    /// Adds an exit to `summary.process_exits`. Only [`Self::report_exit`] turns it into a reported violation. A node
+    /// `is_left_behind` if a level that it lacks was finalized while it ran.
+    pub(crate) fn record_exit(
+        &mut self,
+        at: Time,
+        node: NodeId,
+        exit: &Exit,
+        is_left_behind: bool,
+    ) {
+        let justification = match justification(exit) {
+            Some(ExitJustification::UnsupportedLevel) if is_left_behind => {
+                Some(ExitJustification::FinalizedWhileRunning)
+            }
+            other => other,
+        };
         let breach = Breach::ProcessExits {
             reason: exit.reason,
             unmet: format!("it exits without an injected cause: {}", exit.description),
@@ -124,7 +137,7 @@ impl Reports {
         self.summary.process_exits.push(ProcessExit {
             violation: Violation::new(at, Some(node), StrictProperty::NoExit.definition(), breach),
             is_refused_start: exit.is_refused_start,
-            justification: justification(exit),
+            justification,
             preconditions: exit.preconditions.clone(),
             description: exit.description.clone(),
         });
@@ -140,7 +153,9 @@ impl Reports {
                 ExitJustification::DiskFault => Skip::DiskFault,
                 ExitJustification::OtherCluster => Skip::OtherCluster,
                 ExitJustification::Outage => Skip::Outage,
-                ExitJustification::UnsupportedLevel => return None,
+                ExitJustification::UnsupportedLevel | ExitJustification::FinalizedWhileRunning => {
+                    return None;
+                }
             };
             summary.skip_once(violation.at, skip, Subject::Node(node));
             return None;

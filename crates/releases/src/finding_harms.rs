@@ -35,6 +35,8 @@ const FINDING_HARMS: &[(&str, Harm)] = &[
     ("unclean-election-ends-recovery",
         Harm::new(Low, "Where unclean elections are enabled, one can lose messages without being marked as unclean.")),
     ("elr-enabled-while-offline", Harm::new(Medium, "A partition stays offline until an operator forces an unclean election.")),
+    ("unregistered-voter-of-a-dynamic-quorum",
+        Harm::new(Medium, "Voters on the old release exit when the upgrade is finalized, which can end the quorum.")),
     ("formatted-during-an-outage",
         Harm::new(High, "Committed metadata can be lost with a disk that is erased while other voters are down.")),
     ("forgotten-old-epochs", Harm::new(Low, "A node forgets the leader epochs of old records, which does no harm after a clean stop.")),

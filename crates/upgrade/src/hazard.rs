@@ -30,7 +30,8 @@ const BUGS_OF_UPGRADES: [&KnownBug; 8] = [
 ];
 
 /// The preconditions that only such a change can make true.
-const PRECONDITIONS_OF_UPGRADES: [Precondition; 10] = [
+const PRECONDITIONS_OF_UPGRADES: [Precondition; 11] = [
+    Precondition::UnregisteredVoter,
     Precondition::OfflineWithoutElr,
     Precondition::DisabledElr,
     Precondition::OldFirstLevel,

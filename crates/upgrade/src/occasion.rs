@@ -28,6 +28,7 @@ const OCCASIONS: [(Occasion, &[&str]); 4] = [
     (Occasion::BeforeFinalizing, &[
         Bug::KAFKA_17305.id, Bug::KAFKA_18979.id, Bug::KAFKA_19522.id, Bug::REFUSED_UPGRADE.id, Hazard::MIN_ISR_OVERRIDDEN.name,
         "elr-enabled-while-offline", "kraft-version-only-pretends", "retired-controller-blocks-upgrade", "voter-of-a-lost-directory",
+        "unregistered-voter-of-a-dynamic-quorum",
     ]),
     (Occasion::BeforeDowngrade, &[Bug::ELR_NOT_IN_SNAPSHOT.id, "elr-disabled-while-in-use", "lowered-level-in-the-log"]),
     (Occasion::UnusualRequest, &[

@@ -59,11 +59,14 @@ pub(crate) fn impact(id: &str) -> (Severity, &'static str) {
 
 /// What an operator does about an exit that Kafka intends.
 pub(super) fn exit_remedy(breach: &Breach) -> Option<&'static str> {
-    use ExitJustification::{DiskFault, OtherCluster, Outage, UnsupportedLevel};
+    use ExitJustification::{
+        DiskFault, FinalizedWhileRunning, OtherCluster, Outage, UnsupportedLevel,
+    };
     Some(match (breach.exit_justification(), breach.exit_reason()?) {
         (Some(UnsupportedLevel), _) | (None, ExitReason::LevelTooNew) => {
             "Start the node on a newer release. A rollback works only before finalizing."
         }
+        (Some(FinalizedWhileRunning), _) => "Start the node on a release that supports the level.",
         (Some(DiskFault), _) => "Repair or replace the disk, and start the node again.",
         (Some(Outage), _) => "Start the broker again once the quorum has a leader.",
         (Some(OtherCluster), _) | (None, ExitReason::Directories) => {

@@ -111,6 +111,7 @@ impl MachineObserver<'_> {
             }
             if self.machine.process().is_some() {
                 self.results.disks.on_start(self.id);
+                self.report_controller_process();
                 let release = self.machine.rules().release;
                 self.record_with_data(
                     JournalEvent::Started(release.to_string()),
@@ -140,6 +141,7 @@ impl MachineObserver<'_> {
             self.record_exit(JournalEvent::Ended(down.to_string()));
             state.claim_epoch = None;
             self.observe_unsynced_drop_of_vote(state);
+            self.report_controller_process();
             self.on_exit(state);
         }
         if !up && std::mem::take(&mut state.is_real) {

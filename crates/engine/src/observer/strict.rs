@@ -57,6 +57,19 @@ impl MachineObserver<'_> {
         }
     }
 
+    /// Reports that a process has started or ended, if it is a controller.
+    pub(super) fn report_controller_process(&mut self) {
+        let server = self.machine.started_config().server();
+        if self.results.is_strict && server.has_role(config::ProcessRole::Controller) {
+            let table = self.machine.started_rules().features;
+            let levels = self
+                .machine
+                .process()
+                .map(|_| table.supported_features(server.unstable_feature_versions));
+            self.inspect(&Inspection::ControllerProcess(levels.as_deref()));
+        }
+    }
+
     /// Reports an activation to the promises about metadata.
     pub(super) fn check_activation(&mut self, activation: &ObservedActivation, node: NodeView<'_>) {
         let files = (activation.source != SourceKind::None).then(|| {

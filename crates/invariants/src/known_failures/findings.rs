@@ -127,6 +127,11 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
             leader if its last leader returns from an unclean shutdown.")
         .workaround("Run `kafka-features.sh upgrade` only while `kafka-topics.sh --describe --unavailable-partitions` prints nothing. To \
             repair a partition, start only its last leader, and run `kafka-leader-election.sh --election-type unclean`."),
+    finding("unregistered-voter-of-a-dynamic-quorum", "A dynamic quorum finalizes a feature level without asking a voter that has not \
+                   registered. If that voter's release lacks the level, it exits (apache/kafka#23038).")
+        .symptoms(&[&[LevelNotOfVoter]]).needs(&[UnregisteredVoter])
+        .workaround("Before `kafka-features.sh upgrade`, check that every voter of `kafka-metadata-quorum.sh describe --status` runs \
+            the new release. Start a voter that has exited on that release."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")

@@ -97,6 +97,10 @@ pub enum Precondition {
     LostVoterBlocks,
     /// The partition has lost its leader while ELR was disabled.
     OfflineWithoutElr,
+    /// A running voter of a dynamic quorum has no registration.
+    UnregisteredVoter,
+    /// The process that exits has a snapshot that ends after its log, in an earlier epoch than its last record.
+    SnapshotOfOlderEpoch,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. It says what a failure on real nodes resembles,

@@ -1,7 +1,11 @@
 //! FEAT-3 and FEAT-4: the finalized feature levels suit the registered nodes, and each other.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use records::NodeId;
+use records::control::ControlRecord;
 use records::feature::{
-    FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataChange, ReleaseLine,
+    FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataChange, ReleaseLine, VersionRange,
 };
 use records::metadata::{FeatureLevelRecord, MetadataRecord, RegisterBrokerRecord};
 
@@ -10,18 +14,26 @@ use crate::metadata_facts::{Change, Metadata};
 use crate::{Breach, Context, Skip};
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LevelsAreSupported;
+pub(crate) struct LevelsAreSupported {
+    /// The committed voters of a dynamic quorum.
+    voters: Vec<i32>,
+    /// The levels that each running controller supports.
+    running: BTreeMap<NodeId, Vec<(&'static str, VersionRange)>>,
+    /// The controllers whose latest process was running when a level that it lacks was finalized.
+    pub(crate) left_behind: BTreeSet<NodeId>,
+}
 
 impl Promise for LevelsAreSupported {
     const ID: &str = "FEAT-3";
-    const STATEMENT: &str = "A feature level is finalized only if every registered broker and controller supports it, and a broker is \
-        registered only if it supports every finalized level.";
-    const SOURCE: &str = "KIP-584; KIP-778; KIP-919";
+    const STATEMENT: &str = "A feature level is finalized only if every registered broker and controller, and every running voter of a \
+        dynamic quorum, supports it. A broker is registered only if it supports every finalized level.";
+    const SOURCE: &str = "KIP-584; KIP-778; KIP-853; KIP-919";
     const EXERCISED_BY: &str =
         "a change of a feature level or a broker's registration, after the bootstrap";
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         let Fact::Change(change) = *fact else {
+            self.track_controllers(cx.node, fact);
             return Ok(());
         };
         let offset = change.offset;
@@ -32,13 +44,20 @@ impl Promise for LevelsAreSupported {
                 let is_kraft_version = feature.name == KRAFT_VERSION;
                 cx.coverage
                     .mark_if(!is_kraft_version && !change.before.image.cluster().is_empty());
+                let voter = self.unregistered_voter_without(change, feature);
                 match node_without(cx, change, feature) {
                     Some(node) if !cx.excuse_if(is_kraft_version, Skip::KRaftVersion) => {
                         let subject =
                             format!("{} {} and {node}", feature.name, feature.feature_level);
                         Err(Breach::LevelNotSupported { subject, offset })
                     }
-                    _ => Ok(()),
+                    _ => voter.map_or(Ok(()), |id| {
+                        let subject = format!(
+                            "{} {} and controller {id}",
+                            feature.name, feature.feature_level
+                        );
+                        Err(Breach::LevelNotOfVoter { subject, offset })
+                    }),
                 }
             }
             MetadataRecord::RegisterBroker(broker) => {
@@ -54,6 +73,51 @@ impl Promise for LevelsAreSupported {
             }
             _ => Ok(()),
         }
+    }
+}
+
+impl LevelsAreSupported {
+    fn track_controllers(&mut self, node: NodeId, fact: &Fact<'_>) {
+        match *fact {
+            Fact::ControllerProcess(Some(levels)) => {
+                self.running.insert(node, levels.to_vec());
+                self.left_behind.remove(&node);
+            }
+            Fact::ControllerProcess(None) => _ = self.running.remove(&node),
+            Fact::Committed(batch) => {
+                for record in batch
+                    .shared_control_records()
+                    .iter()
+                    .flat_map(|it| it.iter())
+                {
+                    if let ControlRecord::KRaftVoters(record) = record {
+                        self.voters = record.voters.iter().map(|it| it.voter_id).collect();
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Notes the running controllers for which a requested level is too new, and returns a voter among them that has no registration.
+    fn unregistered_voter_without(
+        &mut self,
+        change: &Change<'_>,
+        feature: &FeatureLevelRecord,
+    ) -> Option<NodeId> {
+        if feature.name == KRAFT_VERSION || change.leader.is_none() || !change.bootstrap.is_empty()
+        {
+            return None;
+        }
+        let lacking = self.running.iter().filter_map(|(id, levels)| {
+            let range = levels.iter().find(|(name, _)| *name == feature.name);
+            (range.map_or(0, |(_, range)| range.max) < feature.feature_level).then_some(*id)
+        });
+        self.left_behind.extend(lacking.clone());
+        let cluster = change.before.image.cluster();
+        lacking
+            .filter(|id| self.voters.contains(&id.0))
+            .find(|id| cluster.controller(*id).is_none())
     }
 }
 
