@@ -61,6 +61,8 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "a record does not fit the broker's registration in this node's metadata, so its log or snapshot differs from the leader's";
     ["Failed to acquire lock on file"] => []
         "another process uses this directory, such as a server that has not stopped yet, or a container with the same volume";
+    ["Full log truncation expected but didn't happen"] => []
+        "a follower has downloaded a snapshot of an earlier epoch than its last record, and exits: the known bug snapshot-of-an-older-epoch; after a restart, it catches up with the leader's next snapshot";
     ["Attempted to atomically commit"] => []
         "one operation needs more than 10,000 records, and the controller resigns";
     ["JAAS config entry not terminated"] => ["unterminated-jaas-config"]

@@ -59,6 +59,7 @@ pub fn modelled_exit(violation: &Violation, summary: &CheckSummary) -> Option<Ex
     };
     Some(match exit {
         ExitReason::Thrown("RecordBatchTooLargeException") => ExitReason::BatchTooLarge,
+        ExitReason::Thrown("KafkaRaftClient.handleFetchSnapshotResponse") => ExitReason::Raft,
         ExitReason::Thrown(method) => {
             let site = THROWING_METHODS.iter().find(|(name, _)| *name == method);
             site.map_or(exit, |(_, assertion)| ExitReason::Assertion(*assertion))

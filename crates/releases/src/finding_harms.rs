@@ -37,6 +37,7 @@ const FINDING_HARMS: &[(&str, Harm)] = &[
     ("elr-enabled-while-offline", Harm::new(Medium, "A partition stays offline until an operator forces an unclean election.")),
     ("unregistered-voter-of-a-dynamic-quorum",
         Harm::new(Medium, "Voters on the old release exit when the upgrade is finalized, which can end the quorum.")),
+    ("snapshot-of-an-older-epoch", Harm::new(Low, "One follower exits, and stays behind until the leader writes its next snapshot.")),
     ("formatted-during-an-outage",
         Harm::new(High, "Committed metadata can be lost with a disk that is erased while other voters are down.")),
     ("forgotten-old-epochs", Harm::new(Low, "A node forgets the leader epochs of old records, which does no harm after a clean stop.")),

@@ -12,6 +12,7 @@ use releases::topic_configs::TopicConfig;
 
 use super::expected_bootstrap::latest_snapshot;
 use super::feature_levels::{committed_levels, first_unsupported, snapshot_levels, stored_levels};
+use super::log_reader;
 use super::machine_observer::MachineObserver;
 use super::machine_state::MachineState;
 
@@ -43,6 +44,10 @@ impl MachineObserver<'_> {
             (
                 Precondition::ConfigOfOtherRelease,
                 reason == ExitReason::TopicConfig && self.has_only_configs_of_other_releases(),
+            ),
+            (
+                Precondition::SnapshotOfOlderEpoch,
+                may_be(ExitReason::Raft) && !is_refused_start && self.has_snapshot_of_older_epoch(),
             ),
             (
                 Precondition::MisreadZeroCheckpoint,
@@ -101,6 +106,14 @@ impl MachineObserver<'_> {
         led.zip(process).is_some_and(|((epoch, _), node)| {
             node.epoch() < *epoch || node.epoch() == *epoch && node.leader().is_none()
         })
+    }
+
+    fn has_snapshot_of_older_epoch(&self) -> bool {
+        let last = log_reader::batches(self.machine).pop();
+        last.zip(latest_snapshot(self.machine))
+            .is_some_and(|(batch, snapshot)| {
+                snapshot.offset > batch.next_offset() && snapshot.epoch < batch.leader_epoch()
+            })
     }
 
     fn has_ignored_leader_address(&self) -> bool {

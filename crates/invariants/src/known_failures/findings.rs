@@ -132,6 +132,10 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
         .symptoms(&[&[LevelNotOfVoter]]).needs(&[UnregisteredVoter])
         .workaround("Before `kafka-features.sh upgrade`, check that every voter of `kafka-metadata-quorum.sh describe --status` runs \
             the new release. Start a voter that has exited on that release."),
+    finding("snapshot-of-an-older-epoch", "A follower exits after it downloads a snapshot whose epoch is below that of its last, \
+                   uncommitted record. After a restart, it stays behind until the leader's next snapshot.")
+        .exits(&[Exit::Raft]).needs(&[SnapshotOfOlderEpoch]).with_page()
+        .workaround("Start the process again. It catches up after the leader's next snapshot."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")

@@ -181,7 +181,11 @@ impl ExternalNode {
         };
         let previous_snapshot = self.reported.state.snapshot;
         let outcome = self.apply_outputs(now, thread, outputs)?;
-        if is_snapshot_response && self.reported.state.snapshot != previous_snapshot {
+        // A process that exits on a download has stored the snapshot, but has not loaded it.
+        if is_snapshot_response
+            && outcome.is_ok()
+            && self.reported.state.snapshot != previous_snapshot
+        {
             self.reported.fetched_snapshot = self.reported.state.snapshot;
         }
         Ok(outcome)
