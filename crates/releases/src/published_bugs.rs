@@ -229,6 +229,15 @@ known_bugs! {
         affects: &Release::ALL,
         source: "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java; docs/findings/ten-thousand-records.md",
     }
+    /// A node that replays more than 8 MiB of one segment at once, as after a restart, also applies the uncommitted records that follow.
+    KAFKA_21234 = "KAFKA-21234" {
+        harm: Critical "A restarted node can keep metadata that was never committed.",
+        sets: safeguards.large_read_ends_at_high_watermark = Safeguard::Missing,
+        affects: between(Release::V4_3_0, Release::Kip1170),
+        source: "4.4:clients/src/main/java/org/apache/kafka/common/record/internal/FileRecords.java (readInto); \
+            4.4:raft/src/main/java/org/apache/kafka/raft/internals/RecordsIterator.java",
+        workaround: "Set metadata.log.segment.bytes=8388608 on every node, so that no segment is larger than one read.",
+    }
     /// The storage tool does not sync bootstrap.checkpoint. A power loss before the kernel writes the file back can leave it empty, and the
     /// node then exits at every start, even if its log has all metadata.
     UNSYNCED_BOOTSTRAP = "UNSYNCED-BOOTSTRAP" {

@@ -223,6 +223,9 @@ rules! {
         /// Does a release from 4.0 on skip the stored configs that it does not define?
         removed_configs_are_dropped: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
+        /// Does a listener that reads more than 8 MiB from the log at once get only committed records?
+        large_read_ends_at_high_watermark: Safeguard = Present;
+            "clients/src/main/java/org/apache/kafka/common/record/internal/FileRecords.java";
     }
 }
 

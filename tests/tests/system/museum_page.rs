@@ -77,8 +77,8 @@ fn every_scenario_reproduces_its_bug_and_passes_without_it() {
 
 /// Bugs within the fault model that have no recorded failing seed. A test fails if random runs stop finding any bug not listed here.
 const BUGS_WITHOUT_SEED: &str =
-    "PARTITION-COUNT-OVERFLOW KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 KAFKA-18907 KAFKA-20914 LATE-REGISTRATION OLD-LEADER-ADDRESS
-    REFUSED-UPGRADE TIMED-OUT-REMOVAL UNSYNCED-BOOTSTRAP";
+    "PARTITION-COUNT-OVERFLOW KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 KAFKA-18907 KAFKA-20914 KAFKA-21234 LATE-REGISTRATION
+    OLD-LEADER-ADDRESS REFUSED-UPGRADE TIMED-OUT-REMOVAL UNSYNCED-BOOTSTRAP";
 
 /// Whether `hit`, a recorded failing seed, stalls the quorum. Attributing a stall is slow, because each rerun lasts until the time limit.
 fn is_stall(hit: &Hit) -> bool {

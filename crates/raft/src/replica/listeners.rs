@@ -1,7 +1,7 @@
 //! Delivers snapshots, commits and leader changes to the registered listeners.
 
 use listener::{ContractViolation, Event, ListenerId, ReadMode, SnapshotReader};
-use raft_log::batch::Batch;
+use raft_log::batch::{Batch, MAX_BATCH_SIZE_BYTES};
 use raft_log::checkpoint::Checkpoint;
 use releases::listener::{CommittedReadLimit, LeaderPromise, NewListener};
 use releases::{Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
@@ -13,6 +13,23 @@ use crate::role::{EpochState, Leader, State};
 
 /// Maximum number of bytes in one commit event, in releases that limit it.
 const MAX_COMMIT_EVENT_BYTES: u64 = 8 * 1024 * 1024;
+
+/// The largest buffer through which a listener reads a segment (`4.4:raft/…/internals/RecordsIterator.java`).
+const READ_BUFFER_BYTES: u64 = MAX_BATCH_SIZE_BYTES as u64;
+
+/// How many of the batches a reader gets that fills its buffer until it has read `wanted` bytes. Each buffer begins with a batch.
+fn count_in_whole_buffers(batches: &[Batch], wanted: u64) -> usize {
+    let (mut buffer_end, mut position) = (READ_BUFFER_BYTES, 0);
+    let fits = |batch: &&Batch| {
+        let end = position + batch.size() as u64;
+        if end > buffer_end && buffer_end < wanted {
+            buffer_end = position + READ_BUFFER_BYTES;
+        }
+        position = end;
+        end <= buffer_end
+    };
+    batches.iter().take_while(fits).count()
+}
 
 impl Replica {
     /// Adds a listener, which starts to receive events at the end of the next poll.
@@ -212,7 +229,15 @@ impl Shared {
             CommittedReadLimit::EightMebibytes => MAX_COMMIT_EVENT_BYTES,
             CommittedReadLimit::WholeSegment => i32::MAX as u64,
         };
-        Ok(self.log.read_committed(from, max_bytes)?)
+        let batches = self.log.read_committed(from, max_bytes)?;
+        let bytes = batches.iter().map(|batch| batch.size() as u64).sum();
+        let safeguard = self.rules.safeguards.large_read_ends_at_high_watermark;
+        if bytes <= READ_BUFFER_BYTES || safeguard.is_present() {
+            return Ok(batches);
+        }
+        let mut batches = self.log.read(from, bytes + READ_BUFFER_BYTES)?;
+        batches.truncate(count_in_whole_buffers(&batches, bytes));
+        Ok(batches)
     }
 
     /// Delivers a committed batch of the leader from memory to the listeners that wait for exactly this batch.
