@@ -354,6 +354,7 @@ breaches! {
     Unrequested "unrequested" "it is committed, although no request has asked for it, and it is neither a bootstrap record nor a duty of the controller";
     OfflineBeforeElr "offline-before-elr" "it was the last leader and is back, but the partition went offline before ELR was enabled, and stays without a leader";
     LevelNotOfVoter "level-not-of-voter" "the level is finalized, although this voter runs without supporting it, and has not registered";
+    FencedWhileWaiting "fenced-while-waiting" "it is fenced, although its heartbeat waits at the controller";
 }
 
 impl Breach {

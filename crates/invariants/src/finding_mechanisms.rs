@@ -46,6 +46,8 @@ pub(crate) struct FindingMechanisms {
     pub(crate) is_bootstrap_replaced: bool,
     /// Whether a feature level of a zero checkpoint has got into a node's metadata, from where snapshots spread it.
     has_unlogged_levels: bool,
+    /// The nodes whose release has [`Precondition::LateSessionRenewal`].
+    pub(crate) late_renewals: BTreeSet<NodeId>,
     /// The numbers of the requests that delete ACLs, and have no response yet.
     acl_deletions: BTreeSet<u32>,
 }
@@ -157,6 +159,10 @@ impl FindingMechanisms {
             }
             (Symptom::OfflineBeforeElr, _) => (Precondition::OfflineWithoutElr, true),
             (Symptom::LevelNotOfVoter, _) => (Precondition::UnregisteredVoter, true),
+            (Symptom::FencedWhileWaiting, _) => (
+                Precondition::LateSessionRenewal,
+                self.late_renewals.contains(&violation.node?),
+            ),
             (_, Breach::IneligibleReplicaInElr { offset, .. }) => {
                 (Precondition::StaleElr, has_stale_elr(logs, *offset)?)
             }

@@ -83,6 +83,12 @@ impl MetadataChecks {
             promises,
             pedantic,
         } = self;
+        if let Inspection::Event { .. } = event {
+            if let Some((pedantic, fact)) = pedantic.as_mut().zip(Fact::from_inspection(event)) {
+                pedantic.check_fact(logs, node, &fact, report);
+            }
+            return;
+        }
         let mut check = |fact: &Fact<'_>| {
             promises.check_fact(logs, node, fact, report);
             if let Some(pedantic) = pedantic {

@@ -38,6 +38,7 @@ const FINDING_HARMS: &[(&str, Harm)] = &[
     ("unregistered-voter-of-a-dynamic-quorum",
         Harm::new(Medium, "Voters on the old release exit when the upgrade is finalized, which can end the quorum.")),
     ("snapshot-of-an-older-epoch", Harm::new(Low, "One follower exits, and stays behind until the leader writes its next snapshot.")),
+    ("fenced-despite-heartbeats", Harm::new(Low, "Healthy brokers lose their leaderships until their next heartbeat is handled.")),
     ("formatted-during-an-outage",
         Harm::new(High, "Committed metadata can be lost with a disk that is erased while other voters are down.")),
     ("forgotten-old-epochs", Harm::new(Low, "A node forgets the leader epochs of old records, which does no harm after a clean stop.")),

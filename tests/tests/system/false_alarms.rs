@@ -269,6 +269,11 @@ fn these_failures_have_their_cause() {
             "KAFKA-18106",
         ),
         (
+            "KAFKA-19130-after-a-clean-stop",
+            Symptom::DeadSessionBlocks,
+            "KAFKA-19130",
+        ),
+        (
             "VOTER-UPDATE-SPINS-injected",
             Symptom::RaftSpins,
             "VOTER-UPDATE-SPINS",

@@ -5,6 +5,7 @@ use node::{Callback, Listener};
 use records::NodeId;
 use records::build::Schemas;
 use releases::Release;
+use releases::replication::SessionTracking;
 
 use super::Invariants;
 use crate::inspection::Inspection;
@@ -18,6 +19,10 @@ impl Invariants {
     #[doc(hidden)]
     pub fn record_release(&mut self, node: NodeId, release: Release) {
         self.mechanisms.on_start(node, release);
+        let tracking = release.rules().replication.session_tracking;
+        let late_renewals = &mut self.findings.late_renewals;
+        late_renewals.remove(&node);
+        late_renewals.extend((tracking == SessionTracking::UnfencedBrokers).then_some(node));
     }
 
     /// Records a callback from raft to a listener.

@@ -136,6 +136,10 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    uncommitted record. After a restart, it stays behind until the leader's next snapshot.")
         .exits(&[Exit::Raft]).needs(&[SnapshotOfOlderEpoch]).with_page()
         .workaround("Start the process again. It catches up after the leader's next snapshot."),
+    finding("fenced-despite-heartbeats", "Before 4.0, a controller that stalls for a session timeout fences the brokers whose heartbeats \
+                   wait in its queue (KAFKA-17793).")
+        .symptoms(&[&[FencedWhileWaiting]]).needs(&[LateSessionRenewal])
+        .workaround("Raise broker.session.timeout.ms on the controllers above their longest pause."),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     finding(FORGOTTEN_OLD_EPOCHS, "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")

@@ -101,6 +101,8 @@ pub enum Precondition {
     UnregisteredVoter,
     /// The process that exits has a snapshot that ends after its log, in an earlier epoch than its last record.
     SnapshotOfOlderEpoch,
+    /// The controller's release renews a session only when a heartbeat leaves its queue.
+    LateSessionRenewal,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. It says what a failure on real nodes resembles,

@@ -39,6 +39,7 @@ pub(crate) mod sessions;
 pub mod single_leader;
 pub(crate) mod snapshots;
 pub(crate) mod valid_records;
+mod waiting_heartbeats;
 
 use records::metadata::MetadataRecord;
 

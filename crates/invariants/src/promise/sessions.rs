@@ -9,6 +9,7 @@ use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::NodeId;
 use records::metadata::MetadataRecord;
 
+use super::waiting_heartbeats::WaitingHeartbeats;
 use super::{Fact, Promise};
 use crate::inspection::PERIOD;
 use crate::metadata_facts::{Change, Exchange};
@@ -116,16 +117,18 @@ pub(crate) struct SessionsEnd {
     heartbeats: BTreeMap<(NodeId, i32), Time>,
     /// For each controller and unfenced broker, the controller's epoch and the number of periods without a request of the broker.
     silences: BTreeMap<(NodeId, i32), (i32, u64)>,
+    waiting: WaitingHeartbeats,
 }
 
 impl Promise for SessionsEnd {
     const ID: &str = "BRK-7";
     const STATEMENT: &str = "A broker that sends no heartbeats is fenced within two session timeouts, and a fenced broker that sends none \
-        does not keep a new process from registering.";
+        does not keep a new process from registering. No broker is fenced while its heartbeat waits at the controller.";
     const SOURCE: &str = "KIP-631";
     const EXERCISED_BY: &str = "`pedantic`, and a registered broker";
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
+        self.waiting.check(cx, fact)?;
         match *fact {
             Fact::RequestArrived { now, request } => self.on_contact(cx.node, now, request),
             Fact::Exchange(exchange) => {
@@ -176,8 +179,10 @@ impl SessionsEnd {
         };
         cx.coverage.mark();
         let last_heartbeat = self.heartbeats.get(&(cx.node, id));
-        let is_silent = last_heartbeat
-            .is_none_or(|at| *at + leader.settings.session_timeout < exchange.arrived);
+        // A session does not outlast the epoch of the controller that has granted it.
+        let is_silent = last_heartbeat.is_none_or(|at| {
+            *at < leader.since || *at + leader.settings.session_timeout < exchange.arrived
+        });
         if is_blocked && is_silent {
             return Err(Breach::DeadSessionBlocks {
                 subject: format!("broker {id}"),
