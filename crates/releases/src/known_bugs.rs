@@ -3,6 +3,7 @@
 mod patches;
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 pub use patches::{PATCHES, Patch};
 
@@ -163,6 +164,13 @@ impl Release {
 impl Rules {
     /// The rules of a release with its own known bugs.
     pub fn of(release: Release) -> Self {
+        static PUBLISHED: LazyLock<Vec<Rules>> =
+            LazyLock::new(|| Release::ALL.map(Rules::build).into());
+        let published = PUBLISHED.iter().find(|rules| rules.release == release);
+        published.map_or_else(|| Self::build(release), Rules::clone)
+    }
+
+    fn build(release: Release) -> Self {
         let bugs = KNOWN_BUGS
             .iter()
             .filter(|bug| bug.is_in(release))
