@@ -94,6 +94,7 @@ impl Disk for SimDisk {
     fn rename(&mut self, from: &str, to: &str) -> Result<()> {
         let (from, to) = (&*normalize(from), &*normalize(to));
         self.check_faults_for_paths(Operation::Rename, to, Some(from))?;
+        let first_new = self.unlinked.len();
         match self.names.get(from).copied() {
             None => return Err(not_found(Operation::Rename, from)),
             Some(DirEntry::Directory) => {
@@ -110,7 +111,7 @@ impl Disk for SimDisk {
                 self.record_entry_change(vec![(from.into(), None), (to, Some(DirEntry::File(id)))]);
             }
         }
-        self.drop_unnamed_files();
+        self.drop_unnamed_files_from(first_new);
         Ok(())
     }
 
@@ -143,9 +144,10 @@ impl Disk for SimDisk {
         let path = &*normalize(path);
         self.check_faults(Operation::Remove, path)?;
         self.existing_file(Operation::Remove, path)?;
+        let first_new = self.unlinked.len();
         self.unlink(path);
         self.record_entry_change(vec![(path.into(), None)]);
-        self.drop_unnamed_files();
+        self.drop_unnamed_files_from(first_new);
         Ok(())
     }
 

@@ -374,7 +374,12 @@ impl SimDisk {
     }
 
     pub(super) fn drop_unnamed_files(&mut self) {
-        for id in std::mem::take(&mut self.unlinked) {
+        self.drop_unnamed_files_from(0);
+    }
+
+    /// Looks only at `unlinked[first..]`. The earlier files keep their durable names until a sync or a power loss.
+    pub(super) fn drop_unnamed_files_from(&mut self, first: usize) {
+        for id in self.unlinked.split_off(first) {
             let file_entry = Some(DirEntry::File(id));
             let paths = self.files.get(&id).map_or(&[][..], |file| &file.paths);
             let is_in = |names: &OrdMap<Arc<str>, DirEntry>| {
