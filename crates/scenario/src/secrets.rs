@@ -41,6 +41,16 @@ pub fn is_same_output(line: &str, other: &str) -> bool {
             .is_some_and(|masked| Some(masked) == mask_quoted_command(other))
 }
 
+impl ClientAction {
+    /// Whether [`without_secrets`] can change `text`, which is this request as it is printed. Masking parses the text, which is slow.
+    #[doc(hidden)]
+    pub fn may_have_secret(&self, text: &str) -> bool {
+        let mut configs = self.items().iter().flat_map(requested_configs);
+        text.bytes().any(|byte| b"=\"'#/".contains(&byte))
+            || configs.any(|(key, _)| may_be_secret(key))
+    }
+}
+
 impl Problem {
     /// Masks any part of a secret that the message quotes from `text`.
     #[must_use]

@@ -85,3 +85,27 @@ fn values_of_secret_properties_are_masked_and_others_are_not() {
         assert_eq!(expected.len(), text.len());
     }
 }
+
+#[test]
+fn only_a_request_that_may_have_a_secret_needs_a_mask() {
+    for (line, has_secret) in [
+        ("alter-config cluster set log.retention.ms 1", false),
+        ("set-credential alice SCRAM-SHA-256", false),
+        ("set-quota producer_byte_rate 1 for user password", false),
+        ("alter-config broker 1 set ssl.key.password hunter2", true),
+        ("create-topic t config plugin.token hunter2", true),
+        ("set-topic-config t cleanup.policy password=hunter2", true),
+        (
+            "set-topic-config t cleanup.policy https://alice:hunter2@host",
+            true,
+        ),
+    ] {
+        let Ok(crate::Command::Action(crate::Action::Client(request))) = crate::parse_command(line)
+        else {
+            panic!("{line}");
+        };
+        let text = request.to_string();
+        assert_eq!(without_secrets(&text) != text, has_secret, "{line}");
+        assert_eq!(request.may_have_secret(&text), has_secret, "{line}");
+    }
+}

@@ -29,22 +29,6 @@ use crate::run::responses::LastRequest;
 /// The timeout of requests, which is `request.timeout.ms` in Kafka's tools.
 const TIMEOUT_MS: i32 = 30_000;
 
-/// Whether a command certainly contains no secret. Skipping the masking of such commands saves random runs 10% of their time.
-fn has_no_secret(action: &ClientAction) -> bool {
-    match action {
-        ClientAction::SetTopicConfig { key, value, .. } => {
-            value.value.chars().all(char::is_alphanumeric) && !releases::may_be_secret(&key.value)
-        }
-        ClientAction::CreateTopic { name, .. } | ClientAction::DeleteTopic(name) => {
-            name.value.chars().all(char::is_alphanumeric)
-        }
-        ClientAction::BrokerHeartbeat(_)
-        | ClientAction::AddVoter(_)
-        | ClientAction::DescribeQuorum => true,
-        _ => false,
-    }
-}
-
 impl Run {
     pub(in crate::run) fn perform_client(
         &mut self,
@@ -101,11 +85,10 @@ impl Run {
             return Ok(());
         };
         if let Some(admin_request) = self.admin_request(leader, action, span)? {
-            let text = if has_no_secret(action) {
-                action.to_string()
-            } else {
-                self.spec.echo(action)
-            };
+            let mut text = action.to_string();
+            if action.may_have_secret(&text) {
+                text = self.spec.echo(&text);
+            }
             self.send_request(leader, admin_request, text);
         }
         Ok(())
