@@ -62,6 +62,11 @@ fn the_storage_tool_itself_refuses_an_unknown_feature_that_is_no_typo() {
 }
 
 #[test]
+fn an_added_disk_need_not_get_the_records_of_its_own_format() {
+    assert_eq!(replay("false-alarms/added-disk").violations, []);
+}
+
+#[test]
 fn a_deposed_leader_confirms_a_config_that_was_in_effect() {
     let outcome = replay("false-alarms/deposed-leader-confirms");
     let responders = outcome.journal.iter().filter_map(|entry| match entry.data {

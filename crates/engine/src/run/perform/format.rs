@@ -83,7 +83,9 @@ impl Run {
             };
             self.check_files(id, config.server(), &before, formatted_version.is_some());
             self.report_disk_change(id, before, change);
-            if let Some(version) = formatted_version.filter(|_| is_controller) {
+            // On an added disk, the tool leaves the bootstrap records of the first format as they are.
+            let has_new_records = is_controller && directory != DirectoryState::Formatted;
+            if let Some(version) = formatted_version.filter(|_| has_new_records) {
                 self.report_formatted_disk(id, format, version, &rules);
             }
             if is_controller {
