@@ -300,6 +300,7 @@ forward! {
     log_end_offset() -> i64;
     log_start_offset() -> i64;
     next_at(thread: Thread) -> Time;
+    next_write_offset() -> Option<i64>;
     role() -> Role;
     voted_key() -> Option<ReplicaKey>;
     voters() -> &'a VoterSet;

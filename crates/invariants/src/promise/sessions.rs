@@ -21,8 +21,6 @@ type Session = (i32, i64);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SessionsAreKept {
     caught_up: BTreeSet<Session>,
-    /// The brokers that have asked to be fenced or to shut down.
-    leaving: BTreeSet<Session>,
     /// For each controller and broker, the arrival of the last heartbeat that the controller has accepted.
     contacts: BTreeMap<(NodeId, Session), Time>,
 }
@@ -41,10 +39,9 @@ impl Promise for SessionsAreKept {
                 ..
             } => {
                 let session = (heartbeat.broker_id.0, heartbeat.broker_epoch);
-                if heartbeat.want_fence() || heartbeat.want_shut_down() {
-                    self.leaving.insert(session);
-                } else if heartbeat.metadata_offset >= heartbeat.broker_epoch {
-                    // A broker's epoch is at most the offset of its registration.
+                let wants_to_serve = !heartbeat.want_fence() && !heartbeat.want_shut_down();
+                // A broker's epoch is at most the offset of its registration.
+                if wants_to_serve && heartbeat.metadata_offset >= heartbeat.broker_epoch {
                     self.caught_up.insert(session);
                 }
             }
@@ -102,7 +99,7 @@ impl SessionsAreKept {
             }
         } else if old.broker_epoch != new.broker_epoch {
             // BRK-4 reports this.
-        } else if has_session && new.fenced && !self.leaving.contains(&session) {
+        } else if has_session && new.fenced && !change.is_leaving(session) {
             return Err(Breach::LiveBrokerFenced { subject, offset });
         } else if old.fenced && !new.fenced && !self.caught_up.contains(&session) {
             return Err(Breach::UnfencedTooEarly { subject, offset });

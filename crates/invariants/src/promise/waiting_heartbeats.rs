@@ -1,77 +1,83 @@
 //! The part of BRK-7 about heartbeats that have reached a controller, and wait in its queue.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use determinism::Time;
-use protocol::controller::ControllerRequest;
+use protocol::controller::{BrokerHeartbeat, ControllerRequest};
 use records::NodeId;
+use records::metadata::MetadataRecord;
 
 use super::Fact;
+use crate::metadata_facts::Change;
 use crate::{Breach, Context};
 
-/// A controller, and a broker's id and epoch.
-type Session = (NodeId, NodeId, i64);
+/// A broker's id and epoch.
+type Session = (i32, i64);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct WaitingHeartbeats {
-    /// The arrival of each session's last heartbeat, if that has no response yet and has found the broker unfenced.
-    arrivals: BTreeMap<Session, Time>,
-    /// The sessions of the brokers that are unfenced in the memory of an active controller.
-    unfenced: BTreeSet<Session>,
-    /// The brokers and epochs that have asked to be fenced or to shut down.
-    leaving: BTreeSet<(NodeId, i64)>,
+    /// The offset of the next record of each active controller.
+    next_offsets: BTreeMap<NodeId, i64>,
+    /// The heartbeats without a response: each with its arrival, and the controller's next offset at that moment.
+    waiting: BTreeMap<(NodeId, Session), BTreeMap<Time, i64>>,
+}
+
+fn session(heartbeat: &BrokerHeartbeat) -> Session {
+    (heartbeat.broker_id.0, heartbeat.broker_epoch)
 }
 
 impl WaitingHeartbeats {
-    /// Looks at the controller's memory, because a heartbeat can arrive between the decision to fence and its commit.
     pub(super) fn check(&mut self, cx: &Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
+            Fact::Event { process, .. } => match process.next_write_offset() {
+                Some(offset) => _ = self.next_offsets.insert(cx.node, offset),
+                None => _ = self.next_offsets.remove(&cx.node),
+            },
             Fact::RequestArrived {
                 now,
                 request: ControllerRequest::BrokerHeartbeat(heartbeat),
             } => {
-                let (id, epoch) = (heartbeat.broker_id, heartbeat.broker_epoch);
-                if heartbeat.want_fence() || heartbeat.want_shut_down() {
-                    self.leaving.insert((id, epoch));
-                } else if self.unfenced.contains(&(cx.node, id, epoch)) {
-                    self.arrivals.insert((cx.node, id, epoch), now);
+                if let Some(offset) = self.next_offsets.get(&cx.node) {
+                    let waiting = self.waiting.entry((cx.node, session(heartbeat)));
+                    waiting.or_default().insert(now, *offset);
                 }
             }
             Fact::Exchange(exchange) => {
-                if let ControllerRequest::BrokerHeartbeat(heartbeat) = exchange.request {
-                    let session = (cx.node, heartbeat.broker_id, heartbeat.broker_epoch);
-                    self.arrivals.remove(&session);
+                if let ControllerRequest::BrokerHeartbeat(heartbeat) = exchange.request
+                    && let Some(waiting) = self.waiting.get_mut(&(cx.node, session(heartbeat)))
+                {
+                    waiting.remove(&exchange.arrived);
                 }
             }
-            Fact::Event { now, process, .. } => {
-                let Some(image) = process.active_image() else {
-                    self.unfenced.retain(|(node, ..)| *node != cx.node);
-                    // A real node shows no image while it has uncommitted records.
-                    if process.claim_epoch().is_none() {
-                        self.arrivals.retain(|(node, ..), _| *node != cx.node);
-                    }
-                    return Ok(());
-                };
-                for broker in image.cluster().brokers() {
-                    let (id, epoch) = (NodeId(broker.broker_id), broker.broker_epoch);
-                    if !broker.fenced {
-                        self.unfenced.insert((cx.node, id, epoch));
-                        continue;
-                    }
-                    self.unfenced.remove(&(cx.node, id, epoch));
-                    if let Some(arrival) = self.arrivals.remove(&(cx.node, id, epoch))
-                        && now < arrival + process.session_timeout()
-                        && !self.leaving.contains(&(id, epoch))
-                    {
-                        return Err(Breach::FencedWhileWaiting {
-                            subject: format!("broker {id}"),
-                            offset: cx.logs.committed_end() - 1,
-                        });
-                    }
-                }
-            }
+            Fact::Change(change) => return self.check_change(change).map_or(Ok(()), Err),
             _ => {}
         }
         Ok(())
+    }
+
+    /// A heartbeat that arrives between the write of the record and its commit is too late.
+    fn check_change(&self, change: &Change<'_>) -> Option<Breach> {
+        let session = match change.record {
+            MetadataRecord::BrokerRegistrationChange(it) if it.fenced > 0 => {
+                (it.broker_id, it.broker_epoch)
+            }
+            MetadataRecord::FenceBroker(record) => (record.id, record.epoch),
+            _ => return None,
+        };
+        let leader = change.leader?;
+        let mut waiting = self
+            .waiting
+            .get(&(leader.node, session))?
+            .range(leader.since..);
+        let is_in_time = waiting.any(|(arrival, offset)| {
+            *offset <= change.offset && change.now < *arrival + leader.settings.session_timeout
+        });
+        let was_unfenced = !change.before.broker(session.0)?.fenced;
+        (is_in_time && was_unfenced && !change.is_leaving(session)).then(|| {
+            Breach::FencedWhileWaiting {
+                subject: format!("broker {}", session.0),
+                offset: change.offset,
+            }
+        })
     }
 }

@@ -64,6 +64,10 @@ fn a_session_lasts_for_its_timeout() {
             .receive(heartbeat(4, 1, if wrong { Serve } else { Fence }))
             .commit(&[fence(4)])
     });
+    assert_only_if_wrong(Symptom::LiveBrokerFenced, |cluster, wrong| {
+        cluster.receive(heartbeat(4, 1, Fence)).respond(&ACCEPTED);
+        contact(cluster, wrong).commit(&[fence(4)])
+    });
     assert_only_if_wrong(Symptom::LiveBrokerReplaced, |cluster, wrong| {
         contact(cluster, wrong).commit(&[register(broker(4, 40, 9))])
     });
