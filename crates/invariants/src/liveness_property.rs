@@ -13,8 +13,8 @@ pub struct LivenessProperty {
 pub const LIVENESS_PROPERTIES: [LivenessProperty; 5] = [
     LivenessProperty {
         id: "LDR-3",
-        sentence: "If the release has pre-vote, a leader that can reach a majority of the voters stays leader \
-                (KIP-996).",
+        sentence: "If every voter has pre-vote, and none is in a later epoch, a leader that can reach a majority of the voters \
+                stays leader (KIP-996).",
         source: "KIP-996; StableLeadership in the public TLA+ specification of KRaft",
     },
     LivenessProperty {
