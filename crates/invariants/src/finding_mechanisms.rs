@@ -48,6 +48,8 @@ pub(crate) struct FindingMechanisms {
     has_unlogged_levels: bool,
     /// The nodes whose release has [`Precondition::LateSessionRenewal`].
     pub(crate) late_renewals: BTreeSet<NodeId>,
+    /// The size of all committed batches.
+    pub(crate) committed_bytes: usize,
     /// The numbers of the requests that delete ACLs, and have no response yet.
     acl_deletions: BTreeSet<u32>,
 }

@@ -1,6 +1,7 @@
 //! Records the preconditions of known failures, and the mechanisms of violations.
 
 use determinism::Time;
+use raft_log::batch::MAX_BATCH_SIZE_BYTES;
 use records::NodeId;
 
 use super::Invariants;
@@ -58,7 +59,13 @@ impl Invariants {
         let of_batches = BATCH_PRECONDITIONS
             .map(|(precondition, holds)| (precondition, new_batches.iter().any(holds)));
         let is_ineffective = |batch| is_ineffective_kraft_upgrade(batch, old_batches);
+        self.findings.committed_bytes +=
+            new_batches.iter().map(|batch| batch.size()).sum::<usize>();
         let of_log = [
+            (
+                Precondition::LargeLog,
+                self.findings.committed_bytes > MAX_BATCH_SIZE_BYTES,
+            ),
             (
                 Precondition::ClearedElrAfterDeletion,
                 clears_elr_after_deletion(log, first_new_batch),

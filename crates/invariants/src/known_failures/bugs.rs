@@ -140,7 +140,7 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_20895).symptoms(&[&[SlowHandover]]).signatures(&[Prefix("LIVE-4/slow-handover")]),
     bug(Bug::KAFKA_20914).symptoms(&[&[FetchWaits]]).signatures(&[Prefix("LIVE-4/fetch-waits")]),
     bug(Bug::KAFKA_21234).symptoms(&[DIVERGED_METADATA, &[BrokerImageDiffers, BrokerAhead, SnapshotUncommitted, NodeBehind]])
-        .exits(&[Exit::Replay]),
+        .exits(&[Exit::Replay]).needs(&[LargeLog]),
     bug(Bug::KAFKA_21252).symptoms(&[&[ReplicationFactorMismatch]]).signatures(&[Prefix("LIN-3/other-replication-factor")]),
     bug(Bug::VOTER_UPDATE_SPINS).symptoms(&[&[RaftSpins]]).signatures(&[Prefix("LIVE-5/raft-spins")]),
     bug(Bug::KAFKA_21657).symptoms(&[&[RaftSpins]]).signatures(&[Prefix("LIVE-5/raft-spins")]),

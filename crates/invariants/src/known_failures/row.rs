@@ -103,6 +103,8 @@ pub enum Precondition {
     SnapshotOfOlderEpoch,
     /// The controller's release renews a session only when a heartbeat leaves its queue.
     LateSessionRenewal,
+    /// More than 8 MiB of the log are committed. Unlike the ones before it, this holds for the whole cluster.
+    LargeLog,
 }
 
 /// The [signature](crate::signature()) of the first violation that a bug causes. It says what a failure on real nodes resembles,
