@@ -2,6 +2,7 @@ use std::collections::BTreeSet;
 
 use determinism::{Rng, Time};
 use engine::run::BugOverrides;
+use releases::raft::VoterRecords;
 use releases::{ActiveRule, Release, Rules, UnknownBug};
 use scenario::action::QuorumKind;
 
@@ -12,8 +13,8 @@ use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
 use super::{
-    admin, brokers, directories, limits, liveness, membership, metadata, setup, step_run, storage,
-    voters,
+    admin, brokers, directories, idle_leaders, large_log, limits, liveness, membership, metadata,
+    setup, step_run, storage, voters,
 };
 use crate::metadata_delta_bugs;
 use workload::{
@@ -166,11 +167,28 @@ impl Exploration {
     }
 
     fn run(&self, seed: u64) -> SeedOutcome {
+        let is_drawn = |label, one_in| {
+            self.has_all_inputs && Rng::from_seed(seed).fork(label).chance(1, one_in)
+        };
+        let has_majority_without_leader = self.selection.voters.is_none_or(|count| count >= 3);
+        let has_observers = |rules: &Rules| rules.raft.voter_records != VoterRecords::Unsupported;
         match &self.source {
             RunSource::Profile(
                 Profile::Admin | Profile::Bootstrap | Profile::Metadata | Profile::Voters,
-            ) if self.has_all_inputs && Rng::from_seed(seed).fork("step run").chance(1, 3) => {
+            ) if is_drawn("step run", 3) => {
                 step_run::run_seed(seed, self.shape(seed, step_run::VOTER_COUNTS), &self.rules)
+            }
+            RunSource::Profile(Profile::Storage)
+                if has_majority_without_leader && is_drawn("idle leaders", 4) =>
+            {
+                idle_leaders::run_seed(seed, self.shape(seed, &[3]))
+            }
+            RunSource::Profile(Profile::Limits)
+                if has_majority_without_leader
+                    && self.rules.iter().all(has_observers)
+                    && is_drawn("large log", 24) =>
+            {
+                large_log::run_seed(seed, self.shape(seed, &[3]), &self.rules[0])
             }
             RunSource::Profile(profile @ (Profile::Bootstrap | Profile::Directories)) => {
                 self.run_first_start(seed, *profile)

@@ -14,6 +14,7 @@ use scenario::condition::Fact;
 use super::format_mistakes::{OTHER_CLUSTER_ID, try_formatted_disks, try_wrong_options};
 use super::limit_requests::{GUARD_REQUESTS, expand_template};
 use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS};
+use super::maintenance;
 use super::outcome::SeedOutcome;
 use workload::{Cluster, ClusterShape, Supervision, selector, supports, upgrade_request};
 
@@ -81,6 +82,10 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         .flatten();
     let commit_time = recovered_in.and_then(|_| {
         cluster.director.end_faults(&cluster.run);
+        if has_all_inputs && is_one_release && rng.chance(1, 2) {
+            maintenance::run(&mut cluster, &mut rng)?;
+            cluster.wait(Fact::READY, ELECTION_BOUND, Some(CLUSTER_RECOVERS))?;
+        }
         liveness::await_catch_up(&mut cluster)?;
         liveness::check_prompt_commit(&mut cluster)
     });
@@ -105,6 +110,9 @@ fn race_with_activation(cluster: &mut Cluster, rng: &mut Rng, has_all_inputs: bo
     }
     cluster.run_for(Time::from_millis(12));
 }
+
+/// A value of `--add-scram` that needs no key derivation.
+const SALTED_USER: &str = "SCRAM-SHA-256=[name=admin,salt=c2FsdA==,saltedpassword=c2VjcmV0]";
 
 /// The time limit for an election. It is long because most elections on slow links end with split votes.
 const ELECTION_BOUND: Time = Time::from_secs(180);
@@ -150,7 +158,10 @@ fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Clu
         try_wrong_options(&mut cluster, &default_format, rng);
     }
     for _ in 0..8 {
-        let format = randomize_format(default_format.clone(), tool, rng);
+        let mut format = randomize_format(default_format.clone(), tool, rng);
+        if shape.has_all_inputs && format.scram.is_empty() && rng.chance(1, 3) {
+            format.scram.push(SALTED_USER.to_owned());
+        }
         let is_usable = format.voters == default_voters
             && format
                 .features

@@ -2,6 +2,7 @@
 
 mod exhaust;
 mod explore;
+mod latest;
 mod shrink;
 mod summaries;
 mod sweep;

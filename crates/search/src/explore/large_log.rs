@@ -1,0 +1,62 @@
+//! A run of `latest` in which a node restarts with more log than one read of Kafka holds, while the leader cannot commit.
+
+use determinism::{Rng, Time};
+use releases::Rules;
+use scenario::action::{NetworkAction, Nodes, ProcessAction};
+use workload::{Cluster, ClusterShape, Supervision, parse_action};
+
+use super::liveness::{self, send_and_wait};
+use super::outcome::SeedOutcome;
+
+/// Each change of a list writes its whole value, so short commands fill the log.
+const LIST_CONFIG: &str = "ssl.cipher.suites";
+const VALUE_BYTES: usize = 30_000;
+
+/// `shape` needs three voters or more, and releases that support observers.
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &Rules) -> SeedOutcome {
+    let mut rng = Rng::from_seed(seed).fork("large log");
+    let shape = shape.with_observer(rules.clone());
+    let mut cluster = shape.forked_cluster(Supervision::RESTART_ALL);
+    cluster.start_all(|| Time::ZERO);
+    let recovered_in = fill_log(&mut cluster, &mut rng)
+        .and_then(|()| restart_observer(&mut cluster, &mut rng))
+        .and_then(|()| liveness::check_recovery(&mut cluster));
+    let description = format!("{shape}; a restart with a large log");
+    liveness::finish_run(cluster, seed, description, recovered_in)
+}
+
+/// Commits 8 to 10 MB.
+fn fill_log(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+    cluster.await_controller()?;
+    let change = |operation: &str, value: &str| {
+        parse_action(&format!(
+            "alter-config cluster {operation} {LIST_CONFIG} {value}"
+        ))
+    };
+    send_and_wait(cluster, change("set", &"a".repeat(VALUE_BYTES)))?;
+    for operation in ["append", "subtract"].repeat(rng.range(135, 165) as usize) {
+        send_and_wait(cluster, change(operation, "b"))?;
+    }
+    liveness::await_catch_up(cluster).map(drop)
+}
+
+/// The observer fetches records that are never committed, because only it reaches the leader.
+fn restart_observer(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+    let (leader, observer) = (cluster.run.leader()?, *cluster.ids().last()?);
+    let mut others = cluster.others(leader);
+    others.retain(|id| *id != observer);
+    cluster.director.count_fault();
+    cluster.crash_without_restart(observer);
+    cluster.act(NetworkAction::Split(vec![
+        Nodes::from_ids([leader, observer]),
+        Nodes::from_ids(others),
+    ]));
+    cluster.act(parse_action(
+        "set-quota producer_byte_rate 1 for user alice",
+    ));
+    cluster.allow_restart(observer, Time::from_millis(rng.below(500)));
+    cluster.run_for(Time::from_secs(2));
+    cluster.act(ProcessAction::Crash(Nodes::single(leader)));
+    cluster.run_for(Time::from_secs(4));
+    Some(())
+}

@@ -1,0 +1,45 @@
+//! The situations that only `latest` generates. No test names a seed, because the runs of `latest` change.
+#![cfg(feature = "full-tests")]
+
+use releases::Release;
+use search::explore::{BugOverrides, Exploration, Profile};
+
+fn latest(profile: Profile) -> Exploration {
+    let exploration = Exploration::new(profile, &[Release::V4_4_0], BugOverrides::default());
+    exploration.unwrap().latest()
+}
+
+/// Whether one of the first seeds fails for `cause`. Only the seeds whose description has `situation` are attributed.
+fn reaches(profile: Profile, situation: &str, cause: &str) -> bool {
+    let exploration = latest(profile);
+    (1..=200).any(|seed| {
+        let outcome = exploration.run_seed(seed);
+        outcome.description.contains(situation)
+            && exploration.causes(&outcome).concat().contains(&cause)
+    })
+}
+
+#[test]
+fn an_idle_quorum_reaches_a_snapshot_of_an_older_epoch() {
+    assert!(reaches(
+        Profile::Storage,
+        "idle",
+        "snapshot-of-an-older-epoch"
+    ));
+}
+
+#[test]
+fn a_large_log_reaches_a_read_beyond_the_high_watermark() {
+    assert!(reaches(Profile::Limits, "large log", "KAFKA-21234"));
+}
+
+#[test]
+fn a_formatted_user_is_deleted_and_a_disk_is_added() {
+    let exploration = latest(Profile::Setup);
+    assert!((1..=200).any(|seed| {
+        let script = exploration.run_seed(seed).script;
+        let text: Vec<String> = script.iter().map(ToString::to_string).collect();
+        let has = |part| text.iter().any(|line| line.contains(part));
+        has("delete-credential admin") && has("/second") && has("ignore-formatted")
+    }));
+}
