@@ -17,7 +17,7 @@ from pathlib import Path
 from unittest import mock
 
 from kafka_oracle import cell, cli, drive, home, patience
-from kafka_oracle.branches import report
+from kafka_oracle.branches import jacoco, report
 from kafka_oracle.explored.command import differences
 from kafka_oracle.explored.path import UpgradePath
 from kafka_oracle.mixed import faults
@@ -239,6 +239,40 @@ class BranchCoverage(unittest.TestCase):
         expected = ["raft.A: 3 of 6 branches missed", "    2  A.lambda$poll$0:3  never called", "    1  A.poll:1  lines 5 (1/2)"]
         self.assertEqual(report.gaps(methods, re.compile("A")), expected)
         self.assertEqual(report.gaps(methods, re.compile("B")), [])
+
+    def branches(self, jacoco_output: str) -> tuple[int, str]:
+        """Reports on the folder `reach`, with a stand-in for JaCoCo that prints this text."""
+
+        def java(*command: str | Path) -> str:
+            if "--xml" not in command:
+                return ""
+            Path(command[-1]).write_text("<report/>")
+            return jacoco_output
+
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        with (
+            mock.patch.dict(os.environ, {"KAFKA_ORACLE_HOME": str(root)}),
+            mock.patch.multiple(jacoco, run=java, javap=lambda *_: ""),
+            mock.patch.object(report, "tables", return_value=[]),
+        ):
+            for file in (root / "reach" / "1.exec", home.libs("4.4.0") / "kafka-clients-4.4.0.jar"):
+                file.parent.mkdir(parents=True)
+                file.touch()
+            return run_oracle("branches", "--data", str(root / "reach"))
+
+    def test_data_of_other_classes_are_refused(self) -> None:
+        warnings = "".join(f"[WARN] Execution data for class org/apache/kafka/raft/{name} does not match.\n" for name in ("B", "A$1"))
+        status, errors = self.branches(warnings)
+        self.assertEqual(status, 2)
+        for part in ("/reach ", "kafka-raft-4.4.0.jar", "2 differ", "org.apache.kafka.raft.A$1", "--release"):
+            self.assertIn(part, errors)
+
+    def test_data_of_the_same_classes_are_reported(self) -> None:
+        self.assertEqual(self.branches("[INFO] Analyzing 2 classes.\n"), (0, ""))
+
+    def test_the_class_that_real_nodes_rewrite_may_differ(self) -> None:
+        warning = "[WARN] Execution data for class org/apache/kafka/raft/FileQuorumStateStore does not match.\n"
+        self.assertEqual(self.branches(warning), (0, ""))
 
 
 class Timing(unittest.TestCase):

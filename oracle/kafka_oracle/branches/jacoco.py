@@ -1,6 +1,7 @@
 """Fetches JaCoCo, attaches it to the JVMs of real nodes, and turns its data into an XML report."""
 
 import os
+import re
 import subprocess
 import tempfile
 import zipfile
@@ -9,6 +10,9 @@ from pathlib import Path
 from .. import home
 
 VERSION = "0.8.13"
+MISMATCH = re.compile(r"Execution data for class (\S+) does not match")
+# Real nodes rewrite this class to see its syncs (StreamSyncs.java), so it differs from that of every jar.
+REWRITTEN = "org/apache/kafka/raft/FileQuorumStateStore"
 
 
 class CoverageError(Exception):
@@ -47,11 +51,17 @@ def java_options(packages: list[str], data: Path, scratch: Path) -> str:
 
 
 def report(jars: list[Path], data: Path) -> bytes:
-    """Merges the files in `data`. JaCoCo ignores the data of classes that differ from those in `jars`."""
+    """Merges the files in `data`. If a class differs from the one in `jars`, JaCoCo only warns, and counts it as never run."""
     classes = [argument for jar in jars for argument in ("--classfiles", str(jar))]
     with tempfile.TemporaryDirectory(prefix="kafka-oracle-") as scratch:
         xml = Path(scratch) / "report.xml"
-        run("java", *home.JVM_FLAGS, "-jar", fetched("cli", "nodeps"), "report", *data.glob("*.exec"), *classes, "--xml", xml)
+        output = run("java", *home.JVM_FLAGS, "-jar", fetched("cli", "nodeps"), "report", *data.glob("*.exec"), *classes, "--xml", xml)
+        if others := set(MISMATCH.findall(output)) - {REWRITTEN}:
+            raise CoverageError(
+                f"the data in {data} were measured on other classes than those of {' and '.join(jar.name for jar in jars)}: "
+                f"{len(others)} differ, such as {min(others).replace('/', '.')}. "
+                "Give the --release that they were measured on, or measure again with a new --data directory."
+            )
         return xml.read_bytes()
 
 
