@@ -2,13 +2,19 @@ package org.apache.kafka.raft;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchSnapshotResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.raft.internals.StringSerde;
+import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.common.OffsetAndEpoch;
+import org.apache.kafka.snapshot.MockRawSnapshotWriter;
+import org.apache.kafka.snapshot.RecordsSnapshotWriter;
 
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -55,19 +61,52 @@ final class ScriptedFollower {
 
     /** Follows a new leader that has only the committed records, and fetches the first record of its epoch. */
     void truncateForNewLeader() throws Exception {
+        followNewLeader();
+        answerFetch(context.divergingFetchResponse(epoch, leaderId, highWatermark, epoch - 1, highWatermark));
+        assertEquals(highWatermark, context.client.logEndOffset());
+        fetchData();
+    }
+
+    /** Follows a new leader that has deleted its log, and downloads its snapshot. */
+    void downloadSnapshotOfNewLeader(long endOffset, List<Integer> ids) throws Exception {
+        followNewLeader();
+        highWatermark = endOffset;
+        var snapshotId = new OffsetAndEpoch(endOffset, epoch);
+        answerFetch(context.snapshotFetchResponse(epoch, leaderId, snapshotId, highWatermark));
+        context.pollUntilRequest();
+        var request = context.assertSentFetchSnapshotRequest();
+        context.deliverResponse(request.correlationId(), request.destination(), wholeSnapshot(snapshotId, ids));
+        context.client.poll();
+        assertEquals(endOffset, context.log.startOffset());
+    }
+
+    List<Integer> voters() {
+        return NODES.stream().filter(id -> context.client.quorum().isVoter(key(id))).toList();
+    }
+
+    private void followNewLeader() throws Exception {
         epoch++;
         leaderId++;
         context.deliverRequest(context.beginEpochRequest(epoch, leaderId));
         context.pollUntilResponse();
         // A pending fetch went to the old leader.
         context.channel.drainSendQueue();
-        answerFetch(context.divergingFetchResponse(epoch, leaderId, highWatermark, epoch - 1, highWatermark));
-        assertEquals(highWatermark, context.client.logEndOffset());
-        fetchData();
     }
 
-    List<Integer> voters() {
-        return NODES.stream().filter(id -> context.client.quorum().isVoter(key(id))).toList();
+    private FetchSnapshotResponseData wholeSnapshot(OffsetAndEpoch snapshotId, List<Integer> ids) {
+        var bytes = new AtomicReference<ByteBuffer>();
+        var builder = new RecordsSnapshotWriter.Builder()
+            .setRawSnapshotWriter(new MockRawSnapshotWriter(snapshotId, bytes::set))
+            .setKraftVersion(KRaftVersion.KRAFT_VERSION_1)
+            .setVoterSet(Optional.of(voterSet(ids)));
+        try (var writer = builder.build(new StringSerde())) {
+            writer.freeze();
+        }
+        return context.fetchSnapshotResponse(leaderId, partition -> {
+            partition.currentLeader().setLeaderEpoch(epoch).setLeaderId(leaderId);
+            partition.snapshotId().setEndOffset(snapshotId.offset()).setEpoch(snapshotId.epoch());
+            return partition.setSize(bytes.get().remaining()).setUnalignedRecords(MemoryRecords.readableRecords(bytes.get()));
+        });
     }
 
     private void fetch(MemoryRecords records) throws Exception {
