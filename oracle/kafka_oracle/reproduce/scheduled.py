@@ -85,6 +85,15 @@ def no_voters(responses: Responses) -> Observation:
     return Observation(not voters, f"after a restart node 1 has the voters [{voters}]; 30 s after node 2's crash {election(responses, -1)}")
 
 
+def older_snapshot(responses: Responses) -> Observation:
+    before, after = responses.nodes(0), responses.nodes(1)
+    require(after[2]["snapshot"] == before[1]["snapshot"], "node 2 has not downloaded the snapshot")
+    outcome = crash(2, 1, "Full log truncation expected but didn't happen")(responses)
+    require(outcome.shows_bug or after[2]["log_end"] == after[1]["log_end"], "node 2 has not caught up")
+    text = f"with a last record of epoch {before[2]['last_epoch']} and the downloaded snapshot {after[2]['snapshot']}, {outcome.text}"
+    return Observation(outcome.shows_bug, text)
+
+
 def forgotten_record(responses: Responses) -> Observation:
     require(calls(responses.nodes(1)[1], "handleLoadSnapshot"), "the controller loaded no checkpoint")
     require(all("result" in op for op in responses.nodes(0)[1]["ops"]), "the broker was not registered")
@@ -193,6 +202,12 @@ FINDINGS = [
         "a removed voter that was a candidate in the current epoch crashes at startup",
         "the removed voter was no candidate",
         Schedule("findings/removed-voter-voted-for-itself.jsonl", ('"2":[0]', '"2":[900]'), own_vote, last_command_may_fail=True),
+    ),
+    Finding(
+        "snapshot-of-an-older-epoch", "4.4.0", CLASSES,
+        "a follower crashes after it has downloaded a snapshot of a lower epoch than its last record",
+        "it is cut off as a candidate, so its last record has the snapshot's epoch",
+        Schedule("findings/snapshot-of-an-older-epoch.jsonl", ('"role":"Leader"', '"role":"Candidate"'), older_snapshot),
     ),
     Finding(
         "voter-of-a-lost-directory", "4.4.0", CLASSES,
