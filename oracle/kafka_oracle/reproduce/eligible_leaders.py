@@ -4,6 +4,7 @@ import re
 import shutil
 import time
 
+from .. import home
 from .cluster import Cluster, holds_within, wait_for
 from .finding import Finding, Observation, Run, require
 
@@ -29,9 +30,9 @@ def failovers(cluster: Cluster) -> int:
     return int(cluster.logged(CONTROLLER, "Becoming the active controller")) - 1
 
 
-def start_with_topic(cluster: Cluster, run: Run) -> None:
+def start_with_topic(cluster: Cluster, run: Run, **format_options: str) -> None:
     nodes = [CONTROLLER, BROKER, OTHER_BROKER]
-    cluster.format_nodes(nodes, run.release)
+    cluster.format_nodes(nodes, run.release, **format_options)
     cluster.boot(nodes, run.release)
     wait_for("the brokers", lambda: cluster.wait_brokers([BROKER, OTHER_BROKER]))
     tool(cluster, "topics", f"--create --topic a --replica-assignment {BROKER}")
@@ -98,6 +99,39 @@ def elr_not_in_snapshot(run: Run) -> Observation:
         return Observation(True, f"30 s after the broker is unfenced: {state(cluster)}")
 
 
+def elr_enabled_while_offline(run: Run) -> Observation:
+    with Cluster(run, brokers=2) as cluster:
+
+        def has_leader() -> bool:
+            return f"Leader: {BROKER}" in state(cluster)
+
+        def upgrade() -> None:
+            major, minor, *_ = home.version_key(run.release)
+            cluster.features("upgrade", "--release-version", f"{major}.{minor}")
+
+        def leads_after_kill(upgrades_meanwhile: bool = False) -> bool:
+            cluster.kill(BROKER)
+            wait_for("an offline partition", lambda: "Leader: none" in state(cluster))
+            if upgrades_meanwhile:
+                upgrade()
+            cluster.boot([BROKER], run.release)
+            wait_for("the broker", lambda: cluster.wait_brokers([BROKER, OTHER_BROKER]))
+            return holds_within(30, has_leader)
+
+        start_with_topic(cluster, run, release_version="3.9-IV0")
+        require(leads_after_kill(), "the broker does not lead after a kill without ELR")
+        if run.is_control:
+            upgrade()
+        if leads_after_kill(upgrades_meanwhile=not run.is_control):
+            return Observation(False, "the broker leads its partition again")
+        offline = state(cluster)
+        tool(cluster, "leader-election", "--election-type unclean --topic a --partition 0")
+        require(holds_within(30, has_leader), "an unclean election does not repair the partition")
+        require(leads_after_kill(), "the broker does not lead after a kill with ELR")
+        others = "after a kill before the upgrade, and one after the repair, the broker leads again"
+        return Observation(True, f"30 s after the broker is unfenced: {offline}; an unclean election repairs it; {others}")
+
+
 FINDINGS = [
     Finding(
         "stale-elr-index", "4.4.0", "real servers",
@@ -113,5 +147,10 @@ FINDINGS = [
         "elr-not-in-snapshot", "4.4.0", "real servers",
         "an offline partition gets no leader if ELR is disabled and the controller then starts from a snapshot",
         "the controller writes no snapshot", elr_not_in_snapshot,
+    ),
+    Finding(
+        "elr-enabled-while-offline", "4.4.0", "real servers",
+        "a partition gets no leader when its killed broker returns, if ELR was enabled while it was offline",
+        "ELR is enabled before the kill", elr_enabled_while_offline,
     ),
 ]  # fmt: skip
