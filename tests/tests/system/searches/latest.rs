@@ -2,7 +2,7 @@
 #![cfg(feature = "full-tests")]
 
 use releases::Release;
-use search::explore::{BugOverrides, Exploration, Profile};
+use simulator::explore::{BugOverrides, Exploration, Profile};
 
 fn latest(profile: Profile) -> Exploration {
     let exploration = Exploration::new(profile, &[Release::V4_4_0], BugOverrides::default());
@@ -14,7 +14,7 @@ fn reaches(profile: Profile, situation: &str, cause: &str) -> bool {
     let exploration = latest(profile);
     (1..=200).any(|seed| {
         let outcome = exploration.run_seed(seed);
-        outcome.description.contains(situation)
+        outcome.drawn.contains(situation)
             && exploration.causes(&outcome).concat().contains(&cause)
     })
 }
