@@ -299,15 +299,6 @@ impl<'a> Change<'a> {
             })
     }
 
-    /// Whether the broker with this id and epoch asks to be fenced or to shut down. One that is starting does so too, so an earlier
-    /// request does not count.
-    pub(crate) fn is_leaving(&self, broker: (i32, i64)) -> bool {
-        self.requests.iter().any(|request| {
-            matches!(request, ControllerRequest::BrokerHeartbeat(it)
-                if (it.broker_id.0, it.broker_epoch) == broker && (it.want_fence() || it.want_shut_down()))
-        })
-    }
-
     /// Whether the record may be a part of the broker's restart or unregistration.
     pub(crate) fn may_replace(&self, broker: i32) -> bool {
         self.may_come_with(|record| match record {

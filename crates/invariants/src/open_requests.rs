@@ -1,6 +1,6 @@
 //! [`OpenRequests`]: the requests for the quorum controller whose records can still be committed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
@@ -16,12 +16,23 @@ pub(crate) struct OpenRequests {
     /// The last epoch that each node has led.
     last_led: BTreeMap<NodeId, i32>,
     committed_epoch: i32,
+    /// The brokers and epochs that have asked to shut down. Any later heartbeat can complete that.
+    shutdowns: BTreeSet<(i32, i64)>,
 }
 
 impl OpenRequests {
     pub(crate) fn iter(&self) -> impl Iterator<Item = &ControllerRequest> {
         let undecided = self.undecided.iter().map(|(_, request)| request);
         self.waiting.values().chain(undecided).map(|it| &**it)
+    }
+
+    /// Whether the broker with this id and epoch has asked to shut down, or asks to be fenced. Every broker does the latter while it starts.
+    pub(crate) fn is_leaving(&self, broker: (i32, i64)) -> bool {
+        self.shutdowns.contains(&broker)
+            || self.iter().any(|request| {
+                matches!(request, ControllerRequest::BrokerHeartbeat(it)
+                    if (it.broker_id.0, it.broker_epoch) == broker && it.want_fence())
+            })
     }
 
     pub(crate) fn on_election(&mut self, node: NodeId, epoch: i32) {
@@ -35,6 +46,12 @@ impl OpenRequests {
         request: &Arc<ControllerRequest>,
     ) {
         self.waiting.insert((node, key), request.clone());
+        if let ControllerRequest::BrokerHeartbeat(heartbeat) = &**request
+            && heartbeat.want_shut_down()
+        {
+            self.shutdowns
+                .insert((heartbeat.broker_id.0, heartbeat.broker_epoch));
+        }
     }
 
     /// A controller sends a result only after the records of the request are committed.

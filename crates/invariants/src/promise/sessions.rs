@@ -99,7 +99,7 @@ impl SessionsAreKept {
             }
         } else if old.broker_epoch != new.broker_epoch {
             // BRK-4 reports this.
-        } else if has_session && new.fenced && !change.is_leaving(session) {
+        } else if has_session && new.fenced && !change.requests.is_leaving(session) {
             return Err(Breach::LiveBrokerFenced { subject, offset });
         } else if old.fenced && !new.fenced && !self.caught_up.contains(&session) {
             return Err(Breach::UnfencedTooEarly { subject, offset });

@@ -73,7 +73,7 @@ impl WaitingHeartbeats {
             *offset <= change.offset && change.now < *arrival + leader.settings.session_timeout
         });
         let was_unfenced = !change.before.broker(session.0)?.fenced;
-        (is_in_time && was_unfenced && !change.is_leaving(session)).then(|| {
+        (is_in_time && was_unfenced && !change.requests.is_leaving(session)).then(|| {
             Breach::FencedWhileWaiting {
                 subject: format!("broker {}", session.0),
                 offset: change.offset,

@@ -1,5 +1,5 @@
 use protocol::api_error::{ApiError, ErrorCode};
-use protocol::controller::RequestedBrokerState::{Fence, Serve};
+use protocol::controller::RequestedBrokerState::{Fence, Serve, ShutDown};
 use protocol::controller::{ControllerResponse, HeartbeatReply, RequestError};
 use records::metadata::RegisterBrokerRecord;
 
@@ -65,8 +65,8 @@ fn a_session_lasts_for_its_timeout() {
             .commit(&[fence(4)])
     });
     assert_only_if_wrong(Symptom::LiveBrokerFenced, |cluster, wrong| {
-        cluster.receive(heartbeat(4, 1, Fence)).respond(&ACCEPTED);
-        contact(cluster, wrong).commit(&[fence(4)])
+        let earlier = heartbeat(4, 1, if wrong { Fence } else { ShutDown });
+        contact(cluster.receive(earlier).respond(&ACCEPTED), true).commit(&[fence(4)])
     });
     assert_only_if_wrong(Symptom::LiveBrokerReplaced, |cluster, wrong| {
         contact(cluster, wrong).commit(&[register(broker(4, 40, 9))])
