@@ -13,7 +13,7 @@ use records::metadata::{
 };
 
 use super::{Fact, Promise, describe, judge_change};
-use crate::metadata_facts::{Change, MIN_ISR, NO_LEADER, first_missing};
+use crate::metadata_facts::{Change, MIN_ISR, first_missing};
 use crate::{Breach, Context, Skip};
 
 #[derive(Clone, Debug, Default)]
@@ -96,11 +96,11 @@ fn is_only_fencing(record: &BrokerRegistrationChangeRecord) -> bool {
     record.fenced > 0 && record.in_controlled_shutdown == 0 && record.log_dirs.is_empty()
 }
 
-/// Leaders and ISRs follow the state of the brokers, and periodic tasks elect the preferred replica, or any if there is no leader.
+/// Leaders and ISRs follow the state of the brokers. Periodic tasks elect the preferred replica, or replace a leader that cannot lead.
 fn is_partition_duty(change: &Change<'_>, old: &PartitionRecord, new: &PartitionRecord) -> bool {
     use MetadataRecord as Record;
     let is_periodic_election = new.leader != old.leader
-        && (old.leader == NO_LEADER || old.replicas.first() == Some(&new.leader));
+        && (!change.before.can_lead(old, old.leader) || old.replicas.first() == Some(&new.leader));
     !is_reassigned(old, new)
         && (is_periodic_election
             || change.may_come_with(|other| {
