@@ -82,7 +82,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         .flatten();
     let commit_time = recovered_in.and_then(|_| {
         cluster.director.end_faults(&cluster.run);
-        if has_all_inputs && is_one_release && rng.chance(1, 2) {
+        if has_all_inputs && is_one_release && rng.chance(3, 4) {
             maintenance::run(&mut cluster, &mut rng)?;
             cluster.wait(Fact::READY, ELECTION_BOUND, Some(CLUSTER_RECOVERS))?;
         }
@@ -152,16 +152,17 @@ fn with_foreign_node(shape: &ClusterShape, tool: Release) -> Cluster {
 /// Formats with random options for the `kafka-storage` of release `tool`. Uses the defaults if eight attempts give no usable quorum.
 fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
     let mut cluster = shape.cluster(Supervision::RESTART_ALL);
-    let default_format = default_format(&cluster, shape, tool);
+    let mut default_format = default_format(&cluster, shape, tool);
     let default_voters = default_format.voters;
     if shape.has_all_inputs {
         try_wrong_options(&mut cluster, &default_format, rng);
+        default_format
+            .scram
+            .extend(rng.chance(1, 2).then(|| SALTED_USER.to_owned()));
     }
     for _ in 0..8 {
         let mut format = randomize_format(default_format.clone(), tool, rng);
-        if shape.has_all_inputs && format.scram.is_empty() && rng.chance(1, 3) {
-            format.scram.push(SALTED_USER.to_owned());
-        }
+        format.scram.extend(default_format.scram.clone());
         let is_usable = format.voters == default_voters
             && format
                 .features

@@ -14,8 +14,7 @@ fn reaches(profile: Profile, situation: &str, cause: &str) -> bool {
     let exploration = latest(profile);
     (1..=200).any(|seed| {
         let outcome = exploration.run_seed(seed);
-        outcome.drawn.contains(situation)
-            && exploration.causes(&outcome).concat().contains(&cause)
+        outcome.drawn.contains(situation) && exploration.causes(&outcome).concat().contains(&cause)
     })
 }
 
