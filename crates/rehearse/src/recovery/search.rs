@@ -143,7 +143,13 @@ impl Search<'_> {
         prefer(&mut verified, |candidate| candidate.trial.offline == 0);
         verified.sort_by_key(|candidate| {
             let (procedure, trial) = (&candidate.procedure, &candidate.trial);
-            (cost(trial), procedure.kind(), procedure.edits.len())
+            let loses_dir_id = self.known_ids.loses_dir_id(procedure);
+            (
+                cost(trial),
+                loses_dir_id,
+                procedure.kind(),
+                procedure.edits.len(),
+            )
         });
         let mut minimal: Vec<VerifiedProcedure> = Vec::new();
         for candidate in verified {
