@@ -4,6 +4,7 @@ use std::fs;
 
 use determinism::Time;
 use image::parts::configs::TOPIC;
+use invariants::inspection::{FormattedDirectory, FormattedFiles, Inspection};
 use invariants::{Invariants, Observation, Observed};
 use kraftsim_tests::repository::{files, root};
 use raft_log::batch::BatchBuilder;
@@ -45,10 +46,29 @@ fn every_invariant_has_an_input_that_violates_it() {
             let judgement = replay_text(text).judgement;
             let mut violations = judgement.violations();
             assert!(violations.any(|entry| entry.violation.id == *id), "{text}");
+        } else if *id == "TOOL-3" {
+            assert_a_changed_formatted_directory_violates_tool_3();
         } else {
             assert_only_the_wrong_record_violates(id);
         }
     });
+}
+
+/// No release of the tool touches a formatted directory, so the files are reported by hand.
+fn assert_a_changed_formatted_directory_violates_tool_3() {
+    let violations = [false, true].map(|was_formatted| {
+        let mut directory = FormattedDirectory::default();
+        (directory.path, directory.was_formatted) = ("/data".to_owned(), was_formatted);
+        let mut files = FormattedFiles::default();
+        files.directories.push(directory);
+        files
+            .changed
+            .push(("/data/bootstrap.checkpoint".to_owned(), true));
+        let mut checkers = Invariants::strict();
+        checkers.inspect(Time::ZERO, NodeId(1), &Inspection::FormattedFiles(&files));
+        Vec::from_iter(checkers.all_violations().map(|violation| violation.id))
+    });
+    assert_eq!(violations, [vec![], vec!["TOOL-3"]]);
 }
 
 /// Broker 11 leads t-0, and 12 is in its ISR too. Replica 13 has left the ISR, and 14 is fenced. Broker 15 has no replica.
