@@ -275,7 +275,7 @@ skips! {
         "A record is in or after a full batch, so the record that justifies it may be in another batch.";
     UnfinishedOperation, "PART-2/unfinished-operation", ["PART-2", "BRK-6", "DIR-1", "ELR-2", "FEAT-4"],
         "The epoch or the run has ended after a full batch, so the controller may not have written all records of its operation.";
-    EarlierState, "ELR-1/earlier-state", ["ELR-1", "DIR-1", "META-3", "PART-1"],
+    EarlierState, "ELR-1/earlier-state", ["ELR-1", "DIR-1", "META-3", "PART-1", "META-4"],
         "Kafka computes all records of a request from the state before it, so a record may ignore an earlier one of its batch.";
     AmbiguousMinimum, "ELR-1/ambiguous-minimum", ["ELR-1"],
         "The minimum of the ISR is capped by the replication factor, which is ambiguous during a reassignment.";

@@ -101,7 +101,7 @@ fn is_partition_duty(change: &Change<'_>, old: &PartitionRecord, new: &Partition
     use MetadataRecord as Record;
     let is_periodic_election = new.leader != old.leader
         && (!change.before.can_lead(old, old.leader) || old.replicas.first() == Some(&new.leader));
-    !is_reassigned(old, new)
+    !is_reassigned(change, old, new)
         && (is_periodic_election
             || change.may_come_with(|other| {
                 matches!(
@@ -116,11 +116,15 @@ fn is_partition_duty(change: &Change<'_>, old: &PartitionRecord, new: &Partition
 }
 
 /// Whether the replicas change in another way than by the completion of a reassignment.
-fn is_reassigned(old: &PartitionRecord, new: &PartitionRecord) -> bool {
-    let is_dropped = |id: &i32| !new.replicas.contains(id) && !old.removing_replicas.contains(id);
-    first_missing(&new.replicas, &old.replicas).is_some()
-        || first_missing(&new.removing_replicas, &old.removing_replicas).is_some()
-        || old.replicas.iter().any(is_dropped)
+fn is_reassigned(change: &Change<'_>, old: &PartitionRecord, new: &PartitionRecord) -> bool {
+    let differs = |old: &PartitionRecord| {
+        let is_dropped =
+            |id: &i32| !new.replicas.contains(id) && !old.removing_replicas.contains(id);
+        first_missing(&new.replicas, &old.replicas).is_some()
+            || first_missing(&new.removing_replicas, &old.removing_replicas).is_some()
+            || old.replicas.iter().any(is_dropped)
+    };
+    differs(old) && change.earlier_states(old).all(differs)
 }
 
 fn asks_for(request: &ControllerRequest, change: &Change<'_>) -> bool {
@@ -162,9 +166,9 @@ fn asks_for(request: &ControllerRequest, change: &Change<'_>) -> bool {
         (Record::RemoveTopic(record), Request::DeleteTopicsById(ids)) => {
             ids.contains(&record.topic_id)
         }
-        (Record::PartitionChange(_), _) => change.partition().is_some_and(|(old, new)| {
-            changes_partition(request, topic_name(old.topic_id), old, new)
-        }),
+        (Record::PartitionChange(_), _) => change
+            .partition()
+            .is_some_and(|(old, new)| changes_partition(request, change, old, new)),
         (Record::Config(record), _) => changes_config(request, record),
         (Record::FeatureLevel(record), Request::UpdateFeatures(it)) => {
             let mut updates = it.updates.iter();
@@ -213,16 +217,16 @@ fn creates_topic(request: &ControllerRequest, name: &str) -> bool {
 
 fn changes_partition(
     request: &ControllerRequest,
-    topic: &str,
+    change: &Change<'_>,
     old: &PartitionRecord,
     new: &PartitionRecord,
 ) -> bool {
-    let index = old.partition_id;
+    let (topic, index) = (change.before.topic_name(old.topic_id), old.partition_id);
     match request {
         ControllerRequest::Reassign(it) => it.topics.iter().any(|(name, targets)| {
             name == topic && targets.iter().any(|(other, _)| *other == index)
         }),
-        _ if is_reassigned(old, new) => false,
+        _ if is_reassigned(change, old, new) => false,
         ControllerRequest::AlterPartition(it) => it.topics.iter().any(|item| {
             (item.id == old.topic_id || item.name == topic)
                 && item.partitions.iter().any(|it| it.partition == index)
@@ -232,7 +236,10 @@ fn changes_partition(
             topics.any(|(name, indexes)| name == topic && indexes.contains(&index))
         }
         ControllerRequest::ElectAllLeaders(_) => true,
-        ControllerRequest::AssignReplicas(it) => old.replicas.contains(&it.broker),
+        ControllerRequest::AssignReplicas(it) => {
+            let mut topics = it.directories.iter().flat_map(|(_, topics)| topics);
+            topics.any(|(id, indexes)| *id == old.topic_id && indexes.contains(&index))
+        }
         // Only the first heartbeat of a controlled shutdown changes the broker's registration.
         ControllerRequest::BrokerHeartbeat(it) => {
             old.replicas.contains(&it.broker_id.0)
