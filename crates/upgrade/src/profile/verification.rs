@@ -52,9 +52,16 @@ impl JudgedOutcome {
 
     /// The audited run if it has failed, and otherwise the normal run.
     pub fn deciding_outcome(&self) -> &Outcome {
+        // A violation that the hash omits does not change how a run ends.
+        let has_failure = |run: &Outcome| {
+            let failure = self.judgement.first_failure();
+            failure.is_some_and(|entry| run.all_violations().any(|it| *it == entry.violation))
+        };
         self.audited
             .as_ref()
-            .filter(|audited| !audited.is_expected())
+            .filter(|audited| {
+                !audited.is_expected() || has_failure(audited) && !has_failure(&self.outcome)
+            })
             .unwrap_or(&self.outcome)
     }
 
