@@ -235,7 +235,8 @@ impl MetadataHistory {
         self.unknown_until = None;
     }
 
-    fn on_commit(&mut self, now: Time, batch: &CommittedBatch, emit: &mut dyn FnMut(&Fact<'_>)) {
+    /// Notes a gap, a control batch or a new epoch before the records of `batch`.
+    fn advance_to(&mut self, batch: &CommittedBatch, emit: &mut dyn FnMut(&Fact<'_>)) {
         let epoch = batch.leader_epoch();
         let (previous_end, previous_epoch) =
             std::mem::replace(&mut self.end, (batch.next_offset(), epoch));
@@ -249,6 +250,11 @@ impl MetadataHistory {
             self.drop_open_operation();
             self.open_requests.on_commit(epoch);
         }
+    }
+
+    fn on_commit(&mut self, now: Time, batch: &CommittedBatch, emit: &mut dyn FnMut(&Fact<'_>)) {
+        let epoch = batch.leader_epoch();
+        self.advance_to(batch, emit);
         let leader = self.leaders.get(&epoch).copied();
         let is_no_op = |record: &VersionedRecord| {
             matches!(record.record, MetadataRecord::NoOp(_)) && record.as_opaque().is_none()

@@ -66,7 +66,8 @@ fn assert_a_changed_formatted_directory_violates_tool_3() {
             .push(("/data/bootstrap.checkpoint".to_owned(), true));
         let mut checkers = Invariants::strict();
         checkers.inspect(Time::ZERO, NodeId(1), &Inspection::FormattedFiles(&files));
-        Vec::from_iter(checkers.all_violations().map(|violation| violation.id))
+        let ids = checkers.all_violations().map(|violation| violation.id);
+        ids.collect::<Vec<_>>()
     });
     assert_eq!(violations, [vec![], vec!["TOOL-3"]]);
 }
