@@ -194,15 +194,17 @@ impl Bootstraps {
     pub(super) fn on_activation(
         &mut self,
         (node, epoch, end_offset): (NodeId, i32, i64),
+        voters: &raft::VoterSet,
         source: SourceKind,
         records: &[VersionedRecord],
     ) {
-        let formatted = self
-            .formatted
-            .values()
-            .flat_map(|records| items(records))
-            .collect();
-        let mut differences = differences(&formatted, &items(records));
+        // An observer cannot bootstrap the cluster, so its levels are the tool's defaults that nobody expects. Its users are asked for.
+        let formatted = self.formatted.iter().flat_map(|(id, records)| {
+            let can_bootstrap = *id == node || voters.voter(*id).is_some();
+            let items = items(records).into_iter();
+            items.filter(move |item| can_bootstrap || matches!(item, BootstrapItem::ScramUser(_)))
+        });
+        let mut differences = differences(&formatted.collect(), &items(records));
         if let Some(node_records) = self.formatted.get(&node) {
             differences.extend(replaced_credentials(node_records, records));
         }

@@ -432,6 +432,7 @@ impl MachineObserver<'_> {
             if source != invariants::SourceKind::None || is_empty() {
                 self.results.bootstraps.on_activation(
                     (self.id, activation.epoch, end_offset),
+                    node.voters(),
                     source,
                     &activation.records,
                 );
