@@ -334,6 +334,8 @@ skips! {
         "A refused change was committed, but another request has asked for it too.";
     AdoptedDecision, "LIN-3/adopted-decision", ["LIN-3"],
         "The model knows a time or an offset only as a range, or Kafka chooses at random, so it adopts the controller's decision.";
+    FixedBug, "LIN-3/fixed-bug", ["LIN-3"],
+        "A real node differs from its release, and behaves exactly as that release would with one of its known bugs fixed.";
     LateLeader, "LOG-1/late-leader", ["LOG-1"],
         "A late vote has made a node the leader of an epoch that has ended. It lacks committed records, and can commit nothing.";
     DeletedRecords, "LOG-2/deleted-records", ["LOG-2"],

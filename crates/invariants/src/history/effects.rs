@@ -11,7 +11,7 @@ use image::MetadataImage;
 use node::{NodeView, ProcessedRequest};
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::NodeId;
-use releases::Rules;
+use releases::{KNOWN_BUGS, Rules};
 
 use crate::controller_model::{
     Circumstances, ControllerState, Exchange, Objection, Sessions, compare_responses,
@@ -87,6 +87,34 @@ struct Arrival {
     epoch: i32,
     request: ControllerRequest,
     before: ControllerState,
+}
+
+/// Compares an exchange of a real node with the model of its release. The build may have fixed one of that release's known bugs.
+fn compare_real(
+    sessions: &mut Sessions,
+    exchange: Exchange<'_>,
+    rules: &Rules,
+    coverage: &mut Coverage,
+) -> Result<(), Objection> {
+    let before = sessions.clone();
+    let result = sessions.compare(exchange, Circumstances::of_idle(rules), coverage);
+    if matches!(result, Ok(()) | Err(Objection::Unchecked(_))) {
+        return result;
+    }
+    let bugs = KNOWN_BUGS.iter();
+    let bugs = bugs.filter(|bug| bug.is_in(rules.release.base()));
+    for fixed in bugs.filter_map(|bug| rules.without(bug.id).ok()) {
+        let (mut after, circumstances) = (before.clone(), Circumstances::of_idle(&fixed));
+        if after
+            .compare(exchange, circumstances, &mut Coverage::default())
+            .is_ok()
+        {
+            coverage.excuse(Skip::FixedBug);
+            *sessions = after;
+            return Ok(());
+        }
+    }
+    result
 }
 
 /// Whether LIN-3 is about this kind of request.
@@ -387,11 +415,7 @@ impl Effects {
                         [&arrival.before, &after.state],
                     );
                     let sessions = sessions(&mut self.controllers, arrival.node, arrival.epoch);
-                    let result = sessions.compare(
-                        exchange,
-                        Circumstances::of_idle(&rules),
-                        &mut self.coverage,
-                    );
+                    let result = compare_real(sessions, exchange, &rules, &mut self.coverage);
                     return self.record(result, response.command, true);
                 }
             },

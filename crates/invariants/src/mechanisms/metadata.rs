@@ -192,7 +192,9 @@ impl Process {
     /// The offset of the only metadata record that the controller had after its snapshot when it resigned, which reverts that record.
     fn reverted_record(&self, logs: &Logs) -> Option<i64> {
         let end = self.controller_snapshot_end?;
-        let offsets = end..self.resigned_at?;
+        // A controller whose append fails resigns before raft tells it of the leader change.
+        let resigned_at = self.is_leader.then_some(self.controller_end);
+        let offsets = end..self.resigned_at.or(resigned_at)?;
         let records = records_in(logs, &offsets).map(|(offset, _)| offset);
         records.eq([end]).then_some(end)
     }

@@ -27,6 +27,8 @@ impl StableState {
             let image = decode_image(metadata, rules)?;
             self.image = metadata.is_complete.then_some(image);
         }
+        // A build that reports the last offset within a snapshot has the fix, and its later states lack no record.
+        self.snapshot_ends.retain(|end| *end != offset + 1);
         self.offset = Some(offset);
         Ok(())
     }
