@@ -1,6 +1,6 @@
 //! DIR-1 and DIR-2: the log directories of brokers, and of their replicas.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use protocol::controller::ControllerRequest;
 use records::Uuid;
@@ -14,8 +14,6 @@ use crate::{Breach, Context, Coverage, Skip};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DirectoriesAreTracked {
-    /// The assignments that brokers have requested: topic, partition, broker and directory.
-    requested: BTreeSet<(Uuid, i32, i32, Uuid)>,
     /// The offset at which metadata.version began to support directories.
     supported_from: Option<i64>,
     /// For each broker process, its heartbeats that knew this offset while its registration had no directories.
@@ -34,31 +32,16 @@ impl Promise for DirectoriesAreTracked {
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
         match *fact {
-            Fact::RequestArrived {
-                request: ControllerRequest::AssignReplicas(request),
-                ..
-            } => {
-                for (directory, topics) in &request.directories {
-                    for (topic, indexes) in topics {
-                        self.requested.extend(
-                            indexes
-                                .iter()
-                                .map(|index| (*topic, *index, request.broker, *directory)),
-                        );
-                    }
-                }
-                Ok(())
-            }
             Fact::Change(change) => match (change.record, change.partition()) {
                 (MetadataRecord::RegisterBroker(broker), _) => {
                     cx.coverage.mark_if(!broker.log_dirs.is_empty());
                     check_owner(change, broker)
                 }
                 (MetadataRecord::Partition(new), _) => {
-                    self.check_replicas(cx.coverage, change, None, new)
+                    check_replicas(cx.coverage, change, None, new)
                 }
                 (_, Some((old, new))) => judge_change(cx.coverage, change, |coverage, change| {
-                    self.check_replicas(coverage, change, Some(old), new)
+                    check_replicas(coverage, change, Some(old), new)
                 }),
                 _ => Ok(()),
             },
@@ -111,48 +94,61 @@ impl DirectoriesAreTracked {
         }
         Ok(())
     }
+}
 
-    fn check_replicas(
-        &self,
-        coverage: &mut Coverage,
-        change: &Change<'_>,
-        old: Option<&PartitionRecord>,
-        new: &PartitionRecord,
-    ) -> Result<(), Breach> {
-        for (id, directory) in new
-            .replicas
-            .iter()
-            .copied()
-            .zip(new.directories.iter().copied())
-        {
-            let is_valid = match old.and_then(|old| directory_of(old, id)) {
-                Some(previous) => {
-                    previous == directory
-                        || change
-                            .before_assignment(new)
-                            .any(|old| directory_of(old, id) == Some(directory))
-                        || self
-                            .requested
-                            .contains(&(new.topic_id, new.partition_id, id, directory))
-                        || coverage.excuse_if(change.leader.is_none(), Skip::UnknownRequest)
-                }
-                None => {
-                    directory.is_reserved()
-                        || change
-                            .before
-                            .broker(id)
-                            .is_none_or(|broker| broker.log_dirs.contains(&directory))
-                }
-            };
-            if !is_valid {
-                return Err(Breach::DirectoryNotRequested {
-                    subject: change.after.describe_replica(new, id),
-                    offset: change.offset,
-                });
+fn check_replicas(
+    coverage: &mut Coverage,
+    change: &Change<'_>,
+    old: Option<&PartitionRecord>,
+    new: &PartitionRecord,
+) -> Result<(), Breach> {
+    for (id, directory) in new
+        .replicas
+        .iter()
+        .copied()
+        .zip(new.directories.iter().copied())
+    {
+        let is_valid = match old.and_then(|old| directory_of(old, id)) {
+            Some(previous) => {
+                previous == directory
+                    || change
+                        .before_assignment(new)
+                        .any(|old| directory_of(old, id) == Some(directory))
+                    || is_assigned(change, new, (id, directory))
+                    || coverage.excuse_if(change.leader.is_none(), Skip::UnknownRequest)
             }
+            None => {
+                directory.is_reserved()
+                    || change
+                        .before
+                        .broker(id)
+                        .is_none_or(|broker| broker.log_dirs.contains(&directory))
+            }
+        };
+        if !is_valid {
+            return Err(Breach::DirectoryNotRequested {
+                subject: change.after.describe_replica(new, id),
+                offset: change.offset,
+            });
         }
-        Ok(())
     }
+    Ok(())
+}
+
+/// Whether an open request of the broker names this directory for its replica of `partition`.
+fn is_assigned(change: &Change<'_>, partition: &PartitionRecord, replica: (i32, Uuid)) -> bool {
+    change.requests.iter().any(|request| {
+        let ControllerRequest::AssignReplicas(request) = request else {
+            return false;
+        };
+        let directories = request.directories.iter();
+        let mut topics = directories
+            .filter(|(directory, _)| (request.broker, *directory) == replica)
+            .flat_map(|(_, topics)| topics);
+        topics.any(|(id, indexes)| {
+            *id == partition.topic_id && indexes.contains(&partition.partition_id)
+        })
+    })
 }
 
 fn supports_directories(metadata: &Metadata) -> bool {

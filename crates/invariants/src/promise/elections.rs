@@ -1,6 +1,6 @@
 //! PART-1 and PART-2: which replica becomes the leader of a partition.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use protocol::controller::{ControllerRequest, ElectionKind};
 use records::Uuid;
@@ -15,12 +15,7 @@ use crate::{Breach, Context, Coverage, Skip};
 const UNCLEAN_ELECTIONS: &str = "unclean.leader.election.enable";
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ElectionsAreSafe {
-    /// The partitions for which an unclean election was requested.
-    requested: BTreeSet<(String, i32)>,
-    /// The number of requests for an unclean election in all partitions that have not succeeded yet.
-    open_requests_for_all: usize,
-}
+pub(crate) struct ElectionsAreSafe;
 
 impl Promise for ElectionsAreSafe {
     const ID: &str = "PART-1";
@@ -32,121 +27,94 @@ impl Promise for ElectionsAreSafe {
     const EXERCISED_BY: &str = "an election of a partition's leader";
 
     fn check(&mut self, cx: &mut Context<'_>, fact: &Fact<'_>) -> Result<(), Breach> {
-        match *fact {
-            Fact::RequestArrived {
-                request: ControllerRequest::ElectLeaders(request),
-                ..
-            } if request.kind == ElectionKind::Unclean => {
-                for (topic, indexes) in &request.partitions {
-                    self.requested
-                        .extend(indexes.iter().map(|index| (topic.clone(), *index)));
-                }
-                Ok(())
+        let Fact::Change(change) = *fact else {
+            return Ok(());
+        };
+        match change.partition() {
+            Some((old, new)) if new.leader != old.leader && new.leader != NO_LEADER => {
+                cx.coverage.mark();
+                judge_change(cx.coverage, change, |coverage, change| {
+                    check_election(coverage, change, old, new)
+                })
             }
-            Fact::RequestArrived {
-                request: ControllerRequest::ElectAllLeaders(ElectionKind::Unclean),
-                ..
-            } => {
-                self.open_requests_for_all += 1;
-                Ok(())
-            }
-            Fact::Exchange(exchange)
-                if *exchange.request
-                    == ControllerRequest::ElectAllLeaders(ElectionKind::Unclean)
-                    && exchange.outcome.is_ok() =>
-            {
-                self.open_requests_for_all = self.open_requests_for_all.saturating_sub(1);
-                Ok(())
-            }
-            Fact::Change(change) => match change.partition() {
-                Some((old, new)) if new.leader != old.leader && new.leader != NO_LEADER => {
-                    cx.coverage.mark();
-                    judge_change(cx.coverage, change, |coverage, change| {
-                        self.check_election(coverage, change, old, new)
-                    })
-                }
-                _ => Ok(()),
-            },
             _ => Ok(()),
         }
     }
 }
 
-impl ElectionsAreSafe {
-    fn check_election(
-        &self,
-        coverage: &mut Coverage,
-        change: &Change<'_>,
-        old: &PartitionRecord,
-        new: &PartitionRecord,
-    ) -> Result<(), Breach> {
-        if old.isr.contains(&new.leader) {
-            return Ok(());
-        }
-        let result = self.check_election_outside_isr(change, old, new);
-        let is_unclean = has_unclean_election(old, new);
-        if is_handover(old, new) && !is_unclean {
-            coverage.excuse_if(result.is_err(), Skip::LeaderHandover);
-        } else {
-            result?;
-            coverage.excuse_if(can_lead(change, old, new, old.leader), Skip::FailedLeader);
-            coverage.excuse_if(is_unclean && change.leader.is_none(), Skip::UnknownRequest);
-        }
+fn check_election(
+    coverage: &mut Coverage,
+    change: &Change<'_>,
+    old: &PartitionRecord,
+    new: &PartitionRecord,
+) -> Result<(), Breach> {
+    if old.isr.contains(&new.leader) {
+        return Ok(());
+    }
+    let result = check_election_outside_isr(change, old, new);
+    let is_unclean = has_unclean_election(old, new);
+    if is_handover(old, new) && !is_unclean {
+        coverage.excuse_if(result.is_err(), Skip::LeaderHandover);
+    } else {
+        result?;
+        coverage.excuse_if(can_lead(change, old, new, old.leader), Skip::FailedLeader);
+        coverage.excuse_if(is_unclean && change.leader.is_none(), Skip::UnknownRequest);
+    }
+    Ok(())
+}
+
+fn check_election_outside_isr(
+    change: &Change<'_>,
+    old: &PartitionRecord,
+    new: &PartitionRecord,
+) -> Result<(), Breach> {
+    let (subject, offset) = (
+        change.after.describe_replica(new, new.leader),
+        change.offset,
+    );
+    // The old leader may be unable to lead although the metadata do not say so.
+    let can_lead = |id: &i32| *id != old.leader && can_lead(change, old, new, *id);
+    if old.isr.iter().any(can_lead) {
+        return Err(Breach::InSyncReplicaPassedOver { subject, offset });
+    }
+    if elr(old).contains(&new.leader) || change.was_eligible_at_assignment(old, new.leader) {
+        return Ok(());
+    }
+    // The ELR has candidates only while the ISR is empty.
+    if old.isr.iter().all(|id| *id == old.leader) && elr(old).iter().any(can_lead) {
+        return Err(Breach::InSyncReplicaPassedOver { subject, offset });
+    }
+    let is_last_resort = old.last_known_elr.as_deref() == Some(&[new.leader])
+        && old
+            .isr
+            .iter()
+            .chain(elr(old))
+            .all(|id| change.may_replace(*id));
+    if is_last_resort || allows_unclean_election(change, new) {
         Ok(())
+    } else {
+        Err(Breach::UncleanElectionNotAllowed { subject, offset })
     }
+}
 
-    fn check_election_outside_isr(
-        &self,
-        change: &Change<'_>,
-        old: &PartitionRecord,
-        new: &PartitionRecord,
-    ) -> Result<(), Breach> {
-        let (subject, offset) = (
-            change.after.describe_replica(new, new.leader),
-            change.offset,
-        );
-        // The old leader may be unable to lead although the metadata do not say so.
-        let can_lead = |id: &i32| *id != old.leader && can_lead(change, old, new, *id);
-        if old.isr.iter().any(can_lead) {
-            return Err(Breach::InSyncReplicaPassedOver { subject, offset });
+fn allows_unclean_election(change: &Change<'_>, partition: &PartitionRecord) -> bool {
+    let Some(leader) = change.leader else {
+        return true;
+    };
+    let topic = change.before.topic_name(partition.topic_id);
+    let value = change
+        .before
+        .topic_config(topic, Some(leader.node), UNCLEAN_ELECTIONS);
+    value.map_or(leader.settings.allows_unclean_elections, |value| {
+        value.eq_ignore_ascii_case("true")
+    }) || change.requests.iter().any(|request| match request {
+        ControllerRequest::ElectAllLeaders(kind) => *kind == ElectionKind::Unclean,
+        ControllerRequest::ElectLeaders(it) if it.kind == ElectionKind::Unclean => {
+            let mut topics = it.partitions.iter();
+            topics.any(|(name, indexes)| name == topic && indexes.contains(&partition.partition_id))
         }
-        if elr(old).contains(&new.leader) || change.was_eligible_at_assignment(old, new.leader) {
-            return Ok(());
-        }
-        // The ELR has candidates only while the ISR is empty.
-        if old.isr.iter().all(|id| *id == old.leader) && elr(old).iter().any(can_lead) {
-            return Err(Breach::InSyncReplicaPassedOver { subject, offset });
-        }
-        let is_last_resort = old.last_known_elr.as_deref() == Some(&[new.leader])
-            && old
-                .isr
-                .iter()
-                .chain(elr(old))
-                .all(|id| change.may_replace(*id));
-        if is_last_resort
-            || self.open_requests_for_all > 0
-            || self.allows_unclean_election(change, new)
-        {
-            Ok(())
-        } else {
-            Err(Breach::UncleanElectionNotAllowed { subject, offset })
-        }
-    }
-
-    fn allows_unclean_election(&self, change: &Change<'_>, partition: &PartitionRecord) -> bool {
-        let Some(leader) = change.leader else {
-            return true;
-        };
-        let topic = change.before.topic_name(partition.topic_id);
-        let value = change
-            .before
-            .topic_config(topic, Some(leader.node), UNCLEAN_ELECTIONS);
-        value.map_or(leader.settings.allows_unclean_elections, |value| {
-            value.eq_ignore_ascii_case("true")
-        }) || self
-            .requested
-            .contains(&(topic.to_owned(), partition.partition_id))
-    }
+        _ => false,
+    })
 }
 
 fn can_lead(change: &Change<'_>, old: &PartitionRecord, new: &PartitionRecord, id: i32) -> bool {

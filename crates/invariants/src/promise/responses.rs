@@ -5,13 +5,11 @@ mod security;
 use std::collections::BTreeMap;
 
 use image::MetadataImage;
-use image::parts::configs::BROKER;
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
     AlterConfigs, ConfigForm, ConfigOperation, ConfigResource, ControllerRequest,
     ControllerResponse, CreatePartitions, Execution, Outcomes, RequestError,
 };
-use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 
 use super::kraft_upgrade::KRaftUpgrade;
 use super::{Fact, Promise};
@@ -26,9 +24,8 @@ pub(crate) struct ResponsesAreTrue {
 impl Promise for ResponsesAreTrue {
     const ID: &str = "LIN-4";
     const STATEMENT: &str = "Each item of a request about partitions, configs, ACLs, credentials, quotas or registrations has its whole \
-        effect if it is confirmed, and none if it is refused or only validated. A feature update leaves configs, ACLs, \
-        credentials and quotas as they are, except that enabling ELR moves min.insync.replicas to the cluster. A refused \
-        one does not raise kraft.version.";
+        effect if it is confirmed, and none if it is refused or only validated. A refused feature update does not \
+        raise kraft.version.";
     const SOURCE: &str = "KIP-140; KIP-195; KIP-339; KIP-546; KIP-554; KIP-584; KIP-631; KIP-966";
     const EXERCISED_BY: &str = "such a request that overlaps with no other";
 
@@ -194,39 +191,8 @@ impl Images<'_> {
             (Request::AlterClientQuotas(request), Response::ClientQuotasAltered(outcomes)) => {
                 self.quotas(request, outcomes)
             }
-            (Request::UpdateFeatures(_), _) => self.side_effects(),
             _ => return self.check_node_request(request, response),
         })
-    }
-
-    fn side_effects(&self) -> Result<(), Breach> {
-        let (before, after) = (self.before, self.after);
-        let has_elr =
-            |image: &MetadataImage| image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0;
-        let enables_elr = has_elr(after) && !has_elr(before);
-        let mut resources = before.configs().changed_resources(after.configs());
-        let config = resources.find_map(|(kind, name)| {
-            let [old, new] = [before, after].map(|image| image.configs().for_resource(*kind, name));
-            let differs = |key: &&str| {
-                before.configs().get(*kind, name, key) != after.configs().get(*kind, name, key)
-                    && !(enables_elr && *kind == BROKER && *key == "min.insync.replicas")
-            };
-            let key = old.chain(new).map(|(key, _)| key).find(differs)?;
-            Some(format!("the config {key}"))
-        });
-        let others = [
-            (before.acls() != after.acls(), "an ACL"),
-            (before.scram() != after.scram(), "a credential"),
-            (before.client_quotas() != after.client_quotas(), "a quota"),
-        ];
-        let other = others.into_iter().find(|(differs, _)| *differs);
-        match config.or(other.map(|(_, subject)| subject.to_owned())) {
-            Some(subject) => Err(Breach::UpdateWithSideEffect {
-                subject,
-                offset: self.offset,
-            }),
-            None => Ok(()),
-        }
     }
 
     fn check_node_request(

@@ -2,7 +2,8 @@ use image::parts::configs::TOPIC;
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{
     ConfigResource, ControllerRequest, ControllerResponse, CreatePartitions, Execution,
-    NewPartitions, RequestError, ResourceKind, SetConfigs, UpdateFeatures,
+    FeatureUpdate, NewPartitions, RequestError, ResourceKind, SetConfigs, UpdateFeatures,
+    UpgradeType,
 };
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, METADATA_VERSION};
 use records::metadata::{AccessControlEntryRecord, VersionedRecord, feature_record};
@@ -146,14 +147,19 @@ fn a_response_says_what_has_changed() {
 #[test]
 fn a_feature_update_changes_only_its_levels_and_says_so() {
     let update = ControllerRequest::UpdateFeatures(UpdateFeatures {
-        updates: Vec::new(),
+        updates: vec![FeatureUpdate {
+            feature: METADATA_VERSION.to_owned(),
+            level: 24,
+            upgrade_type: UpgradeType::SafeDowngrade,
+        }],
         execution: Execution::Apply,
     });
     let records = [
         feature_record(METADATA_VERSION, 24),
         config(TOPIC, "t", "retention.ms", Some("5")),
     ];
-    assert_only_if_wrong(Symptom::UpdateWithSideEffect, |cluster, wrong| {
+    assert_only_if_wrong(Symptom::Unrequested, |cluster, wrong| {
+        cluster.needs_causes = true;
         cluster
             .receive(update.clone())
             .commit(&records[..=usize::from(wrong)])
