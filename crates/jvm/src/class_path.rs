@@ -9,7 +9,7 @@ use releases::Release;
 
 use crate::class_file::ClassFile;
 use crate::entry::{Entry, has_extension, list_files_recursively, name_of, read_error};
-use crate::patch::Patch;
+use crate::patch::{Patch, Side};
 use crate::{maven, version};
 
 /// The modules that a controller needs: the prefix of the jar name, and a class that identifies the module in any other jar or directory.
@@ -266,9 +266,9 @@ impl ClassPath {
     }
 
     /// Compares the changed classes with those of `baseline`, method by method.
-    pub(crate) fn patch(&self, baseline: &ClassPath) -> Result<Patch, DriverError> {
+    pub(crate) fn patch(&self, baseline: &ClassPath, side: Side) -> Result<Patch, DriverError> {
         let (classes, old_classes) = (self.classes(), baseline.classes());
-        let (mut patch, mut libraries) = (Patch::default(), BTreeSet::new());
+        let (mut patch, mut libraries) = (Patch::new(side), BTreeSet::new());
         for name in self.changed_classes(baseline)? {
             let (entry, file) = classes[&name];
             // An instrumented copy could break a library's jar that is signed, sealed or has classes for several versions of Java.

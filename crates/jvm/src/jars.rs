@@ -12,7 +12,7 @@ use crate::command;
 use crate::launch::Launcher;
 use crate::levels::Levels;
 use crate::mirror::Tree;
-use crate::patch::PatchCoverage;
+use crate::patch::{PatchCoverage, Side};
 use crate::process::{Process, SharedState, Slot, StartJvm, lock};
 
 /// A build of Kafka and its JVMs. It is leaked, because `Release` values refer to it; [`Self::shut_down`] kills its JVMs.
@@ -133,7 +133,15 @@ impl Jars {
     /// [`Self::patch_coverage`] returns the error.
     pub fn measure_patch(&self, baseline: &Jars) {
         if let (Ok(launcher), Ok(baseline)) = (self.launcher(), baseline.launcher()) {
-            launcher.add_probes(&baseline.class_path);
+            launcher.add_probes([&launcher.class_path, &baseline.class_path], Side::Patched);
+        }
+    }
+
+    /// Like [`Self::measure_patch`], for a baseline. Its [`Self::patch_coverage`] then has the guards that `patched` has removed, and
+    /// each of their places is reached if a condition has held.
+    pub fn measure_removed_guards(&self, patched: &Jars) {
+        if let (Ok(launcher), Ok(patched)) = (self.launcher(), patched.launcher()) {
+            launcher.add_probes([&patched.class_path, &launcher.class_path], Side::Baseline);
         }
     }
 

@@ -17,7 +17,7 @@ use crate::jdk::{allow_non_ascii_paths, compile, jdk_release, jdk_tool, join_cla
 use crate::jvm::Jvm;
 use crate::jvm_logs::{JvmLogs, initialized_class};
 use crate::options::{self, Options};
-use crate::patch::Probes;
+use crate::patch::{Probes, Side};
 use crate::process::lock;
 
 macro_rules! sources {
@@ -98,10 +98,10 @@ impl Launcher {
         Ok(classes)
     }
 
-    /// Makes the JVMs that start from now on record which of the lines that differ from `baseline` they execute.
-    pub(crate) fn add_probes(&self, baseline: &ClassPath) {
+    /// Makes the JVMs that start from now on record which of the differences between the builds they execute.
+    pub(crate) fn add_probes(&self, [patched, baseline]: [&ClassPath; 2], side: Side) {
         self.probes
-            .get_or_init(|| Probes::new(self.class_path.patch(baseline)?, &self.bridge_directory));
+            .get_or_init(|| Probes::new(patched.patch(baseline, side)?, &self.bridge_directory));
     }
 
     /// The bridge and the build.

@@ -15,8 +15,19 @@ pub(super) struct Probe {
     pub(super) position: Position,
 }
 
+/// The build whose classes get the probes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Side {
+    /// They show which changed lines it executes.
+    #[default]
+    Patched,
+    /// They show whether the condition of a removed guard has held. Only the baseline still evaluates it.
+    Baseline,
+}
+
 #[derive(Default)]
 pub(crate) struct Patch {
+    side: Side,
     /// Each line, and for each of its places the indexes of the probes, any of which shows it.
     lines: Vec<(ChangedLine, Vec<Vec<usize>>)>,
     unmeasured: BTreeSet<String>,
@@ -85,6 +96,13 @@ fn switch_cases(class: &Members) -> BTreeSet<Vec<u64>> {
 }
 
 impl Patch {
+    pub(crate) fn new(side: Side) -> Self {
+        Patch {
+            side,
+            ..Patch::default()
+        }
+    }
+
     /// Adds the differences of one class. `old` is `None` if the baseline lacks it.
     pub(crate) fn add_class(&mut self, file: &str, old: Option<&[u8]>, new: Vec<u8>) {
         let class = file.trim_end_matches(".class").replace('/', ".");
@@ -102,7 +120,11 @@ impl Patch {
         let probes = self.probes.len();
         self.add_members(file, &old_members, &members);
         if self.probes.len() > probes {
-            self.files.insert(file.to_owned(), new);
+            let content = match (self.side, old) {
+                (Side::Baseline, Some(old)) => old.to_vec(),
+                _ => new,
+            };
+            self.files.insert(file.to_owned(), content);
         }
     }
 
@@ -155,7 +177,7 @@ impl Patch {
     }
 
     fn add_lines(&mut self, file: &str, class: &str, old: &Members, new: &Members) {
-        for ((line, method), places) in changed_lines(file, old, new) {
+        for ((line, method), places) in changed_lines(file, (old, new), self.side) {
             let (measured, unmeasured): (Vec<_>, Vec<_>) =
                 places.into_iter().partition(|place| !place.is_empty());
             if !unmeasured.is_empty() {
@@ -214,8 +236,8 @@ impl Patch {
 /// The compiler numbers lambdas, so they are paired by the instructions that create them.
 fn changed_lines<'a>(
     file: &str,
-    old: &'a Members,
-    new: &'a Members,
+    (old, new): (&'a Members, &'a Members),
+    side: Side,
 ) -> BTreeMap<(Line, &'a str), BTreeSet<Vec<Probe>>> {
     let mut lines: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
     let (mut pending, mut lambdas) = (pair_methods(&old.methods, &new.methods), BTreeSet::new());
@@ -223,7 +245,12 @@ fn changed_lines<'a>(
     while let Some((index, old_method, name)) = pending.pop() {
         let (method, old_method) = (&new.methods[index], old_method.unwrap_or(&absent));
         let diff = MethodDiff::new(old_method, method);
-        for (line, places) in diff.changes() {
+        let old_index = position_of(&old.methods, (&old_method.name, &old_method.descriptor));
+        let (index, changes) = match side {
+            Side::Patched => (index, diff.changes()),
+            Side::Baseline => (old_index.unwrap_or_default(), diff.removed_guards()),
+        };
+        for (line, places) in changes {
             let probe = |(instruction, position)| Probe {
                 file: file.to_owned(),
                 method: index,

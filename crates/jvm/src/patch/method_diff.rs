@@ -166,6 +166,31 @@ impl<'a> MethodDiff<'a> {
             .collect()
     }
 
+    /// The conditions that are removed without a replacement. Each place is in the old code, on a way that the new code no longer has.
+    pub(super) fn removed_guards(&self) -> Changes {
+        let (code, new_of) = (&self.old.code, &self.alignment.new_of);
+        let mut guards = Changes::new();
+        let is_guard = |at: &usize| code[*at].flow == Flow::Conditional && new_of[*at].is_none();
+        for at in (0..code.len()).filter(is_guard) {
+            let before = (0..at).rfind(|old| new_of[*old].is_some());
+            let after = (at..code.len()).find(|old| new_of[*old].is_some());
+            let gap_start = before.and_then(|old| new_of[old]).map_or(0, |new| new + 1);
+            let gap_end = after.and_then(|old| new_of[old]);
+            if gap_start < gap_end.unwrap_or(self.new.code.len()) {
+                continue;
+            }
+            let ways = [
+                (at + 1, Position::After),
+                (code[at].targets[0], Position::Taken),
+            ];
+            let lost = ways.into_iter().filter(|(to, _)| Some(*to) != after);
+            let line = self.line_of_removal(before.map_or(0, |old| old + 1));
+            let places = lost.map(|(_, position)| Place::from([(at, position)]));
+            guards.entry(line).or_default().extend(places);
+        }
+        guards
+    }
+
     /// The new line that replaces or once contained the removed instruction `at`, or else its old line.
     fn line_of_removal(&self, at: usize) -> Line {
         let (code, new_of) = (&self.old.code, &self.alignment.new_of);

@@ -12,7 +12,7 @@ mod tests;
 
 use std::collections::BTreeSet;
 
-pub(crate) use class_diff::Patch;
+pub(crate) use class_diff::{Patch, Side};
 pub(crate) use probes::Probes;
 
 /// A line that differs from the baseline's. In a class without line numbers, it stands for all changes of its method.

@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
-use super::Patch;
 use super::method_diff::Position::{self, After, Before, Taken};
+use super::{Patch, Side};
 use crate::class_file::{Flow, Instruction, Local, Members, Method};
 
 /// Assembles a method. Commas separate its lines, which count from `first_line`. An instruction is any word, or `load:SLOT`,
@@ -131,6 +131,26 @@ fn a_removal_is_measured_on_the_ways_into_it_and_not_at_the_next_line() {
     );
     assert_eq!(probes(&after_inner_block), [(3, Taken), (4, After)]);
     assert_eq!(probes(&compare("check, return", "return")), [(0, Before)]);
+}
+
+#[test]
+fn a_removed_guard_is_measured_on_the_baseline_where_its_condition_holds() {
+    let guards = |old, new| {
+        let class = |method| Members {
+            methods: vec![method],
+            ..Members::default()
+        };
+        let (old, new) = (method("run", 1, old), method("run", 101, new));
+        let mut patch = Patch::new(Side::Baseline);
+        patch.add_members("a/A.class", &class(old), &class(new));
+        (lines(&patch), probes(&patch))
+    };
+    let early_exit = guards("a, bad if:4, throw, b return", "a, b return");
+    assert_eq!(early_exit, (vec![2], vec![(2, After)]));
+    let body_stays = guards("a, good if:4, b, return", "a, b, return");
+    assert_eq!(body_stays, (vec![2], vec![(2, Taken)]));
+    assert_eq!(guards("a, check, return", "a, return").1, []);
+    assert_eq!(guards("a, x if:4, b, return", "a, y, b, return").1, []);
 }
 
 #[test]
