@@ -10,7 +10,7 @@ use invariants::{
 };
 use releases::Release;
 
-use crate::result::{SeedResult, ViolationRecord, to_strings};
+use crate::result::{BuildRun, SeedResult, ViolationRecord, to_strings};
 
 impl SeedResult {
     /// Records the failures of a run on real Kafka jars, each with its signature. `judgement` has decided which known causes are
@@ -21,6 +21,7 @@ impl SeedResult {
         releases: &[Release],
         accepted: &AcceptedBugs,
     ) {
+        self.outputs.clone_from(&judgement.check_summary().outputs);
         let confirmed = |entry: &JudgedViolation| entry.causes.clone().unwrap_or_default();
         let records = distinct(judgement.failures()).into_iter().map(|entry| {
             let violation = &entry.violation;
@@ -60,6 +61,15 @@ impl SeedResult {
             ..fault.clone()
         });
         self.violations.iter().cloned().chain(faults).collect()
+    }
+}
+
+impl BuildRun {
+    pub(crate) fn of(result: &SeedResult) -> Self {
+        BuildRun {
+            hash: result.hash,
+            violations: result.comparable_failures(),
+        }
     }
 }
 

@@ -13,7 +13,8 @@ use upgrade::{Checker, Generator};
 
 use crate::compat;
 use crate::profile_paths::ProfilePaths;
-use crate::result::{CoveragePoint, Replay, SeedResult, ViolationRecord, to_strings};
+use crate::replay::Replay;
+use crate::result::{CoveragePoint, SeedResult, ViolationRecord, to_strings};
 use crate::stored_checks::StoredChecks;
 use crate::upgrades::GeneratedPaths;
 

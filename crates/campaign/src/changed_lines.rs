@@ -37,6 +37,9 @@ pub struct ChangedLine {
     pub places: usize,
     /// The indexes of the places that a run has reached.
     pub reached: BTreeSet<usize>,
+    /// How many of the last places belong to a removed guard. The baseline reaches them if its condition holds.
+    #[serde(default)]
+    pub guard_places: usize,
 }
 
 /// How much of the changed code of a line the runs have executed.
@@ -53,9 +56,16 @@ impl ChangedLine {
     pub fn executed(&self) -> Executed {
         match self.reached.len() {
             0 => Executed::No,
+            _ if self.is_idle_guard() => Executed::No,
             count if count < self.places => Executed::Partly,
             _ => Executed::Yes,
         }
+    }
+
+    /// Whether the line is a removed guard whose condition has never held.
+    pub fn is_idle_guard(&self) -> bool {
+        let first = self.places.saturating_sub(self.guard_places);
+        self.guard_places > 0 && self.reached.range(first..).next().is_none()
     }
 
     fn key(&self) -> impl Ord {
@@ -103,6 +113,21 @@ impl ChangedLines {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_removed_guard_is_executed_only_if_its_condition_has_held() {
+        let executed = |reached: &[usize]| {
+            let line = ChangedLine {
+                places: 2,
+                guard_places: 1,
+                reached: reached.iter().copied().collect(),
+                ..ChangedLine::default()
+            };
+            line.executed()
+        };
+        assert_eq!(executed(&[0]), Executed::No);
+        assert_eq!(executed(&[0, 1]), Executed::Yes);
+    }
 
     #[test]
     fn shards_add_up_the_places_of_a_line_but_builds_do_not() {

@@ -45,6 +45,10 @@ impl<K: Ord + Clone> Counts<K> {
         }
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// The number of occurrences of this key.
     pub fn times(&self, key: &K) -> u64 {
         self.0.get(key).map_or(0, |count| count.times)

@@ -33,6 +33,7 @@ mod ledger;
 mod profile;
 mod profile_file;
 mod profile_paths;
+mod replay;
 mod result;
 mod result_counts;
 mod resume;
@@ -54,12 +55,13 @@ pub use consequences::FailureGroup;
 pub use control::Control;
 pub use counts::{Count, Counts};
 pub use engine::judge::AcceptedBugs;
-pub use gate::{Gate, Replacement};
+pub use gate::{DifferenceGroup, Differences, Gate, Replacement};
 pub use latest::LATEST_REVISION;
 pub use ledger::{Ledger, LedgerFiles};
 pub use profile::{ProfileKind, bundled_recipe};
+pub use replay::Replay;
 pub use result::{
-    CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, Transition,
+    CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, SeedResult, Transition,
     ViolationRecord,
 };
 pub use result_counts::ResultCounts;

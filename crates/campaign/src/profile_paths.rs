@@ -11,8 +11,9 @@ use releases::Release;
 use upgrade::Checker;
 use upgrade::profile::{BrokerPath, JudgedOutcome, Outcome, Path, Scope, Topology, run_with};
 
+use crate::replay::Replay;
 use crate::result::{
-    CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, Transition,
+    CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, SeedResult, Transition,
     to_strings,
 };
 use crate::stored_checks::StoredChecks;

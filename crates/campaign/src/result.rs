@@ -1,11 +1,12 @@
 //! The stored result of one seed. The run itself is not stored, because [`Campaign::replay`](crate::Campaign::replay) can repeat it.
 
 use std::fmt;
+use std::sync::Arc;
 
 use engine::judge::RunResult;
+use invariants::outputs::Outputs;
 use invariants::{LoggedFault, Violation};
 use node::ExitReason;
-use scenario::Scenario;
 use search::Failure;
 use search::explore::CoverageEvent;
 use serde::{Deserialize, Serialize};
@@ -54,6 +55,9 @@ pub struct SeedResult {
     /// The ids of the [controls](crate::Control) that have agreed with this seed and with all that ended before it.
     #[serde(skip)]
     pub(crate) without_effect: Vec<String>,
+    /// What a run on Kafka's jars has written and responded.
+    #[serde(skip)]
+    pub(crate) outputs: Option<Arc<Outputs>>,
     /// The result of the upgrade path; `None` if the seed does not run one.
     pub path: Option<PathResult>,
     /// The coverage points that the run reached.
@@ -471,23 +475,6 @@ pub struct Transition {
     pub step: String,
     #[serde(rename = "trouble")]
     pub fault: Option<String>,
-}
-
-/// A rerun of a seed, with the details that [`SeedResult`] omits.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Replay {
-    pub seed: u64,
-    pub hash: u64,
-    /// A scenario that reproduces the run, with the same events and the same hash.
-    pub scenario: Scenario,
-    pub violations: Vec<Violation>,
-    /// A multi-line description of the run.
-    pub description: String,
-    /// The steps of an upgrade path.
-    pub steps: Vec<String>,
-    /// The violation that decides the outcome of an upgrade path.
-    pub decisive: Option<Violation>,
 }
 
 pub(crate) fn is_injected(cause: &str, injected: &[String]) -> bool {

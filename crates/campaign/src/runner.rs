@@ -128,7 +128,7 @@ impl Runner {
                 .merge(Summary::of(&result))
                 .expect("each seed runs once");
             self.has_failed.fetch_or(
-                result.has_failed() || result.is_pending(),
+                result.has_failed() || result.is_pending() || result.has_diverged(),
                 Ordering::Relaxed,
             );
             is_saturated = self.until_saturated && summary.is_saturated();

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::changed_lines::ChangedLines;
 use crate::compared_failure::ComparedFailure;
 use crate::counts::Counts;
+use crate::gate::Differences;
 use crate::result::{
     CoveragePoint, PathEvent, PathFailure, PathOutcome, SeedResult, Transition, ViolationRecord,
 };
@@ -82,6 +83,15 @@ pub struct Summary {
     /// Number of [compared](Self::compared_seed_count) seeds whose run has a different hash on the baseline.
     #[serde(default)]
     pub diverged: u64,
+    /// The lowest of those seeds.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) diverged_seeds: BTreeSet<u64>,
+    /// The [kinds of outputs](invariants::outputs::Outputs::kinds) of the runs on a build with a baseline.
+    #[serde(default, skip_serializing_if = "Counts::is_empty")]
+    pub(crate) output_kinds: Counts<String>,
+    /// How the outputs differ from the baseline's. They are compared after shards are merged.
+    #[serde(skip)]
+    pub differences: Differences,
     /// The injected bugs and changed rules that made no difference to any seed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without_effect: Vec<String>,
@@ -150,11 +160,13 @@ impl Summary {
         summary.without_effect.clone_from(&result.without_effect);
         summary.hashes.insert(result.seed, vec![result.hash]);
         summary.coverage = Counts::of(result.seed, result.reached.iter().cloned());
-        summary.diverged = result
-            .baseline
-            .iter()
-            .any(|build_run| build_run.hash != result.hash)
-            .into();
+        if result.has_diverged() {
+            summary.add_diverged(result.seed);
+        }
+        if result.baseline.is_some() || result.is_uncompared {
+            let kinds = result.outputs.iter().flat_map(|outputs| outputs.kinds());
+            summary.output_kinds = Counts::of(result.seed, kinds);
+        }
         summary.uncompared = result
             .is_uncompared
             .then_some(result.seed)
@@ -312,6 +324,8 @@ impl Summary {
         self.excused.merge(other.excused);
         self.checks.merge(other.checks);
         self.diverged += other.diverged;
+        self.add_diverged_seeds(other.diverged_seeds);
+        self.output_kinds.merge(other.output_kinds);
         self.uncompared.extend(other.uncompared);
         for result in other.pending {
             let index = self
@@ -440,6 +454,7 @@ fn without_details(result: &SeedResult) -> SeedResult {
         reached: Vec::new(),
         without_effect: Vec::new(),
         logged_faults: Vec::new(),
+        outputs: None,
         checks: StoredChecks::default(),
         ..result.clone()
     }

@@ -7,8 +7,9 @@ use engine::run::BugOverrides;
 use releases::Release;
 use upgrade::{Checker, Generator, Outcome, Verdict};
 
+use crate::replay::Replay;
 use crate::result::{
-    CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, to_strings,
+    CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, SeedResult, to_strings,
 };
 use crate::stored_checks::StoredChecks;
 

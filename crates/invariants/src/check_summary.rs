@@ -1,6 +1,7 @@
 //! [`CheckSummary`]: the results of a run's checks: violations, process exits and skipped checks.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use determinism::Time;
 use node::ExitReason;
@@ -8,6 +9,7 @@ use node::ExitReason;
 use crate::compat::frozen_view::FrozenView;
 use crate::explanation::Explanation;
 use crate::known_failures::Precondition;
+use crate::outputs::Outputs;
 use crate::process_exit::ProcessExit;
 use crate::skip::{Period, Skip, Subject};
 use crate::violation::Violation;
@@ -39,7 +41,10 @@ pub struct CheckSummary {
     pub logged_faults: Vec<crate::LoggedFault>,
     /// The error of the JVM driver of a real Kafka node, if it failed. All other results of the run are then invalid.
     pub driver_failure: Option<String>,
-    /// In a run with real nodes, what the observed mechanisms of known bugs say about each violation.
+    /// In a run with Kafka's jars, what can be compared with another build.
+    #[doc(hidden)]
+    pub outputs: Option<Arc<Outputs>>,
+    /// What the observed mechanisms of known bugs say about each violation.
     pub(crate) explanations: Vec<(Violation, Option<Explanation>)>,
     /// The periods in which each cluster-wide precondition of a known failure held. An open period ends at `Time::MAX`.
     periods: BTreeMap<Precondition, Vec<(Time, Time)>>,

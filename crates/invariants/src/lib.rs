@@ -66,6 +66,8 @@ mod offset_map;
 pub mod one_line;
 mod open_requests;
 mod outcome_check;
+#[doc(hidden)]
+pub mod outputs;
 mod plain_entries;
 mod plain_state;
 mod process_exit;

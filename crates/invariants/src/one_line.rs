@@ -12,6 +12,7 @@ pub struct OneLineFormatter {
     /// Where the next value goes, which decides whether a comma precedes it.
     position: Position,
     secrecy: Secrecy,
+    hides_random_ids: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,6 +24,14 @@ enum Position {
 }
 
 impl OneLineFormatter {
+    /// A formatter that writes the same text for all ids that Kafka draws at random.
+    pub(crate) fn hiding_random_ids() -> Self {
+        OneLineFormatter {
+            hides_random_ids: true,
+            ..Self::default()
+        }
+    }
+
     /// The visited fields on one line. The values of fields that were visited as [`Secrecy::Secret`] are redacted.
     pub fn finish(self) -> String {
         self.text
@@ -107,6 +116,9 @@ impl Visitor for OneLineFormatter {
     }
 
     fn uuid(&mut self, value: Uuid) {
+        if self.hides_random_ids && !value.is_reserved() {
+            return self.write_value(&"(an id)");
+        }
         self.write_value(&value);
     }
 }

@@ -15,7 +15,7 @@ use crate::one_line::{OneLineFormatter, joined};
 /// The fields that say which entity a record is about.
 const NAMING: &str = "name resourceType resourceName partitionId brokerId controllerId id mechanism principal entity key";
 /// The fields that say what a record sets, in the records that set only one thing.
-const CONTENT: [&str; 2] = ["featureLevel", "value"];
+pub(crate) const CONTENT: [&str; 2] = ["featureLevel", "value"];
 /// More differing fields than these are only counted.
 const MAX_DIFFERENCES: usize = 3;
 
@@ -33,6 +33,8 @@ struct Field {
     name: &'static str,
     /// `None` for a secret.
     text: Option<String>,
+    /// The same without random ids.
+    comparable: Option<String>,
     encoded: Vec<u8>,
 }
 
@@ -65,6 +67,7 @@ impl RecordFields {
                 BROKER => field.text = Some("BROKER".to_owned()),
                 _ => {}
             }
+            field.comparable.clone_from(&field.text);
         }
         RecordFields {
             kind: record.record.name(),
@@ -117,6 +120,20 @@ impl RecordFields {
         (!differences.is_empty()).then(|| format!("{subject} has {}", joined(differences)))
     }
 
+    /// The type, the entity and the values of the record, without what differs between two right runs: random ids, secrets, and the
+    /// offsets that serve as broker epochs.
+    pub(crate) fn into_comparable(mut self) -> (&'static str, String, Vec<(&'static str, String)>) {
+        self.fields
+            .retain(|field| !["brokerEpoch", "epoch", "topicId"].contains(&field.name));
+        for field in &mut self.fields {
+            field.text = field.comparable.take();
+        }
+        let subject = self.with_fields(&[]);
+        let values = self.fields.into_iter();
+        let values = values.filter_map(|field| Some((field.name, field.text?)));
+        (self.kind, subject, values.collect())
+    }
+
     fn field(&self, name: &str) -> Option<&Field> {
         self.fields.iter().find(|field| field.name == name)
     }
@@ -165,11 +182,14 @@ impl FieldTrace for Collector<'_> {
         let (Path::Root(name) | Path::Field(Path::Root(_), name)) = *path else {
             return;
         };
-        let mut text = OneLineFormatter::default();
-        visit_value(&mut text);
+        let format = |mut text: OneLineFormatter| {
+            visit_value(&mut text);
+            (self.is_public || secrecy == Secrecy::Public).then(|| text.finish())
+        };
         self.fields.borrow_mut().push(Field {
             name,
-            text: (self.is_public || secrecy == Secrecy::Public).then(|| text.finish()),
+            text: format(OneLineFormatter::default()),
+            comparable: format(OneLineFormatter::hiding_random_ids()),
             encoded: self.value.get(bytes).unwrap_or_default().to_vec(),
         });
     }

@@ -1,6 +1,7 @@
 //! `cargo xtask`: the tools of this repository.
 
 mod agree;
+mod differences;
 mod dist;
 mod known_bugs;
 mod mutants;
@@ -23,6 +24,7 @@ type TaskResult = Result<bool, Box<dyn std::error::Error>>;
 )]
 enum Task {
     Agree(agree::Args),
+    Differences(differences::Args),
     Paths(paths::Args),
     Schedules(schedules::Args),
     Release(release::Args),
@@ -36,6 +38,7 @@ enum Task {
 pub fn main() -> ExitCode {
     exit_code(match Task::parse() {
         Task::Agree(args) => agree::run(&args),
+        Task::Differences(args) => differences::run(&args),
         Task::Paths(args) => paths::run(&args),
         Task::Schedules(args) => schedules::run(&args),
         Task::Release(args) => release::run(&args),

@@ -7,6 +7,7 @@ use invariants::signature;
 use releases::Release;
 
 use super::cache::Cache;
+use super::differences::{Differences, Examined};
 use super::reproducer::{ReleaseMapping, Reproducer};
 use super::sample::is_sampled;
 use super::verdicts::{Builds, Comparison, Failures};
@@ -80,20 +81,20 @@ impl Gate {
     }
 
     fn baseline_run(&self, seed: u64) -> BuildRun {
-        self.cache.get(seed).unwrap_or_else(|| {
-            let baseline = self.baseline.run_seed(seed, &[]);
-            let build_run = BuildRun {
-                hash: baseline.hash,
-                violations: baseline.comparable_failures(),
-            };
-            if !self.baseline.has_driver_failure() {
-                self.cache.add(seed, &build_run);
-            }
-            build_run
-        })
+        let cached = self.cache.get(seed);
+        cached.unwrap_or_else(|| BuildRun::of(&self.run_and_cache(seed)))
     }
 
-    /// Classifies each failure, and fails the seeds whose failure the patch introduced. The runs for this stop at about `deadline`.
+    fn run_and_cache(&self, seed: u64) -> SeedResult {
+        let result = self.baseline.run_seed(seed, &[]);
+        if !self.baseline.has_driver_failure() && self.cache.get(seed).is_none() {
+            self.cache.add(seed, &BuildRun::of(&result));
+        }
+        result
+    }
+
+    /// Classifies each failure, fails the seeds whose failure the patch introduced, and finds the [`Differences`]. The runs for
+    /// this stop at about `deadline`.
     pub fn conclude(
         &self,
         campaign: &Campaign,
@@ -105,6 +106,19 @@ impl Gate {
             campaign,
         };
         Comparison::new(&builds, jobs, deadline).conclude(summary);
+        let should_stop = || deadline.is_some_and(|it| Instant::now() >= it);
+        summary.differences = Differences::find(summary, jobs, &should_stop, |seed, hash| {
+            let is_same = |baseline_hash| baseline_hash == hash || builds.has_driver_failure();
+            if self.cache.get(seed).is_some_and(|run| is_same(run.hash)) {
+                return Examined::Same;
+            }
+            let baseline = self.run_and_cache(seed);
+            if is_same(baseline.hash) {
+                return Examined::Same;
+            }
+            let outputs = campaign.run_seed(seed, &[]).outputs.zip(baseline.outputs);
+            Examined::Diverged(outputs.and_then(|(ours, theirs)| ours.difference_from(&theirs)))
+        });
     }
 
     fn release_mapping(&self, from_build: usize) -> ReleaseMapping {

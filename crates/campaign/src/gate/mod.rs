@@ -3,10 +3,12 @@
 //! A patch that changes timing makes existing bugs appear under different seeds, so failures are compared statistically over all seeds.
 //! [`Gate`] runs the baseline, and `cache` stores its results. `sample` says which seeds have run on it, and `verdicts` runs as many
 //! more as the verdicts need. `tally` groups the failures, `reproducer` reproduces one, and `decision` tests for significance.
+//! `differences` shows what the patch changes apart from failures.
 
 mod cache;
 mod comparison;
 mod decision;
+mod differences;
 mod reproducer;
 mod sample;
 mod tally;
@@ -17,3 +19,4 @@ mod verdicts;
 mod verdicts_tests;
 
 pub use comparison::{Gate, Replacement};
+pub use differences::{DifferenceGroup, Differences};

@@ -3,6 +3,7 @@
 use determinism::Rng;
 
 use super::decision::ratio;
+use super::differences::MAX_EXAMINED_SEEDS;
 use crate::result::{BuildRun, SeedResult, ViolationRecord};
 use crate::summary::Summary;
 
@@ -19,6 +20,11 @@ pub(super) fn is_sampled(seed: u64) -> bool {
 }
 
 impl SeedResult {
+    /// Whether the seed has run on the baseline, with another hash.
+    pub(crate) fn has_diverged(&self) -> bool {
+        self.baseline.iter().any(|run| run.hash != self.hash)
+    }
+
     /// The failures that the baseline's run of this seed lacks.
     pub(super) fn failures_not_on_baseline(&self) -> impl Iterator<Item = &ViolationRecord> {
         self.violations.iter().filter(|record| {
@@ -68,10 +74,24 @@ impl Summary {
         runs
     }
 
+    pub(crate) fn add_diverged(&mut self, seed: u64) {
+        self.diverged += 1;
+        self.add_diverged_seeds([seed]);
+    }
+
+    pub(crate) fn add_diverged_seeds(&mut self, seeds: impl IntoIterator<Item = u64>) {
+        self.diverged_seeds.extend(seeds);
+        while self.diverged_seeds.len() > MAX_EXAMINED_SEEDS {
+            self.diverged_seeds.pop_last();
+        }
+    }
+
     /// Adds the baseline's run of one of [`Self::uncompared_runs`].
     pub(super) fn add_baseline_run(&mut self, (seed, hash): (u64, u64), run: BuildRun) {
         self.uncompared.remove(&seed);
-        self.diverged += u64::from(run.hash != hash);
+        if run.hash != hash {
+            self.add_diverged(seed);
+        }
         if !run.violations.is_empty() {
             // The summary has counted the patched run already, so the result is otherwise empty.
             let result = SeedResult {

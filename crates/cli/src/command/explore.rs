@@ -11,6 +11,7 @@ mod checklist;
 mod comparison;
 mod coverage;
 mod details;
+mod differences;
 mod document;
 mod failures;
 mod grid;

@@ -267,11 +267,10 @@ fn run_each(
                     report.outcome.ignore_transcript();
                 }
                 seeds::ignore_timing_mismatches(&mut report);
-                let baseline = args.baseline.filter(|_| report.has_real_node());
-                report.change = baseline
-                    .map(|baseline| baseline::compare(&report, baseline))
-                    .transpose()?
-                    .flatten();
+                let has_outputs = report.outcome.judgement.check_summary().outputs.is_some();
+                if let Some(baseline) = args.baseline.filter(|_| has_outputs) {
+                    baseline::compare(&mut report, baseline)?;
+                }
                 reports.push(report);
             }
             Err(problem) => {

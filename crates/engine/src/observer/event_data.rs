@@ -25,6 +25,8 @@ pub enum EventData {
     Violation(&'static str, Symptom),
     /// The disk was changed by the storage tool.
     Format,
+    /// The storage tool has formatted a new log directory of a node whose metadata log directory was formatted already.
+    AddedDirectory,
 }
 
 /// What a command of a scenario does.

@@ -125,6 +125,7 @@ impl Observer {
             audited_digests: _,
             new_snapshots: _,
             seen_snapshots: _,
+            commits: _,
             reports_all_exits: _,
             journal: _,
             keeps_progress: _,
@@ -181,6 +182,13 @@ impl Observer {
     /// The number of crashes that were injected at a disk operation.
     pub fn crashes_at_disk(&self) -> u64 {
         self.results.crashes_at_disk
+    }
+
+    /// When the record at `offset` was committed; `None` if no real node had run by then.
+    pub(crate) fn commit_time(&self, offset: i64) -> Option<Time> {
+        let commits = &self.results.commits;
+        let index = commits.partition_point(|(end, _)| *end <= offset);
+        commits.get(index).filter(|_| index > 0).map(|(_, at)| *at)
     }
 
     pub fn activations(&self) -> &[ActivationRow] {
@@ -284,6 +292,12 @@ impl Observer {
                 self.reset_disk_state(now, node);
             }
         }
+    }
+
+    /// Records that the tool has formatted another log directory. The node keeps its history, so every check of it goes on.
+    pub(crate) fn directory_added(&mut self, now: Time, node: NodeId) {
+        let (event, data) = (JournalEvent::DiskChanged, EventData::AddedDirectory);
+        self.results.record_with_data(now, Some(node), event, data);
     }
 
     pub(crate) fn record_cluster_id(&mut self, node: NodeId, id: &str) {

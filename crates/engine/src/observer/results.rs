@@ -1,7 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
-use invariants::{Breach, Invariants, Observation, Observed, SharedBatches, Violation};
+use invariants::{Breach, Invariants, Observation, Observed, SharedBatches, Skip, Violation};
 use records::{NodeId, Uuid};
 
 use super::activation::ActivationRow;
@@ -57,6 +57,8 @@ pub(super) struct Results {
     pub(super) new_snapshots: Vec<(NodeId, i64, Vec<bytes::Bytes>)>,
     /// The digests of the snapshot files that running processes have added.
     pub(super) seen_snapshots: BTreeSet<u64>,
+    /// Once a real node has run, each new high watermark with its time.
+    pub(super) commits: Vec<(i64, Time)>,
     /// Whether the journal includes the exits that version 1 scenarios do not report.
     pub(super) reports_all_exits: bool,
 }
@@ -111,6 +113,12 @@ impl Results {
 
     /// Reports a change on a node to the invariants, and records any violation.
     pub(super) fn check(&mut self, now: Time, node: NodeId, event: Observed<'_>) {
+        if let Observed::HighWatermark(offset) = event
+            && offset > self.invariants.logs().committed_end()
+            && self.invariants.has_skipped(Skip::RealNode)
+        {
+            self.commits.push((offset, now));
+        }
         let new_count = self
             .invariants
             .observe(now, &Observation { node, what: event });

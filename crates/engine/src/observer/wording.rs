@@ -13,6 +13,9 @@ impl JournalEntry {
         let text = CurrentWording(self);
         match (self.node, &self.data, self.detail.as_deref()) {
             (Some(node), EventData::Format, _) => format!("node {node} is formatted"),
+            (Some(node), EventData::AddedDirectory, _) => {
+                format!("a new log directory of node {node} is formatted")
+            }
             (Some(node), EventData::Start(release), Some(EventDetail::Restart(previous))) => {
                 if previous == release {
                     format!("node {node} restarts on {release}")

@@ -36,6 +36,7 @@ impl Run {
         let lost_tail = has_lost_tail.then_some(Precondition::LostUnsyncedTail);
         summary.preconditions_mut().extend(lost_tail);
         summary.driver_failure = self.driver_failure().map(|error| error.to_string());
+        summary.outputs = self.has_used_jars().then(|| self.outputs().into());
         summary
     }
 }

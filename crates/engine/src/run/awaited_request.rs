@@ -118,7 +118,10 @@ impl Run {
         });
         self.effects.begin(span);
         // Kafka's message can quote a value, which may be a secret.
-        let has_secret = |run: &Run| run.spec.echo(request) != request.to_string();
+        let has_secret = |run: &Run| {
+            let text = request.to_string();
+            request.may_have_secret(&text) && run.spec.echo(&text) != text
+        };
         let last_text = |run: &Run, code| {
             let response = run.responses().last().map(|(_, response)| response);
             response

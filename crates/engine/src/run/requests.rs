@@ -55,6 +55,7 @@ impl Run {
             };
             self.observer.check(now, node, requested);
         }
+        self.output_log.on_request(number, now);
         self.open_requests
             .insert(number, (node, command, command_kind(&normalized)));
         self.last_request = Some(LastRequest {

@@ -12,6 +12,7 @@ use world::{AdminRequest, AdminResponse, Machine, SimDisk, TraceOptions, World};
 use super::action_output::ActionOutput;
 use super::effects::{Effect, Effects};
 use super::event_stats::EventStats;
+use super::outputs::OutputLog;
 use super::phrase::{Phrase, Wording};
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
@@ -63,6 +64,7 @@ pub struct Run {
     /// When the last fault of the network, a disk or a clock was injected, or the last pause began.
     pub(super) last_fault_at: Time,
     responses: Vec<(String, AdminResponse)>,
+    pub(super) output_log: OutputLog,
     unrecorded_responses: Vec<AdminResponse>,
     output: Vec<ActionOutput>,
     trace_events: u64,
@@ -133,6 +135,7 @@ impl Run {
             rival_requests: BTreeMap::new(),
             last_fault_at: Time::ZERO,
             responses: Vec::new(),
+            output_log: OutputLog::default(),
             unrecorded_responses: Vec::new(),
             output: Vec::new(),
             trace_events: 0,
@@ -319,6 +322,8 @@ impl Run {
                 self.observer.add_detail(|| {
                     kraft_version_detail(self.world.machine(node)?, number, &response)
                 });
+                self.output_log
+                    .on_response(number, self.world.now(), self.responses.len());
                 self.responses.push((command, response));
             } else if !self.machineless_brokers.deliver_response(
                 self.world.now(),

@@ -85,7 +85,9 @@ impl Findings<'_> {
                 .map(Block::text),
         );
         answer.extend(self.describe_bugs(hazards).map(Block::text));
-        answer.extend(problems.into_iter().chain(compared));
+        answer.extend(problems);
+        answer.extend(super::differences::blocks(args, summary));
+        answer.extend(compared);
         if args.baseline.is_some() {
             answer.extend(changed_lines::blocks(summary));
         }

@@ -48,8 +48,10 @@ impl ExploreArgs {
         let releases = baseline_args.kafka_releases();
         let campaign = baseline_args.campaign(&releases, &baseline_args.selection())?;
         let cache = cache_path(&encode_options(&baseline_args)?.to_string());
+        let removes_guard = self.removes_guard();
+        let cache = cache.filter(|_| !removes_guard);
         let mut gate = Gate::new(campaign, replacements.collect(), cache.as_deref());
-        if self.shard.is_some() {
+        if self.shard.is_some() || removes_guard {
             gate.compare_every_seed();
         }
         Ok(Some(gate))

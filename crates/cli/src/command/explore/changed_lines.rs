@@ -32,12 +32,8 @@ pub(super) fn overview(args: &ExploreArgs, summary: &Summary) -> Option<Block> {
     if let count @ 1.. = changes.unmeasured.len() as u64 {
         text = format!("{text}; {} not measured", counted(count, "other change"));
     }
-    let compared = counted(summary.compared_seed_count(), "compared seed");
-    let diverged = match (summary.diverged, summary.compared_seed_count()) {
-        (_, 0) => "No seed was compared with the baseline".to_owned(),
-        (count, _) => format!("The hash of {count} of {compared} differs from the baseline's"),
-    };
-    Some(Block::text(format!("{text}. {diverged}.")))
+    let differences = super::differences::overview(summary);
+    Some(Block::text(format!("{text}. {differences}.")))
 }
 
 /// A list below a heading. Its end needs `--verbose`.
@@ -66,10 +62,10 @@ fn describe(lines: &[&ChangedLine]) -> String {
     };
     let removed = numbers(true).map(|numbers| format!("the removal at {numbers} of the baseline"));
     let method = short_name(&lines[0].class, &lines[0].method);
-    format!(
-        "{method}, {}",
-        join(numbers(false).into_iter().chain(removed), "; ")
-    )
+    let has_idle_guard = lines.iter().any(|line| line.is_idle_guard());
+    let guard = has_idle_guard.then(|| "a removed guard's condition never held".to_owned());
+    let parts = numbers(false).into_iter().chain(removed).chain(guard);
+    format!("{method}, {}", join(parts, "; "))
 }
 
 /// Lists the changed lines by method, beginning with those that were not executed.
@@ -157,6 +153,7 @@ struct Entry<'a> {
     file: Option<&'a str>,
     line: Option<u16>,
     removed: bool,
+    guard: bool,
     executed: Executed,
 }
 
@@ -181,6 +178,7 @@ pub(super) fn document(summary: &Summary) -> Document<'_> {
         file: line.file.as_deref(),
         line: line.line,
         removed: line.is_removed,
+        guard: line.guard_places > 0,
         executed: line.executed(),
     });
     Document {

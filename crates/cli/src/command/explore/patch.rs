@@ -29,6 +29,22 @@ fn stored_form(build: usize, coverage: PatchCoverage) -> ChangedLines {
     changes
 }
 
+/// Adds the places of each removed guard to the line that stands for its removal.
+fn add_guards(changes: &mut ChangedLines, guards: PatchCoverage) {
+    for guard in guards.lines {
+        let is_same = |line: &&mut ChangedLine| {
+            (&line.class, &line.method) == (&guard.class, &guard.method)
+                && (line.line, line.is_removed) == (guard.line, guard.is_removed)
+        };
+        if let Some(line) = changes.lines.iter_mut().find(is_same) {
+            let first = line.places;
+            line.reached
+                .extend(guard.reached.iter().map(|it| first + it));
+            (line.places, line.guard_places) = (first + guard.places, guard.places);
+        }
+    }
+}
+
 impl ExploreArgs {
     /// The baseline and the builds that are compared with it; `None` without `--baseline`.
     fn compared_builds(&self) -> Option<(&'static Jars, Vec<&'static Jars>)> {
@@ -43,10 +59,20 @@ impl ExploreArgs {
     /// Begins the measurement, which must precede the first run.
     pub(super) fn measure_patch(&self) {
         if let Some((baseline, patched)) = self.compared_builds() {
-            for jars in patched {
+            for jars in &patched {
                 jars.measure_patch(baseline);
             }
+            if let Some(first) = patched.first() {
+                baseline.measure_removed_guards(first);
+            }
         }
+    }
+
+    /// Whether the patch removes a guard. Only runs of the baseline can show that its condition holds.
+    pub(super) fn removes_guard(&self) -> bool {
+        let baseline = self.baseline.and_then(Jars::for_release);
+        let guards = baseline.and_then(|jars| jars.patch_coverage().ok());
+        guards.is_some_and(|guards| !guards.lines.is_empty())
     }
 
     /// Adds what the runs so far have executed to `summary`, which must have exactly the seeds of this process.
@@ -64,8 +90,13 @@ impl ExploreArgs {
                 let is_loaded = loaded.contains(&class);
                 *summary.changed_classes.entry(class).or_default() |= is_loaded;
             }
-            match jars.patch_coverage() {
-                Ok(coverage) => changes.merge(stored_form(build, coverage)),
+            let measured = jars.patch_coverage().and_then(|coverage| {
+                let mut lines = stored_form(build, coverage);
+                add_guards(&mut lines, baseline.patch_coverage()?);
+                Ok(lines)
+            });
+            match measured {
+                Ok(lines) => changes.merge(lines),
                 Err(problem) => _ = problems.insert(problem.to_string()),
             }
         }

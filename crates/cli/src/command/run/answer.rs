@@ -425,6 +425,7 @@ pub(crate) fn warnings(report: &RunReport) -> Vec<Block> {
             "{name}: note: no node is upgraded to {target}, because --kafka runs every process on {forced}"
         )));
     }
+    blocks.extend(report.likeness.iter().map(|it| it.block(&name)));
     if report.change == Some(Change::Introduced) && !outcome.bootstrap.exited.is_empty() {
         let exited = nodes(&outcome.bootstrap.exited);
         blocks.push(Block::text(format!(

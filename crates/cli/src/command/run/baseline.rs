@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 
 use engine::playback::{Options, ScenarioOutcome};
+use invariants::outputs::Difference;
 use jvm::Jars;
 use releases::Release;
 use scenario::{Problem, Scenario, parse};
 use search::explore::Comparison;
+use summary::{Block, Tone};
 use terminal::Diagnosis;
 
 use super::report::{Change, RunReport};
@@ -49,8 +51,53 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failure> {
         .collect()
 }
 
-/// Reruns the scenario on `baseline` and classifies its failures. `None` if no failure is new, common to both builds, or fixed.
-pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Change>, Diagnosis> {
+/// How the tool's files, the committed records and the responses compare with the baseline's.
+#[derive(Clone, Debug)]
+pub(crate) enum Likeness {
+    Same,
+    OtherTiming,
+    Different(Difference),
+}
+
+impl Likeness {
+    fn of(ours: &ScenarioOutcome, theirs: &ScenarioOutcome) -> Self {
+        let outputs = [ours, theirs].map(|run| run.judgement.check_summary().outputs.as_deref());
+        match outputs[0]
+            .zip(outputs[1])
+            .and_then(|(a, b)| a.difference_from(b))
+        {
+            Some(difference) => Likeness::Different(difference),
+            None if ours.hash == theirs.hash => Likeness::Same,
+            None => Likeness::OtherTiming,
+        }
+    }
+
+    pub(super) fn block(&self, scenario: &str) -> Block {
+        match self {
+            Likeness::Same => Block::text(format!("{scenario}: the builds did exactly the same")),
+            Likeness::OtherTiming => Block::text(format!(
+                "{scenario}: the builds differ, first in a way that timing can explain"
+            )),
+            Likeness::Different(Difference { at, what, .. }) => Block::Text(
+                Some(Tone::Warning),
+                format!("{scenario}: your build differs from the baseline after {at}: {what}"),
+            ),
+        }
+    }
+}
+
+/// Reruns the scenario on `baseline`, and adds the result of the comparison to `report`.
+pub(super) fn compare(report: &mut RunReport, baseline: Release) -> Result<(), Diagnosis> {
+    let (change, likeness) = compare_runs(report, baseline)?;
+    (report.change, report.likeness) = (change, Some(likeness));
+    Ok(())
+}
+
+/// There is no [`Change`] if no failure is new, common to both builds, or fixed.
+fn compare_runs(
+    report: &RunReport,
+    baseline: Release,
+) -> Result<(Option<Change>, Likeness), Diagnosis> {
     let jars = Jars::for_release(baseline).expect("the option's parser has opened them");
     let bindings: Vec<Release> = report
         .jars
@@ -87,10 +134,10 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
             }
             let mut load = search::file_loader(&report.loaded);
             outcome.remove_timing_mismatches(&baseline_scenario, &mut load);
-            failures(&outcome)
+            (failures(&outcome), Likeness::of(&report.outcome, &outcome))
         });
     crate::jars_args::check_drivers([baseline])?;
-    let baseline_failures = baseline_failures.map_err(|problem| {
+    let (baseline_failures, likeness) = baseline_failures.map_err(|problem| {
         Diagnosis::new("the scenario cannot run on the baseline, so there is no comparison")
             .at(report.source.name.clone())
             .found(problem.message)
@@ -109,9 +156,10 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
         .shared
         .retain(|failure| !matches!(failure, Failure::Exit(_) | Failure::Fault(_)));
     let overlaps_patched_run = |set: &BTreeSet<Failure>| !set.is_disjoint(&patched_failures);
-    Ok(match comparison {
+    let change = match comparison {
         _ if overlaps_patched_run(&comparison.introduced) => Some(Change::Introduced),
         _ if overlaps_patched_run(&comparison.shared) => Some(Change::Shared),
         _ => (!comparison.fixed.is_empty()).then_some(Change::Fixed),
-    })
+    };
+    Ok((change, likeness))
 }

@@ -134,7 +134,16 @@ struct RealNodeResult<'a> {
     real_nodes: bool,
     /// How the failures compare with those of `--baseline`.
     change: Option<&'static str>,
+    /// The first difference from `--baseline`, unless timing can explain it.
+    difference: Option<DifferenceDocument<'a>>,
     logged_faults: Vec<LoggedFaultDocument<'a>>,
+}
+
+#[derive(Serialize)]
+struct DifferenceDocument<'a> {
+    kind: &'a str,
+    at_us: u64,
+    what: &'a str,
 }
 
 #[derive(Serialize)]
@@ -160,6 +169,14 @@ impl<'a> RealNodeResult<'a> {
             timing_lines: &report.timing_lines,
             real_nodes: report.has_real_node(),
             change: report.change.map(super::report::Change::name),
+            difference: match &report.likeness {
+                Some(super::baseline::Likeness::Different(it)) => Some(DifferenceDocument {
+                    kind: &it.kind,
+                    at_us: it.at.as_micros(),
+                    what: &it.what,
+                }),
+                _ => None,
+            },
             logged_faults: faults.collect(),
         }
     }

@@ -104,6 +104,7 @@ pub(super) fn run_once(
         lines,
         accept_flag: String::new(),
         change: None,
+        likeness: None,
         jars: jar_releases.to_vec(),
         source,
         scenario,

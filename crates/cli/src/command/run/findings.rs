@@ -180,7 +180,7 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
 pub(super) fn bootstrap_loss(report: &RunReport, outcome: &BootstrapOutcome) -> Option<Block> {
     let mut events = report.outcome.journal.iter();
     let is_edited = events
-        .any(|entry| entry.what == JournalEvent::DiskChanged && entry.data != EventData::Format);
+        .any(|entry| entry.what == JournalEvent::DiskChanged && entry.data == EventData::None);
     let is_lost = |difference: &Difference| !matches!(difference, Difference::Added(_));
     let has_loss = !is_edited && outcome.differences.iter().any(is_lost);
     has_loss.then(|| Block::step("bootstrap", outcome.describe_differences().join("; ")))

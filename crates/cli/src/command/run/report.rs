@@ -42,6 +42,8 @@ pub(crate) struct RunReport {
     pub(crate) accept_flag: String,
     /// The comparison with the `--baseline` build; `None` without that option, or if the scenario passes on both builds.
     pub(crate) change: Option<Change>,
+    /// `None` without `--baseline`.
+    pub(crate) likeness: Option<super::baseline::Likeness>,
 }
 
 /// The runs of a scenario with other seeds.

@@ -82,11 +82,14 @@ impl Run {
                 None => DiskChange::Edited,
             };
             self.check_files(id, config.server(), &before, formatted_version.is_some());
-            self.report_disk_change(id, before, change);
-            // On an added disk, the tool leaves the bootstrap records of the first format as they are.
-            let has_new_records = is_controller && directory != DirectoryState::Formatted;
-            if let Some(version) = formatted_version.filter(|_| has_new_records) {
-                self.report_formatted_disk(id, format, version, &rules);
+            self.record_tool_run(id, format, &before, effect);
+            if formatted_version.is_some() && directory == DirectoryState::Formatted {
+                self.observer.directory_added(self.world.now(), id);
+            } else {
+                self.report_disk_change(id, before, change);
+                if let Some(version) = formatted_version.filter(|_| is_controller) {
+                    self.report_formatted_disk(id, format, version, &rules);
+                }
             }
             if is_controller {
                 let result = result_to_check.or(was_skipped.then_some(Ok(())));

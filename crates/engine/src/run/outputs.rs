@@ -1,0 +1,193 @@
+//! Collects the [`Outputs`] of a run: the files of the storage tool, the committed records and the responses.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use config::meta_properties::FILE_NAME as META_PROPERTIES;
+use determinism::Time;
+use invariants::one_line::joined;
+use invariants::outputs::{Nature, Output, Outputs, RecordOutputs};
+use raft_log::batch::read_batches;
+use records::NodeId;
+use scenario::action::{DiskAction, Format};
+use world::{AdminResponse, EPOCH_MS, SimDisk};
+
+use super::effects::{AMBIGUOUS_ERRORS, Effect};
+use super::responses::response_code;
+use super::{RefusedItem, Run};
+use crate::observer::{ResponseCode, changed_files};
+
+/// What [`Run::outputs`] needs, and the rest of a run does not keep.
+#[derive(Clone, Debug, Default)]
+pub(super) struct OutputLog {
+    tool_runs: Vec<ToolRun>,
+    /// When each request was sent. With its response, also when that came, and its index in [`Run::responses`].
+    requests: BTreeMap<u32, (Time, Option<(Time, usize)>)>,
+}
+
+#[derive(Clone, Debug)]
+struct ToolRun {
+    at: Time,
+    node: NodeId,
+    format: Format,
+    effect: Effect,
+    /// The new content of each changed file; `None` if it was deleted.
+    files: Vec<(String, Option<Bytes>)>,
+}
+
+impl OutputLog {
+    pub(super) fn on_request(&mut self, number: u32, now: Time) {
+        self.requests.insert(number, (now, None));
+    }
+
+    pub(super) fn on_response(&mut self, number: u32, now: Time, index: usize) {
+        if let Some((_, response)) = self.requests.get_mut(&number) {
+            *response = Some((now, index));
+        }
+    }
+}
+
+impl Run {
+    pub(super) fn record_tool_run(
+        &mut self,
+        node: NodeId,
+        format: &Format,
+        before: &SimDisk,
+        effect: Effect,
+    ) {
+        let Some(disk) = self.world.machine(node).map(world::Machine::disk) else {
+            return;
+        };
+        let files = changed_files(before, disk).map(|name| (name.to_owned(), disk.peek(name)));
+        self.output_log.tool_runs.push(ToolRun {
+            at: self.world.now(),
+            node,
+            // The two builds have different names.
+            format: Format {
+                release: None,
+                ..format.clone()
+            },
+            effect,
+            files: files.collect(),
+        });
+    }
+
+    /// What the run has shown so far, for a comparison with the same run on another build or on the model.
+    #[doc(hidden)]
+    pub fn outputs(&self) -> Outputs {
+        let mut outputs = Outputs::default();
+        (outputs.end, outputs.has_mixed_formats) =
+            (self.now(), !self.observer.is_uniformly_formatted());
+        for run in &self.output_log.tool_runs {
+            let command = self.spec.echo(&DiskAction::Format(run.format.clone()));
+            outputs.tool.extend(run.outputs(&command));
+        }
+        let mut records = RecordOutputs::default();
+        for batch in self.observer.invariants().logs().committed() {
+            let written = batch.max_timestamp().saturating_sub(EPOCH_MS).max(0);
+            let at = self.observer.commit_time(batch.last_offset());
+            let at = at.unwrap_or(Time::from_millis(
+                written.min(i32::MAX.into()).cast_unsigned(),
+            ));
+            outputs.records.extend(records.of(at, batch));
+        }
+        let requests = self.output_log.requests.iter();
+        outputs
+            .responses
+            .extend(requests.filter_map(|(number, (sent, response))| {
+                let Some((at, index)) = *response else {
+                    let mut output =
+                        Output::of_command(*sent, self.now(), &self.open_requests.get(number)?.1);
+                    output.nature = Nature::Undecided;
+                    return Some(output);
+                };
+                let (command, response) = &self.responses()[index];
+                Some(with_response(
+                    Output::of_command(*sent, at, command),
+                    response,
+                ))
+            }));
+        outputs
+    }
+}
+
+fn with_response(mut output: Output, response: &AdminResponse) -> Output {
+    let code = response_code(response);
+    output.values.push(("the result", code.name.to_owned()));
+    let refused = RefusedItem::all_of(response);
+    if refused.len() > 1 {
+        let mut codes: Vec<_> = refused.iter().map(|item| item.code().name).collect();
+        codes.sort_unstable();
+        output.values.push(("the errors", joined(codes)));
+    }
+    // An unexpected exception comes from the request, whatever its timing.
+    let is_ambiguous = AMBIGUOUS_ERRORS.contains(&code.name) && code.code >= 0;
+    if code == ResponseCode::DISCONNECTED || is_ambiguous {
+        output.nature = Nature::Undecided;
+    } else if let AdminResponse::Told(features) = response {
+        let levels = features.levels.iter();
+        let levels = joined(levels.map(|(name, level)| format!("{name} {level}")));
+        output.values.push(("the levels", levels));
+        output.nature = Nature::Incidental;
+    }
+    output
+}
+
+impl ToolRun {
+    fn outputs(&self, command: &str) -> Vec<Output> {
+        let (at, node) = (self.at, self.node);
+        let mut result = Output::of_command(at, at, command);
+        "result of the storage tool".clone_into(&mut result.kind);
+        result.subject = format!("on node {node}, {}", result.subject);
+        let verdict = match self.effect {
+            Effect::Succeeded => "formatted",
+            Effect::None => "skipped",
+            Effect::Refused(_) => "refused",
+            _ => "failed",
+        };
+        result.values.push(("the result", verdict.to_owned()));
+        let mut outputs = vec![result];
+        for (path, content) in &self.files {
+            let name = path.rsplit('/').next().unwrap_or(path);
+            let (kind, place) = (format!("file {name}"), format!("{path} of node {node}"));
+            let mut file = Output::new(at, kind.clone(), place.clone());
+            let (content, mut records) = (content.clone().unwrap_or_default(), Vec::new());
+            if name == META_PROPERTIES {
+                file.values
+                    .push(("the lines", without_directory_id(&content)));
+            } else if content.is_empty() {
+                file.values.push(("the size", "0".to_owned()));
+            } else {
+                let (mut reader, batches) =
+                    (RecordOutputs::default(), read_batches(name, &content, 0));
+                records.extend(
+                    batches
+                        .map_while(Result::ok)
+                        .flat_map(|it| reader.of(at, &it)),
+                );
+            }
+            outputs.push(file);
+            records.retain(|record| record.nature != Nature::Clock);
+            for mut record in records {
+                (record.kind, record.nature) = (kind.clone(), Nature::Determined);
+                record.subject = format!("{} in {place}", record.subject);
+                outputs.push(record);
+            }
+        }
+        outputs
+    }
+}
+
+/// The properties of a `meta.properties` in sorted order, without the value that the tool draws at random.
+fn without_directory_id(content: &[u8]) -> String {
+    let text = String::from_utf8_lossy(content);
+    let lines = text.lines().filter(|line| !line.starts_with('#'));
+    let mut lines: Vec<_> = lines
+        .map(|line| match line.split_once('=') {
+            Some((key @ "directory.id", _)) => key,
+            _ => line,
+        })
+        .collect();
+    lines.sort_unstable();
+    joined(lines)
+}
