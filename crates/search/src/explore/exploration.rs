@@ -13,8 +13,8 @@ use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
 use super::{
-    admin, brokers, directories, idle_leaders, large_log, limits, liveness, membership, metadata,
-    setup, step_run, storage, voters,
+    admin, brokers, directories, idle_leaders, interrupted_bootstrap, large_log, limits, liveness,
+    membership, metadata, setup, step_run, storage, voters,
 };
 use crate::metadata_delta_bugs;
 use workload::{
@@ -189,6 +189,12 @@ impl Exploration {
                     && is_drawn("large log", 24) =>
             {
                 large_log::run_seed(seed, self.shape(seed, &[3]), &self.rules[0])
+            }
+            RunSource::Profile(Profile::Directories | Profile::Setup)
+                if self.rules.iter().all(interrupted_bootstrap::can_recover)
+                    && is_drawn("interrupted bootstrap", 4) =>
+            {
+                interrupted_bootstrap::run_seed(seed, self.shape(seed, &[1, 3, 3]))
             }
             RunSource::Profile(profile @ (Profile::Bootstrap | Profile::Directories)) => {
                 self.run_first_start(seed, *profile)

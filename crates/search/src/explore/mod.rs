@@ -35,6 +35,7 @@ mod effective_rules;
 mod exploration;
 mod format_mistakes;
 mod idle_leaders;
+mod interrupted_bootstrap;
 mod large_log;
 mod limit_requests;
 mod limits;

@@ -176,3 +176,21 @@ fn seeds_of_latest_replay_in_lan_and_with_paused_threads() {
     }
     panic!("no seed has {unseen:?}");
 }
+
+#[test]
+fn a_bootstrap_that_is_interrupted_twice_recovers_and_replays() {
+    let exploration = explore(Profile::Setup, &[Release::V4_4_0], BugOverrides::default()).latest();
+    let outcome = (1..200)
+        .map(|seed| exploration.run_seed(seed))
+        .filter(|outcome| outcome.drawn.contains("inside the bootstrap transaction"))
+        .find(|outcome| outcome.faults > 1 && outcome.recovered_in.is_some())
+        .expect("some seed recovers twice");
+    assert_eq!(outcome.all_violations().next(), None);
+    let text = outcome.scenario().to_string();
+    assert!(text.contains(" batches and 1 records"), "{text}");
+    let replay = run(&parse(&text).unwrap(), &Options::default(), &mut |_| {
+        Err(String::new())
+    })
+    .unwrap();
+    assert_eq!(replay.hash, outcome.hash, "{text}");
+}

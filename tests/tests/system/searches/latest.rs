@@ -33,6 +33,15 @@ fn a_large_log_reaches_a_read_beyond_the_high_watermark() {
 }
 
 #[test]
+fn a_log_that_ends_after_the_metadata_version_reaches_a_partial_bootstrap() {
+    assert!(reaches(
+        Profile::Setup,
+        "inside the bootstrap transaction",
+        "PARTIAL-BOOTSTRAP"
+    ));
+}
+
+#[test]
 fn a_formatted_user_is_deleted_and_a_disk_is_added() {
     let exploration = latest(Profile::Setup);
     assert!((1..=200).any(|seed| {
