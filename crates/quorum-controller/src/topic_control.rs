@@ -32,6 +32,7 @@ const MAX_PARTITIONS_PER_REQUEST: i64 = 10_000;
 /// Bounds the simulator's memory. Kafka releases without a per-request limit place any number of partitions, and only
 /// then check that the records fit into a batch.
 const MAX_PLACED_PARTITIONS: usize = 100_000;
+const METADATA_TOPIC: &str = "__cluster_metadata";
 const NO_LEADER_MESSAGE: &str = "all its brokers are fenced or shutting down";
 
 pub(crate) fn create_topics(
@@ -40,7 +41,14 @@ pub(crate) fn create_topics(
     rng: &mut ControllerRng,
     request: &CreateTopics,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    let (topics, duplicates) = without_duplicates(&request.topics, |spec| &spec.topic.name);
+    let (mut topics, mut refused) = without_duplicates(&request.topics, |spec| &spec.topic.name);
+    // The server takes this topic out of the request, so its partitions do not count toward the limit
+    // (`createTopics` in `4.4:core/…/server/ControllerApis.scala`).
+    for spec in topics.extract_if(.., |spec| spec.topic.name == METADATA_TOPIC) {
+        let text = "the name is reserved for the metadata log";
+        let error = ApiError::new(ErrorCode::InvalidRequest, text);
+        refused.push((spec.topic.name.clone(), Err(error)));
+    }
     if view.rules.safeguards.new_topics_are_limited.is_present() {
         let sum: i64 = topics.iter().map(|spec| partition_count(view, spec)).sum();
         let is_exact = view.rules.safeguards.partition_sum_is_exact.is_present();
@@ -62,7 +70,7 @@ pub(crate) fn create_topics(
         });
         records = check_record_limit(records)?;
     }
-    results.extend(duplicates.into_iter().filter_map(|(name, outcome)| {
+    results.extend(refused.into_iter().filter_map(|(name, outcome)| {
         let outcome = Err(outcome.err()?);
         Some(CreatedTopic { name, outcome })
     }));

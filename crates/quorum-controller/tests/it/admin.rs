@@ -64,3 +64,21 @@ fn duplicate_topics_and_resources_are_rejected() {
         assert_eq!(run_request(request), (Some(ErrorCode::InvalidRequest), 0));
     }
 }
+
+#[test]
+fn the_name_of_the_metadata_log_is_reserved() {
+    let create = |name: &str, partitions| {
+        run_request(ControllerRequest::CreateTopics(vec![NewTopic {
+            name: name.to_owned(),
+            partitions,
+            replication_factor: 1,
+        }]))
+    };
+    for (name, partitions, error) in [
+        ("__cluster_metadata", 1, ErrorCode::InvalidRequest),
+        ("__cluster_metadata", 20_000, ErrorCode::InvalidRequest),
+        ("__consumer_offsets", 20_000, ErrorCode::PolicyViolation),
+    ] {
+        assert_eq!(create(name, partitions), (Some(error), 0), "{name}");
+    }
+}
