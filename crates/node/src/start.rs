@@ -165,8 +165,13 @@ impl Node {
                     rules.clone(),
                     bootstrap,
                     disk.shared_files(),
-                );
-                Some(controller.with_rng(rngs.controller))
+                )
+                .with_rng(rngs.controller);
+                Some(if components.is_server() {
+                    controller
+                } else {
+                    controller.with_any_cluster_name()
+                })
             }
             Components::Recorder => {
                 // No controller: only a listener that reads commits synchronously and never appends.

@@ -26,17 +26,40 @@ const ANY: i8 = 1;
 const MATCH: i8 = 2;
 const LITERAL: i8 = 3;
 const PREFIXED: i8 = 4;
+const CLUSTER: i8 = 4;
 const HIGHEST_RESOURCE_TYPE: i8 = 7;
 const HIGHEST_PERMISSION_TYPE: i8 = 3;
 
+/// Which names a new ACL can give to the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ClusterNames {
+    /// A server refuses other names before it calls the controller (`handleCreateAcls` in `4.4:core/…/server/AclApis.scala`).
+    OnlyKafkaCluster,
+    Any,
+}
+
+impl ClusterNames {
+    fn check(self, acl: &AclBinding) -> Result<(), ApiError> {
+        let has_other_name = acl.resource_type == CLUSTER && acl.resource_name != "kafka-cluster";
+        if has_other_name && self == ClusterNames::OnlyKafkaCluster {
+            let text = "as a resource, the cluster is always called kafka-cluster";
+            return Err(ApiError::new(ErrorCode::InvalidRequest, text));
+        }
+        Ok(())
+    }
+}
+
 pub(crate) fn create_acls(
     view: View<'_>,
+    cluster_names: ClusterNames,
     ids: &mut IdSource,
     acls: &[AclBinding],
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let (mut records, mut results, mut new_acls) = (Vec::new(), Vec::new(), BTreeSet::new());
     for acl in acls {
-        let outcome = check_new_acl(view, acl);
+        let outcome = cluster_names
+            .check(acl)
+            .and_then(|()| check_new_acl(view, acl));
         let mut record = AccessControlEntryRecord {
             resource_type: acl.resource_type,
             resource_name: acl.resource_name.clone(),

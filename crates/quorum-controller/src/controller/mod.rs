@@ -22,6 +22,7 @@ use releases::replication::SessionTracking;
 use self::event::ControllerEvent;
 use self::processed_request::LastRequest;
 pub use self::processed_request::ProcessedRequest;
+use crate::acl_control::ClusterNames;
 use crate::activation::Activation;
 use crate::bootstrap::{self, BootstrapMetadata, Callback, Handling};
 use crate::config::ControllerConfig;
@@ -50,6 +51,7 @@ pub struct Controller {
     rules: Arc<Rules>,
     dialect: Dialect, // The release-specific rules for applying records to the image.
     bootstrap: BootstrapMetadata,
+    cluster_names: ClusterNames,
     queue: EventQueue<PeriodicTask, ControllerEvent>,
     offsets: OffsetControl<ControlState>, // Also owns the current state and its earlier versions.
     /// `None` while this controller is not active.
@@ -92,6 +94,7 @@ impl Controller {
         Controller {
             dialect: Dialect::from_rules(&rules),
             bootstrap,
+            cluster_names: ClusterNames::OnlyKafkaCluster,
             queue: EventQueue::default(),
             offsets: OffsetControl::new(
                 ControlState::empty(rules.replication.partition_hash),
@@ -123,6 +126,14 @@ impl Controller {
     #[must_use]
     pub fn with_rng(mut self, rng: ControllerRng) -> Self {
         self.rng = rng;
+        self
+    }
+
+    /// Lets an ACL give the cluster any name, as Kafka's controller does if it is called without a server.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_any_cluster_name(mut self) -> Self {
+        self.cluster_names = ClusterNames::Any;
         self
     }
 

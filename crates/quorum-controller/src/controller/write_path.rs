@@ -308,8 +308,10 @@ impl Controller {
         &mut self,
         acls: &[AclBinding],
     ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+        let cluster_names = self.cluster_names;
         let (view, active) = self.active_state()?;
-        let (result, response) = acl_control::create_acls(view, &mut active.rng.ids, acls)?;
+        let (result, response) =
+            acl_control::create_acls(view, cluster_names, &mut active.rng.ids, acls)?;
         // Some releases insert each ACL id both now and during replay. That can resize the hash table and reorder later deletions.
         if !self
             .rules

@@ -1,7 +1,7 @@
 //! Tests the admin request validation of Kafka's `ControllerApis`, which the differential tests against real Kafka bypass.
 
 use quorum_controller::request::{
-    AlterConfigs, ConfigChange, ConfigOperation, CreatePartitions, Execution, NewPartitions,
+    Acl, AlterConfigs, ConfigChange, ConfigOperation, CreatePartitions, Execution, NewPartitions,
     ResourceKind,
 };
 use quorum_controller::{ConfigResource, ControllerRequest, ErrorCode, NewTopic};
@@ -81,4 +81,26 @@ fn the_name_of_the_metadata_log_is_reserved() {
     ] {
         assert_eq!(create(name, partitions), (Some(error), 0), "{name}");
     }
+}
+
+#[test]
+fn only_a_server_checks_the_name_of_the_cluster_in_an_acl() {
+    let create = |name: &str| {
+        let (cluster, literal, read, allow) = (4, 3, 3, 3);
+        ControllerRequest::CreateAcls(vec![Acl::new(
+            (cluster, name.to_owned(), literal),
+            ("User:a".to_owned(), "*".to_owned(), read, allow),
+        )])
+    };
+    assert_eq!(run_request(create("kafka-cluster")), (None, 1));
+    assert_eq!(
+        run_request(create("*")),
+        (Some(ErrorCode::InvalidRequest), 0)
+    );
+
+    let mut env = active_env(Release::V4_4_0, 21);
+    env.controller = env.controller.with_any_cluster_name();
+    let old_record_count = env.raft.records().len();
+    env.process(create("*"));
+    assert_eq!(env.raft.records().len(), old_record_count + 1);
 }
