@@ -25,6 +25,57 @@ fn to_ascii_digit(character: char) -> char {
         .unwrap_or(character)
 }
 
+/// Parses a floating-point number like `Double.parseDouble`.
+pub fn parse_java_double(text: &str) -> Option<f64> {
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let lower = unsigned.to_ascii_lowercase();
+    if let Some(hexadecimal) = lower.strip_prefix("0x") {
+        return parse_hex_double(hexadecimal, text.starts_with('-'));
+    }
+    if ["NaN", "Infinity"].contains(&unsigned) {
+        return text.parse().ok();
+    }
+    if unsigned.starts_with(char::is_alphabetic) {
+        return None;
+    }
+    let text = text.strip_suffix(['f', 'F', 'd', 'D']).unwrap_or(text);
+    text.parse().ok()
+}
+
+/// Reads a hexadecimal floating-point number: `DIGITS.DIGITSpEXPONENT`, with an exponent of base 2. Rounding can differ
+/// from Java's beyond the precision of an `f64`, which does not matter for a range check.
+#[expect(
+    clippy::float_arithmetic,
+    reason = "Java reads such a literal as a double"
+)]
+fn parse_hex_double(text: &str, is_negative: bool) -> Option<f64> {
+    let text = text.strip_suffix(['f', 'd']).unwrap_or(text);
+    let (digits, exponent) = text.split_once('p')?;
+    let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
+    let mut value = 0.0;
+    for digit in whole.chars().chain(fraction.chars()) {
+        value = value * 16.0 + f64::from(digit.to_digit(16)?);
+    }
+    let unsigned = exponent.strip_prefix(['+', '-']).unwrap_or(exponent);
+    if unsigned.is_empty() || !unsigned.bytes().all(|digit| digit.is_ascii_digit()) {
+        return None;
+    }
+    let saturated = if exponent.starts_with('-') {
+        i32::MIN
+    } else {
+        i32::MAX
+    };
+    let exponent: i32 = exponent.parse().unwrap_or(saturated);
+    let shift = exponent.saturating_sub(4 * i32::try_from(fraction.len()).ok()?);
+    let has_digits = !whole.is_empty() || !fraction.is_empty();
+    let scaled = if value == 0.0 {
+        0.0
+    } else {
+        value * 2_f64.powi(shift)
+    };
+    has_digits.then(|| if is_negative { -scaled } else { scaled })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -21,8 +21,8 @@ use releases::config::{DuplicateRoles, QuorumAddresses, ZooKeeperServer};
 use releases::{Definitions, Rules};
 pub use role::ProcessRole;
 pub use settings::{AutoJoin, LeaderRebalance, MetadataLogSettings, QuorumSettings, TopicSettings};
-pub use values::MAX_ITEMS;
 use values::{Entries, Values};
+pub use values::{MAX_ITEMS, is_metadata_version, trim as java_trim};
 
 /// The key of [`ServerConfig::min_insync_replicas`]. The dynamic configs of brokers and topics have the same key.
 pub const MIN_ISR: &str = "min.insync.replicas";

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use config::{is_metadata_version, java_trim, parse_java_integer};
 use determinism::java::HashTable;
 use records::NodeId;
 use records::digest_text::Text as _;
@@ -330,7 +331,10 @@ fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> Re
         let Some(config) = TopicConfig::named_in(release, name) else {
             return invalid(format!("topics have no configuration {name}"));
         };
-        if !is_valid_config(config.kind, value) {
+        // Its type is text, but it has a validator (`3.9:storage/…/internals/log/LogConfig.java`).
+        let is_unknown_version =
+            *name == "message.format.version" && !is_metadata_version(java_trim(value));
+        if is_unknown_version || !is_valid_config(config.kind, value) {
             return invalid(format!("{name} cannot be {}", value.to_text()));
         }
     }
@@ -341,14 +345,14 @@ fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> Re
             static_config_value(view, config)
         });
         value
-            .and_then(|value| value.trim().parse().ok())
+            .and_then(|value| parse_java_integer(java_trim(&value)))
             .unwrap_or(0)
     };
     if effective_number("min.compaction.lag.ms") > effective_number("max.compaction.lag.ms") {
         return invalid("min.compaction.lag.ms is above max.compaction.lag.ms".to_owned());
     }
     let remote_storage = new_configs.get("remote.storage.enable");
-    if remote_storage.is_some_and(|value| value.trim().eq_ignore_ascii_case("true")) {
+    if remote_storage.is_some_and(|value| java_trim(value).eq_ignore_ascii_case("true")) {
         return invalid("tiered storage is disabled".to_owned());
     }
     Ok(())

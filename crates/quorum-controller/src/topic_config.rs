@@ -1,5 +1,6 @@
 //! Validates topic names and configs, and resolves effective configs (`4.4:metadata/…/metadata/KafkaConfigSchema.java`).
 
+use config::{java_trim, parse_java_double, parse_java_integer};
 use image::parts::configs::{BROKER, TOPIC};
 use records::digest_text::Text as _;
 use releases::replication::UncleanElections;
@@ -83,7 +84,7 @@ fn effective_value(view: View<'_>, topic: &str, name: &str) -> String {
         .and_then(|config| effective_config(view, config, Some(topic)).value)
         .unwrap_or_default();
     if view.rules.safeguards.config_values_are_trimmed.is_present() {
-        value.trim().to_owned()
+        java_trim(&value).to_owned()
     } else {
         value
     }
@@ -98,7 +99,7 @@ pub(crate) fn allows_unclean_elections(view: View<'_>, topic: &str) -> bool {
 /// The topic's `min.insync.replicas`, capped at the replica count of its partition 0.
 pub(crate) fn min_isr(view: View<'_>, topic: &str) -> Result<i32, WriteFailure> {
     let value = effective_value(view, topic, "min.insync.replicas");
-    let configured: i32 = value.parse().map_err(|_| {
+    let configured: i32 = parse_java_integer(&value).ok_or_else(|| {
         let value = value.to_text();
         WriteFailure::Unexpected(format!("min.insync.replicas of {topic} is {value}"))
     })?;
@@ -116,23 +117,22 @@ fn convert_unit(value: String, factor: Option<i64>) -> String {
     }
 }
 
-/// Whether `value` is valid for this type of configuration.
+/// Whether `value` is valid for this type of configuration. It is read with Java's syntax
+/// (`parseType` in `4.4:clients/…/common/config/ConfigDef.java`).
 pub fn is_valid_config(kind: ConfigKind, value: &str) -> bool {
-    let value = value.trim();
-    let number = value.strip_prefix('+').unwrap_or(value).parse::<i64>().ok();
-    let items = || value.split(',').map(str::trim);
+    let value = java_trim(value);
+    let number = parse_java_integer::<i64>(value);
+    let items = || value.split(',').map(str::trim_ascii);
     match kind {
-        ConfigKind::Boolean => {
-            value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false")
-        }
+        ConfigKind::Boolean => ["TRUE", "FALSE"].contains(&value.to_uppercase().as_str()),
         ConfigKind::Number(min, max) => number.is_some_and(|number| min <= number && number <= max),
         ConfigKind::NumberOr(min, max, special) => {
             number.is_some_and(|number| (min <= number && number <= max) || number == special)
         }
         ConfigKind::Ratio => {
-            let ratio = value.parse::<f64>();
             // Kafka rejects values below or above the range, and NaN is neither.
-            value == "NaN" || ratio.is_ok_and(|ratio| (0.0..=1.0).contains(&ratio))
+            parse_java_double(value)
+                .is_some_and(|ratio| ratio.is_nan() || (0.0..=1.0).contains(&ratio))
         }
         ConfigKind::OneOf(allowed) => allowed.contains(&value),
         ConfigKind::ListOf(allowed) => {
@@ -176,6 +176,32 @@ mod tests {
         assert!(is_valid_config(ConfigKind::ThrottledReplicas, "0:1,, 1:2,"));
         assert!(is_valid_config(ConfigKind::ThrottledReplicas, "*,"));
         assert!(!is_valid_config(ConfigKind::ThrottledReplicas, "*,0:1"));
+    }
+
+    /// The jars of 4.4.0 gave these answers.
+    #[test]
+    fn config_values_have_javas_syntax() {
+        let check = |kind, accepted: &[&str], refused: &[&str]| {
+            for value in accepted.iter().chain(refused) {
+                assert_eq!(
+                    is_valid_config(kind, value),
+                    accepted.contains(value),
+                    "{value:?}"
+                );
+            }
+        };
+        check(
+            ConfigKind::Number(-1, 99),
+            &["+1", "١٢", "\u{1}1"],
+            &["++1", "+-1", "1\u{a0}", "1L"],
+        );
+        check(
+            ConfigKind::Ratio,
+            &["0.5f", "0.5D", "0x1p-1", "-NaN"],
+            &["nan", "Infinity", "0.5\u{a0}"],
+        );
+        check(ConfigKind::Boolean, &[" true", "falſe"], &["1"]);
+        check(ConfigKind::OneOf(&["gzip"]), &[" gzip "], &["gzip\u{a0}"]);
     }
 
     #[test]

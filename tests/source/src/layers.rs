@@ -45,7 +45,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ),
     (
         "quorum-controller",
-        "determinism image listener protocol raft-log records releases",
+        "config determinism image listener protocol raft-log records releases",
     ),
     (
         "node",

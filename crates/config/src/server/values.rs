@@ -9,7 +9,7 @@ use releases::{ConfigRules, Definitions};
 
 use super::error::{abbreviate, invalid_value, reject};
 use super::{ConfigError, quorum};
-use crate::parse_java_integer;
+use crate::{parse_java_double, parse_java_integer};
 
 /// Maximum number of comma-separated items in a value.
 pub const MAX_ITEMS: usize = 1000;
@@ -25,7 +25,7 @@ pub(super) struct Values<'a> {
 }
 
 /// Removes the characters that Java's `String.trim` removes: all code points up to U+0020.
-pub(super) fn trim(text: &str) -> &str {
+pub fn trim(text: &str) -> &str {
     text.trim_matches(|character| character <= ' ')
 }
 
@@ -230,7 +230,7 @@ fn value_error(definition: &Definition, value: &str, values: &Values) -> Option<
         ValueKind::Short => is_unparsable::<i16>(text).then(|| describe_integer(16)),
         ValueKind::Int => is_unparsable::<i32>(text).then(|| describe_integer(32)),
         ValueKind::Long => is_unparsable::<i64>(text).then(|| describe_integer(64)),
-        ValueKind::Double => parse_double(text)
+        ValueKind::Double => parse_java_double(text)
             .is_none()
             .then(|| "a decimal number".to_owned()),
         ValueKind::Class => text.is_empty().then(|| "the name of a class".to_owned()),
@@ -245,57 +245,6 @@ fn is_unparsable<T: FromStr>(text: &str) -> bool {
 
 fn describe_integer(bits: u8) -> String {
     format!("a whole number of {bits} bits")
-}
-
-/// Parses a floating-point number like `Double.parseDouble`.
-fn parse_double(text: &str) -> Option<f64> {
-    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
-    let lower = unsigned.to_ascii_lowercase();
-    if let Some(hexadecimal) = lower.strip_prefix("0x") {
-        return parse_hex_double(hexadecimal, text.starts_with('-'));
-    }
-    if ["NaN", "Infinity"].contains(&unsigned) {
-        return text.parse().ok();
-    }
-    if unsigned.starts_with(char::is_alphabetic) {
-        return None;
-    }
-    let text = text.strip_suffix(['f', 'F', 'd', 'D']).unwrap_or(text);
-    text.parse().ok()
-}
-
-/// Reads a hexadecimal floating-point number: `DIGITS.DIGITSpEXPONENT`, with an exponent of base 2. Rounding can differ
-/// from Java's beyond the precision of an `f64`, which does not matter for a range check.
-#[expect(
-    clippy::float_arithmetic,
-    reason = "Java reads such a literal as a double"
-)]
-fn parse_hex_double(text: &str, is_negative: bool) -> Option<f64> {
-    let text = text.strip_suffix(['f', 'd']).unwrap_or(text);
-    let (digits, exponent) = text.split_once('p')?;
-    let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
-    let mut value = 0.0;
-    for digit in whole.chars().chain(fraction.chars()) {
-        value = value * 16.0 + f64::from(digit.to_digit(16)?);
-    }
-    let unsigned = exponent.strip_prefix(['+', '-']).unwrap_or(exponent);
-    if unsigned.is_empty() || !unsigned.bytes().all(|digit| digit.is_ascii_digit()) {
-        return None;
-    }
-    let saturated = if exponent.starts_with('-') {
-        i32::MIN
-    } else {
-        i32::MAX
-    };
-    let exponent: i32 = exponent.parse().unwrap_or(saturated);
-    let shift = exponent.saturating_sub(4 * i32::try_from(fraction.len()).ok()?);
-    let has_digits = !whole.is_empty() || !fraction.is_empty();
-    let scaled = if value == 0.0 {
-        0.0
-    } else {
-        value * 2_f64.powi(shift)
-    };
-    has_digits.then(|| if is_negative { -scaled } else { scaled })
 }
 
 fn validator_error(definition: &Definition, text: &str, values: &Values) -> Option<String> {
@@ -318,7 +267,7 @@ fn validator_error(definition: &Definition, text: &str, values: &Values) -> Opti
             (!is_valid).then(|| format!("at least {min}{upper_bound}{alternative}"))
         }
         Validator::Decimal { min, max } => {
-            let number = parse_double(text)?;
+            let number = parse_java_double(text)?;
             // As in Kafka, NaN is accepted, because both comparisons are false.
             let is_outside = number < *min || number > *max;
             is_outside.then(|| format!("a number from {min} to {max}"))
@@ -389,7 +338,7 @@ const PRE_KRAFT_VERSIONS: [(&str, u8); 20] = [
 ];
 
 /// Whether 3.9 accepts this metadata.version name (3.9:server-common/…/MetadataVersion.java, `fromVersionString`).
-fn is_metadata_version(name: &str) -> bool {
+pub fn is_metadata_version(name: &str) -> bool {
     let segments = if name.starts_with("0.") { 3 } else { 2 };
     let key: Vec<&str> = name.split('.').take(segments).collect();
     let key = key.join(".");

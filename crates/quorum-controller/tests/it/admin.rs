@@ -11,7 +11,11 @@ use crate::support::active_env;
 
 /// Runs a request. Returns its first error, and the number of records that it wrote.
 fn run_request(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
-    let mut env = active_env(Release::V4_4_0, 21);
+    run_request_on(Release::V4_4_0, request)
+}
+
+fn run_request_on(release: Release, request: ControllerRequest) -> (Option<ErrorCode>, usize) {
+    let mut env = active_env(release, 21);
     let old_record_count = env.raft.records().len();
     env.process(request);
     env.commit_all().unwrap();
@@ -103,4 +107,28 @@ fn only_a_server_checks_the_name_of_the_cluster_in_an_acl() {
     let old_record_count = env.raft.records().len();
     env.process(create("*"));
     assert_eq!(env.raft.records().len(), old_record_count + 1);
+}
+
+#[test]
+fn a_message_format_version_must_name_a_release() {
+    // The value is validated before the topic is looked up.
+    for (value, error) in [
+        ("0.10.0", ErrorCode::UnknownTopicOrPartition),
+        ("4.0-IV0", ErrorCode::UnknownTopicOrPartition),
+        ("2.8-IV9", ErrorCode::InvalidConfig),
+        ("", ErrorCode::InvalidConfig),
+    ] {
+        let resource = ConfigResource {
+            kind: ResourceKind::Topic,
+            name: "a".to_owned(),
+        };
+        let change = ConfigChange::new(
+            "message.format.version",
+            ConfigOperation::Set,
+            Some(value.to_owned()),
+        );
+        let request = AlterConfigs::new(vec![(resource, vec![change])], Execution::Apply);
+        let outcome = run_request_on(Release::V3_9_2, ControllerRequest::AlterConfigs(request));
+        assert_eq!(outcome, (Some(error), 0), "{value}");
+    }
 }
