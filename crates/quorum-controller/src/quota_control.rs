@@ -1,7 +1,7 @@
 //! Sets and removes client quotas (`4.4:…/controller/ClientQuotaControlManager.java`).
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
+use std::net::Ipv6Addr;
 
 use determinism::java::HashTable;
 use records::Float64;
@@ -117,12 +117,37 @@ fn allowed_keys(entity: &QuotaEntity) -> Result<&'static [QuotaKey], ApiError> {
         Some(_) if entity.len() > 1 => {
             invalid("an ip cannot be combined with a user or a client id")
         }
-        // Kafka resolves host names, but the simulator has no DNS, so the only host name that it accepts is `localhost`.
-        Some(Some(host)) if host != "localhost" && host.parse::<IpAddr>().is_err() => {
-            invalid(format!("`{host}` is not an IP address"))
-        }
+        Some(Some(host)) if !is_address(host) => invalid(format!("`{host}` is not an IP address")),
         Some(_) => Ok(IP_KEYS),
     }
+}
+
+/// Whether Java's `InetAddress.getByName` accepts the text (`isValidIpEntity` in `4.4:…/controller/ClientQuotaControlManager.java`).
+/// The simulator has no DNS and no network interfaces, so the only host name is `localhost`, and a zone must be a number.
+fn is_address(host: &str) -> bool {
+    let in_brackets = host
+        .strip_prefix('[')
+        .and_then(|rest| rest.strip_suffix(']'));
+    let ipv6 = in_brackets.unwrap_or(host);
+    let (ipv6, zone) = ipv6.split_once('%').unwrap_or((ipv6, "0"));
+    host.eq_ignore_ascii_case("localhost")
+        || is_ipv4_address(host)
+        || ipv6.parse::<Ipv6Addr>().is_ok() && is_number_of_bits(zone, 31)
+}
+
+/// Java reads up to four decimal numbers. The last one fills the remaining bytes, as in `127.1`.
+fn is_ipv4_address(host: &str) -> bool {
+    let mut numbers = host.rsplit('.');
+    let last = numbers.next().unwrap_or_default();
+    let leading_bytes = numbers.clone().count();
+    host.len() <= "255.255.255.255".len()
+        && leading_bytes < 4
+        && is_number_of_bits(last, 8 * (4 - leading_bytes))
+        && numbers.all(|number| is_number_of_bits(number, 8))
+}
+
+fn is_number_of_bits(text: &str, bits: usize) -> bool {
+    !text.starts_with('+') && text.parse::<u64>().is_ok_and(|number| number >> bits == 0)
 }
 
 fn check_value(keys: &[QuotaKey], key: &str, value: f64) -> Result<(), ApiError> {
@@ -133,5 +158,22 @@ fn check_value(keys: &[QuotaKey], key: &str, value: f64) -> Result<(), ApiError>
             invalid(format!("{key} must be a whole number up to {max}"))
         }
         Some(_) => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_address;
+
+    #[test]
+    fn addresses_have_javas_syntax() {
+        let accepted =
+            "10.0.0.1 010.0.0.1 127.1 1.2.65535 1.16777215 4294967295 0 ::1 [::1] ::1%1 LOCALHOST";
+        for host in accepted.split(' ') {
+            assert!(is_address(host), "{host}");
+        }
+        for host in "[1.2.3.4] [::1 1::2::3 256.1 1.2.65536 1.2.3.4.5 1..2 +1 host".split(' ') {
+            assert!(!is_address(host), "{host}");
+        }
     }
 }
