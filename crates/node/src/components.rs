@@ -27,6 +27,15 @@ impl Components {
         matches!(self, Components::Server | Components::AllRoles)
     }
 
+    /// Without a server, no request handler checks an ACL before the controller gets it.
+    pub(crate) fn adapt(self, controller: Controller) -> Controller {
+        if self.is_server() {
+            controller
+        } else {
+            controller.with_any_cluster_name()
+        }
+    }
+
     pub(crate) fn background_work(self) -> BackgroundWork {
         match self {
             Components::Controller {

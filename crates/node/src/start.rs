@@ -165,13 +165,8 @@ impl Node {
                     rules.clone(),
                     bootstrap,
                     disk.shared_files(),
-                )
-                .with_rng(rngs.controller);
-                Some(if components.is_server() {
-                    controller
-                } else {
-                    controller.with_any_cluster_name()
-                })
+                );
+                Some(components.adapt(controller.with_rng(rngs.controller)))
             }
             Components::Recorder => {
                 // No controller: only a listener that reads commits synchronously and never appends.

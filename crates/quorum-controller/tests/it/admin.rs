@@ -81,7 +81,7 @@ fn the_name_of_the_metadata_log_is_reserved() {
     for (name, partitions, error) in [
         ("__cluster_metadata", 1, ErrorCode::InvalidRequest),
         ("__cluster_metadata", 20_000, ErrorCode::InvalidRequest),
-        ("__consumer_offsets", 20_000, ErrorCode::PolicyViolation),
+        ("__consumer_offsets", 1, ErrorCode::InvalidReplicationFactor),
     ] {
         assert_eq!(create(name, partitions), (Some(error), 0), "{name}");
     }
@@ -106,6 +106,7 @@ fn only_a_server_checks_the_name_of_the_cluster_in_an_acl() {
     env.controller = env.controller.with_any_cluster_name();
     let old_record_count = env.raft.records().len();
     env.process(create("*"));
+    env.commit_all().unwrap();
     assert_eq!(env.raft.records().len(), old_record_count + 1);
 }
 
