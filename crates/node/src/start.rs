@@ -166,7 +166,7 @@ impl Node {
                     bootstrap,
                     disk.shared_files(),
                 );
-                Some(controller.with_rng(rngs.controller))
+                Some(components.adapt(controller.with_rng(rngs.controller)))
             }
             Components::Recorder => {
                 // No controller: only a listener that reads commits synchronously and never appends.
