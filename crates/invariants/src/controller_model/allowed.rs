@@ -55,12 +55,14 @@ fn single_topic_config(request: &AlterConfigs) -> Option<(&String, &String, &Str
     sets_topic_config.then_some((&resource.name, &change.name, change.value.as_ref()?))
 }
 
+/// A server refuses this name before its controller sees the request (`4.4:core/…/server/ControllerApis.scala`).
+pub(super) const METADATA_TOPIC: &str = "__cluster_metadata";
+
 impl Metadata {
     /// Validates the name of a new topic, and returns its configs, which the caller must validate.
     pub(super) fn check_new_topic(&self, request: &ConfiguredTopic) -> Outcome<Configs> {
         let name = &request.topic.name;
-        // Real Kafka refuses this name before the request reaches the controller, and a simulated node does not.
-        require(name != "__cluster_metadata", NotModelled)?;
+        require(name != METADATA_TOPIC, ErrorCode::InvalidRequest)?;
         require(
             !self.topics.contains_key(name),
             ErrorCode::TopicAlreadyExists,
@@ -291,6 +293,7 @@ impl State {
             .and_then(|configs| topic_configs::check(&configs, server.release))
         {
             // Releases differ in whether they check the partition count before the configs.
+            _ if topic.name == METADATA_TOPIC => &[Errors::INVALID_REQUEST],
             Err(Refused(Errors::INVALID_CONFIG)) if topic.partitions >= MAX_NEW_PARTITIONS => {
                 &[Errors::INVALID_CONFIG, Errors::POLICY_VIOLATION]
             }
@@ -371,7 +374,7 @@ impl State {
                     let mut downgraded_versions = table
                         .metadata_versions
                         .iter()
-                        .filter(|info| (level + 1..=current).contains(&info.version.0));
+                        .filter(|info| level < info.version.0 && info.version.0 <= current);
                     level >= table.minimum_bootstrap.0
                         && downgraded_versions
                             .all(|info| info.changes_metadata != MetadataChange::Changed)

@@ -63,7 +63,7 @@ fn matches_filter(filter: &AclFilter, (codes, names): &Acl) -> bool {
 impl RequestHandler<'_> {
     pub(super) fn create_acl(&mut self, acl: &AclBinding) -> Outcome {
         check_codes(acl_fields(acl).0)?;
-        // Real Kafka refuses any other cluster resource name before the request reaches the controller; a simulated node does not.
+        // A server refuses any other name of the cluster, and a controller without one does not.
         require(
             acl.resource_type != CLUSTER || acl.resource_name == "kafka-cluster",
             NotModelled,
@@ -191,6 +191,14 @@ impl RequestHandler<'_> {
 
     fn alter_quota(&mut self, entity: &QuotaEntity, changes: &QuotaChanges) -> Outcome<()> {
         let is_address = |name: &String| name == "localhost" || name.parse::<IpAddr>().is_ok();
+        // Java also reads shortened and bracketed addresses, and resolves names whatever their case.
+        let may_be_address = |name: &String| {
+            let is_part = |it: char| it.is_ascii_hexdigit() || ".:[]%".contains(it);
+            let is_plain = name.split('.').count() == 4 && !name.split('.').any(|it| it.starts_with('0'));
+            name.eq_ignore_ascii_case("localhost") || !name.is_empty() && !is_plain && name.chars().all(is_part)
+        };
+        let mut address = entity.get("ip").into_iter().flatten();
+        require(address.all(|name| is_address(name) || !may_be_address(name)), NotModelled)?;
         let is_known = |kind: &String| ["user", "client-id", "ip"].contains(&kind.as_str());
         let is_valid = entity.keys().all(is_known)
             && entity.values().flatten().all(|name| !name.is_empty())

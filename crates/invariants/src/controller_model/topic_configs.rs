@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use config::{java_trim, parse_java_double, parse_java_integer};
 use protocol::api_error::ErrorCode;
 use releases::Release;
 use releases::topic_configs::{ConfigKind, TopicConfig};
@@ -36,13 +37,11 @@ pub(super) fn is_valid(release: Release, key: &str, value: &str) -> Option<bool>
     let Some(kind) = kind(release, key) else {
         return Some(false);
     };
-    let value = value.trim();
+    let value = java_trim(value);
     let is_in_range = |min: i64, max: i64| {
-        value
-            .parse()
-            .is_ok_and(|number| (min..=max).contains(&number))
+        parse_java_integer(value).is_some_and(|number| (min..=max).contains(&number))
     };
-    let items = || value.split(',').map(str::trim);
+    let items = || value.split(',').map(str::trim_ascii);
     Some(match kind {
         // It depends on whether the servers have tiered storage.
         ConfigKind::Boolean
@@ -50,15 +49,13 @@ pub(super) fn is_valid(release: Release, key: &str, value: &str) -> Option<bool>
         {
             return None;
         }
-        ConfigKind::Boolean => ["true", "false"].contains(&&*value.to_lowercase()),
+        ConfigKind::Boolean => ["TRUE", "FALSE"].contains(&&*value.to_uppercase()),
         ConfigKind::Number(min, max) => is_in_range(min, max),
         ConfigKind::NumberOr(min, max, special) => {
             is_in_range(min, max) || is_in_range(special, special)
         }
-        ConfigKind::Ratio if value == "NaN" => return None,
-        ConfigKind::Ratio => value
-            .parse()
-            .is_ok_and(|ratio: f64| (0.0..=1.0).contains(&ratio)),
+        ConfigKind::Ratio if value.ends_with("NaN") => return None,
+        ConfigKind::Ratio => parse_java_double(value).is_some_and(|it| (0.0..=1.0).contains(&it)),
         ConfigKind::OneOf(allowed) => allowed.contains(&value),
         ConfigKind::ListOf(allowed) => {
             value.is_empty() || items().all(|item| allowed.contains(&item))
@@ -80,7 +77,7 @@ pub(super) fn is_valid(release: Release, key: &str, value: &str) -> Option<bool>
 /// Whether the minimum compaction lag is at most the maximum; `None` if that depends on a default in the server's static config.
 fn are_lags_in_order(configs: &Configs) -> Option<bool> {
     let lags = ["min.compaction.lag.ms", "max.compaction.lag.ms"];
-    match lags.map(|key| configs.get(key)?.trim().parse::<i64>().ok()) {
+    match lags.map(|key| parse_java_integer::<i64>(java_trim(configs.get(key)?))) {
         [Some(min), Some(max)] => Some(min <= max),
         [None | Some(0), None] | [None, Some(i64::MAX)] => Some(true),
         _ => None,

@@ -210,7 +210,9 @@ impl RequestHandler<'_> {
     pub(super) fn create_topics(&mut self, topics: &[ConfiguredTopic]) -> Outcome {
         let mut sum = 0;
         for group in group_by(topics, |new| &new.topic.name).values() {
-            if let [topic] = group[..] {
+            if let [topic] = group[..]
+                && topic.topic.name != super::allowed::METADATA_TOPIC
+            {
                 sum += i64::from(self.partition_count(topic)?.max(0));
             }
         }
