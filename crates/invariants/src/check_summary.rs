@@ -56,7 +56,7 @@ impl CheckSummary {
         &self.violations
     }
 
-    /// How far the mechanisms that a run with real nodes has observed explain one of its violations; `None` if they do not.
+    /// How far the mechanisms that the run has observed explain one of its violations; `None` if they do not.
     #[doc(hidden)]
     pub fn explanation(&self, violation: &Violation) -> Option<&Explanation> {
         let mut explanations = self.explanations.iter();

@@ -11,6 +11,7 @@ use records::build::Schemas;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::admin::TWO_PHASE_COMMIT;
+use releases::replication::SessionTracking;
 use releases::{Release, SupportedConfigs};
 
 use crate::breach::{Breach, Symptom};
@@ -46,8 +47,6 @@ pub(crate) struct FindingMechanisms {
     pub(crate) is_bootstrap_replaced: bool,
     /// Whether a feature level of a zero checkpoint has got into a node's metadata, from where snapshots spread it.
     has_unlogged_levels: bool,
-    /// The nodes whose release has [`Precondition::LateSessionRenewal`].
-    pub(crate) late_renewals: BTreeSet<NodeId>,
     /// The size of all committed batches.
     pub(crate) committed_bytes: usize,
     /// The numbers of the requests that delete ACLs, and have no response yet.
@@ -118,10 +117,10 @@ impl FindingMechanisms {
         }
     }
 
-    /// The mechanism of a violation that has just been found.
+    /// The mechanism of a violation that has just been found. `release` is that of its node.
     pub(crate) fn mechanism_of(
         &mut self,
-        violation: &Violation,
+        (violation, release): (&Violation, Option<Release>),
         logs: &Logs,
         compared: Compared<'_>,
     ) -> Option<Precondition> {
@@ -163,7 +162,7 @@ impl FindingMechanisms {
             (Symptom::LevelNotOfVoter, _) => (Precondition::UnregisteredVoter, true),
             (Symptom::FencedWhileWaiting, _) => (
                 Precondition::LateSessionRenewal,
-                self.late_renewals.contains(&violation.node?),
+                release?.rules().replication.session_tracking == SessionTracking::UnfencedBrokers,
             ),
             (_, Breach::IneligibleReplicaInElr { offset, .. }) => {
                 (Precondition::StaleElr, has_stale_elr(logs, *offset)?)

@@ -11,14 +11,16 @@
 //!
 //! Bugs whose table rows list the symptom are tried first. Blaming any other bug needs stronger evidence from the reruns.
 //!
+//! A search of the published releases needs no rerun for a bug whose observed mechanism accounts for all that a check has found.
+//!
 //! A finding is the cause if its mechanism was observed at this failure, and the failure needs no injected bug.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use determinism::Time;
-use invariants::LIVENESS_PROPERTIES;
 use invariants::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
+use invariants::{Explanation, LIVENESS_PROPERTIES, Symptom};
 use releases::{KNOWN_BUGS, KnownBug};
 
 use super::failure::Failure;
@@ -114,6 +116,11 @@ impl<'a> Attribution<'a> {
             let bugs = vec![bug];
             return Causes { finding, bugs };
         }
+        let by_mechanism = self.causes_by_mechanism(failure, at);
+        if let Some(bugs) = by_mechanism.or_else(|| self.causes_of_consequence(failure, at)) {
+            let finding = None;
+            return Causes { finding, bugs };
+        }
         let (mut finding, mut bugs) = (None, self.causes_of_listed_symptom(failure, at));
         if bugs.is_empty() {
             match observed {
@@ -125,6 +132,31 @@ impl<'a> Attribution<'a> {
             bugs = self.causes_of_unlisted_symptom(failure, at);
         }
         Causes { finding, bugs }
+    }
+
+    /// The bugs whose observed mechanisms account for all that the check has found. A change to the release could imitate them.
+    fn causes_by_mechanism(&self, failure: &Failure, at: Time) -> Option<Bugs> {
+        let summary = self.simulation.observations()?;
+        let mut violations = summary.violations().iter();
+        let violation = violations.find(|it| it.at == at && Failure::of(it) == *failure)?;
+        let Explanation::Complete(ids) = summary.explanation(violation)? else {
+            return None;
+        };
+        let mut bugs = self.present_bugs.clone();
+        bugs.retain(|bug| ids.contains(&bug.id));
+        (bugs.len() == ids.len() && self.simulation.additions().is_empty()).then_some(bugs)
+    }
+
+    /// The bugs whose mechanisms have caused other failures of the run, if their fix removes this one.
+    /// A wait usually fails for such a bug, so one rerun saves those of all the bugs that are listed for it.
+    fn causes_of_consequence(&mut self, failure: &Failure, at: Time) -> Option<Bugs> {
+        let earlier = self.run.failures.iter().filter(|(_, time)| *time <= at);
+        let mut earlier =
+            earlier.filter_map(|(other, time)| self.causes_by_mechanism(other, *time));
+        let bugs = earlier
+            .next()
+            .filter(|_| failure.symptom == Symptom::NodeBehind)?;
+        self.sufficient_fixes(bugs, failure, at)
     }
 
     /// The name of a finding whose mechanism was observed, unless an injected bug has set it off.
@@ -258,7 +290,14 @@ impl<'a> Attribution<'a> {
         let all = self.bugs_listed_for(failure, at);
         let (disruptive, targeted): (Bugs, Bugs) =
             all.iter().partition(|bug| bug.changes_most_runs());
-        let mut culprits = self.individual_causes(&targeted, failure, at);
+        // A bug whose precondition was observed is the likeliest.
+        let (likely, others): (Bugs, Bugs) = targeted
+            .iter()
+            .partition(|bug| !Self::preconditions(bug).is_empty());
+        let mut culprits = self.individual_causes(&likely, failure, at);
+        if culprits.is_empty() {
+            culprits = self.individual_causes(&others, failure, at);
+        }
         if culprits.is_empty() && targeted.len() > 1 {
             culprits = self.minimal_set(targeted.clone(), failure, at);
         }

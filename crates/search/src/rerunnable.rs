@@ -91,6 +91,12 @@ pub trait Rerunnable {
         Some(Rerun::new(evidence, &CheckSummary::default()))
     }
 
+    /// The checks' results, if the mechanisms that they have observed may stand in for reruns.
+    #[doc(hidden)]
+    fn observations(&self) -> Option<&CheckSummary> {
+        None
+    }
+
     /// The preconditions of known failures that held at any time in the run.
     #[doc(hidden)]
     fn circumstances(&self) -> BTreeSet<Precondition> {

@@ -1,11 +1,10 @@
-//! Explains each new violation of a run with real nodes, while the state that the check has compared is still at hand.
+//! Explains each new violation, while the state that the check has compared is still at hand.
 
 use determinism::Time;
 use node::{Callback, Listener};
 use records::NodeId;
 use records::build::Schemas;
 use releases::Release;
-use releases::replication::SessionTracking;
 
 use super::Invariants;
 use crate::inspection::Inspection;
@@ -19,10 +18,6 @@ impl Invariants {
     #[doc(hidden)]
     pub fn record_release(&mut self, node: NodeId, release: Release) {
         self.mechanisms.on_start(node, release);
-        let tracking = release.rules().replication.session_tracking;
-        let late_renewals = &mut self.findings.late_renewals;
-        late_renewals.remove(&node);
-        late_renewals.extend((tracking == SessionTracking::UnfencedBrokers).then_some(node));
     }
 
     /// Records a callback from raft to a listener.
@@ -32,12 +27,13 @@ impl Invariants {
             .on_callback(&self.logs, node, listener, callback);
     }
 
-    /// The violations of `node` at this moment that have not been looked at. A run without real nodes needs no explanations.
+    /// The violations of `node` at this moment that have not been looked at. Only searches, which are strict, and runs with real
+    /// nodes use explanations.
     fn unexplained(&self, now: Time, node: NodeId) -> impl Iterator<Item = &Violation> {
         let summary = &self.reports.summary;
         summary.violations().iter().filter(move |violation| {
             (violation.at, violation.node) == (now, Some(node))
-                && self.has_skipped(Skip::RealNode)
+                && (self.strict.is_some() || self.has_skipped(Skip::RealNode))
                 && summary
                     .explanations
                     .iter()

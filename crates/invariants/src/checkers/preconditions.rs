@@ -104,7 +104,12 @@ impl Invariants {
         let violations = self.reports.summary.violations();
         let first = violations.len() - std::mem::take(&mut self.reports.unexamined);
         let mechanisms = violations[first..].iter().filter_map(|violation| {
-            let mechanism = self.findings.mechanism_of(violation, &self.logs, compared);
+            let release = violation
+                .node
+                .and_then(|node| self.mechanisms.release_of(node));
+            let mechanism = self
+                .findings
+                .mechanism_of((violation, release), &self.logs, compared);
             Some((violation.at, mechanism?))
         });
         for (at, mechanism) in mechanisms.collect::<Vec<_>>() {

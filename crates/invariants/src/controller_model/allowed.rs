@@ -16,7 +16,7 @@ use releases::SupportedConfigs;
 use releases::controller::{FeatureUpdates, KRaftVersionFeatureRecord};
 
 use super::metadata::{Broker, Metadata, names_collide};
-use super::response::ModelError::{NotModelled, Refused, Unknown};
+use super::response::ModelError::{Refused, Unknown};
 use super::response::{Outcome, require, single_item};
 use super::state::{State, SupportedFeatures};
 use super::topic_configs::{self, Configs};

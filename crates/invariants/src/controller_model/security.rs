@@ -194,11 +194,16 @@ impl RequestHandler<'_> {
         // Java also reads shortened and bracketed addresses, and resolves names whatever their case.
         let may_be_address = |name: &String| {
             let is_part = |it: char| it.is_ascii_hexdigit() || ".:[]%".contains(it);
-            let is_plain = name.split('.').count() == 4 && !name.split('.').any(|it| it.starts_with('0'));
-            name.eq_ignore_ascii_case("localhost") || !name.is_empty() && !is_plain && name.chars().all(is_part)
+            let is_plain =
+                name.split('.').count() == 4 && !name.split('.').any(|it| it.starts_with('0'));
+            name.eq_ignore_ascii_case("localhost")
+                || !name.is_empty() && !is_plain && name.chars().all(is_part)
         };
         let mut address = entity.get("ip").into_iter().flatten();
-        require(address.all(|name| is_address(name) || !may_be_address(name)), NotModelled)?;
+        require(
+            address.all(|name| is_address(name) || !may_be_address(name)),
+            NotModelled,
+        )?;
         let is_known = |kind: &String| ["user", "client-id", "ip"].contains(&kind.as_str());
         let is_valid = entity.keys().all(is_known)
             && entity.values().flatten().all(|name| !name.is_empty())

@@ -102,6 +102,10 @@ impl Mechanisms {
         }
     }
 
+    pub(crate) fn release_of(&self, node: NodeId) -> Option<Release> {
+        self.releases.get(&node).copied()
+    }
+
     fn is_real_standby(&self, node: NodeId) -> bool {
         let release = self.releases.get(&node);
         release.is_some_and(|release| release.runs_on_jars()) && !self.active.contains(&node)

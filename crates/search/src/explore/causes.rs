@@ -128,6 +128,10 @@ impl Rerunnable for SeedRun<'_> {
         Some(Rerun::new(evidence, run.check_summary()))
     }
 
+    fn observations(&self) -> Option<&invariants::CheckSummary> {
+        Some(self.outcome.check_summary())
+    }
+
     fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {
         let summary = self.outcome.check_summary();
         summary.preconditions_at(at, failure.exit)
