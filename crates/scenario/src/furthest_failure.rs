@@ -102,7 +102,10 @@ impl FurthestFailure {
             .iter()
             .find(|(_, synonyms)| synonyms.contains(&word));
         let synonym = synonym.and_then(|(keyword, _)| self.words().find(|known| known == keyword));
-        match synonym.or_else(|| nearest(word, self.words())) {
+        let next = tokens.get(self.position + 1);
+        let joined = next.map(|next| format!("{word}-{}", next.kind.as_written()));
+        let joined = self.words().find(|known| Some(*known) == joined.as_deref());
+        match joined.or(synonym).or_else(|| nearest(word, self.words())) {
             Some(suggestion) => problem.with_suggestion(format!("did you mean `{suggestion}`?")),
             None if self.expected.contains(&CONDITION) => {
                 problem.with_suggestion("`kraftsim explain conditions` lists them")

@@ -214,7 +214,7 @@ impl Effects {
     }
 
     /// Adds advice to the latest result.
-    pub(super) fn suggest(&mut self, advice: String) {
+    pub(crate) fn suggest(&mut self, advice: String) {
         if let Some((_, problem)) = self.results.last_mut() {
             problem.suggestion = Some(advice);
         }
