@@ -58,7 +58,13 @@ impl<'a> Execution<'a> {
         let mut executed = Vec::new();
         for (number, goal) in states.iter().enumerate().take(max_steps) {
             let rng = path.rng(path.steps[number]);
-            let mut operator = Operator { cluster, goal, rng };
+            let is_without_fault = path.steps[number].fault.is_none();
+            let mut operator = Operator {
+                cluster,
+                goal,
+                rng,
+                is_without_fault,
+            };
             let mut fault = None;
             let effects_before = fault_effect_count(&operator.cluster);
             let is_complete =
@@ -100,6 +106,21 @@ impl<'a> Execution<'a> {
         let scenario =
             scenario::Scenario::from_commands("", &script).in_version(scenario::GENERATED_VERSION);
         search::RunOnJars::causes_in(&scenario, &self.summary, violations)
+    }
+
+    /// How many steps a rerun needs: up to the one after the last sign of a failure, unless the failure could come later in it.
+    fn steps_to_repeat(&self, without: &[&str]) -> usize {
+        let is_disruptive = |id: &&str| KnownBug::named(id).is_ok_and(KnownBug::changes_most_runs);
+        let exits = self.summary.process_exits.iter().map(|it| &it.violation);
+        let times = exits.chain(self.summary.violations()).map(|it| it.at);
+        let last = times
+            .chain(self.summary.last_symptom.values().copied())
+            .max();
+        let last =
+            last.filter(|_| self.injected_ids().is_empty() && !without.iter().any(is_disruptive));
+        let before = self.executed.partition_point(|(end, _)| Some(*end) < last);
+        last.map_or(usize::MAX, |_| before + 2)
+            .min(self.executed.len())
     }
 
     /// Whether every process that ended was stopped cleanly.
@@ -167,6 +188,7 @@ fn run_step(
     }
     if planned.step == Step::Start {
         operator.build_history(has_jars, &path.configs)?;
+        operator.change_bootstrap_records()?;
     } else {
         operator.touch_configs(&path.configs)?;
     }
@@ -209,8 +231,13 @@ impl Rerunnable for Execution<'_> {
         path.seed = path.seed.wrapping_add(seed_offset.unwrap_or(0));
         bugs.without
             .extend(without.iter().map(|id| (*id).to_owned()));
-        let rerun = Execution::run_steps(self.executed.len(), &path, &bugs, &[]);
+        let steps = seed_offset.map_or(self.steps_to_repeat(without), |_| self.executed.len());
+        let rerun = Execution::run_steps(steps, &path, &bugs, &[]);
         Some(Rerun::new(rerun.evidence(), &rerun.summary))
+    }
+
+    fn observations(&self) -> Option<&CheckSummary> {
+        Some(&self.summary)
     }
 
     fn preconditions_of(&self, failure: &Failure, at: Time) -> BTreeSet<Precondition> {

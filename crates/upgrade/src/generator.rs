@@ -270,4 +270,5 @@ fn add_differences(path: &mut UpgradePath, to: Release, rng: &mut Rng) {
     if !path.steps().iter().any(formats_later) {
         path.setup.later_format = FormatOptions::default();
     }
+    path.setup.has_maintenance = Rng::from_seed(path.seed).fork("maintenance").chance(1, 2);
 }

@@ -1,6 +1,7 @@
 //! Executes upgrade steps. Each wait is recorded with the invariant that its timeout violates, so the scenario reproduces any failure.
 
 mod early_upgrade;
+mod maintenance;
 mod mistakes;
 mod touches;
 
@@ -32,6 +33,8 @@ pub(crate) struct Operator<'a> {
     /// The state that the current step must reach.
     pub(crate) goal: &'a ExpectedState,
     pub(crate) rng: Rng,
+    /// Whether no fault is planned for the step. One could interrupt the tool, and leave a directory unformatted.
+    pub(crate) is_without_fault: bool,
 }
 
 /// A violation or a process exit has ended the path.
@@ -40,6 +43,7 @@ pub(super) struct PathEnded;
 impl Operator<'_> {
     /// Runs the fault-free preparation of a step. A disk is erased only after the other nodes hold every committed record.
     pub(crate) fn prepare(&mut self, step: Step) -> Option<()> {
+        self.draw_leader(step)?;
         match step {
             Step::AddController => {
                 let format = preamble::later_format(self.goal, self.newest_controller());
@@ -78,8 +82,10 @@ impl Operator<'_> {
                 self.operator().stop_brokers_first(&nodes).ok()?;
                 self.start_all()
             }
-            Step::Upgrade(update) => self.update(update, UpgradeType::Upgrade, "NONE"),
-            Step::Downgrade(update) => self.update(update, UpgradeType::Downgrade, "NONE"),
+            Step::Upgrade(update) => self.update_with_drawn_absence(update, UpgradeType::Upgrade),
+            Step::Downgrade(update) => {
+                self.update_with_drawn_absence(update, UpgradeType::Downgrade)
+            }
             Step::RefusedUpdate(update) => {
                 let is_lower = update.level < self.goal.level(update.feature);
                 let change = if is_lower {
@@ -207,7 +213,7 @@ impl Operator<'_> {
         let mut nodes = self.goal.nodes();
         self.rng.shuffle(&mut nodes);
         for (position, id) in nodes.iter().enumerate() {
-            self.cluster.start(*id, release_of(position));
+            self.start_process(*id, release_of(position));
             if self.rng.chance(1, 2) {
                 self.cluster
                     .run_for(Time::from_millis(self.rng.below(1_500)));
@@ -220,6 +226,10 @@ impl Operator<'_> {
         let must_switch = |id: &NodeId| self.cluster.director.release_of(*id) != Some(release);
         if nodes.iter().any(must_switch) {
             nodes.retain(must_switch);
+        }
+        // Otherwise the same nodes would always be the first on the new release.
+        if self.goal.setup.has_maintenance {
+            self.rng.shuffle(&mut nodes);
         }
         let order = match order {
             RollOrder::LeaderLast => Pacing::UPGRADE_PATH.order,
@@ -321,7 +331,7 @@ impl Host for Operator<'_> {
             }
             Action::Process(ProcessAction::Start(nodes, Some(release))) => {
                 for id in self.cluster.run.select_all(&nodes) {
-                    self.cluster.start(id, release);
+                    self.start_process(id, release);
                 }
             }
             other => self.cluster.perform(other),

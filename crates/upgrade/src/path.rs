@@ -37,6 +37,10 @@ pub(crate) struct PlannedStep {
 /// The cluster before its upgrade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "they are independent options"
+)]
 pub struct Setup {
     /// The release before the upgrade. It formats the nodes and they first start on it, unless `format` or `early_upgrade` says otherwise.
     pub release: Release,
@@ -61,6 +65,9 @@ pub struct Setup {
     pub early_upgrade: Option<(Release, EarlyUpgrade)>,
     /// Whether clients write each kind of record whose version changes on the path, before the first step and after each change.
     pub touches_records: bool,
+    /// Whether clients change what `format` has created, nodes run the storage tool before a start, disks are added, and the leader
+    /// and a node that is down are drawn for each step.
+    pub has_maintenance: bool,
     /// The network and the disks.
     pub environment: EnvironmentKind,
 }
@@ -106,6 +113,7 @@ impl Setup {
             later_format: FormatOptions::default(),
             early_upgrade: None,
             touches_records: false,
+            has_maintenance: false,
             environment: EnvironmentKind::Ideal,
         }
     }
@@ -245,6 +253,7 @@ impl fmt::Display for Setup {
             ),
             (self.has_clients, "clients"),
             (self.touches_records, "writes of changed records"),
+            (self.has_maintenance, "start scripts and other maintenance"),
             (self.has_wildcard_listener, "a listener on 0.0.0.0"),
         ];
         let mut separator = ", with ";

@@ -162,6 +162,7 @@ impl UpgradePath {
             flag(!setup.has_clients, "no-clients"),
             flag(setup.has_wildcard_listener, "wildcard-listener"),
             flag(setup.touches_records, "touch-records"),
+            flag(setup.has_maintenance, "maintenance"),
             setup.environment_line(),
             setup
                 .early_upgrade
@@ -218,6 +219,7 @@ impl UpgradePath {
             ["no-clients"] => setup.has_clients = false,
             ["wildcard-listener"] => setup.has_wildcard_listener = true,
             ["touch-records"] => setup.touches_records = true,
+            ["maintenance"] => setup.has_maintenance = true,
             ["environment", ..] => match parse_command(&words.join(" ")).ok()? {
                 Command::Declaration(Declaration::Environment(kind)) => setup.environment = kind,
                 _ => return None,

@@ -95,6 +95,7 @@ impl UpgradePath {
         add(&|path| path.setup.has_wildcard_listener = false);
         add(&|path| path.setup.metadata_version = Setup::new(path.setup.release).metadata_version);
         add(&|path| path.setup.touches_records = false);
+        add(&|path| path.setup.has_maintenance = false);
         if self.setup.environment != EnvironmentKind::Ideal {
             for environment in [EnvironmentKind::Ideal, EnvironmentKind::LAN] {
                 add(&|path| path.setup.environment = environment);

@@ -16,6 +16,7 @@ mod faults;
 mod frozen_seeds;
 mod injected_fault;
 mod liveness;
+pub mod maintenance;
 mod metadata_changes;
 mod metadata_requests;
 mod preamble;

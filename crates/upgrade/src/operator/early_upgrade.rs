@@ -2,15 +2,20 @@
 
 use determinism::Time;
 use engine::operator::Purpose;
+use quorum_controller::request::Execution;
+use records::feature::METADATA_VERSION;
 use releases::Release;
-use scenario::action::{Nodes, ProcessAction};
+use scenario::action::{Nodes, ProcessAction, UpgradeType};
 use scenario::condition::Fact;
+use workload::{parse_action, supports, update_feature};
 
 use super::Operator;
 use crate::format::EarlyUpgrade;
 
 /// The longest time from the first election until the kill. It is about as long as the bootstrap records take to commit.
 const MAX_KILL_DELAY_US: u64 = 40_000;
+/// Long enough for a voter to find the leader and catch up.
+const REGISTRATION_DELAY: Time = Time::from_secs(1);
 
 impl Operator<'_> {
     pub(super) fn first_start(&mut self) -> Option<()> {
@@ -19,6 +24,9 @@ impl Operator<'_> {
             None | Some((_, EarlyUpgrade::BeforeStart)) => self.start_all(),
             Some((new, EarlyUpgrade::OfSomeNodes)) => {
                 let nodes = self.goal.nodes();
+                if self.goal.setup.has_maintenance && self.is_finalization_unguarded(old, new) {
+                    return self.finalize_before_registration(old, new);
+                }
                 let new_count = self.rng.range(1, nodes.len() as u64) as usize;
                 self.start_shuffled(|position| if position < new_count { new } else { old });
                 self.await_recovery(&nodes)
@@ -28,6 +36,42 @@ impl Operator<'_> {
                 self.start_all()
             }
         }
+    }
+
+    /// Whether only its registration can keep the quorum from finalizing a level that an old voter lacks.
+    fn is_finalization_unguarded(&self, old: Release, new: Release) -> bool {
+        self.goal.has_bootstrap_servers
+            && self.goal.voters.len() >= 3
+            && self.goal.setup.broker_ids().is_empty()
+            && !supports(old, METADATA_VERSION, new.features().latest_production.0)
+    }
+
+    /// Tries to finalize while the registration of the only old voter is delayed. The path ends if Kafka does not refuse that.
+    fn finalize_before_registration(&mut self, old: Release, new: Release) -> Option<()> {
+        let mut others = self.goal.nodes();
+        let late = others.remove(self.rng.below(others.len() as u64) as usize);
+        for id in &others {
+            let line = format!("drop controller-registration-request {late} to {id}");
+            self.cluster.perform(parse_action(&line));
+            self.cluster.start(*id, new);
+        }
+        self.await_recovery(&others)?;
+        self.cluster.start(late, old);
+        self.cluster.run_for(REGISTRATION_DELAY);
+        let level = new.features().latest_production.0.to_string();
+        let request = update_feature(
+            METADATA_VERSION,
+            &level,
+            UpgradeType::Upgrade,
+            Execution::Apply,
+        );
+        let leader = self.cluster.run.leader();
+        if leader.is_some_and(|id| id != late) {
+            self.send_alone(request)?;
+            (!self.cluster.run.last_request_succeeded()).then_some(())?;
+        }
+        self.cluster.perform(parse_action("heal"));
+        self.await_recovery(&self.goal.nodes())
     }
 
     fn interrupt_activation(&mut self, old: Release) -> Option<()> {

@@ -36,16 +36,9 @@ impl Operator<'_> {
 
     /// Restarts leaders until one supports the level, so that the refusal has to come from the registrations of the others.
     fn elect_new_node(&mut self, update: FeatureLevel) -> Option<()> {
-        for _ in 0..if self.goal.voters.len() >= 3 { 3 } else { 0 } {
-            let leader = self.cluster.run.leader();
-            let old = leader.and_then(|id| Some((id, self.cluster.director.release_of(id)?)));
-            let Some((id, release)) = old.filter(|(_, release)| {
-                !supports(*release, update.deciding_feature(), update.level)
-            }) else {
-                break;
-            };
-            self.operator().roll(vec![id], Some(release), None).ok()?;
-        }
+        self.restart_leaders_until(|_, release| {
+            supports(release, update.deciding_feature(), update.level)
+        })?;
         self.reregister_brokers()
     }
 

@@ -118,7 +118,7 @@ impl Operator<'_> {
         }))
     }
 
-    fn send_alone(&mut self, request: ClientAction) -> Option<()> {
+    pub(super) fn send_alone(&mut self, request: ClientAction) -> Option<()> {
         self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)?;
         self.cluster.perform(request);
         self.wait_for([Fact::REQUESTS_COMPLETED], Purpose::CatchUp)

@@ -292,3 +292,30 @@ fn the_tool_of_a_path_survives_later_format_options() {
     .map(|builder| builder.build().unwrap().to_text());
     assert_eq!(first, last);
 }
+
+#[test]
+fn maintenance_runs_the_tool_again_and_changes_what_it_has_created() {
+    let text = "on 4.3.1; maintenance; format scram-users 2; roll 4.4.0; upgrade release-version=4.4; roll 4.4.0";
+    let scripts = (1..=3).map(|seed| {
+        let path = UpgradePath::parse(seed, text).unwrap();
+        let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
+        verdict.scenario().to_string()
+    });
+    let scripts: String = scripts.collect();
+    for command in [
+        "ignore-formatted",
+        "log.dirs",
+        "delete-credential operator-",
+    ] {
+        assert!(scripts.contains(command), "{command}");
+    }
+}
+
+#[test]
+fn maintenance_reaches_a_voter_that_has_not_registered() {
+    let text = "on 4.1.2; dynamic; maintenance; early-upgrade 4.4.0 OfSomeNodes; roll 4.4.0";
+    let path = UpgradePath::parse(1, text).unwrap();
+    let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
+    let names: Vec<_> = verdict.hazards().iter().map(|it| it.name).collect();
+    assert_eq!(names, ["unregistered-voter-of-a-dynamic-quorum"]);
+}

@@ -1,0 +1,119 @@
+//! What a path with [maintenance](crate::Setup::has_maintenance) does besides its steps.
+
+use config::ProcessRole;
+use engine::operator::Purpose;
+use records::NodeId;
+use records::feature::KRAFT_VERSION;
+use releases::Release;
+use scenario::Action;
+use scenario::action::{Nodes, UpgradeType};
+use scenario::condition::Fact;
+use workload::maintenance;
+
+use super::Operator;
+use crate::step::{FeatureLevel, Step};
+
+/// A restart makes any of the other voters the leader, so a few are usually enough to elect a given one.
+const MAX_LEADER_RESTARTS: usize = 3;
+
+impl Operator<'_> {
+    /// Deletes or changes the users and the config that the bootstrap has written. The steps themselves change the features.
+    pub(crate) fn change_bootstrap_records(&mut self) -> Option<()> {
+        if !self.goal.setup.has_maintenance {
+            return Some(());
+        }
+        self.wait_for([Fact::Writable], Purpose::Quorum)?;
+        for action in maintenance::changes_of_bootstrap_entities(&self.cluster, &mut self.rng) {
+            if let Action::Client(request) = action {
+                self.send_alone(request)?;
+            }
+        }
+        Some(())
+    }
+
+    /// Starts a node. With maintenance, every other restart goes through a container's start script.
+    pub(super) fn start_process(&mut self, id: NodeId, release: Release) {
+        let run = &self.cluster.run;
+        let is_restart = self.cluster.machine(id).starts() > 0 && !run.is_up(id);
+        if self.goal.setup.has_maintenance && is_restart && self.rng.chance(1, 2) {
+            let adds_disk = self.is_without_fault
+                && !run.has_role(id, ProcessRole::Broker)
+                && self.rng.chance(1, 3);
+            maintenance::run_start_script(
+                &mut self.cluster,
+                (id, release),
+                adds_disk,
+                &mut self.rng,
+            );
+        }
+        self.cluster.start(id, release);
+    }
+
+    /// Lets a voter that is drawn evenly lead, while the voters run different releases. A roll leaves the leadership with an old one.
+    pub(super) fn draw_leader(&mut self, step: Step) -> Option<()> {
+        let release_of = |id: &NodeId| self.cluster.director.release_of(*id);
+        let voters: Vec<_> = self.goal.voters.iter().copied().collect();
+        let releases: Vec<_> = voters.iter().filter_map(release_of).collect();
+        let is_mixed = releases.iter().any(|release| *release != releases[0]);
+        let is_roll_continued = matches!(step, Step::Roll(..) | Step::RefusedUpdate(_));
+        if !(self.goal.setup.has_maintenance && is_mixed && is_roll_continued) {
+            return Some(());
+        }
+        let drawn = *self.rng.pick(&voters)?;
+        self.restart_leaders_until(|leader, _| leader == drawn)
+    }
+
+    /// Restarts leaders on their releases until one `is_wanted`, or a few times. A quorum of fewer than three keeps its leader.
+    pub(super) fn restart_leaders_until(
+        &mut self,
+        is_wanted: impl Fn(NodeId, Release) -> bool,
+    ) -> Option<()> {
+        for _ in 0..MAX_LEADER_RESTARTS {
+            let leader = self
+                .cluster
+                .run
+                .leader()
+                .filter(|_| self.goal.voters.len() >= 3);
+            let leader = leader.and_then(|id| Some((id, self.cluster.director.release_of(id)?)));
+            let Some((id, release)) = leader.filter(|(id, release)| !is_wanted(*id, *release))
+            else {
+                break;
+            };
+            self.operator().roll(vec![id], Some(release), None).ok()?;
+        }
+        Some(())
+    }
+
+    /// Updates a feature. With maintenance, each node that the cluster can spare is as likely to be down meanwhile as none is.
+    pub(super) fn update_with_drawn_absence(
+        &mut self,
+        update: FeatureLevel,
+        change: UpgradeType,
+    ) -> Option<()> {
+        let Some(id) = self.draw_absent_node() else {
+            return self.update(update, change, "NONE");
+        };
+        self.operator().stop(&Nodes::single(id), None).ok()?;
+        self.update(update, change, "NONE")?;
+        self.start(id)
+    }
+
+    fn draw_absent_node(&mut self) -> Option<NodeId> {
+        // An upgrade of kraft.version needs every voter, and a fault must not take a second one.
+        let level = Fact::Feature(
+            KRAFT_VERSION.to_owned(),
+            self.goal.level(KRAFT_VERSION),
+            None,
+        );
+        let is_possible = self.goal.setup.has_maintenance
+            && self.is_without_fault
+            && self.cluster.run.holds(&level.into());
+        let mut nodes = self.goal.nodes();
+        nodes.retain(|id| {
+            is_possible && (self.goal.voters.len() >= 3 || !self.goal.voters.contains(id))
+        });
+        let choices = nodes.len() as u64 + 1;
+        let index = (choices > 1).then(|| self.rng.below(choices))?;
+        nodes.get(index as usize).copied()
+    }
+}
