@@ -452,3 +452,29 @@ fn a_leader_can_come_and_go_within_operations_whose_batches_are_full() {
         "{leaders:?}"
     );
 }
+
+#[test]
+fn only_the_users_of_an_observer_count_as_lost_bootstrap_records() {
+    let differences = |options: &str| {
+        let text = format!(
+            "version 3\ncontrollers 1\nobservers 2\nformat 1 initial-controllers metadata-version 4.0-IV3\n\
+             format 2 no-initial-controllers {options}\nstart all\nrun until stable\n"
+        );
+        outcome_of(&text).bootstrap.differences.len()
+    };
+    assert_eq!([differences(""), differences("scram alice")], [0, 1]);
+}
+
+#[test]
+fn an_added_directory_is_no_new_disk() {
+    let outcome = outcome_of(
+        "version 3\ncontrollers 1\nstrict\nset 1 metadata.log.dir /data\nset 1 log.dirs /data\nformat 1\nstart 1\nrun until stable\n\
+         stop 1\nset 1 log.dirs /data,/added\nformat 1 ignore-formatted\nstart 1\nrun until stable\n",
+    );
+    let count = |data| outcome.journal.iter().filter(|it| it.data == data).count();
+    assert_eq!(
+        [EventData::Format, EventData::AddedDirectory].map(count),
+        [1, 1]
+    );
+    assert_eq!(outcome.judgement.checks().skipped().next(), None);
+}

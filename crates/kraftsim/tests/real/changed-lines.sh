@@ -57,6 +57,10 @@ cat >both <<'JAVA'
 -            "after a jump".trim(); // yes
          }
          hashCode();
+-        if (no) throw new IllegalStateException(); // no
+         getClass();
+-        if (yes) count++; // yes
+         name().length();
          if (yes) {
              if (two < 3) return;
 -            "after a jump that is not taken".strip(); // no
@@ -105,13 +109,12 @@ patched=new:$JARS_4_4_0 baseline=old:$JARS_4_4_0
 seeds=(explore --profile tiny --seeds 1..3 --jobs 1 --kafka "jars:$patched")
 "$kraftsim" "${seeds[@]}" --baseline "$baseline" --json >out.json
 python3 check.py
-# The baseline has no probes, so they change no run.
+# The probes change no run.
 grep -c '"diverged": 0' out.json
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 
-# The baseline's seeds now come from the cache.
 "$kraftsim" "${seeds[@]}" --baseline "$baseline" --report passed.html >out
-tr -s ' \n' ' ' <out | grep 'executed 7 of 16 changed lines, and 1 more in part; 2 other changes not measured. The hash of 0 of'
+tr -s ' \n' ' ' <out | grep 'executed 8 of 18 changed lines, and 1 more in part; 2 other changes not measured. In 2 compared seeds, the builds did exactly'
 
 for shard in 1 2; do
     "$kraftsim" "${seeds[@]}" --baseline "$baseline" --shard "$shard/2" --out "$shard.shard"
