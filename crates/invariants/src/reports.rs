@@ -133,12 +133,17 @@ impl Reports {
             reason: exit.reason,
             unmet: format!("it exits without an injected cause: {}", exit.description),
         };
-        self.summary.preconditions_mut().extend(&exit.preconditions);
+        let mut preconditions = exit.preconditions.clone();
+        let mut violations = self.summary.violations().iter();
+        if is_left_behind && violations.any(|it| it.breach.symptom() == Symptom::LevelNotOfVoter) {
+            preconditions.insert(Precondition::UnregisteredVoter);
+        }
+        self.summary.preconditions_mut().extend(&preconditions);
         self.summary.process_exits.push(ProcessExit {
             violation: Violation::new(at, Some(node), StrictProperty::NoExit.definition(), breach),
             is_refused_start: exit.is_refused_start,
             justification,
-            preconditions: exit.preconditions.clone(),
+            preconditions,
             description: exit.description.clone(),
         });
     }

@@ -129,7 +129,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
             repair a partition, start only its last leader, and run `kafka-leader-election.sh --election-type unclean`."),
     finding("unregistered-voter-of-a-dynamic-quorum", "A dynamic quorum finalizes a feature level without asking a voter that has not \
                    registered. If that voter's release lacks the level, it exits (apache/kafka#23038).")
-        .symptoms(&[&[LevelNotOfVoter]]).needs(&[UnregisteredVoter])
+        .symptoms(&[&[LevelNotOfVoter]]).exits(&[Exit::LevelTooNew]).needs(&[UnregisteredVoter])
         .workaround("Before `kafka-features.sh upgrade`, check that every voter of `kafka-metadata-quorum.sh describe --status` runs \
             the new release. Start a voter that has exited on that release."),
     finding("snapshot-of-an-older-epoch", "A follower exits after it downloads a snapshot whose epoch is below that of its last, \

@@ -314,8 +314,12 @@ fn maintenance_runs_the_tool_again_and_changes_what_it_has_created() {
 #[test]
 fn maintenance_reaches_a_voter_that_has_not_registered() {
     let text = "on 4.1.2; dynamic; maintenance; early-upgrade 4.4.0 OfSomeNodes; roll 4.4.0";
-    let path = UpgradePath::parse(1, text).unwrap();
-    let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
-    let names: Vec<_> = verdict.hazards().iter().map(|it| it.name).collect();
-    assert_eq!(names, ["unregistered-voter-of-a-dynamic-quorum"]);
+    // In some of these runs, the voter exits before the response comes.
+    for (seed, voters) in [(1, 3), (2, 3), (3, 5), (4, 5)] {
+        let text = format!("{text}; voters {voters}; environment lan link 200us..10ms");
+        let path = UpgradePath::parse(seed, &text).unwrap();
+        let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
+        let names: Vec<_> = verdict.hazards().iter().map(|it| it.name).collect();
+        assert_eq!(names, ["unregistered-voter-of-a-dynamic-quorum"]);
+    }
 }
