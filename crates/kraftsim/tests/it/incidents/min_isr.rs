@@ -414,9 +414,9 @@ fn explore_and_explain_list_it_for_every_release_with_elr() {
 fn enabling_elr_while_a_partition_is_offline_is_a_warning() {
     let cluster = Cluster::collected("3.9.2", "admin create-topic orders");
     let warnings = |steps: &str| {
-        let verdict = cluster.verdict(&format!("{ROLL} {steps} {FINALIZE}"));
+        let verdict = cluster.verdict(&format!("{ROLL}{steps} {FINALIZE}"));
         let problems = list(&verdict["problems"]).iter();
         problems.filter(|it| it["kind"] == "irregularity").count()
     };
-    assert_eq!([warnings(""), warnings("--stop 11")], [0, 1]);
+    assert_eq!([warnings(""), warnings(" --stop 11")], [0, 1]);
 }
