@@ -42,12 +42,17 @@ fn a_log_that_ends_after_the_metadata_version_reaches_a_partial_bootstrap() {
 }
 
 #[test]
-fn a_formatted_user_is_deleted_and_a_disk_is_added() {
+fn a_formatted_user_is_deleted_a_disk_is_added_and_an_upgrade_is_validated() {
     let exploration = latest(Profile::Setup);
-    assert!((1..=200).any(|seed| {
-        let script = exploration.run_seed(seed).script;
-        let text: Vec<String> = script.iter().map(ToString::to_string).collect();
-        let has = |part| text.iter().any(|line| line.contains(part));
-        has("delete-credential admin") && has("/second") && has("ignore-formatted")
-    }));
+    let mut unseen = vec![
+        vec!["delete-credential admin"],
+        vec!["/second", "ignore-formatted"],
+        vec!["release-version", "dry-run"],
+    ];
+    let is_complete = (1..=200).any(|seed| {
+        let text = exploration.run_seed(seed).scenario().to_string();
+        unseen.retain(|parts| !parts.iter().all(|part| text.contains(part)));
+        unseen.is_empty()
+    });
+    assert!(is_complete, "no seed has {unseen:?}");
 }
