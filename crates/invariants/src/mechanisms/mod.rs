@@ -10,15 +10,17 @@ mod raft_state;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use node::{Callback, Listener};
+use node::{Callback, ExitReason, Listener};
 use raft::message::Errors;
 use records::NodeId;
+use records::metadata::MetadataRecord;
 use releases::{KnownBug, Release};
 
 use self::metadata::Deliveries;
 pub(crate) use self::metadata::{Compared, Replay};
 use self::raft_state::RaftHistory;
 use crate::breach::{Breach, Symptom};
+use crate::content::{CommittedBatch, sets_metadata_version};
 use crate::explanation::Explanation;
 use crate::logs::Logs;
 use crate::observation::{Observation, Observed};
@@ -165,6 +167,9 @@ impl Mechanisms {
                     .has_forgotten_epoch(log, *offset, cached_epoch_at)
                     .then_some(KnownBug::MISSING_EPOCHS)?
             }
+            _ if release.runs_on_jars() && lacks_version(breach) => {
+                has_aborted_version(logs).then_some(KnownBug::PARTIAL_BOOTSTRAP)?
+            }
             _ => {
                 let mut self_evident = SELF_EVIDENT.iter();
                 match self_evident.find(|(symptom, _)| *symptom == breach.symptom()) {
@@ -176,4 +181,26 @@ impl Mechanisms {
         bug.is_in(release.base())
             .then(|| Explanation::Complete(vec![bug.id]))
     }
+}
+
+fn lacks_version(breach: &Breach) -> bool {
+    matches!(
+        breach.symptom(),
+        Symptom::ActiveWithoutVersion | Symptom::RecordBeforeVersion | Symptom::NoVersionCommitted
+    ) || breach.exit_reason() == Some(ExitReason::NoMetadataVersion)
+}
+
+/// Whether the last metadata.version of the committed log is in a transaction that was aborted.
+fn has_aborted_version(logs: &Logs) -> bool {
+    let records = logs.committed().iter().flat_map(CommittedBatch::metadata);
+    let (mut is_pending, mut is_aborted) = (false, false);
+    for record in records {
+        match record.record {
+            MetadataRecord::AbortTransaction(_) => is_aborted |= std::mem::take(&mut is_pending),
+            MetadataRecord::EndTransaction(_) => is_pending = false,
+            _ if sets_metadata_version(record) => (is_pending, is_aborted) = (true, false),
+            _ => {}
+        }
+    }
+    is_aborted
 }
