@@ -29,7 +29,7 @@ impl Outputs {
     /// The first difference from `baseline`; `None` if there is none, or if it can follow from timing.
     pub fn difference_from(&self, baseline: &Outputs) -> Option<Difference> {
         let runs = [self, baseline];
-        let ends = runs.map(|run| run.end);
+        let ends = [self.end_in(baseline), baseline.end_in(self)];
         let is_in_step = |a: &Output, b: &Output| a.at == b.at && a.has_same_content(b);
         let first = first_mismatch(runs, Nature::Clock, is_in_step, Mismatch::earliest_output)?;
         if let Some(difference) = first.in_step(ends) {
@@ -43,6 +43,17 @@ impl Outputs {
             || runs.iter().any(|run| run.has_mixed_formats)
             || undecided.any(|it| it.asked_at <= Some(first.earliest_output()));
         first.of_content(ends).filter(|_| !is_uncertain)
+    }
+
+    /// How far this run has got, by the clock of `other`. A response can take longer there, because it waits for more records.
+    fn end_in(&self, other: &Outputs) -> Time {
+        let pairs = self.responses.iter().zip(&other.responses);
+        let common = pairs.take_while(|(ours, theirs)| {
+            ours.has_same_content(theirs) && ours.nature != Nature::Undecided
+        });
+        common
+            .map(|(_, theirs)| theirs.at)
+            .fold(self.end, Time::max)
     }
 }
 

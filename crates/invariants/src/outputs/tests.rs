@@ -79,6 +79,7 @@ fn another_timing_does_not_hide_a_determined_change() {
     assert_eq!(kind("a@11 b=1@33 ?r=NONE@45", baseline).unwrap(), "b");
     assert_eq!(kind("a@11 b@33 ?r=INVALID@45", baseline).unwrap(), "?r");
     assert_eq!(kind("a@11 ?r=NONE@45", baseline).unwrap(), "b");
+    assert_eq!(kind("a@10 b@30 c@120 ?r=NONE@121", baseline).unwrap(), "c");
 }
 
 #[test]
