@@ -187,6 +187,8 @@ pub struct FormattedFiles {
     /// The path of each file that was written, changed or removed, and whether it exists now.
     pub changed: Vec<(String, bool)>,
     pub has_succeeded: bool,
+    /// Whether the tool's release is known to write no `bootstrap.checkpoint`.
+    pub forbids_legacy_file: bool,
 }
 
 /// A log directory of [`FormattedFiles`].

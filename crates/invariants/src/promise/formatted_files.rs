@@ -41,7 +41,8 @@ fn check_files(files: &FormattedFiles) -> Result<(), Breach> {
         };
         // A run that has failed leaves temporary files, and the next one replaces them.
         let is_temporary = name.rsplit('.').next() == Some("tmp");
-        let is_called_for = [META_PROPERTIES, LEGACY_FILE].contains(&name)
+        let is_called_for = name == META_PROPERTIES
+            || name == LEGACY_FILE && !(files.forbids_legacy_file && *exists)
             || directory.is_of_controller_log && name == zero_checkpoint
             || is_temporary && !exists;
         if files.has_succeeded && !is_called_for {
@@ -82,7 +83,8 @@ mod tests {
 
     const ZERO: &str = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
 
-    /// The symptom if the tool changes these files of a controller, whose metadata log is in `/data`.
+    /// The symptom if the tool changes these files of a controller, whose metadata log is in `/data`. The tool that formats
+    /// all directories is one that writes only the zero checkpoint.
     fn symptom(formatted: &[&str], changed: &[(&str, &str)]) -> Option<Symptom> {
         let directories = ["/data", "/data/added"].map(|path| FormattedDirectory {
             path: path.to_owned(),
@@ -90,8 +92,10 @@ mod tests {
             is_of_controller_log: path == "/data",
             has_bootstrap_file: changed.contains(&(path, ZERO)),
         });
+        let forbids_legacy_file = formatted.is_empty();
         let changed = changed.iter();
         let files = FormattedFiles {
+            forbids_legacy_file,
             directories: directories.to_vec(),
             changed: changed
                 .map(|(path, name)| (format!("{path}/{name}"), true))
@@ -118,6 +122,11 @@ mod tests {
             ("/data/added", META_PROPERTIES),
         ];
         assert_eq!(symptom(&[], &files), None);
+        let with_legacy_file = [&files[..], &[("/data", LEGACY_FILE)]].concat();
+        assert_eq!(
+            symptom(&[], &with_legacy_file),
+            Some(Symptom::FormatWroteFile)
+        );
         for part in [&files[1..], &files[..2]] {
             assert_eq!(symptom(&[], part), Some(Symptom::FormatOmittedFile));
         }

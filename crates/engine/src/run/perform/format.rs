@@ -81,7 +81,12 @@ impl Run {
                 Some(Err(_)) => DiskChange::LeftUnformatted,
                 None => DiskChange::Edited,
             };
-            self.check_files(id, config.server(), &before, formatted_version.is_some());
+            self.check_files(
+                id,
+                (config.server(), &rules),
+                &before,
+                formatted_version.is_some(),
+            );
             self.record_tool_run(id, format, &before, effect);
             if formatted_version.is_some() && directory == DirectoryState::Formatted {
                 self.observer.directory_added(self.world.now(), id);

@@ -12,6 +12,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions};
 use releases::Rules;
+use releases::storage::BootstrapFile;
 use scenario::action::{Format, FormatVoters, ReformatPolicy};
 use world::{Machine, SimDisk};
 
@@ -23,7 +24,7 @@ impl Run {
     pub(super) fn check_files(
         &mut self,
         id: NodeId,
-        config: &ServerConfig,
+        (config, tool): (&ServerConfig, &Rules),
         before: &SimDisk,
         has_succeeded: bool,
     ) {
@@ -53,6 +54,9 @@ impl Run {
             .map(|file| (path::normalize(file), disk.has_entry(file)))
             .collect();
         files.has_succeeded = has_succeeded;
+        // A build of Kafka may write that file on purpose, for older servers. `--baseline` shows it as a difference.
+        files.forbids_legacy_file = tool.storage.bootstrap_file != BootstrapFile::LegacyFile
+            && !tool.release.runs_on_jars();
         let now = self.now();
         self.observer
             .inspect(now, id, &Inspection::FormattedFiles(&files));
