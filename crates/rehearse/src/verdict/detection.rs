@@ -288,9 +288,9 @@ fn offline_at_elr_warning(phases: &[PhaseOutcome], index: usize) -> Option<Findi
                 > 0,
         )
     };
-    let had_elr = phases[..index].iter().rev().find_map(has_elr)?;
+    let was_enabled = phases[..index].iter().rev().find_map(has_elr)?;
     let offline = &phases[index].audit.brokers.offline_at_end;
-    (!had_elr && has_elr(&phases[index])? && !offline.is_empty()).then_some(())?;
+    (!was_enabled && has_elr(&phases[index])? && !offline.is_empty()).then_some(())?;
     let (step, partitions) = (index + 1, crate::text::partition_list(offline));
     let description = format!(
         "elr-enabled-while-offline: step {step} enables eligible leader replicas while no broker leads {partitions}; \
