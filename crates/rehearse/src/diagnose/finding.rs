@@ -33,6 +33,7 @@ pub struct Finding {
 
 impl Finding {
     pub(super) const DAMAGED_REPLICA: &str = "damaged-replica";
+    pub(super) const DELETING_RETENTION: &str = "deleting-retention";
 
     pub fn description(&self) -> &str {
         &self.sentence
@@ -100,6 +101,11 @@ impl Finding {
     /// Whether the finding concerns only the topic data of some partition replicas, and so does not keep the cluster from starting.
     pub(crate) fn is_about_replicas(&self) -> bool {
         self.cause == Cause::ReplicaBehind || self.key.1 == Self::DAMAGED_REPLICA
+    }
+
+    /// Whether a setting deletes messages soon after the start.
+    pub(crate) fn deletes_messages(&self) -> bool {
+        self.key.1 == Self::DELETING_RETENTION
     }
 
     /// Whether both findings have the same cause, node, tag and evidence, regardless of their descriptions.

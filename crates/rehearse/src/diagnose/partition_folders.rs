@@ -84,7 +84,9 @@ pub(super) fn deleting_retention(plan: &Plan, inventory: &Inventory) -> Vec<Find
     let findings = deleted.into_iter().map(|((node, setting), names)| {
         let partitions = partition_list(&Vec::from_iter(names));
         let fact = format!("deletes messages of {partitions} soon after its start, because of {setting}: raise it first, unless that is intended");
-        Finding::for_node(Cause::Configuration, node, &fact).with_headline(format!("{setting} deletes messages after the start"))
+        Finding::for_node(Cause::Configuration, node, &fact)
+            .with_node_and_tag(Some(node), Finding::DELETING_RETENTION)
+            .with_headline(format!("{setting} deletes messages after the start"))
     });
     findings.collect()
 }

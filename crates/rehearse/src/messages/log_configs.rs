@@ -195,7 +195,10 @@ impl LogConfigs {
             .timestamps
             .unwrap_or((downtime.from_ms, downtime.from_ms));
         let expiry = |ms: i64| ms.saturating_add(by_time.value.saturating_mul(unit));
-        let is_expired = expiry(newest) < downtime.to_ms.saturating_add(FIRST_CHECKS_MS)
+        // The records of an idle partition reach their age on a running broker too, whether or not it restarts.
+        let is_routine = replica.log.is_live_copy && expiry(0) >= OVERDUE_MS;
+        let is_expired = !is_routine
+            && expiry(newest) < downtime.to_ms.saturating_add(FIRST_CHECKS_MS)
             || expiry(oldest) < downtime.from_ms.saturating_sub(OVERDUE_MS);
         if by_time.value >= 0 && newest > 0 && is_expired {
             return Some(by_time);

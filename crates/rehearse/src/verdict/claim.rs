@@ -60,6 +60,10 @@ impl Claim {
                     }
                     _ => continue,
                 },
+                ProblemKind::Irregularity(finding) if finding.deletes_messages() => {
+                    messages = messages.max(MessageState::PossiblyLost);
+                    continue;
+                }
                 ProblemKind::Interrupted
                 | ProblemKind::NoVolume {
                     is_replaced: true, ..

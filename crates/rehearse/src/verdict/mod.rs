@@ -1,7 +1,7 @@
 //! The common verdict of `rehearse` and `diagnose`. Text, JSON, `JUnit`, Markdown, the HTML report and the exit status all derive from
 //! it.
 //!
-//! Reading order: [`Inputs`], [`ProblemKind`] and `detection`, `claim` (kept, unknown or lost), [`Verdict`], [`Answer`], [`VerdictReport`] (its JSON).
+//! Reading order: [`Inputs`], [`ProblemKind`] and `detection`, `claim` (kept, unknown or lost), [`Verdict`], `requirements`, [`Answer`], [`VerdictReport`] (its JSON).
 
 mod after_start;
 mod answers;
@@ -15,6 +15,7 @@ mod observers;
 mod problem;
 mod registrations;
 mod report;
+mod requirements;
 mod status;
 mod text;
 mod unchecked;
@@ -138,73 +139,6 @@ impl<'a> Verdict<'a> {
         self.problems.extend(problems);
         self.problems
             .sort_by_key(|problem| (Reverse(problem.kind.status()), problem.kind.rank()));
-    }
-
-    /// Adds a problem if the requirement is not met.
-    pub fn require(&mut self, requirement: Requirement) {
-        use ProblemKind as Kind;
-        if self.has(|kind| matches!(kind, Kind::Unmet(unmet, _) if *unmet == requirement)) {
-            return;
-        }
-        // An interruption and an early exit of a start script have their own exit statuses, and do not count as a detected loss.
-        let problems = self.problems.iter().filter(|problem| {
-            requirement == Requirement::Metadata
-                || !(problem.kind == Kind::Interrupted || problem.kind.is_start_script_exit())
-        });
-        let claim = Claim::of(&self.obligations, &self.messages, problems);
-        let claim_failure = claim
-            .unmet_reason(requirement)
-            .filter(|_| self.results().count() > 0 || requirement != Requirement::NoLoss);
-        let violates = |problem: &&Problem| match (requirement, &problem.kind) {
-            (_, Kind::Unmet(..) | Kind::Interrupted) => false,
-            (Requirement::Passed, kind) => kind.status() > Status::Passed,
-            (Requirement::NoKnownBug, kind) => kind.is_violation(),
-            (_, Kind::Assumption(assumption)) => assumption.is_needed_for_quorum(),
-            // The runs may not show the effect of a wrong address or a damaged file.
-            (_, Kind::Fault(finding))
-                if matches!(finding.cause, Cause::OtherAddress | Cause::DamagedFile) =>
-            {
-                true
-            }
-            (Requirement::Available | Requirement::Quorum, Kind::Fault(finding)) => {
-                finding.cause == Cause::Configuration
-            }
-            (Requirement::Active, kind) => matches!(kind, Kind::NoController | Kind::RollStopped),
-            // `claim_failure` decides whether the requirement fails. The matching problem only supplies the message.
-            (Requirement::NoLoss | Requirement::Messages | Requirement::Metadata, kind) => {
-                claim_failure.is_some() && (kind.is_loss() || self.may_hide_loss(problem))
-            }
-            (Requirement::Rollback, kind) => {
-                matches!(kind, Kind::NoRollback(_) | Kind::NoController)
-            }
-            (Requirement::Available, kind) => matches!(
-                kind,
-                Kind::Partitions(_)
-                    | Kind::OfflineNow(_)
-                    | Kind::NoController
-                    | Kind::NotCompared
-                    | Kind::RollStopped
-                    | Kind::Degraded(Cause::Configuration)
-                    | Kind::Unstable(Instability::LeaderChanges)
-            ),
-            (Requirement::Quorum, kind) => matches!(
-                kind,
-                Kind::Outage(_)
-                    | Kind::Downtime
-                    | Kind::NoController
-                    | Kind::NoMetadataVersion
-                    | Kind::NotCompared
-                    | Kind::RollStopped
-                    | Kind::Degraded(Cause::Configuration)
-                    | Kind::Unstable(Instability::LeaderChanges)
-            ),
-            (Requirement::Healthy, kind) => kind.status() >= Status::Unhealthy,
-        };
-        let unmet = self.problems.iter().find(violates).map(|problem| Problem {
-            kind: Kind::Unmet(requirement, problem.headline(self.results())),
-            ..*problem
-        });
-        self.add(unmet.or(claim_failure.map(|why| Kind::Unmet(requirement, why).into())));
     }
 
     pub(crate) fn claim(&self) -> Claim {

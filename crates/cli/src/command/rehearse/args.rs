@@ -175,7 +175,7 @@ impl ReportArgs {
 pub enum Requirement {
     /// A controller is active at the end of every step, and no rolling restart stopped halfway
     Active,
-    /// A controller is active at the end, and no loss was found
+    /// A controller is active at the end, and no loss was found, not even a retention setting that deletes messages at the start
     NoLoss,
     /// After every step a controller is active, and the cluster can roll back to the earlier releases
     #[value(alias = "way-back")]

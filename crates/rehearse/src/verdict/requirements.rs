@@ -1,0 +1,118 @@
+//! Which requirements each kind of problem breaks.
+
+use super::claim::Claim;
+use super::{Instability, Problem, ProblemKind as Kind, Requirement, Status, Verdict};
+use crate::diagnose::Cause;
+
+const NO_ACTIVE_CONTROLLER: &[Requirement] = &[
+    Requirement::Active,
+    Requirement::Available,
+    Requirement::Quorum,
+];
+const NO_LEADER: &[Requirement] = &[
+    Requirement::Active,
+    Requirement::Available,
+    Requirement::Quorum,
+    Requirement::Rollback,
+];
+const NO_SERVICE: &[Requirement] = &[Requirement::Available, Requirement::Quorum];
+/// What no run can show if the real cluster may not start as the simulated one does.
+const ANY_OUTCOME: &[Requirement] = &[
+    Requirement::Active,
+    Requirement::NoLoss,
+    Requirement::Rollback,
+    Requirement::Healthy,
+    Requirement::Available,
+    Requirement::Messages,
+    Requirement::Metadata,
+    Requirement::Quorum,
+];
+
+impl Kind {
+    /// Whether the problem breaks a requirement by itself. [`Claim`] decides those about data, from all problems and the runs.
+    fn breaks(&self, requirement: Requirement) -> bool {
+        let by_kind = match self {
+            Kind::Unmet(..) | Kind::Interrupted => return false,
+            Kind::Violation(_) | Kind::KnownBug(..) => &[Requirement::NoKnownBug],
+            Kind::Assumption(assumption) if assumption.is_needed_for_quorum() => ANY_OUTCOME,
+            Kind::Fault(finding) => match finding.cause {
+                Cause::OtherAddress | Cause::DamagedFile => ANY_OUTCOME,
+                Cause::Configuration => NO_SERVICE,
+                _ => &[],
+            },
+            Kind::NoController => NO_LEADER,
+            Kind::RollStopped => NO_ACTIVE_CONTROLLER,
+            Kind::NotCompared
+            | Kind::Degraded(Cause::Configuration)
+            | Kind::Unstable(Instability::LeaderChanges) => NO_SERVICE,
+            Kind::Partitions(_) | Kind::OfflineNow(_) => &[Requirement::Available],
+            Kind::Outage(_) | Kind::Downtime | Kind::NoMetadataVersion => &[Requirement::Quorum],
+            Kind::NoRollback(_) => &[Requirement::Rollback],
+            // These concern data.
+            Kind::Loss { .. }
+            | Kind::Messages(_)
+            | Kind::NoVolume { .. }
+            | Kind::Damage(_)
+            | Kind::AllLogsTorn(_)
+            | Kind::MissingLogEnd(..)
+            | Kind::MajorityBehind(_)
+            | Kind::UnknownLogs(_)
+            // If these cost a partition or the quorum, another problem says so.
+            | Kind::NodesDown(_)
+            | Kind::BrokersDown(_)
+            | Kind::FencedBrokers { .. }
+            | Kind::EntryPoint(..)
+            | Kind::Degraded(_)
+            | Kind::Unstable(_)
+            | Kind::Irregularity(_)
+            | Kind::Assumption(_)
+            // These take nothing down.
+            | Kind::Refused
+            | Kind::NoEffect(_)
+            | Kind::Leftover(_)
+            | Kind::OldBrokers { .. }
+            | Kind::BrokerWarnings(_)
+            | Kind::IgnoredProperty(_)
+            | Kind::DynamicQuorum { .. }
+            | Kind::RemovedConfigs(_)
+            | Kind::OverriddenConfigs { .. } => &[],
+        };
+        by_kind.contains(&requirement)
+            || requirement == Requirement::Passed && self.status() > Status::Passed
+            || requirement == Requirement::Healthy && self.status() >= Status::Unhealthy
+    }
+
+    fn deletes_messages(&self) -> bool {
+        matches!(self, Kind::Irregularity(finding) if finding.deletes_messages())
+    }
+}
+
+impl Verdict<'_> {
+    /// Adds a problem if the requirement is not met.
+    pub fn require(&mut self, requirement: Requirement) {
+        if self.has(|kind| matches!(kind, Kind::Unmet(unmet, _) if *unmet == requirement)) {
+            return;
+        }
+        // An interruption and an early exit of a start script have their own exit statuses, and do not count as a detected loss.
+        let problems = self.problems.iter().filter(|problem| {
+            requirement == Requirement::Metadata
+                || !(problem.kind == Kind::Interrupted || problem.kind.is_start_script_exit())
+        });
+        let claim = Claim::of(&self.obligations, &self.messages, problems);
+        let claim_failure = claim
+            .unmet_reason(requirement)
+            .filter(|_| self.results().count() > 0 || requirement != Requirement::NoLoss);
+        // A problem about data only supplies the message.
+        let is_reason = |problem: &&Problem| {
+            let kind = &problem.kind;
+            kind.breaks(requirement)
+                || claim_failure.is_some()
+                    && (kind.is_loss() || kind.deletes_messages() || self.may_hide_loss(problem))
+        };
+        let unmet = self.problems.iter().find(is_reason).map(|problem| Problem {
+            kind: Kind::Unmet(requirement, problem.headline(self.results())),
+            ..*problem
+        });
+        self.add(unmet.or(claim_failure.map(|why| Kind::Unmet(requirement, why).into())));
+    }
+}
