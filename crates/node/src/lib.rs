@@ -78,6 +78,7 @@ mod raft_observer;
 mod registrar;
 mod requester;
 mod rng;
+mod running_state;
 mod snapshots;
 mod start;
 mod termination;
@@ -106,6 +107,7 @@ pub use quorum_controller::ProcessedRequest;
 pub use raft_observer::{RaftCall, RaftObserver};
 pub use registrar::RegistrationState;
 pub use rng::NodeRng;
+pub use running_state::RunningState;
 pub use start::{
     NodeStart, StartError, StartRefusal, bootstrap_metadata, controller_config, raft_config,
 };

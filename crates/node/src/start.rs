@@ -27,7 +27,7 @@ use crate::legacy_file::{DeletionState, log_has_records, zero_checkpoint_has_rec
 use crate::metadata::{Metadata, PublishedFeatures};
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
-use crate::{Broker, ExitReason, Node, NodeConfig, NodeRng, exception};
+use crate::{Broker, ExitReason, Node, NodeConfig, NodeRng, RunningState, exception};
 
 /// The arguments of [`Node::start`].
 #[derive(Clone, Debug)]
@@ -103,6 +103,16 @@ impl Node {
     ///
     /// Source: `4.4:core/…/server/KafkaRaftServer.scala`, `SharedServer.scala`, `ControllerServer.scala`.
     pub fn start(start: NodeStart, now: Time, disk: &mut impl Disk) -> Result<Node, StartError> {
+        Self::start_as(start, RunningState::default(), now, disk)
+    }
+
+    /// Like [`Self::start`], but continues the roles of a process that has run until now. It reads its files as at any start.
+    pub fn start_as(
+        start: NodeStart,
+        running: RunningState,
+        now: Time,
+        disk: &mut impl Disk,
+    ) -> Result<Node, StartError> {
         let NodeStart {
             config,
             rules,
@@ -130,7 +140,10 @@ impl Node {
             cluster_id: dirs.cluster_id.as_str().into(),
             ..raft_config(&config, dirs.metadata_directory_id, &partition_dir)
         };
-        let replica = Replica::open(raft_config, &rules, now, rngs.raft, disk);
+        let mut replica = Replica::open(raft_config, &rules, now, rngs.raft, disk);
+        if running.is_leader {
+            replica = replica.and_then(|replica| replica.keep_leading(now, disk));
+        }
         let mut replica = replica.map_err(|error| match error {
             RaftFault::Disk(error) => StartError::from(error),
             endless @ RaftFault::EndlessRead { .. } => StartError::Hangs(endless.to_string()),
@@ -144,7 +157,10 @@ impl Node {
                     // An earlier run with the same seed may have written this log. Mix in its end offset to get a fresh incarnation id.
                     let rng = rng.fork(&format!("broker at {}", replica.log_end_offset()));
                     let ids = (new_incarnation_id(rng), dirs.log_dirs);
-                    let broker = Broker::start(config.clone(), rules.clone(), ids, now, disk)?;
+                    let mut broker = Broker::start(config.clone(), rules.clone(), ids, now, disk)?;
+                    if let Some(session) = running.session {
+                        broker.resume(session);
+                    }
                     metadata.broker = Some(Box::new(broker));
                 }
                 Some(metadata)

@@ -32,6 +32,7 @@ pub mod recovery;
 mod rollback;
 mod run;
 mod run_results;
+mod running;
 mod runs;
 mod serial;
 mod settling;

@@ -54,6 +54,8 @@ pub(super) struct PlanRunner<'a> {
     pub(super) stopped: BTreeSet<NodeId>,
     /// Brokers that look decommissioned; `None` until an active controller has loaded the registrations.
     pub(super) unused_brokers: Option<Vec<NodeId>>,
+    /// The nodes that the first start has started, and the running nodes that were up until then.
+    pub(super) started_beside: Option<(Vec<NodeId>, Vec<NodeId>)>,
     pub(super) audit: Option<StepAudit>,
 }
 
@@ -103,6 +105,7 @@ impl<'a> PlanRunner<'a> {
             fenced_brokers: Vec::new(),
             stopped: plan.joins_later().into_iter().collect(),
             unused_brokers: None,
+            started_beside: None,
             audit: None,
         };
         runner.schedule_crash();
@@ -154,7 +157,7 @@ impl<'a> PlanRunner<'a> {
             )
         };
         let (last, first): (Vec<NodeId>, Vec<NodeId>) =
-            self.cluster.ids().into_iter().partition(is_last);
+            self.nodes_to_start().into_iter().partition(is_last);
         self.start(&first, &self.plan.order);
         if !last.is_empty() {
             self.settle();
@@ -162,6 +165,15 @@ impl<'a> PlanRunner<'a> {
                 self.start(&last, &StartOrder::default());
             }
         }
+    }
+
+    /// Resumes the running nodes, and returns the others.
+    fn nodes_to_start(&mut self) -> Vec<NodeId> {
+        let (mut running, mut ids) = (self.resume_running_nodes(), self.cluster.ids());
+        ids.retain(|id| !running.contains(id) && !self.stopped.contains(id));
+        running.retain(|id| self.run().is_up(*id));
+        self.started_beside = Some((ids.clone(), running));
+        ids
     }
 
     pub(super) fn record_quorum_loss(&mut self, ids: &[NodeId]) {
@@ -179,7 +191,8 @@ impl<'a> PlanRunner<'a> {
 
     /// Starts the nodes, and waits until a controller is active.
     pub(super) fn run_until_active(&mut self) {
-        self.start(&self.cluster.ids(), &self.plan.order);
+        let ids = self.nodes_to_start();
+        self.start(&ids, &self.plan.order);
         let has_leader = |run: &Run| !run.observer().activations().is_empty();
         self.run_until(self.plan.wait_limit(), has_leader);
     }

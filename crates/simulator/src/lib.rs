@@ -192,9 +192,9 @@ pub mod rehearse {
     /// The verdict that `rehearse` and `diagnose` print.
     pub mod verdict {
         pub use ::rehearse::verdict::{
-            Answer, ConfigOverride, EarlyExit, Inputs, LeftoverRegistration, LostRange,
-            MetadataState, NodeInput, Problem, ProblemKind, Requirement, ResultReport, Status,
-            Unavailable, Unchecked, Verdict, VerdictReport,
+            Answer, ConfigOverride, EarlyExit, HarmfulStart, Inputs, LeftoverRegistration,
+            LostRange, MetadataState, NodeInput, Problem, ProblemKind, Requirement, ResultReport,
+            Status, Unavailable, Unchecked, Verdict, VerdictReport,
         };
     }
 

@@ -1,10 +1,11 @@
 use std::sync::Arc;
 
 use determinism::{Rng, Time};
+use disk::Disk as _;
 use node::external::ExternalNode;
 use node::{
-    AnyNode, Components, Connection, Node, NodeRng, NodeStart, Process as _, RequestId, StartError,
-    Termination, Thread,
+    AnyNode, Components, Connection, Node, NodeRng, NodeStart, Process as _, RequestId,
+    RunningState, StartError, Termination, Thread,
 };
 use raft::message::Errors;
 use records::NodeId;
@@ -41,6 +42,11 @@ impl World {
             return;
         }
         machine.disk.recover();
+        let state_file = RunningState::path(machine.config().server());
+        let running = machine.disk.peek(&state_file).and_then(|content| {
+            machine.disk.remove(&state_file).ok()?;
+            RunningState::parse(&content)
+        });
         // The syncs of the storage tool are not those of this process.
         machine.disk.take_sync_count();
         if trace_options.disk {
@@ -77,7 +83,7 @@ impl World {
                     failure.error
                 })
         } else {
-            Node::start(start, now, &mut machine.disk)
+            Node::start_as(start, running.unwrap_or_default(), now, &mut machine.disk)
                 .map(Box::new)
                 .map(AnyNode::Model)
         };

@@ -41,7 +41,10 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let mut args = args.clone();
     let builds = jars::builds(&mut args);
     let args = &args;
-    let cluster = cluster::read(&args.copies, &args.path.steps, console)?;
+    let mut cluster = cluster::read(&args.copies, &args.path.steps, console)?;
+    if args.leader.is_some() {
+        cluster.inputs.repeat_election();
+    }
     check_options(args, &cluster)?;
     let plans = cluster.inputs.plans();
     jars::check_roles(&builds, &plans[0])?;

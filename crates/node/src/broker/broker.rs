@@ -104,6 +104,12 @@ impl Broker {
         })
     }
 
+    /// Continues as the unfenced broker with this incarnation id and epoch.
+    pub(crate) fn resume(&mut self, (incarnation_id, epoch): (Uuid, i64)) {
+        self.lifecycle.registration.incarnation_id = incarnation_id;
+        self.lifecycle.resume(epoch);
+    }
+
     /// Creates a broker from its registration record. The broker uses the timeouts of `host`, the node that provides its images.
     ///
     /// With `rules`, or if it is fenced or shutting down, the broker starts a new incarnation, as after a clean shutdown. `new_ids` are

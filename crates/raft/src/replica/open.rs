@@ -15,7 +15,7 @@ use crate::message::Node;
 use crate::partition_state::PartitionState;
 use crate::purgatory::Purgatory;
 use crate::request_manager::RequestManager;
-use crate::role::{Role, State, Unattached};
+use crate::role::{ElectionWin, Role, State, Unattached};
 use crate::timer::Timer;
 use crate::{Draws, RaftConfig, RaftFault, VoterSet};
 
@@ -56,6 +56,24 @@ impl Replica {
         shared.partition.update_state(&mut shared.log, cx.disk)?;
         replica.initialize(&mut cx)?;
         Ok(replica)
+    }
+
+    /// Lets a replica that was opened on the files of a running leader go on leading its epoch. Kafka has no such step: a process that
+    /// has led must resign at its start. The caller must know that no log has more records of this epoch.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the replica cannot write.
+    pub fn keep_leading(mut self, now: Time, disk: &mut dyn Disk) -> Result<Replica, RaftFault> {
+        if self.role.role() == Role::Resigned && self.shared.is_voter() {
+            let now_ms = self.shared.config.clock.millis(now);
+            let election_win = ElectionWin {
+                epoch: self.role.epoch(),
+                granting_voters: self.shared.voters().voter_ids().collect(),
+            };
+            self.on_become_candidate(&mut Cx { now_ms, disk }, Some(election_win))?;
+        }
+        Ok(self)
     }
 
     fn uninitialized(

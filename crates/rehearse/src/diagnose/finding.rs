@@ -8,7 +8,7 @@ use releases::Release;
 use super::cause::Cause;
 use super::created_node::CreatedNode;
 use super::facts::FileLocation;
-use crate::plan::{Edit, NodeChanges, Plan, StartOrder, Step};
+use crate::plan::{Edit, NodeChanges, Plan, PlannedNode, StartOrder, Step};
 
 /// A diagnosed problem, such as why a node does not run or has no leader, with the procedures that may repair it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -226,9 +226,11 @@ impl RecoveryProcedure {
         self
     }
 
-    /// Returns `plan` with this procedure's nodes and edits added. The procedure's steps replace those of the plan.
+    /// Returns `plan` with this procedure's nodes and edits added. The procedure's steps replace those of the plan, and its
+    /// running nodes are stopped first.
     pub fn applied_to(&self, plan: &Plan) -> Plan {
         let mut plan = plan.clone();
+        plan.nodes.iter_mut().for_each(PlannedNode::stop);
         let created = self.created.iter();
         let created: Vec<_> = created
             .filter_map(|node| node.to_planned_node(&plan))

@@ -43,6 +43,7 @@ pub struct Audit {
     pub(crate) instability: Option<crate::quiet::Instability>,
     /// Whether the step changes configurations, and had to wait for a voter that reports its endpoints only by chance.
     pub(crate) has_late_voter: bool,
+    pub(crate) harmful_start: Option<crate::running::HarmfulStart>,
     /// The status of each input log, in the first phase that ends with a leader.
     pub(crate) logs: Vec<LogStatus>,
     /// The registrations of stopped or missing nodes.

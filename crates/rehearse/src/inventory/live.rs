@@ -1,19 +1,21 @@
-//! Aligns metadata logs that were copied from running nodes at different times.
+//! Aligns metadata logs that were copied from running nodes at different times, and finds the roles that these nodes had.
 
 use std::fmt;
 
 use bytes::Bytes;
 use disk::{Disk as _, path};
 use engine::describe::counted;
+use node::{RunningState, broker_features};
 use raft_log::batch::read_batches;
 use raft_log::leader_epochs::{self, EpochEntry};
 use raft_log::quorum_state::{self, QuorumStateFile};
-use records::NodeId;
+use records::feature::METADATA_VERSION;
+use records::{NodeId, Uuid};
 use world::SimDisk;
 
 use super::stored_log::files_by_offset;
-use super::{Inventory, Relation, StoredLog};
-use crate::plan::Plan;
+use super::{Inventory, Relation, StoredLog, directory_id_in};
+use crate::plan::{Plan, PlannedNode};
 
 /// The lag of the logs that are prefixes of the longest log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -92,6 +94,57 @@ impl Inventory {
             .filter(|log| ahead.is_some_and(|ahead| self.fetches_snapshot(log, ahead)))
             .map(|log| log.node)
             .collect()
+    }
+
+    /// Stores their roles with the `running` nodes of a plan whose logs have caught up.
+    pub(crate) fn mark_running(&self, plan: &mut Plan, running: &[NodeId]) {
+        let controllers = || self.logs_in_use().filter(|log| log.is_controller);
+        let has_majority = 2 * controllers()
+            .filter(|log| running.contains(&log.node))
+            .count()
+            > controllers().count() + self.recorded.missing_voters.len();
+        for node in &mut plan.nodes {
+            if running.contains(&node.id()) {
+                let mut state = RunningState::default();
+                state.is_leader = has_majority && self.can_keep_leading(node);
+                state.session = self.session_of(node);
+                node.set_running_state(state);
+            }
+        }
+    }
+
+    /// Whether the node leads the epoch of the newest record, and has that record. Otherwise it could write an offset twice.
+    fn can_keep_leading(&self, node: &PlannedNode) -> bool {
+        let id = node.id();
+        let own = self.logs_in_use().find(|log| log.node == id);
+        let Some((own, (ahead, _))) = own.zip(self.longest_and_lagging()) else {
+            return false;
+        };
+        let file = path::join(&own.folder(), quorum_state::FILE_NAME);
+        let election = read_quorum_state(&node.disk, &file);
+        !own.is_corrupt()
+            && (own.position() == ahead.position() || self.catching_up().contains(&id))
+            && self.sources.iter().all(|log| log.end <= ahead.end)
+            && election
+                .is_some_and(|it| (it.leader_id, it.leader_epoch) == (Some(id), ahead.position().0))
+    }
+
+    /// The session of an unfenced broker. With another release or other directories than it has registered, it must register again.
+    fn session_of(&self, node: &PlannedNode) -> Option<(Uuid, i64)> {
+        let (session, server) = (self.recorded.sessions.get(&node.id())?, node.server());
+        let features = broker_features(&node.release.rules(), server.unstable_feature_versions);
+        let (_, levels) = features.iter().find(|(name, _)| name == METADATA_VERSION)?;
+        let registered = self.registered_directories.get(&node.id())?;
+        let mut ids = server
+            .log_dirs
+            .iter()
+            .map(|dir| directory_id_in(&node.disk, dir));
+        let has_same_dirs = registered.is_empty()
+            || registered.len() == ids.len()
+                && ids.all(|id| id.is_some_and(|id| registered.contains(&id)));
+        let is_serving = !session.is_fenced && !session.is_shutting_down;
+        (is_serving && has_same_dirs && levels.max == session.max_level)
+            .then_some((session.incarnation_id, session.epoch))
     }
 
     /// Whether an intact log ends before `ahead` begins, and was written earlier, while both nodes were running.
@@ -186,13 +239,17 @@ fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &Store
 /// Copies a newer `quorum-state`. A node that won an election after it was copied would otherwise exit when its peers report it as leader.
 fn copy_newer_quorum_state(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
     let file = |log: &StoredLog| path::join(&log.folder(), quorum_state::FILE_NAME);
-    let read = |disk: &SimDisk, file: &str| QuorumStateFile::parse(file, &disk.peek(file)?).ok();
     let recency = |state: &QuorumStateFile| (state.leader_epoch, state.leader_id.is_some());
-    if let Some((local, newer)) = read(disk, &file(log)).zip(read(from, &file(ahead)))
+    if let Some((local, newer)) =
+        read_quorum_state(disk, &file(log)).zip(read_quorum_state(from, &file(ahead)))
         && recency(&local) < recency(&newer)
     {
         disk.put(&file(log), newer.to_bytes());
     }
+}
+
+fn read_quorum_state(disk: &SimDisk, file: &str) -> Option<QuorumStateFile> {
+    QuorumStateFile::parse(file, &disk.peek(file)?).ok()
 }
 
 /// The total size in bytes of the valid batches that start before `offset`.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use records::feature::METADATA_VERSION;
 use records::metadata::MetadataRecord;
 use records::{NodeId, Uuid};
 
@@ -15,6 +16,9 @@ pub(super) struct Liveness {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Session {
     pub(super) epoch: i64,
+    pub(super) incarnation_id: Uuid,
+    /// The highest metadata.version level that the broker supports, which tells its release.
+    pub(super) max_level: i16,
     pub(super) is_fenced: bool,
     pub(super) is_shutting_down: bool,
     /// The offset of the last record that the broker itself has asked for.
@@ -29,6 +33,8 @@ impl Liveness {
             MetadataRecord::RegisterBroker(r) => {
                 let session = Session {
                     epoch: r.broker_epoch,
+                    incarnation_id: r.incarnation_id,
+                    max_level: crate::facts::max_level(r, METADATA_VERSION),
                     is_fenced: r.fenced,
                     is_shutting_down: r.in_controlled_shutdown,
                     heard_at: r.broker_epoch,

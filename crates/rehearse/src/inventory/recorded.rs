@@ -1,6 +1,6 @@
 //! What the given metadata itself records about brokers and partition leaders, without any simulation.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use records::metadata::MetadataRecord;
 use records::{NodeId, Uuid};
@@ -19,6 +19,7 @@ pub(crate) struct Recorded {
     pub(crate) end: Option<(NodeId, i64)>,
     pub(crate) dates: Dates,
     pub(crate) fenced: BTreeSet<NodeId>,
+    pub(super) sessions: BTreeMap<NodeId, Session>,
     pub(crate) leaderless: Vec<String>,
     /// The voters that are not given.
     pub(crate) missing_voters: Vec<NodeId>,
@@ -106,6 +107,7 @@ impl Recorded {
                 outdated: brokers(&is_outdated),
             },
             fenced: brokers(&|_, session| session.is_fenced),
+            sessions: liveness.sessions.clone(),
             leaderless,
             missing_voters,
         }

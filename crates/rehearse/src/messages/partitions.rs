@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use disk::path;
-use raft_log::offset_checkpoint::CLEAN_SHUTDOWN_FILE;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 
@@ -257,11 +256,7 @@ impl Partitions {
             if let Shutdown::Unknown(epoch) = self.shutdown(id)
                 && self.all.iter().any(|partition| partition.is_in_elr(id))
             {
-                for dir in &node.config.server().log_dirs {
-                    let content = format!("{{\"version\":0,\"brokerEpoch\":{epoch}}}");
-                    node.disk
-                        .put(&path::join(dir, CLEAN_SHUTDOWN_FILE), content.into());
-                }
+                node.mark_clean_shutdown(epoch);
             }
         }
     }
@@ -282,7 +277,7 @@ impl Partitions {
         self.mark_restored();
     }
 
-    fn was_running(&self, node: NodeId) -> bool {
+    pub(crate) fn was_running(&self, node: NodeId) -> bool {
         self.is_live && !self.stopped.contains(&node)
     }
 

@@ -314,7 +314,7 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind>
         .filter(|id| phase.nodes[id].leader.is_none() || !brokers.not_serving.contains_key(id))
         .collect();
     let has_version = phase.has_metadata_version();
-    let mut kinds = Vec::new();
+    let mut kinds = Vec::from_iter(audit.harmful_start.clone().map(ProblemKind::HarmfulStart));
     if phase.leader.is_none() {
         kinds.push(ProblemKind::NoController);
     } else {

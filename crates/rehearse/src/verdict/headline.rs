@@ -115,6 +115,11 @@ impl Problem {
             Kind::KnownBug(bug, _) => format!("the known bug {bug} occurs{in_runs}"),
             Kind::Violation(_) => format!("an invariant does not hold{in_runs}"),
             Kind::Unmet(requirement, _) => unmet_headline(*requirement),
+            Kind::HarmfulStart(start) => format!(
+                "do not start {}: the running {} can then crash{in_runs}",
+                nodes(&start.started),
+                nodes(&start.exited)
+            ),
             Kind::NoController => format!("no controller is active {when}{in_runs}"),
             Kind::NoMetadataVersion => {
                 format!("the leader knows no metadata.version {when}{in_runs}")

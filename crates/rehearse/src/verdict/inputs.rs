@@ -11,7 +11,7 @@ use records::NodeId;
 
 use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NextRestart, NodeFacts, host_names};
 use crate::messages::CopySummaries;
-use crate::{Inventory, Plan, catch_up};
+use crate::{Inventory, Plan, StartEvent, StartOrder, catch_up};
 
 /// Facts about a node besides its configuration and its disk.
 #[derive(Clone, Debug, Default)]
@@ -103,7 +103,8 @@ impl Inputs {
         Self::new(plans, nodes, false)
     }
 
-    /// Reads copies of running nodes, taken at different moments: shorter logs first catch up with the longest.
+    /// Reads copies of running nodes, taken at different moments: shorter logs first catch up with the longest, and the nodes
+    /// continue with their sessions and leaderships.
     ///
     /// # Panics
     /// If there is no plan.
@@ -138,6 +139,7 @@ impl Inputs {
         if let (true, [first, others @ ..]) = (is_live, plans.as_mut_slice()) {
             catch_up(first, &inventory);
             inventory.catch_up_replicas();
+            inventory.mark_running(first, &running_nodes(first, &inventory, &nodes));
             for plan in others {
                 plan.nodes.clone_from(&first.nodes);
             }
@@ -173,6 +175,16 @@ impl Inputs {
         self.check
             .faults
             .retain(|finding| !finding.is_dismissed_by(name));
+    }
+
+    /// Lets a running cluster elect its leader again, so that [`crate::RunSettings::leader`] can choose it.
+    pub fn repeat_election(&mut self) {
+        for node in self.plans.iter_mut().flat_map(|plan| &mut plan.nodes) {
+            if let Some(mut state) = node.running_state() {
+                state.is_leader = false;
+                node.set_running_state(state);
+            }
+        }
     }
 
     fn is_dismissed(&self, finding: &Finding) -> bool {
@@ -282,4 +294,27 @@ impl Inputs {
         behind.retain(|id| voters.contains(id) && !caught_up.contains(id));
         behind
     }
+}
+
+/// The nodes that continue to run. There are none if the plan edits files first, or asks for the start of one of them.
+fn running_nodes(
+    plan: &Plan,
+    inventory: &Inventory,
+    nodes: &BTreeMap<NodeId, NodeInput>,
+) -> Vec<NodeId> {
+    let later = plan.joins_later();
+    let was_running = |id: &NodeId| {
+        !inventory.stopped.contains(id)
+            && inventory.partitions.was_running(*id)
+            && !later.contains(id)
+            && nodes
+                .get(id)
+                .is_none_or(|node| !node.is_formatted_in_memory)
+    };
+    let mut ids: Vec<NodeId> = plan.node_ids().filter(was_running).collect();
+    let is_restarted = |id: &NodeId| matches!(&plan.order, StartOrder::Given(events) if events.contains(&StartEvent::Start(*id)));
+    if !plan.edits.is_empty() || inventory.is_new_cluster() || ids.iter().any(is_restarted) {
+        ids.clear();
+    }
+    ids
 }

@@ -49,6 +49,7 @@ pub use crate::effect::MissingEffect;
 use crate::inventory::{LogStatus, Obligation, Uncertainty};
 pub use crate::leftover::LeftoverRegistration;
 pub use crate::quiet::Instability;
+pub use crate::running::HarmfulStart;
 use crate::{Messages, Plan, RunResults, entity_list};
 
 /// The overall result of the runs of one plan.

@@ -17,6 +17,7 @@ use crate::diagnose::{Assumption, Cause, Finding};
 use crate::effect::MissingEffect;
 use crate::leftover::LeftoverRegistration;
 use crate::quiet::Instability;
+use crate::running::HarmfulStart;
 use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, entity_list};
 
 const DYNAMIC_QUORUM_WARNING: &str = "the static quorum becomes dynamic, and this cannot be undone: controller.quorum.voters no longer \
@@ -128,6 +129,8 @@ pub enum ProblemKind {
         /// Whether the records are a part of the bootstrap at the first start.
         is_first_start: bool,
     },
+    /// Running nodes exit after the start of the others.
+    HarmfulStart(HarmfulStart),
 }
 
 impl From<ProblemKind> for Problem {
@@ -177,6 +180,7 @@ impl ProblemKind {
             }
             Self::Damage(_) => ("damage", Status::Failed, 1),
             Self::EntryPoint(..) => ("entry-point-exits", Status::Failed, 1),
+            Self::HarmfulStart(_) => ("harmful-start", Status::Failed, 1),
             Self::Violation(_) => ("violation", Status::Failed, 2),
             Self::Unmet(..) => ("unmet-requirement", Status::Failed, 3),
             Self::NoController => ("no-controller", Status::Unhealthy, 0),

@@ -59,6 +59,7 @@ impl Kind {
             | Kind::UnknownLogs(_)
             // If these cost a partition or the quorum, another problem says so.
             | Kind::NodesDown(_)
+            | Kind::HarmfulStart(_)
             | Kind::BrokersDown(_)
             | Kind::FencedBrokers { .. }
             | Kind::EntryPoint(..)

@@ -44,7 +44,11 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
         }
         _ => None,
     });
+    let mut problems = verdict.problems.iter();
+    let harmful_start = problems.find(|it| matches!(it.kind, Kind::HarmfulStart(_)));
+    let harmful_start = harmful_start.filter(|_| cause.is_some());
     let title = match (cause, &lead) {
+        _ if let Some(problem) = harmful_start => problem.headline(verdict.results()),
         (Some(finding), _) => damage.map_or_else(|| finding.to_string(), FileDamage::title),
         (_, Some(issue)) if matches!(issue.kind(), Kind::Assumption(_)) => {
             format!("no fault was found, but {}", issue.title)
@@ -61,7 +65,11 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
     let prediction = diagnosis
         .start_with_damage()
         .unwrap_or_else(|| diagnosis.first_line());
-    let mut summary = issues::headline(verdict, title).with(Block::step("prediction", prediction));
+    let first = match harmful_start.and(cause) {
+        Some(finding) => Block::step("cause", finding.description()),
+        None => Block::step("prediction", prediction),
+    };
+    let mut summary = issues::headline(verdict, title).with(first);
     if is_broken || !diagnosis.procedures.is_empty() || !diagnosis.unread_replicas.is_empty() {
         summary.extend(recovery(diagnosis));
     } else if status == Status::Warning && actions.is_empty() {
@@ -130,7 +138,7 @@ fn risks<'a>(diagnosis: &'a Diagnosis) -> Vec<Issue<'a>> {
     let has_findings = !diagnosis.findings.is_empty();
     Issue::all(&diagnosis.verdict, |kind| match kind {
         Kind::Fault(_) | Kind::Irregularity(_) | Kind::EntryPoint(..) => false,
-        Kind::Violation(_) => !has_findings,
+        Kind::Violation(_) | Kind::HarmfulStart(_) => !has_findings,
         Kind::MajorityBehind(_) if diagnosis.verdict.worst().is_some_and(|it| it.kind == *kind) => {
             !has_findings
         }

@@ -14,8 +14,18 @@ pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
         let suffix = late_joiners
             .first()
             .map(|_| format!(", without {}", nodes(&late_joiners)));
+        let running = plan.running_nodes();
+        let ids = plan.nodes.iter().map(|node| node.config.node_id());
+        let started: Vec<_> = ids
+            .filter(|id| !running.contains(id) && !late_joiners.contains(id))
+            .collect();
+        let action = match (running.is_empty(), started.is_empty()) {
+            (true, _) => "start".to_owned(),
+            (false, true) => "keep running".to_owned(),
+            (false, false) => format!("start {}", nodes(&started)),
+        };
         return format!(
-            "start on {}{}",
+            "{action} on {}{}",
             describe_releases(&releases.collect()),
             suffix.unwrap_or_default()
         );
