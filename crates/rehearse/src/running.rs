@@ -50,6 +50,15 @@ impl Plan {
         let running = nodes.filter(|node| node.running_state().is_some());
         running.map(PlannedNode::id).collect()
     }
+
+    /// Takes back the stop of these nodes, which a procedure has applied to `original`.
+    pub(crate) fn keep_running(&mut self, original: &Plan, ids: &[NodeId]) {
+        for (node, original) in self.nodes.iter_mut().zip(&original.nodes) {
+            if ids.contains(&node.id()) {
+                node.disk = original.disk.clone();
+            }
+        }
+    }
 }
 
 impl PlanRunner<'_> {

@@ -202,7 +202,7 @@ pub mod rehearse {
     pub mod recovery {
         pub use ::rehearse::recovery::{
             Action, BackupScope, Condition, Deployment, Diagnosis, Instruction, Procedure,
-            ProcedureStep, Runner, Sequential, Setting, Syntax, Tool,
+            ProcedureStep, RejectedProcedure, Rejection, Runner, Sequential, Setting, Syntax, Tool,
         };
     }
 

@@ -16,8 +16,13 @@ pub(crate) fn accepted_bug(
     summary.overlooked_bug(violation)
 }
 
-/// Whether the violations of a run rule out a recovery procedure. A procedure that earlier releases offered stays, with a warning.
-pub(crate) fn rules_out_procedure(summary: &CheckSummary) -> bool {
+/// The id of a violation that rules out a recovery procedure. A procedure that earlier releases offered stays, with a warning.
+pub(crate) fn ruling_violation(
+    summary: &CheckSummary,
+    is_expected: impl Fn(&str) -> bool,
+) -> Option<&'static str> {
     let mut violations = summary.aged_violations();
-    violations.any(|(_, age)| age == invariants::Age::Hashed)
+    let ruling =
+        violations.find(|(it, age)| *age == invariants::Age::Hashed && !is_expected(it.id));
+    ruling.map(|(violation, _)| violation.id)
 }

@@ -10,6 +10,7 @@ use disk::path;
 use raft_log::offset_checkpoint;
 use records::NodeId;
 
+use super::rejection::Rejection;
 use super::schedule::Schedule;
 use super::search::VerifiedProcedure;
 use super::step::ProcedureStep;
@@ -42,8 +43,9 @@ pub(super) fn remove_unverifiable(
     inputs: &Inputs,
     baseline: &Trial,
     procedures: &mut Vec<VerifiedProcedure>,
-) -> Obstacles {
+) -> (Obstacles, Vec<(VerifiedProcedure, Rejection)>) {
     let (partitions, mut unread) = (&inputs.inventory.partitions, Vec::new());
+    let mut removed = Vec::new();
     if procedures.is_empty() {
         // A wrong estimate may also be the reason why no procedure prevented the loss.
         let losses = baseline.messages.losses.iter();
@@ -62,10 +64,11 @@ pub(super) fn remove_unverifiable(
             matches!(edit, Edit::Format(_))
                 && (inputs.inventory.is_new_cluster() || !edit.nodes().iter().all(is_broker_only))
         };
-        procedures.retain(|verified| !verified.procedure.edits.iter().any(is_unsafe));
+        let formatting = procedures.extract_if(.., |it| it.procedure.edits.iter().any(is_unsafe));
+        removed.extend(formatting.map(|it| (it, Rejection::SecondQuorum)));
     }
     let mut damaged = Vec::new();
-    procedures.retain(|verified| {
+    let unverifiable = procedures.extract_if(.., |verified| {
         let schedule = &verified.schedule;
         let affected = AffectedPartitions::new(schedule);
         let mut missing = partitions.unread_replicas(&schedule.placement, |name, node| {
@@ -91,8 +94,9 @@ pub(super) fn remove_unverifiable(
             };
             replicas.push((node, partition));
         }
-        is_verifiable
+        !is_verifiable
     });
+    removed.extend(unverifiable.map(|it| (it, Rejection::Unverifiable)));
     // Another collection of a stopped node would show no more than this one.
     let unreadable = partitions.unreadable_replicas();
     damaged.extend(
@@ -103,10 +107,11 @@ pub(super) fn remove_unverifiable(
             })
             .cloned(),
     );
-    Obstacles {
+    let obstacles = Obstacles {
         unread: by_node(unread),
         damaged: by_node(damaged),
-    }
+    };
+    (obstacles, removed)
 }
 
 /// What the operator must check first. This includes the brokers outside the input, whose damaged replicas could be elected.

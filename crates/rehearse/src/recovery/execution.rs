@@ -31,15 +31,18 @@ struct Execution<'a, 'b> {
     snapshot_ends: BTreeMap<NodeId, i64>,
 }
 
-/// Starts `running` (the nodes that are up beforehand), and executes the steps until one fails. Returns whether all succeeded.
+/// Brings up the running nodes of the plan and `running`, and executes the steps until one fails. Returns whether all succeeded.
 pub(super) fn execute(
     runner: &mut PlanRunner<'_>,
     running: &[NodeId],
     steps: &[ProcedureStep],
 ) -> bool {
     let plan = runner.plan;
-    if !running.is_empty() {
-        runner.start(running, &StartOrder::default());
+    let mut others = running.to_vec();
+    let resumed = runner.resume_running_nodes();
+    others.retain(|id| !resumed.contains(id));
+    if !running.is_empty() || !resumed.is_empty() {
+        runner.start(&others, &StartOrder::default());
         runner.settle();
     }
     let properties = plan
@@ -77,6 +80,11 @@ impl Execution<'_, '_> {
             }
             ProcedureStep::Edit(edit) => self.runner.apply(edit),
             ProcedureStep::Start(releases) => return self.start(releases).is_some(),
+            ProcedureStep::StartAgain(id) => {
+                let (id, limit) = (self.plan.renumbered(*id), self.plan.wait_limit());
+                self.runner.run_until(limit, |run| !run.is_up(id));
+                self.runner.start(&[id], &StartOrder::default());
+            }
             ProcedureStep::Wait(condition, ids) => {
                 return self.wait(*condition, &self.renumbered(ids));
             }

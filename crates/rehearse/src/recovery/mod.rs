@@ -1,13 +1,14 @@
 //! Explains why a cluster does not work, and finds procedures that repair it.
 //!
 //! Reading order: [`Diagnosis`], `causes`, [`ProcedureStep`], `schedule` (from a proposal to steps), `execution` (the steps in the
-//! simulator), `search` (which procedures work), `evidence` (which of them can be verified), `script` (the steps as commands),
+//! simulator), `verification` (whether one works), `search` (which are offered), `evidence` (which of them can be verified), `script` (the steps as commands),
 //! `report` (the JSON).
 
 mod causes;
 mod evidence;
 mod execution;
 mod known_ids;
+mod rejection;
 mod replay;
 mod report;
 mod runner;
@@ -15,6 +16,7 @@ mod schedule;
 mod script;
 mod search;
 mod step;
+mod verification;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,6 +24,7 @@ use engine::describe::{counted, nodes};
 use records::NodeId;
 
 use self::known_ids::KnownIds;
+pub use self::rejection::{RejectedProcedure, Rejection};
 pub use self::replay::replay;
 pub use self::runner::{Runner, Sequential};
 pub use self::script::{Action, Deployment, Instruction, Setting, Syntax, Tool};
@@ -47,6 +50,8 @@ pub struct Diagnosis<'a> {
     pub findings: Vec<Finding>,
     /// The recovery procedures, the least destructive first.
     pub procedures: Vec<Procedure>,
+    /// The procedures that were tried and do not work.
+    pub rejected: Vec<RejectedProcedure>,
     /// For each node, the partitions whose log end offsets could not be read. Procedures that depend on those offsets are withheld.
     pub unread_replicas: BTreeMap<NodeId, BTreeSet<String>>,
     /// For each node, the partitions whose logs are damaged or unreadable. Procedures that could make them leaders are withheld.
@@ -112,8 +117,18 @@ impl<'a> Diagnosis<'a> {
         // No edit of Kafka's files helps a node that exits before Kafka starts.
         let can_start =
             inputs.nodes_with(|node| node.exit.is_some()).is_empty() && results.count() > 0;
-        let mut verified = search.verified_procedures(if can_start { &findings } else { &[] });
-        let obstacles = evidence::remove_unverifiable(inputs, &baseline, &mut verified);
+        let (mut verified, mut rejected) =
+            search.verified_procedures(if can_start { &findings } else { &[] });
+        let (obstacles, withheld) = evidence::remove_unverifiable(inputs, &baseline, &mut verified);
+        rejected.extend(
+            withheld
+                .iter()
+                .map(|(candidate, reason)| RejectedProcedure {
+                    kind: candidate.kind(),
+                    title: search.title(candidate),
+                    reason: reason.clone(),
+                }),
+        );
         let procedures = verified.iter().map(|candidate| {
             let VerifiedProcedure {
                 schedule,
@@ -151,6 +166,7 @@ impl<'a> Diagnosis<'a> {
             backup: commands(plan, &backup_steps(&facts)),
             findings: causes::sorted_findings(&findings, &verdict, &baseline),
             procedures,
+            rejected,
             unread_replicas: obstacles.unread,
             damaged_replicas: obstacles.damaged,
             verdict,

@@ -28,7 +28,8 @@ pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seed_count: u64) -> Tria
             _ => {}
         }
     }
-    let plan = procedure.applied_to(&inputs.plans[0]);
+    let mut plan = procedure.applied_to(&inputs.plans[0]);
+    plan.keep_running(&inputs.plans[0], &running);
     let mut placement = Placement::of(&plan);
     placement.emptied.extend(abandoned_brokers);
     placement.has_start_order = steps

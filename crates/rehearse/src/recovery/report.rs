@@ -21,6 +21,7 @@ struct Report<'a> {
     /// The older name of `procedures`.
     ways_out: Vec<ProcedureReport<'a>>,
     procedures: Vec<ProcedureReport<'a>>,
+    rejected_procedures: Vec<RejectedReport<'a>>,
     unread_replicas: BTreeMap<i32, &'a BTreeSet<String>>,
     damaged_replicas: BTreeMap<i32, &'a BTreeSet<String>>,
     backup: &'a [Instruction],
@@ -54,6 +55,15 @@ struct ProcedureReport<'a> {
     overrides: &'a [ConfigOverride],
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct RejectedReport<'a> {
+    #[serde(rename = "do")]
+    title: &'a str,
+    kind: &'static str,
+    reason: &'static str,
+    description: String,
 }
 
 #[derive(Serialize)]
@@ -112,7 +122,14 @@ impl Diagnosis<'_> {
             description: finding.description(),
             evidence: finding.evidence.as_ref().map(ToString::to_string),
         });
+        let rejected = self.rejected.iter().map(|procedure| RejectedReport {
+            title: &procedure.title,
+            kind: procedure.kind.name(),
+            reason: procedure.reason.name(),
+            description: procedure.reason.to_string(),
+        });
         Report {
+            rejected_procedures: rejected.collect(),
             result: self.verdict.result_report(),
             verdict: self.verdict.report_with(self.headline(), self.first_line()),
             now: trial_report(&self.now),
@@ -251,6 +268,7 @@ mod tests {
                 overrides: <_>::default(),
                 violations: Vec::new(),
             }],
+            rejected: Vec::new(),
             unread_replicas: [].into(),
             damaged_replicas: [].into(),
             backup: Vec::new(),

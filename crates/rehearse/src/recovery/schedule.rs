@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use config::{ProcessRole, ServerConfig};
-use engine::describe::counted;
+use engine::describe::{counted, nodes};
 use records::NodeId;
 use records::feature::METADATA_VERSION;
 use releases::Release;
@@ -25,6 +25,13 @@ pub(super) enum BrokerDelay {
     AsController,
 }
 
+/// What happens to the running nodes whose files a procedure does not need.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RunningNodes {
+    Kept,
+    Stopped,
+}
+
 /// The steps of a procedure, without the initial stop and backup.
 #[derive(Clone, Debug)]
 pub(super) struct Schedule {
@@ -34,6 +41,8 @@ pub(super) struct Schedule {
     pub(super) steps: Vec<ProcedureStep>,
     /// The groups of brokers that start one after the other, each followed by its elections. Empty if the order does not matter.
     pub(super) stages: Vec<Stage>,
+    pub(super) kept_running: Vec<NodeId>,
+    pub(super) started_twice: Vec<NodeId>,
     abandoned_brokers: Vec<NodeId>,
     /// The configurations after the edits.
     servers: BTreeMap<NodeId, ServerConfig>,
@@ -41,11 +50,11 @@ pub(super) struct Schedule {
 }
 
 impl Schedule {
-    /// Returns `None` if the procedure contradicts itself, leaves an input node stopped, or has no node to which `delay` applies.
+    /// Returns `None` if the procedure contradicts itself, leaves an input node stopped, or has no node to which the variant applies.
     pub(super) fn of(
         inputs: &Inputs,
         procedure: &RecoveryProcedure,
-        delay: BrokerDelay,
+        (delay, running): (BrokerDelay, RunningNodes),
     ) -> Option<Self> {
         let original_plan = &inputs.plans[0];
         let keeps_stopped = procedure
@@ -82,6 +91,8 @@ impl Schedule {
             placement,
             steps: Vec::new(),
             stages,
+            kept_running: Vec::new(),
+            started_twice: Vec::new(),
             abandoned_brokers,
             servers,
             releases,
@@ -93,7 +104,58 @@ impl Schedule {
             schedule.add_request(procedure, step);
         }
         schedule.add_final_steps(&partitions_on_new_disks);
+        if running == RunningNodes::Kept {
+            schedule.keep_running(original_plan)?;
+        }
         Some(schedule)
+    }
+
+    /// Leaves the unaffected nodes running. `None` if none runs, or if an election calls for a backup of all nodes.
+    fn keep_running(&mut self, original_plan: &Plan) -> Option<()> {
+        let (mut kept, affected) = (
+            original_plan.running_nodes(),
+            self.affected_nodes(original_plan),
+        );
+        kept.retain(|id| !affected.contains(id));
+        if kept.is_empty() || self.has_election() {
+            return None;
+        }
+        self.plan.keep_running(original_plan, &kept);
+        self.steps.retain_mut(|step| {
+            let ProcedureStep::Start(releases) = step else {
+                return true;
+            };
+            releases.retain(|id, _| !kept.contains(id));
+            !releases.is_empty()
+        });
+        self.kept_running = kept;
+        Some(())
+    }
+
+    /// Starts these nodes again after their first start. They have the ids with which they run.
+    pub(super) fn start_twice(&mut self, ids: &[NodeId]) {
+        let originals = self.releases.keys().copied();
+        for id in originals.filter(|id| ids.contains(&self.plan.renumbered(*id))) {
+            let is_start = |step: &ProcedureStep| matches!(step, ProcedureStep::Start(it) if it.contains_key(&id));
+            if let Some(index) = self.steps.iter().position(is_start) {
+                self.steps.insert(index + 1, ProcedureStep::StartAgain(id));
+                self.started_twice.push(id);
+            }
+        }
+    }
+
+    pub(super) fn describe_second_start(&self) -> Option<String> {
+        let ids = Some(&self.started_twice).filter(|ids| !ids.is_empty())?;
+        Some(format!(
+            "start {} twice, because the first start exits",
+            nodes(ids)
+        ))
+    }
+
+    fn has_election(&self) -> bool {
+        self.steps
+            .iter()
+            .any(|step| matches!(step, ProcedureStep::Elect(_)))
     }
 
     /// Whether some replica must be kept from leading.
@@ -105,9 +167,8 @@ impl Schedule {
     pub(super) fn describe_elections(&self) -> Option<String> {
         let count: usize = self.stages.iter().map(|stage| stage.elect.len()).sum();
         let (partitions, delayed) = (counted(count as u64, "partition"), self.delayed_brokers(0));
-        let is_election = |step: &ProcedureStep| matches!(step, ProcedureStep::Elect(_));
         Some(match (count, delayed.is_empty()) {
-            (0, true) if self.steps.iter().any(is_election) => {
+            (0, true) if self.has_election() => {
                 "elect leaders for the partitions that begin empty".to_owned()
             }
             (0, true) => return None,

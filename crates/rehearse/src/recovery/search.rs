@@ -4,16 +4,14 @@ use std::collections::BTreeSet;
 
 use records::NodeId;
 
-use super::execution::execute;
 use super::known_ids::KnownIds;
+use super::rejection::{RejectedProcedure, Rejection};
 use super::runner::Runner;
-use super::schedule::{BrokerDelay, Schedule};
+use super::schedule::{BrokerDelay, RunningNodes, Schedule};
 use super::step::{BackupScope, ProcedureStep};
-use crate::compat::verdicts::rules_out_procedure;
 use crate::config_override::Overrides;
 use crate::diagnose::{Finding, ProcedureKind, RecoveryProcedure, Trial};
-use crate::run::rehearse_with_operator;
-use crate::verdict::{Inputs, ProblemKind, violation_problems};
+use crate::verdict::{Inputs, ProblemKind};
 use crate::{Edit, MessageState, Plan, RunResults};
 
 /// The maximum number of single-fault procedures (parts) that are combined into one procedure.
@@ -46,12 +44,12 @@ impl VerifiedProcedure {
 }
 
 /// What the runs destroy: the number of entities, whether metadata records are lost, and the number of partitions that lose messages.
-fn cost(trial: &Trial) -> (usize, bool, usize) {
+pub(super) fn cost(trial: &Trial) -> (usize, bool, usize) {
     let partitions = trial.messages.lossy_partition_count();
     (trial.missing.len(), !trial.losses.is_empty(), partitions)
 }
 
-fn is_harmless(trial: &Trial) -> bool {
+pub(super) fn is_harmless(trial: &Trial) -> bool {
     cost(trial) == (0, false, 0)
 }
 
@@ -85,12 +83,16 @@ pub(super) struct Search<'a> {
 }
 
 impl Search<'_> {
-    fn plan(&self) -> &Plan {
+    pub(super) fn plan(&self) -> &Plan {
         &self.inputs.plans[0]
     }
 
-    /// Returns the procedures that work, the least destructive first. If any of them destroys nothing, the destructive ones are omitted.
-    pub(super) fn verified_procedures(&self, findings: &[Finding]) -> Vec<VerifiedProcedure> {
+    /// Returns the procedures that work, the least destructive first, and those that do not.
+    pub(super) fn verified_procedures(
+        &self,
+        findings: &[Finding],
+    ) -> (Vec<VerifiedProcedure>, Vec<RejectedProcedure>) {
+        let mut failed = Vec::new();
         let proposals = distinct(findings.iter().flat_map(Finding::procedures));
         let mut verified: Vec<VerifiedProcedure> = Vec::new();
         let kinds: BTreeSet<_> = proposals.iter().map(RecoveryProcedure::kind).collect();
@@ -110,13 +112,13 @@ impl Search<'_> {
             let are_disjoint = affected.iter().collect::<BTreeSet<_>>().len() == affected.len();
             let can_combine =
                 candidates.len() > 1 && are_disjoint && kind != ProcedureKind::StartLater;
-            if can_combine && let Some(candidate) = self.verify(&combine(&candidates)) {
+            if can_combine && let Some(candidate) = self.offer(&combine(&candidates), &mut failed) {
                 verified.push(candidate);
             } else {
                 let of_kind = proposals
                     .iter()
                     .filter(|procedure| procedure.kind() == kind);
-                verified.extend(of_kind.filter_map(|procedure| self.verify(procedure)));
+                verified.extend(of_kind.filter_map(|procedure| self.offer(procedure, &mut failed)));
             }
         }
         let is_low_risk = |candidate: &VerifiedProcedure| {
@@ -130,23 +132,55 @@ impl Search<'_> {
                 .into_iter()
                 .chain(all_seeds)
                 .map_while(|seed_count| self.combine_greedily(findings, seed_count));
-            let combined = procedures.find_map(|procedure| self.verify(&procedure));
+            let combined = procedures.find_map(|procedure| self.offer(&procedure, &mut failed));
             verified.extend(
                 combined.filter(|new| verified.iter().all(|old| old.procedure != new.procedure)),
             );
         }
+        if verified
+            .iter()
+            .all(|it| it.kind() == ProcedureKind::Reformat)
+        {
+            failed.retain(|failure| {
+                let candidate = self.offer_with_second_start(failure);
+                candidate.map(|it| verified.push(it)).is_none()
+            });
+        }
+        // The procedure without a title has no edits of its own, so its failure only repeats that of a plain start.
+        failed.retain(|(procedure, _)| !procedure.title().is_empty());
+        failed.dedup();
+        let rejected = failed
+            .into_iter()
+            .map(|(procedure, reason)| RejectedProcedure {
+                kind: procedure.kind(),
+                title: procedure.words,
+                reason,
+            });
+        (self.least_destructive(verified), rejected.collect())
+    }
+
+    /// Sorts the procedures. If any destroys nothing or stops no running node, those that do are omitted.
+    fn least_destructive(&self, mut verified: Vec<VerifiedProcedure>) -> Vec<VerifiedProcedure> {
+        let running_count = self.plan().running_nodes().len();
+        let stop_count = |it: &VerifiedProcedure| running_count - it.schedule.kept_running.len();
         prefer(&mut verified, |candidate| is_harmless(&candidate.trial));
         prefer(&mut verified, |candidate| {
             candidate.procedure.kind() != ProcedureKind::Reformat
         });
         prefer(&mut verified, |candidate| !candidate.trial.has_losses());
         prefer(&mut verified, |candidate| candidate.trial.offline == 0);
+        // A new directory id costs a change of the voters, which is worse than a restart.
+        prefer(&mut verified, |candidate| {
+            stop_count(candidate) == 0
+                && (running_count == 0 || !self.known_ids.loses_dir_id(&candidate.procedure))
+        });
         verified.sort_by_key(|candidate| {
             let (procedure, trial) = (&candidate.procedure, &candidate.trial);
             let loses_dir_id = self.known_ids.loses_dir_id(procedure);
             (
                 cost(trial),
                 loses_dir_id,
+                stop_count(candidate),
                 procedure.kind(),
                 procedure.edits.len(),
             )
@@ -167,154 +201,29 @@ impl Search<'_> {
         minimal
     }
 
-    /// Verifies a procedure, and returns it if it improves the cluster.
-    fn verify(&self, procedure: &RecoveryProcedure) -> Option<VerifiedProcedure> {
-        if self.discards_a_snapshot(procedure) {
-            return None;
-        }
-        let candidate = self.best_schedule(procedure, self.seed_count)?;
-        // A procedure without a title only orders the starts and the elections.
-        if procedure.title().is_empty() && candidate.schedule.describe_elections().is_none() {
-            return None;
-        }
-        let (before, after) = (cost(self.baseline), cost(&candidate.trial));
-        // If the cluster has a leader, a procedure that loses more data is rejected.
-        let is_worse = self.baseline.always_has_leader()
-            && self.baseline.without_version == 0
-            && after > before;
-        let helps = !self.is_baseline_healthy
-            || candidate.trial.offline < self.baseline.offline
-            || after < before
-            || !candidate.trial.has_losses();
-        // If one log has all the metadata, a lossless procedure exists, so reject lossy ones even if the search finds no other.
-        let loses_avoidably =
-            !candidate.trial.losses.is_empty() && self.inputs.inventory.has_complete_log();
-        (helps && !is_worse && !loses_avoidably).then_some(candidate)
-    }
-
-    /// Whether `procedure` overwrites a snapshot with a log of the same cluster that ends earlier, which can silently undo deletions.
-    fn discards_a_snapshot(&self, procedure: &RecoveryProcedure) -> bool {
-        let inventory = &self.inputs.inventory;
-        let log = |id: &NodeId| inventory.logs_in_use().find(|log| log.node == *id);
-        procedure.edits.iter().any(|edit| {
-            let Edit::CopyLog { from, to } = edit else {
-                return false;
-            };
-            log(from).zip(log(to)).is_some_and(|(from, to)| {
-                from.cluster_id == to.cluster_id && from.end < to.snapshot_end()
-            })
-        })
-    }
-
-    /// The contradictions that remain after the edits, except those about replicas: the schedule handles lagging ones, and a
-    /// procedure that depends on a corrupt one is withheld later. `None` if the edits need a new assumption.
-    fn faults_after(&self, plan: &Plan) -> Option<Vec<Finding>> {
-        let mut check = self.inputs.cross_check(plan);
-        check.faults.retain(|fault| !fault.is_about_replicas());
-        let known = &self.inputs.check.assumptions;
-        let is_known =
-            |new: &crate::diagnose::Assumption| known.iter().any(|old| new.is_implied_by(old));
-        check
-            .assumptions
-            .iter()
-            .all(is_known)
-            .then_some(check.faults)
-    }
-
-    fn schedule(&self, procedure: &RecoveryProcedure, delay: BrokerDelay) -> Option<Schedule> {
-        let with_ids = self.known_ids.with_registered_ids(procedure);
-        Schedule::of(self.inputs, &with_ids, delay)
-            .filter(|_| self.known_ids.has_all_ids_for(procedure))
-    }
-
-    /// Tries both variants of [`BrokerDelay`]. Of those that leave all nodes healthy, returns the one that loses less.
-    fn best_schedule(
+    /// Verifies a procedure, and records why it fails.
+    fn offer(
         &self,
         procedure: &RecoveryProcedure,
-        seed_count: u64,
+        failed: &mut Vec<(RecoveryProcedure, Rejection)>,
     ) -> Option<VerifiedProcedure> {
-        let mut best: Option<VerifiedProcedure> = None;
-        for delay in [BrokerDelay::Stopped, BrokerDelay::AsController] {
-            let Some(schedule) = self.schedule(procedure, delay) else {
-                break;
-            };
-            if best.as_ref().is_some_and(|best| is_harmless(&best.trial))
-                || !self.faults_after(&schedule.plan)?.is_empty()
-            {
-                break;
-            }
-            let candidates = best
-                .into_iter()
-                .chain(self.try_schedule(procedure, &schedule, seed_count));
-            best = candidates.min_by_key(|candidate| cost(&candidate.trial));
-        }
-        best
+        let result = self.verify(procedure, &[]);
+        result
+            .map_err(|reason| failed.push((procedure.clone(), reason)))
+            .ok()
     }
 
-    fn try_schedule(
+    /// A node can exit once and work after its next start, as when the first has cleared its vote. A supervisor would start it again.
+    fn offer_with_second_start(
         &self,
-        procedure: &RecoveryProcedure,
-        schedule: &Schedule,
-        seed_count: u64,
+        (procedure, reason): &(RecoveryProcedure, Rejection),
     ) -> Option<VerifiedProcedure> {
-        // A single run rejects most procedures that do not work.
-        let run_seeds = |count| self.run(schedule, &schedule.plan, &[], count);
-        let mut results = run_seeds(1).filter(is_healthy)?;
-        if seed_count.min(self.seed_count) > 1 {
-            results = run_seeds(seed_count).filter(is_healthy)?;
-        }
-        let mut trial = Trial::of(&results);
-        // Reject a procedure that violates an invariant, unless lost metadata explains the violation: that is reported as a loss.
-        let rejected_runs = results.count_where(|run| rules_out_procedure(&run.check_summary));
-        if rejected_runs > 0 && !trial.loses_metadata() {
-            return None;
-        }
-        if !self.logs_agree && !trial.loses_metadata() {
-            for plan in procedure.with_each_majority_first(self.plan()) {
-                let run = self.run(schedule, &plan, &[], 1)?;
-                let majority_trial = Trial::of(&run);
-                if majority_trial.always_has_leader() || majority_trial.loses_metadata() {
-                    results.endings.extend(run.endings);
-                }
-                trial.losses.extend(majority_trial.losses);
-                trial.missing.extend(majority_trial.missing);
+        match reason {
+            Rejection::Unhealthy { exited, .. } if !exited.is_empty() => {
+                self.verify(procedure, exited).ok()
             }
-            // A majority of lagging voters could elect its own leader, and act as a second cluster until a higher epoch wins.
-            let voters = &results.groups()[0].example.phases[0].facts.as_ref()?.voters;
-            let mut behind = self.inputs.lagging_voters(voters);
-            behind.retain(|id| procedure.votes_with_current_log(*id));
-            if behind.len() > voters.len() / 2 && !trial.loses_metadata() {
-                return None;
-            }
+            _ => None,
         }
-        let violations = violation_problems(&results)
-            .into_iter()
-            .filter(|_| !trial.loses_metadata());
-        Some(VerifiedProcedure {
-            violations: violations.map(|problem| problem.kind).collect(),
-            procedure: procedure.clone(),
-            schedule: schedule.clone(),
-            trial,
-            obligations: self.inputs.inventory.obligations_after(&results.audits()),
-            overrides: results.effects_of_elr(),
-        })
-    }
-
-    fn run(
-        &self,
-        schedule: &Schedule,
-        plan: &Plan,
-        running: &[NodeId],
-        seed_count: u64,
-    ) -> Option<RunResults> {
-        let inventory = &self.inputs.inventory;
-        self.runner.run(seed_count.min(self.seed_count), &|index| {
-            let mut plan = plan.clone();
-            plan.seed = plan.seed.wrapping_add(index);
-            rehearse_with_operator(&plan, inventory, schedule.placement.clone(), &|runner| {
-                execute(runner, running, &schedule.steps)
-            })
-        })
     }
 
     pub(super) fn title(&self, candidate: &VerifiedProcedure) -> String {
@@ -323,6 +232,7 @@ impl Search<'_> {
         let parts: Vec<_> = edits
             .into_iter()
             .chain(candidate.schedule.describe_elections())
+            .chain(candidate.schedule.describe_second_start())
             .collect();
         parts.join("; ")
     }
@@ -334,15 +244,19 @@ impl Search<'_> {
         let procedure = &candidate.procedure;
         let (affected, plan) = (schedule.affected_nodes(self.plan()), self.plan());
         let all = || plan.node_ids();
-        let is_safe = is_harmless(trial) && !schedule.has_stages();
+        let keeps_running = !schedule.kept_running.is_empty();
+        let is_safe = is_harmless(trial) && (keeps_running || !schedule.has_stages());
         let others: Vec<NodeId> = all().filter(|id| !affected.contains(id)).collect();
         let is_unharmed =
             |results: RunResults| is_healthy(&results) && is_harmless(&Trial::of(&results));
-        let can_others_run = is_safe
-            && !others.is_empty()
-            && self
-                .run(schedule, &schedule.plan, &others, self.seed_count)
-                .is_some_and(is_unharmed);
+        // For the nodes that are known to run, the search has decided that already.
+        let can_others_run = keeps_running
+            || is_safe
+                && !others.is_empty()
+                && !plan.running_nodes().iter().any(|id| others.contains(id))
+                && self
+                    .run(schedule, &schedule.plan, &others, self.seed_count)
+                    .is_some_and(is_unharmed);
         let stopped: Vec<NodeId> = all()
             .filter(|id| !can_others_run || affected.contains(id))
             .collect();
@@ -375,7 +289,8 @@ impl Search<'_> {
     fn combine_greedily(&self, findings: &[Finding], seed_count: u64) -> Option<RecoveryProcedure> {
         let (mut parts, mut unresolved) = (Vec::new(), findings.to_vec());
         let cost_of = |parts: &[RecoveryProcedure]| {
-            self.best_schedule(&combine(parts), seed_count)
+            self.best_schedule(&combine(parts), &[], seed_count)
+                .ok()
                 .map(|candidate| cost(&candidate.trial))
         };
         let mut best: Option<(_, Vec<RecoveryProcedure>)> = None;
@@ -438,7 +353,9 @@ impl Search<'_> {
         candidates.into_iter().find_map(|(finding, procedure)| {
             let all = combine(&[parts, std::slice::from_ref(procedure)].concat());
             // All nodes start, in any order, so that each shows its next fault.
-            let plan = self.schedule(&all, BrokerDelay::Stopped)?.plan;
+            let plan = self
+                .schedule(&all, (BrokerDelay::Stopped, RunningNodes::Stopped))?
+                .plan;
             let mut findings_after = self.faults_after(&plan)?;
             let inventory = &self.inputs.inventory;
             let results = self

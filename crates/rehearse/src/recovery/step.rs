@@ -22,6 +22,8 @@ pub enum ProcedureStep {
     Edit(Edit),
     /// Starts the listed nodes that are not running yet.
     Start(BTreeMap<NodeId, Release>),
+    /// Starts a node again once it has exited after the preceding start, as a supervisor would.
+    StartAgain(NodeId),
     /// The procedure fails if the condition does not come true for these nodes.
     Wait(Condition, Vec<NodeId>),
     /// An unclean election for each listed partition that has no leader.

@@ -102,6 +102,7 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
     summary.extend(others.into_iter().map(Issue::summary));
     summary.extend(issues::accepted_bugs(verdict));
     summary.push(other_procedures(diagnosis));
+    summary.push(rejected_procedures(diagnosis));
     summary.extend(issues::limits(verdict));
     summary.with_all(details(diagnosis))
 }
@@ -202,6 +203,20 @@ fn other_procedures(diagnosis: &Diagnosis) -> Summary {
     });
     Summary::section("Other recovery procedures, the least destructive first; take only one")
         .with_all(steps)
+}
+
+/// What was tried, if nothing works.
+fn rejected_procedures(diagnosis: &Diagnosis) -> Summary {
+    let rejected = diagnosis.rejected.iter();
+    let steps = rejected
+        .filter(|_| diagnosis.procedures.is_empty())
+        .flat_map(|procedure| {
+            [
+                Block::step("tried", &procedure.title),
+                Block::step("but", procedure.reason.to_string()),
+            ]
+        });
+    Summary::section("Recovery procedures that do not work; take none of them").with_all(steps)
 }
 
 fn details(diagnosis: &Diagnosis) -> [Block; 2] {

@@ -237,6 +237,11 @@ impl<'a> Script<'a> {
                     self.add(Some(*id), Action::Start, text, None);
                 }
             }
+            ProcedureStep::StartAgain(id) => {
+                let text =
+                    "Kafka exits within seconds: start it a second time, unless a supervisor does";
+                self.add(Some(*id), Action::Start, text, None);
+            }
             ProcedureStep::Wait(condition, ids) => self.wait(*condition, ids),
             ProcedureStep::Elect(partitions) => self.elect(partitions),
             ProcedureStep::Request(step) => self.request(step),
@@ -244,6 +249,7 @@ impl<'a> Script<'a> {
     }
 
     fn stop(&mut self, ids: &[NodeId]) {
+        let is_first = self.instructions.is_empty();
         self.stopped.extend(ids);
         let all = &self.inputs.plans[0].nodes;
         if all.iter().all(|node| ids.contains(&node.id())) {
@@ -253,7 +259,11 @@ impl<'a> Script<'a> {
             return;
         }
         for id in ids {
-            let text = "stop Kafka cleanly, and disable automatic restarts";
+            let text = if is_first && self.inputs.inventory.stopped.contains(id) {
+                "keep Kafka stopped, and disable automatic restarts"
+            } else {
+                "stop Kafka cleanly, and disable automatic restarts"
+            };
             self.add(Some(*id), Action::Stop, text, None);
         }
     }

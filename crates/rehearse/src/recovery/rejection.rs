@@ -1,0 +1,106 @@
+//! The procedures that were tried and are not offered, and why.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use engine::describe::nodes;
+use records::NodeId;
+
+use super::search::findings_of;
+use crate::diagnose::{Finding, ProcedureKind};
+use crate::{PhaseOutcome, RunResults};
+
+/// A procedure that a finding has proposed, and that is not offered.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct RejectedProcedure {
+    pub kind: ProcedureKind,
+    pub title: String,
+    pub reason: Rejection,
+}
+
+/// Why a procedure is not offered.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Rejection {
+    /// Its edits contradict each other, give an invalid configuration, or need an id that no file has.
+    Impossible,
+    /// The files would still contradict each other.
+    LeavesFault(Box<Finding>),
+    NeedsAssumption,
+    /// Some run ends with nodes that do not work.
+    #[non_exhaustive]
+    Unhealthy {
+        /// The nodes that have exited.
+        exited: Vec<NodeId>,
+        has_leader: bool,
+        finding: Option<Box<Finding>>,
+    },
+    /// A run violates the invariant with this id.
+    Violation(&'static str),
+    /// Voters that lack records could elect a leader of their own.
+    SecondQuorum,
+    /// It destroys data that the cluster keeps without it, or that another log has.
+    LosesData,
+    NoImprovement,
+    /// It works in the simulation, but depends on replicas that are damaged or were not read.
+    Unverifiable,
+    Interrupted,
+}
+
+impl Rejection {
+    pub(super) fn unhealthy(results: &RunResults) -> Self {
+        let nodes = results.last_phases().flat_map(|phase| &phase.nodes);
+        let exited = nodes.filter(|(_, node)| node.refusal.is_some());
+        let exited: BTreeSet<NodeId> = exited.map(|(id, _)| *id).collect();
+        let has_leader = |phase: &PhaseOutcome| phase.leader.is_some();
+        Rejection::Unhealthy {
+            exited: Vec::from_iter(exited),
+            has_leader: results.last_phases().all(has_leader),
+            finding: findings_of(results).next().cloned().map(Box::new),
+        }
+    }
+
+    /// The name in `--json`.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Impossible => "impossible",
+            Self::LeavesFault(_) => "leaves-fault",
+            Self::NeedsAssumption => "needs-assumption",
+            Self::Unhealthy { .. } => "unhealthy",
+            Self::Violation(_) => "violation",
+            Self::SecondQuorum => "second-quorum",
+            Self::LosesData => "loses-data",
+            Self::NoImprovement => "no-improvement",
+            Self::Unverifiable => "unverifiable",
+            Self::Interrupted => "interrupted",
+        }
+    }
+}
+
+impl fmt::Display for Rejection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::LeavesFault(finding)
+            | Self::Unhealthy {
+                finding: Some(finding),
+                ..
+            } => return write!(f, "after it, {finding}"),
+            Self::Unhealthy { exited, .. } if !exited.is_empty() => {
+                return write!(f, "after it, Kafka exits on {}", nodes(exited));
+            }
+            Self::Violation(id) => return write!(f, "it violates the invariant {id}"),
+            Self::Unhealthy {
+                has_leader: false, ..
+            } => "after it, there is not always a leader",
+            Self::Unhealthy { .. } => "a step fails, or a node does not work after it",
+            Self::Impossible => "it cannot be carried out with the given files",
+            Self::NeedsAssumption => "it relies on addresses or limits that the files do not show",
+            Self::SecondQuorum => "voters that lack records could elect a leader of their own",
+            Self::LosesData => "it loses data that can be kept",
+            Self::NoImprovement => "it improves nothing",
+            Self::Unverifiable => "it depends on replicas that are damaged or were not read",
+            Self::Interrupted => "its runs were interrupted",
+        })
+    }
+}

@@ -1,0 +1,200 @@
+//! Runs one procedure, and decides whether it works.
+
+use records::NodeId;
+
+use super::execution::execute;
+use super::rejection::Rejection;
+use super::schedule::{BrokerDelay, RunningNodes, Schedule};
+use super::search::{Search, VerifiedProcedure, cost, is_harmless, is_healthy};
+use crate::compat::verdicts::ruling_violation;
+use crate::diagnose::{Assumption, Finding, RecoveryProcedure, Trial};
+use crate::run::rehearse_with_operator;
+use crate::verdict::{ProblemKind, violation_problems};
+use crate::{Edit, Plan, RunResults};
+
+/// The invariant that an unexpected exit violates.
+const EXIT: &str = "EXIT-1";
+
+impl Search<'_> {
+    /// Returns the procedure if it improves the cluster. The nodes in `started_twice` may exit at their first start.
+    pub(super) fn verify(
+        &self,
+        procedure: &RecoveryProcedure,
+        started_twice: &[NodeId],
+    ) -> Result<VerifiedProcedure, Rejection> {
+        if self.discards_a_snapshot(procedure) {
+            return Err(Rejection::LosesData);
+        }
+        let candidate = self.best_schedule(procedure, started_twice, self.seed_count)?;
+        // A procedure without a title only orders the starts and the elections.
+        let is_empty =
+            procedure.title().is_empty() && candidate.schedule.describe_elections().is_none();
+        let (before, after) = (cost(self.baseline), cost(&candidate.trial));
+        // If the cluster has a leader, a procedure that loses more data is rejected.
+        let is_worse = self.baseline.always_has_leader()
+            && self.baseline.without_version == 0
+            && after > before;
+        let helps = !self.is_baseline_healthy
+            || candidate.trial.offline < self.baseline.offline
+            || after < before
+            || !candidate.trial.has_losses();
+        // If one log has all the metadata, a lossless procedure exists, so reject lossy ones even if the search finds no other.
+        let loses_avoidably =
+            !candidate.trial.losses.is_empty() && self.inputs.inventory.has_complete_log();
+        if is_empty || !helps {
+            Err(Rejection::NoImprovement)
+        } else if is_worse || loses_avoidably {
+            Err(Rejection::LosesData)
+        } else {
+            Ok(candidate)
+        }
+    }
+
+    /// Whether `procedure` overwrites a snapshot with a log of the same cluster that ends earlier, which can silently undo deletions.
+    fn discards_a_snapshot(&self, procedure: &RecoveryProcedure) -> bool {
+        let inventory = &self.inputs.inventory;
+        let log = |id: &NodeId| inventory.logs_in_use().find(|log| log.node == *id);
+        procedure.edits.iter().any(|edit| {
+            let Edit::CopyLog { from, to } = edit else {
+                return false;
+            };
+            log(from).zip(log(to)).is_some_and(|(from, to)| {
+                from.cluster_id == to.cluster_id && from.end < to.snapshot_end()
+            })
+        })
+    }
+
+    /// The contradictions that remain after the edits, except those about replicas: the schedule handles lagging ones, and a
+    /// procedure that depends on a corrupt one is withheld later. `None` if the edits need a new assumption.
+    pub(super) fn faults_after(&self, plan: &Plan) -> Option<Vec<Finding>> {
+        let mut check = self.inputs.cross_check(plan);
+        check.faults.retain(|fault| !fault.is_about_replicas());
+        let known = &self.inputs.check.assumptions;
+        let is_known = |new: &Assumption| known.iter().any(|old| new.is_implied_by(old));
+        let mut assumptions = check.assumptions.iter();
+        assumptions.all(is_known).then_some(check.faults)
+    }
+
+    pub(super) fn schedule(
+        &self,
+        procedure: &RecoveryProcedure,
+        variant: (BrokerDelay, RunningNodes),
+    ) -> Option<Schedule> {
+        let with_ids = self.known_ids.with_registered_ids(procedure);
+        Schedule::of(self.inputs, &with_ids, variant)
+            .filter(|_| self.known_ids.has_all_ids_for(procedure))
+    }
+
+    /// Returns the first variant of the procedure that destroys nothing, or else the one that loses least. Running nodes keep running
+    /// only if nothing is destroyed, because a stop is needed for their backup.
+    pub(super) fn best_schedule(
+        &self,
+        procedure: &RecoveryProcedure,
+        started_twice: &[NodeId],
+        seed_count: u64,
+    ) -> Result<VerifiedProcedure, Rejection> {
+        let mut best = Err(Rejection::Impossible);
+        for running in [RunningNodes::Kept, RunningNodes::Stopped] {
+            for delay in [BrokerDelay::Stopped, BrokerDelay::AsController] {
+                let Some(mut schedule) = self.schedule(procedure, (delay, running)) else {
+                    break;
+                };
+                let faults = self.faults_after(&schedule.plan);
+                if let Some(fault) = faults.ok_or(Rejection::NeedsAssumption)?.first() {
+                    return Err(Rejection::LeavesFault(Box::new(fault.clone())));
+                }
+                schedule.start_twice(started_twice);
+                best = match (best, self.try_schedule(procedure, &schedule, seed_count)) {
+                    (_, Ok(new)) if is_harmless(&new.trial) => return Ok(new),
+                    (old, _) if running == RunningNodes::Kept => old,
+                    (Err(Rejection::Impossible), new) | (Err(_), new @ Ok(_)) => new,
+                    (Ok(old), Ok(new)) if cost(&new.trial) < cost(&old.trial) => Ok(new),
+                    (old, _) => old,
+                };
+            }
+        }
+        best
+    }
+
+    fn try_schedule(
+        &self,
+        procedure: &RecoveryProcedure,
+        schedule: &Schedule,
+        seed_count: u64,
+    ) -> Result<VerifiedProcedure, Rejection> {
+        let run = |plan: &Plan, count| {
+            let results = self.run(schedule, plan, &[], count);
+            results.ok_or(Rejection::Interrupted)
+        };
+        let run_seeds = |count| match run(&schedule.plan, count)? {
+            results if is_healthy(&results) => Ok(results),
+            results => Err(Rejection::unhealthy(&results)),
+        };
+        // A single run rejects most procedures that do not work.
+        let mut results = run_seeds(1)?;
+        if seed_count.min(self.seed_count) > 1 {
+            results = run_seeds(seed_count)?;
+        }
+        let mut trial = Trial::of(&results);
+        // Any other exit than the one before the second start leaves its node down, and so has rejected the procedure already.
+        let is_expected = |id: &str| id == EXIT && !schedule.started_twice.is_empty();
+        // Lost metadata explains a violation, and is reported as a loss.
+        let mut runs = results.groups().iter().map(|group| &group.example);
+        if let Some(id) = runs.find_map(|run| ruling_violation(&run.check_summary, is_expected))
+            && !trial.loses_metadata()
+        {
+            return Err(Rejection::Violation(id));
+        }
+        if !self.logs_agree && !trial.loses_metadata() {
+            for Plan { order, .. } in procedure.with_each_majority_first(self.plan()) {
+                let mut plan = schedule.plan.clone();
+                plan.order = order;
+                let run = run(&plan, 1)?;
+                let majority_trial = Trial::of(&run);
+                if majority_trial.always_has_leader() || majority_trial.loses_metadata() {
+                    results.endings.extend(run.endings);
+                }
+                trial.losses.extend(majority_trial.losses);
+                trial.missing.extend(majority_trial.missing);
+            }
+            // A majority of lagging voters could elect its own leader, and act as a second cluster until a higher epoch wins.
+            let facts = results.groups()[0].example.phases[0].facts.as_ref();
+            let voters = &facts.ok_or_else(|| Rejection::unhealthy(&results))?.voters;
+            let mut behind = self.inputs.lagging_voters(voters);
+            behind.retain(|id| procedure.votes_with_current_log(*id));
+            if behind.len() > voters.len() / 2 && !trial.loses_metadata() {
+                return Err(Rejection::SecondQuorum);
+            }
+        }
+        let kinds = violation_problems(&results).into_iter().map(|it| it.kind);
+        let violations = kinds.filter(|kind| {
+            !trial.loses_metadata()
+                && !matches!(kind, ProblemKind::Violation(it) if is_expected(it.id))
+        });
+        Ok(VerifiedProcedure {
+            violations: violations.collect(),
+            procedure: procedure.clone(),
+            schedule: schedule.clone(),
+            trial,
+            obligations: self.inputs.inventory.obligations_after(&results.audits()),
+            overrides: results.effects_of_elr(),
+        })
+    }
+
+    pub(super) fn run(
+        &self,
+        schedule: &Schedule,
+        plan: &Plan,
+        running: &[NodeId],
+        seed_count: u64,
+    ) -> Option<RunResults> {
+        let inventory = &self.inputs.inventory;
+        self.runner.run(seed_count.min(self.seed_count), &|index| {
+            let mut plan = plan.clone();
+            plan.seed = plan.seed.wrapping_add(index);
+            rehearse_with_operator(&plan, inventory, schedule.placement.clone(), &|runner| {
+                execute(runner, running, &schedule.steps)
+            })
+        })
+    }
+}
