@@ -379,6 +379,11 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
             "no directory is formatted; --new-cluster formats all nodes in memory".to_owned(),
         );
     }
+    let finished = crate::planning::finished_broker_rolls(inputs, &inputs.plans[0]);
+    notes.extend(finished.into_iter().map(|index| {
+        let step = index + 2;
+        format!("step {step} has nothing left to do: all brokers are combined nodes, which run that release already")
+    }));
     let confirmed = inputs
         .check
         .assumptions
