@@ -169,10 +169,12 @@ impl Search<'_> {
         });
         prefer(&mut verified, |candidate| !candidate.trial.has_losses());
         prefer(&mut verified, |candidate| candidate.trial.offline == 0);
-        // A new directory id costs a change of the voters, which is worse than a restart.
+        // A restart is better than a change of the voters or of a feature level.
         prefer(&mut verified, |candidate| {
-            stop_count(candidate) == 0
-                && (running_count == 0 || !self.known_ids.loses_dir_id(&candidate.procedure))
+            let is_lasting = candidate.kind() == ProcedureKind::RaiseFeature
+                || candidate.kind() >= ProcedureKind::ShrinkQuorum
+                || self.known_ids.loses_dir_id(&candidate.procedure);
+            running_count == 0 || stop_count(candidate) == 0 && !is_lasting
         });
         verified.sort_by_key(|candidate| {
             let (procedure, trial) = (&candidate.procedure, &candidate.trial);
