@@ -1,6 +1,8 @@
 //! Finds the registrations of nodes that are not running. Kafka finalizes a feature level only if every registration supports it,
 //! whether or not its node still exists (KAFKA-20295).
 
+use std::collections::BTreeSet;
+
 use node::NodeView;
 use records::NodeId;
 use records::feature::Capability;
@@ -94,6 +96,29 @@ impl PlanRunner<'_> {
         }
         leftovers.retain(|leftover| leftover.blocks.is_some() || !leftover.is_absent_voter());
         leftovers
+    }
+
+    /// The former voters that `controller.quorum.voters` of a voter still lists, and that have no registration. As the active
+    /// controller, that voter refuses every feature update (`reasonNotSupported` in `4.4:metadata/…/controller/FeatureControlManager.java`).
+    pub(super) fn unregistered_former_voters(&self) -> BTreeSet<NodeId> {
+        let Some(active) = self.run().active_process() else {
+            return BTreeSet::new();
+        };
+        let (image, features) = (active.image(), active.rules().features);
+        let version = image.features().metadata_version();
+        let has_registrations =
+            version.is_some_and(|it| features.supports(it, Capability::ControllerRegistration));
+        let machines = self.run().world().machines();
+        let voters = machines
+            .filter(|machine| has_registrations && active.voters().voter(machine.id()).is_some());
+        let listed = voters.flat_map(|machine| &machine.config().server().quorum_voters);
+        let is_gone = |id: &NodeId| {
+            let mut registered = image.cluster().controllers();
+            active.log_kraft_version() > 0
+                && active.voters().voter(*id).is_none()
+                && !registered.any(|it| it.controller_id == id.0)
+        };
+        listed.map(|(id, _)| *id).filter(is_gone).collect()
     }
 }
 

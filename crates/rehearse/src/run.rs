@@ -198,6 +198,7 @@ fn run_phase(
         has_late_voter: std::mem::take(&mut runner.has_late_voter)
             && changes.is_some_and(|changes| !changes.configs.is_empty()),
         harmful_start: runner.harmful_start(),
+        unregistered_former_voters: runner.unregistered_former_voters(),
         leftovers: runner.leftovers(step),
         messages: runner.replication.compare(&runner.cluster.run),
         ..auditor.compare(runner.run(), &runner.replication, &mut outcome.losses)

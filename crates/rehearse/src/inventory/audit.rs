@@ -48,6 +48,7 @@ pub struct Audit {
     pub(crate) logs: Vec<LogStatus>,
     /// The registrations of stopped or missing nodes.
     pub(crate) leftovers: Vec<LeftoverRegistration>,
+    pub(crate) unregistered_former_voters: BTreeSet<NodeId>,
     /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled eligible leader replicas (ELR).
     pub(crate) removed_configs: BTreeSet<Entity>,
     pub(crate) overrides: Overrides,

@@ -58,9 +58,12 @@ impl Obligation {
     }
 }
 
-/// The voters listed in the configurations and in the logs. If all logs are empty, the bootstrap files take their place.
+/// The voters in the logs, and those in the configurations unless every log has its own. If all logs are empty, the bootstrap files
+/// take their place.
 pub(super) fn voters(plan: &Plan, logs: &[StoredLog], contents: &[Contents]) -> BTreeSet<NodeId> {
-    let listed = plan.servers().flat_map(|server| &server.quorum_voters);
+    let is_static = contents.is_empty() || contents.iter().any(|it| it.voters.is_empty());
+    let servers = plan.servers().filter(|_| is_static);
+    let listed = servers.flat_map(|server| &server.quorum_voters);
     let mut voters: BTreeSet<NodeId> = listed.map(|(id, _)| *id).collect();
     voters.extend(contents.iter().flat_map(|replayed| replayed.voters.keys()));
     let files = logs.iter().flat_map(|log| &log.bootstrap);

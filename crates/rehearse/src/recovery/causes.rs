@@ -60,6 +60,19 @@ pub(super) fn collect(
     let logs_agree = file_findings.is_empty() && inventory.differences().is_empty();
     findings.extend(file_findings);
     findings.extend(inputs.check.warnings.clone());
+    findings.extend(
+        verdict
+            .problems
+            .iter()
+            .filter_map(|problem| match &problem.kind {
+                ProblemKind::Irregularity(finding)
+                    if problem.step.is_some() && finding.cause == Cause::Configuration =>
+                {
+                    Some(finding.clone())
+                }
+                _ => None,
+            }),
+    );
     // Without a leader no run shows a loss, but a procedure that restores the quorum can cause one.
     if baseline.loses_metadata()
         || (!logs_agree && verdict.status() >= Status::Unhealthy && !inventory.is_new_cluster())

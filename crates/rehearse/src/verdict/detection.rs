@@ -246,6 +246,11 @@ fn lasting_problems(
     if audit.has_late_voter {
         kinds.push(ProblemKind::Irregularity(late_voter_warning()));
     }
+    let is_update = matches!(step, Some(Step::UpdateFeature { .. }));
+    if !audit.unregistered_former_voters.is_empty() && (is_update || index + 1 == phases.len()) {
+        let warning = former_voters_warning(&audit.unregistered_former_voters);
+        kinds.push(ProblemKind::Irregularity(warning));
+    }
     let blocked_earlier_step = |id: NodeId| {
         let mut earlier = phases[..index]
             .iter()
@@ -386,4 +391,15 @@ fn late_voter_warning() -> Finding {
         has waited for that: before each further restart, check that `kafka-metadata-quorum describe --status` shows them";
     Finding::new(Cause::OtherAddress, description)
         .with_headline("voters can be slow to report their new endpoints".to_owned())
+}
+
+fn former_voters_warning(ids: &BTreeSet<NodeId>) -> Finding {
+    let nodes = engine::describe::nodes(&Vec::from_iter(ids.clone()));
+    let description = format!(
+        "controller.quorum.voters still lists {nodes}, which the quorum has removed and which has no registration, so Kafka refuses \
+         every feature update: replace that property with controller.quorum.bootstrap.servers, and restart the controllers"
+    );
+    Finding::new(Cause::Configuration, description).with_headline(format!(
+        "the removed {nodes} in controller.quorum.voters blocks feature updates"
+    ))
 }
