@@ -14,7 +14,7 @@ use super::facts::{NodeFacts, Position};
 use super::finding::Finding;
 use super::partition_folders::{
     damaged_files, damaged_replica, deleting_retention, folders_without_topic_id, renamed_folders,
-    replicas_behind, replicas_with_holes, restored_disks,
+    replicas_behind, replicas_with_holes, replicas_without_segments, restored_disks,
 };
 use super::quorum::{Quorum, directory_id};
 use super::shared_procedures::write_meta_properties;
@@ -89,6 +89,7 @@ impl CrossCheck {
         faults.extend(damaged_files(plan, inventory));
         let mut warnings = renamed_folders(inventory);
         warnings.extend(replicas_with_holes(inventory));
+        warnings.extend(replicas_without_segments(inventory));
         warnings.extend(folders_without_topic_id(inventory));
         warnings.extend(connections::loopback_voters(plan, &quorum));
         warnings.extend(deleting_retention(plan, inventory));

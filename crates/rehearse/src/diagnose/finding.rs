@@ -34,6 +34,7 @@ pub struct Finding {
 impl Finding {
     pub(super) const DAMAGED_REPLICA: &str = "damaged-replica";
     pub(super) const DELETING_RETENTION: &str = "deleting-retention";
+    pub(super) const FETCHES_AGAIN: &str = "fetches-again";
 
     pub fn description(&self) -> &str {
         &self.sentence
@@ -101,6 +102,12 @@ impl Finding {
     /// Whether the finding concerns only the topic data of some partition replicas, and so does not keep the cluster from starting.
     pub(crate) fn is_about_replicas(&self) -> bool {
         self.cause == Cause::ReplicaBehind || self.key.1 == Self::DAMAGED_REPLICA
+    }
+
+    /// Whether `node` has lost the segments of replicas, which its start fetches again.
+    #[doc(hidden)]
+    pub fn is_fetched_again_by(&self, node: NodeId) -> bool {
+        self.key == (Some(node), Self::FETCHES_AGAIN)
     }
 
     /// Whether a setting deletes messages soon after the start.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use disk::path;
-use engine::describe::nodes;
+use engine::describe::{counted, nodes};
 use raft_log::Corrupt;
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use records::NodeId;
@@ -119,6 +119,19 @@ pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {
             .with_edits(title, [Edit::Move { node, from, to }])
     });
     findings.collect()
+}
+
+pub(super) fn replicas_without_segments(inventory: &Inventory) -> impl Iterator<Item = Finding> {
+    let by_node = inventory.partitions.fetched_again().into_iter();
+    by_node.map(|(node, names)| {
+        let fact = format!(
+            "has no readable segment of {}: it is outside their ISRs, so a start fetches all their messages again",
+            counted(names.len() as u64, "partition")
+        );
+        Finding::for_node(Cause::ReplicaBehind, node, &fact)
+            .with_node_and_tag(Some(node), Finding::FETCHES_AGAIN)
+            .with_headline(format!("node {node} has lost the segments of its replicas"))
+    })
 }
 
 pub(super) fn replicas_with_holes(inventory: &Inventory) -> Vec<Finding> {

@@ -218,6 +218,10 @@ impl Comparison<'_> {
             .leader
             .is_some_and(|leader| partition.has_uncommitted_tail(replica, partition.log(leader)))
         {
+            // Only its missing segment suggests a record, and the in-sync leader shows that there was none.
+            if partition.fetches_everything(replica) && replica.log.max_known_offset() == 1 {
+                return Ok(Containment::Contained);
+            }
             Err(UnknownReason::UncommittedRecords)
         } else if self.are_all_empty() && self.input.shutdown(replica.node).is_unknown() {
             Err(UnknownReason::ShutdownMarkerNotGiven)

@@ -107,6 +107,22 @@ impl Partitions {
         by_node
     }
 
+    /// The partitions that each node fetches again, because it has lost their segments.
+    pub(crate) fn fetched_again(&self) -> BTreeMap<NodeId, Vec<String>> {
+        let mut names: BTreeMap<_, Vec<String>> = BTreeMap::new();
+        for partition in &self.all {
+            for replica in &partition.on_disk {
+                if partition.fetches_everything(replica) {
+                    names
+                        .entry(replica.node)
+                        .or_default()
+                        .push(partition.name());
+                }
+            }
+        }
+        names
+    }
+
     /// The folders of replicas with an offset gap that another replica can fill: node and path.
     pub(crate) fn replicas_with_holes(&self) -> Vec<(NodeId, String)> {
         let folders = self.all.iter().flat_map(|partition| {

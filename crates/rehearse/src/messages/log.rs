@@ -199,6 +199,11 @@ impl Log {
             .is_some_and(|stored| self.start > stored.end)
     }
 
+    /// Whether no segment has a readable record, although the files do not show an empty partition: even that has a segment.
+    pub(super) fn lacks_segments(&self) -> bool {
+        self.segments == Some(0..0) && self.torn_end.is_some() && !self.is_live_copy
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.end() == Some(0)
     }

@@ -110,6 +110,7 @@ impl Partition {
                 .iter()
                 .any(|offsets| log.holds(offsets))
                 || self.has_conflicting_batch(replica)
+                || self.fetches_everything(replica)
                 || lacks_committed
                     && self.is_electable(replica.node)
                     && replica.catches_up_with.is_none()
@@ -124,6 +125,15 @@ impl Partition {
             }
             _ => Agreement::Agree,
         }
+    }
+
+    /// Whether the replica has lost its segments, cannot be elected, and can fetch the log from an intact one.
+    pub(super) fn fetches_everything(&self, replica: &ReplicaFiles) -> bool {
+        replica.folder == Folder::Present
+            && replica.is_configured
+            && replica.log.lacks_segments()
+            && !self.can_be_elected_cleanly(replica.node)
+            && self.on_disk.iter().any(|other| other.log.is_intact())
     }
 
     pub(super) fn name(&self) -> String {

@@ -49,7 +49,10 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
     let harmful_start = harmful_start.filter(|_| cause.is_some());
     let title = match (cause, &lead) {
         _ if let Some(problem) = harmful_start => problem.headline(verdict.results()),
-        (Some(finding), _) => damage.map_or_else(|| finding.to_string(), FileDamage::title),
+        (Some(finding), _) => damage.map_or_else(
+            || finding.to_string(),
+            |file| damage_title(file, &mut findings),
+        ),
         (_, Some(issue)) if matches!(issue.kind(), Kind::Assumption(_)) => {
             format!("no fault was found, but {}", issue.title)
         }
@@ -105,6 +108,15 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
     summary.push(rejected_procedures(diagnosis));
     summary.extend(issues::limits(verdict));
     summary.with_all(details(diagnosis))
+}
+
+/// What deletes a metadata segment often takes those of the topics too, and then one line tells both.
+fn damage_title(file: &FileDamage, findings: &mut Vec<&Finding>) -> String {
+    let mut same_node = findings.extract_if(.., |it| it.is_fetched_again_by(file.node));
+    match same_node.next() {
+        Some(finding) => format!("{}, and {finding}", file.title()),
+        None => file.title(),
+    }
 }
 
 fn is_warning(diagnosis: &Diagnosis, finding: &Finding) -> bool {
