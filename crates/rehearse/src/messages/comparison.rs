@@ -429,7 +429,7 @@ fn losses(partition: &Partition, leader: &Log) -> Vec<MessageLoss> {
     let mut bounds: Vec<i64> = Vec::new();
     for (replica, ranges) in &missing {
         bounds.extend(ranges.iter().flat_map(|range| [range.start, range.end]));
-        bounds.push(replica.log.high_watermark);
+        bounds.extend(replica.log.bounds());
     }
     bounds.sort_unstable();
     bounds.dedup();

@@ -222,6 +222,14 @@ impl Log {
         })
     }
 
+    /// The offsets at which its segments begin, break off and end, and its high watermark.
+    pub(super) fn bounds(&self) -> impl Iterator<Item = i64> {
+        let ranges = self.segments.iter().chain(&self.gaps);
+        ranges
+            .flat_map(|it| [it.start, it.end])
+            .chain([self.high_watermark])
+    }
+
     /// The sort key of the log: whether it is non-empty, its last epoch with records, its end, and the negated size of its holes.
     pub(super) fn position(&self) -> (bool, Option<i32>, i64, i64) {
         let end = self.end().unwrap_or(self.max_known_offset());

@@ -127,15 +127,44 @@ impl Messages {
 }
 
 impl MessageLoss {
-    /// Removes the possible losses that are also listed as certain.
+    /// Joins the ranges that overlap, as those of runs with different leaders do, and removes the possible losses that are certain.
     pub(crate) fn dedup(losses: &mut BTreeSet<MessageLoss>) {
-        let certain: Vec<_> = losses.iter().filter(|loss| loss.certain).cloned().collect();
-        for loss in certain {
-            losses.remove(&MessageLoss {
-                certain: false,
-                ..loss
-            });
+        let mut joined: Vec<MessageLoss> = Vec::new();
+        // The order is by partition, holders and first offset.
+        for loss in std::mem::take(losses) {
+            let same_holders = joined
+                .iter_mut()
+                .rev()
+                .take_while(|it| it.has_holders_of(&loss));
+            let earlier = same_holders
+                .filter(|it| it.certain == loss.certain)
+                .find(|it| {
+                    let gap = loss.first_offset.zip(it.last_offset);
+                    gap.is_some_and(|(first, last)| first - 1 <= last)
+                });
+            match earlier {
+                Some(earlier) => earlier.last_offset = earlier.last_offset.max(loss.last_offset),
+                None => joined.push(loss),
+            }
         }
+        for group in joined.chunk_by(MessageLoss::has_holders_of) {
+            let is_new = |loss: &&MessageLoss| {
+                loss.certain || !group.iter().any(|it| it.certain && it.covers(loss))
+            };
+            losses.extend(group.iter().filter(is_new).cloned());
+        }
+    }
+
+    fn has_holders_of(&self, other: &MessageLoss) -> bool {
+        (&self.partition, &self.held_by) == (&other.partition, &other.held_by)
+    }
+
+    /// Whether every record of `other` is among these, on the same nodes.
+    pub(crate) fn covers(&self, other: &MessageLoss) -> bool {
+        self.has_holders_of(other)
+            && self.first_offset.is_some() == other.first_offset.is_some()
+            && self.first_offset <= other.first_offset
+            && other.last_offset <= self.last_offset
     }
 }
 

@@ -14,7 +14,10 @@ use super::problem::{Problem, ProblemKind};
 use super::text::LostRange;
 use crate::diagnose::{Cause, Finding, deduplicate};
 use crate::facts::underlying_feature;
-use crate::{DamageKind, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder, Step};
+use crate::{
+    DamageKind, MessageLoss, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder,
+    Step,
+};
 
 pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
     let damage = inputs.inventory.damage().iter();
@@ -203,7 +206,9 @@ fn message_loss(results: &RunResults, messages: &Messages, index: usize) -> Opti
         .flat_map(|phase| phase.audit.messages.losses.clone())
         .collect();
     // A loss that is possible after this step is reported only at the step that makes it certain.
-    losses.retain(|loss| loss.certain || messages.losses.contains(loss));
+    let possible = || messages.losses.iter().filter(|loss| !loss.certain);
+    losses.retain(|loss| loss.certain || possible().any(|it| it.covers(loss)));
+    MessageLoss::dedup(&mut losses);
     let is_certain = losses.iter().map(|loss| loss.certain).max()?;
     let runs = results.count_where(|run| {
         let losses = &run.phases[index].audit.messages.losses;
