@@ -4,6 +4,7 @@
 mod answers;
 mod archive_equivalence;
 mod brokers;
+mod clusters;
 mod collect;
 mod collected_configurations;
 mod damaged_replicas;

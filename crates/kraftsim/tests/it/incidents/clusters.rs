@@ -1,0 +1,149 @@
+//! Tests `diagnose` and `rehearse` on the archives of real clusters in `tests/fixtures/clusters`, whose README says what Kafka did.
+#![cfg(feature = "full-tests")]
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::common::strings_at;
+use crate::workdir::{Workdir, list, repo_root};
+
+const ALL: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz --on 3.9.2 --jobs 1";
+const GATE: &str = "--require healthy --require quorum --require available --require no-loss";
+
+fn cluster(name: &str) -> Workdir {
+    let dir = Workdir::new();
+    for file in fs::read_dir(repo_root().join("tests/fixtures/clusters").join(name)).unwrap() {
+        let file = file.unwrap();
+        fs::copy(file.path(), dir.path().join(file.file_name())).unwrap();
+    }
+    dir
+}
+
+fn diagnose(name: &str) -> Value {
+    cluster(name).json(&format!("diagnose {ALL} --seeds 4"))
+}
+
+fn kinds(document: &Value) -> Vec<&str> {
+    strings_at(&document["verdict"]["problems"], "kind")
+}
+
+/// The nodes that the first procedure stops or starts; null stands for all.
+fn nodes_with(action: &str, diagnosis: &Value) -> Value {
+    let commands = list(&diagnosis["procedures"][0]["commands"]).iter();
+    let selected = commands.filter(|it| it["action"] == action);
+    selected.map(|it| it["node"].clone()).collect()
+}
+
+#[test]
+fn a_running_cluster_keeps_its_leader_and_hits_no_bug_of_a_crash() {
+    let diagnosis = diagnose("running");
+    assert_eq!(diagnosis["result"], "passed");
+    assert_eq!(diagnosis["now"]["led_by"].as_object().unwrap().len(), 1);
+    let restart = format!("rehearse {ALL} --seeds 4 --start-order 1,2,3");
+    assert_eq!(cluster("running").json(&restart)["result"], "known-bug");
+}
+
+#[test]
+fn the_written_scenario_of_a_running_cluster_repeats_its_run() {
+    let dir = cluster("running");
+    let rehearsal = dir.json(&format!(
+        "rehearse {ALL} --seeds 1 --roll 4.4.0 --write out"
+    ));
+    let run = dir.json("run out/ending-1.scenario");
+    assert!(
+        run.to_string()
+            .contains(rehearsal["hash"].as_str().unwrap())
+    );
+}
+
+#[test]
+fn the_first_leader_of_a_running_cluster_can_be_chosen() {
+    let dir = cluster("running");
+    let leader = |id| {
+        dir.json(&format!("rehearse {ALL} --seeds 1 --leader {id}"))["phases"][0]["leader"].take()
+    };
+    assert_eq!([leader(1), leader(2)], [1, 2]);
+}
+
+#[test]
+fn a_start_that_crashes_running_nodes_is_predicted_and_repaired_without_them() {
+    let diagnosis = diagnose("own-voter-list");
+    assert!(kinds(&diagnosis).contains(&"harmful-start"), "{diagnosis}");
+    assert_eq!(diagnosis["now"]["left_out"], json!([2, 3]));
+    assert_eq!(
+        ["stop", "start"].map(|it| nodes_with(it, &diagnosis)),
+        [json!([1]), json!([1])]
+    );
+}
+
+#[test]
+fn a_node_without_segments_fetches_them_while_the_others_run() {
+    let diagnosis = diagnose("deleted-segments");
+    let compared = &diagnosis["verdict"]["answers"]["compared"];
+    assert_eq!(list(&compared["differing_partitions"]).len(), 64);
+    assert_eq!(diagnosis["verdict"]["messages"]["state"], "kept");
+    assert_eq!(nodes_with("stop", &diagnosis), json!([2]));
+}
+
+#[test]
+fn the_gate_fails_only_for_a_predicted_deletion() {
+    let steps = "--roll 4.4.0 --roll-brokers 4.4.0 --release-version 4.4";
+    let status = |name| {
+        cluster(name)
+            .run(&format!("rehearse {ALL} --seeds 1 {steps} {GATE}"))
+            .status
+            .code()
+    };
+    assert_eq!(
+        ["running", "stopped", "retention-typo"].map(status),
+        [0, 0, 1].map(Some)
+    );
+}
+
+#[test]
+fn a_roll_of_brokers_does_not_pass_for_the_upgrade_of_combined_nodes() {
+    let output = cluster("stopped").run(&format!("rehearse {ALL} --roll-brokers 4.4.0"));
+    assert_eq!(output.status.code(), Some(2));
+}
+
+#[test]
+fn lost_ranges_name_only_the_nodes_that_have_them() {
+    let diagnosis = diagnose("power-cut");
+    let losses = list(&diagnosis["verdict"]["messages"]["losses"]).iter();
+    let ranges = losses
+        .filter(|it| it["partition"] == "clicks-2" && it["certain"] == true)
+        .map(|it| json!([it["first_offset"], it["last_offset"], it["held_by"]]));
+    assert_eq!(
+        ranges.collect::<Value>(),
+        json!([[201, 214, []], [193, 200, [2]]])
+    );
+}
+
+#[test]
+fn a_survivor_that_has_voted_for_itself_is_started_twice() {
+    let diagnosis =
+        cluster("survivor").json("diagnose host-1.tar.gz --on 3.9.2 --seeds 2 --jobs 1");
+    assert_eq!(diagnosis["procedures"][0]["kind"], "shrink-quorum");
+    assert_eq!(nodes_with("start", &diagnosis), json!([1, 1]));
+}
+
+#[test]
+fn a_removed_voter_in_the_static_list_is_a_warning_and_no_missing_voter() {
+    let dir = Workdir::new();
+    dir.write(
+        "a.scenario",
+        "version 3\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\nquorum static\n\
+         format all metadata-version 4.4-IV2\nstart all\nrun until stable\nadmin upgrade-feature kraft.version 1\nrun until stable\n\
+         admin remove-voter 3\nstop 3\nadmin unregister-controller 3\nrun until stable\n",
+    );
+    dir.run_ok("run a.scenario --keep kept");
+    let nodes = "-c kept/a/node-1/server.properties -c kept/a/node-2/server.properties";
+    let diagnosis = dir.json(&format!("diagnose {nodes} --on 4.4.0 --seeds 2 --jobs 1"));
+    assert_eq!(
+        diagnosis["verdict"]["answers"]["now"]["missing_voters"],
+        json!([])
+    );
+    assert_eq!(kinds(&diagnosis), ["irregularity"]);
+    assert_eq!(super::causes(&diagnosis), ["configuration"]);
+}
