@@ -112,6 +112,8 @@ impl<'a> Verdict<'a> {
         verdict.add((!log_owners.is_empty()).then(|| ProblemKind::UnknownLogs(log_owners).into()));
         verdict.add(detection::run_problems(plan, results, &verdict.messages));
         verdict.add(violations::problems(results));
+        let past = violations::past_bug_note(&inputs.inventory, &verdict.problems);
+        verdict.notes.extend(past);
         verdict.add(detection::recorded_outage(inputs, results).map(Problem::from));
         verdict.add(detection::input_problems(inputs, plan));
         let observers = inputs.observers_finding(plan, results);

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::judge::{Acceptance, KnownBugsHit, RunResult};
 use invariants::known_failures::{KNOWN_FAILURES, KnownFailure};
-use invariants::{Explanation, Violation};
+use invariants::{Breach, Explanation, Violation};
 use releases::{KnownBug, Release, Rules};
 
 use super::problem::{Problem, ProblemKind};
@@ -125,4 +125,18 @@ pub(crate) fn problems(results: &RunResults) -> Vec<Problem> {
         }
     }
     problems.into_values().collect()
+}
+
+/// The checks also replay the given log, so they can find what an earlier restart of a broker has done.
+pub(super) fn past_bug_note(inventory: &Inventory, problems: &[Problem]) -> Option<String> {
+    let (_, end) = inventory.recorded.end?;
+    problems.iter().find_map(|problem| {
+        let ProblemKind::KnownBug(bug, violation) = &problem.kind else {
+            return None;
+        };
+        let Breach::ReplacedBrokerStays { offset, .. } = violation.breach else {
+            return None;
+        };
+        (offset < end).then(|| format!("{bug} is no prediction here: it has occurred before the files were copied, at offset {offset}"))
+    })
 }
