@@ -29,6 +29,7 @@ pub struct Output {
     pub nature: Nature,
     /// For the result of a request or a command, when that was given. Its subject is then an input, and says nothing about the build.
     pub asked_at: Option<Time>,
+    secrets: Vec<(&'static str, u64)>,
 }
 
 /// How far an output depends on the moments of events.
@@ -56,6 +57,7 @@ impl Output {
             values: Vec::new(),
             nature: Nature::Determined,
             asked_at: None,
+            secrets: Vec::new(),
         }
     }
 
@@ -69,12 +71,22 @@ impl Output {
     }
 
     fn of_fields(at: Time, fields: RecordFields, nature: Nature) -> Self {
+        let secrets = fields.secrets();
         let (kind, subject, values) = fields.into_comparable();
         Output {
+            secrets,
             values,
             nature,
             ..Output::new(at, kind.to_owned(), subject)
         }
+    }
+
+    /// The first secret that differs. Keys that were derived with different random salts cannot be compared.
+    fn other_secret(&self, other: &Output) -> Option<&'static str> {
+        let pairs = self.secrets.iter().zip(&other.secrets);
+        let mut names = pairs.filter(|(a, b)| a != b).map(|((name, _), _)| *name);
+        let has_other_salt = names.clone().any(|name| name == "salt");
+        names.next().filter(|_| !has_other_salt)
     }
 
     fn has_same_content(&self, other: &Output) -> bool {

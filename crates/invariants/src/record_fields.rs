@@ -120,6 +120,17 @@ impl RecordFields {
         (!differences.is_empty()).then(|| format!("{subject} has {}", joined(differences)))
     }
 
+    /// A digest of each secret, which can be compared and is never printed.
+    pub(crate) fn secrets(&self) -> Vec<(&'static str, u64)> {
+        let secrets = self.fields.iter().filter(|field| field.text.is_none());
+        let digests = secrets.map(|field| {
+            let mut digest = determinism::Digest::new();
+            digest.write_bytes(&field.encoded);
+            (field.name, digest.value())
+        });
+        digests.collect()
+    }
+
     /// The type, the entity and the values of the record, without what differs between two right runs: random ids, secrets, and the
     /// offsets that serve as broker epochs.
     pub(crate) fn into_comparable(mut self) -> (&'static str, String, Vec<(&'static str, String)>) {

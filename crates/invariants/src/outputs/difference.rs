@@ -30,7 +30,9 @@ impl Outputs {
     pub fn difference_from(&self, baseline: &Outputs) -> Option<Difference> {
         let runs = [self, baseline];
         let ends = [self.end_in(baseline), baseline.end_in(self)];
-        let is_in_step = |a: &Output, b: &Output| a.at == b.at && a.has_same_content(b);
+        let is_in_step = |a: &Output, b: &Output| {
+            a.at == b.at && a.has_same_content(b) && a.other_secret(b).is_none()
+        };
         let first = first_mismatch(runs, Nature::Clock, is_in_step, Mismatch::earliest_output)?;
         if let Some(difference) = first.in_step(ends) {
             return Some(difference);
@@ -116,6 +118,10 @@ impl<'a> Mismatch<'a> {
         let first: Vec<_> = self.heads().filter(|it| it.at == at).collect();
         match first[..] {
             _ if first.iter().all(|it| it.nature == Nature::Clock) => None,
+            [a, b] if a.has_same_content(b) => {
+                let name = a.other_secret(b)?;
+                Some(difference(a, &format!("{} has another {name}", a.subject)))
+            }
             [a, b] => self.of_content(ends).or_else(|| {
                 let (verb, first, second) = (self.verb, &a.subject, &b.subject);
                 let what = format!("it {verb} {first} before {second}, and the baseline after it");

@@ -92,3 +92,17 @@ fn a_difference_says_which_build_has_what() {
     );
     assert_eq!(text("", "a@1"), "only the baseline commits a with value 0");
 }
+
+#[test]
+fn another_key_is_a_difference_unless_the_salt_differs_too() {
+    let with = |salt, key| {
+        let mut run = run("a@1");
+        run.records[0].secrets = vec![("salt", salt), ("serverKey", key)];
+        run
+    };
+    let differs = |salt, key| with(salt, key).difference_from(&with(1, 1)).is_some();
+    assert_eq!(
+        [differs(1, 1), differs(1, 2), differs(2, 2)],
+        [false, true, false]
+    );
+}
