@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use config::preflight::{RemovedProperty, removed_properties};
 use node::NodeConfig;
 use records::NodeId;
-use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
+use records::feature::KRAFT_VERSION;
 use releases::Release;
 
 use super::brokers::{OutagePeriod, Unavailable};
 use super::inputs::Inputs;
+use super::offline_at_elr;
 use super::problem::{Problem, ProblemKind};
 use super::text::LostRange;
 use crate::diagnose::{Cause, Finding, deduplicate};
@@ -247,7 +248,7 @@ fn lasting_problems(
         });
     }
     kinds.extend(empty_leader_warning(phases, index).map(ProblemKind::Irregularity));
-    kinds.extend(offline_at_elr_warning(phases, index).map(ProblemKind::Irregularity));
+    kinds.extend(offline_at_elr::warning(phases, index).map(ProblemKind::Irregularity));
     if audit.has_late_voter {
         kinds.push(ProblemKind::Irregularity(late_voter_warning()));
     }
@@ -284,29 +285,6 @@ fn empty_leader_warning(phases: &[PhaseOutcome], index: usize) -> Option<Finding
     let headline = format!(
         "step {step} lets an empty replica lead {partitions}, which erases the other replicas"
     );
-    Some(Finding::new(Cause::ReplicaBehind, description).with_headline(headline))
-}
-
-/// Warns if a step enables eligible leader replicas while partitions have no leader.
-fn offline_at_elr_warning(phases: &[PhaseOutcome], index: usize) -> Option<Finding> {
-    let has_elr = |phase: &PhaseOutcome| {
-        Some(
-            phase
-                .facts
-                .as_ref()?
-                .level(ELIGIBLE_LEADER_REPLICAS_VERSION)
-                > 0,
-        )
-    };
-    let was_enabled = phases[..index].iter().rev().find_map(has_elr)?;
-    let offline = &phases[index].audit.brokers.offline_at_end;
-    (!was_enabled && has_elr(&phases[index])? && !offline.is_empty()).then_some(())?;
-    let (step, partitions) = (index + 1, crate::text::partition_list(offline));
-    let description = format!(
-        "elr-enabled-while-offline: step {step} enables eligible leader replicas while no broker leads {partitions}; \
-         such a partition can stay offline when its last replica returns, so start that broker first"
-    );
-    let headline = format!("step {step} can leave {partitions} offline for good");
     Some(Finding::new(Cause::ReplicaBehind, description).with_headline(headline))
 }
 

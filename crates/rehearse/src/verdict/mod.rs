@@ -12,6 +12,7 @@ mod headline;
 mod inputs;
 mod observations;
 mod observers;
+mod offline_at_elr;
 mod problem;
 mod registrations;
 mod report;

@@ -114,6 +114,13 @@ impl Verdict<'_> {
             kind: Kind::Unmet(requirement, problem.headline(self.results())),
             ..*problem
         });
-        self.add(unmet.or(claim_failure.map(|why| Kind::Unmet(requirement, why).into())));
+        let bug = self
+            .attribution
+            .known_bugs
+            .iter()
+            .next()
+            .filter(|_| requirement == Requirement::NoKnownBug);
+        let reason = claim_failure.or(bug.map(|(name, _)| format!("the known bug {name} occurs")));
+        self.add(unmet.or(reason.map(|why| Kind::Unmet(requirement, why).into())));
     }
 }

@@ -22,6 +22,10 @@ impl Attribution {
     pub(super) fn of(inventory: &Inventory, plan: &Plan, results: &RunResults) -> Self {
         let mut attribution = Attribution::default();
         for run in results.groups().iter().map(|group| &group.example) {
+            // Only strict runs have the invariant that this bug violates.
+            if super::offline_at_elr::has_occurred(run) {
+                attribution.add(&[(super::offline_at_elr::BUG, Acceptance::ByDefault)]);
+            }
             for violation in run.all_violations() {
                 if let Some(bug) = accepted_bug(&run.check_summary, violation) {
                     attribution.add(&[(bug.id, Acceptance::ByDefault)]);

@@ -419,4 +419,13 @@ fn enabling_elr_while_a_partition_is_offline_is_a_warning() {
         problems.filter(|it| it["kind"] == "irregularity").count()
     };
     assert_eq!([warnings(""), warnings(" --stop 11")], [0, 1]);
+    let status = |steps: &str| {
+        let options = format!("{ROLL} --stop 11 {steps} --require no-known-bug");
+        cluster.verdict(&options)["exit_status"].take()
+    };
+    let orders = [
+        format!("--start 11 {FINALIZE}"),
+        format!("{FINALIZE} --start 11"),
+    ];
+    assert_eq!(orders.map(|steps| status(&steps)), [0, 1]);
 }
