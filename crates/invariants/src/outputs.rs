@@ -74,9 +74,9 @@ impl Output {
         let secrets = fields.secrets();
         let (kind, subject, values) = fields.into_comparable();
         Output {
-            secrets,
             values,
             nature,
+            secrets,
             ..Output::new(at, kind.to_owned(), subject)
         }
     }
