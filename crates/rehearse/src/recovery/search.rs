@@ -146,14 +146,19 @@ impl Search<'_> {
                 candidate.map(|it| verified.push(it)).is_none()
             });
         }
-        // The procedure without a title has no edits of its own, so its failure only repeats that of a plain start.
-        failed.retain(|(procedure, _)| !procedure.title().is_empty());
-        failed.dedup();
+        // The procedure without a title only repeats a plain start, and an impossible one can name ids that do not exist.
+        failed.retain(|(procedure, reason)| {
+            !procedure.title().is_empty() && *reason != Rejection::Impossible
+        });
+        // The first of a kind is the one for all nodes, and the others are its parts.
+        failed.dedup_by(|(later, why), (first, reason)| {
+            later.kind() == first.kind() && why == reason
+        });
         let rejected = failed
             .into_iter()
             .map(|(procedure, reason)| RejectedProcedure {
                 kind: procedure.kind(),
-                title: procedure.words,
+                title: self.known_ids.with_registered_ids(&procedure).words,
                 reason,
             });
         (self.least_destructive(verified), rejected.collect())

@@ -19,6 +19,7 @@ use crate::output::join;
 /// How many more causes and procedures than the first need no `--verbose`.
 const MAX_OTHER_CAUSES: usize = 5;
 const MAX_OTHER_PROCEDURES: usize = 1;
+const MAX_REJECTED_PROCEDURES: usize = 3;
 
 pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary {
     let verdict = &diagnosis.verdict;
@@ -220,15 +221,19 @@ fn other_procedures(diagnosis: &Diagnosis) -> Summary {
 /// What was tried, if nothing works.
 fn rejected_procedures(diagnosis: &Diagnosis) -> Summary {
     let rejected = diagnosis.rejected.iter();
-    let steps = rejected
-        .filter(|_| diagnosis.procedures.is_empty())
-        .flat_map(|procedure| {
-            [
-                Block::step("tried", &procedure.title),
-                Block::step("but", procedure.reason.to_string()),
-            ]
-        });
-    Summary::section("Recovery procedures that do not work; take none of them").with_all(steps)
+    let rejected = rejected.filter(|_| diagnosis.procedures.is_empty());
+    let pairs = rejected.map(|procedure| {
+        [
+            Block::step("tried", &procedure.title),
+            Block::step("but", procedure.reason.to_string()),
+        ]
+    });
+    let mut pairs: Vec<_> = pairs.collect();
+    let rest = pairs.split_off(pairs.len().min(MAX_REJECTED_PROCEDURES));
+    let heading = counted(rest.len() as u64, "more failed procedure");
+    let rest = (!rest.is_empty()).then(|| Block::details(heading, rest.concat()));
+    Summary::section("Recovery procedures that do not work; take none of them")
+        .with_all(pairs.concat().into_iter().chain(rest))
 }
 
 fn details(diagnosis: &Diagnosis) -> [Block; 2] {

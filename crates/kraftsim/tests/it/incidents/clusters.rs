@@ -71,6 +71,11 @@ fn a_start_that_crashes_running_nodes_is_predicted_and_repaired_without_them() {
     let diagnosis = diagnose("own-voter-list");
     assert!(kinds(&diagnosis).contains(&"harmful-start"), "{diagnosis}");
     assert_eq!(diagnosis["now"]["left_out"], json!([2, 3]));
+    let rejected = &diagnosis["rejected_procedures"][0];
+    assert_eq!(
+        [&rejected["kind"], &rejected["reason"]],
+        ["start-later", "unhealthy"]
+    );
     assert_eq!(
         ["stop", "start"].map(|it| nodes_with(it, &diagnosis)),
         [json!([1]), json!([1])]

@@ -249,7 +249,8 @@ impl<'a> Script<'a> {
     }
 
     fn stop(&mut self, ids: &[NodeId]) {
-        let is_first = self.instructions.is_empty();
+        // Beside running nodes, a step that stops one must not be mistaken for theirs.
+        let is_known = self.inputs.is_live && self.instructions.is_empty();
         self.stopped.extend(ids);
         let all = &self.inputs.plans[0].nodes;
         if all.iter().all(|node| ids.contains(&node.id())) {
@@ -259,7 +260,7 @@ impl<'a> Script<'a> {
             return;
         }
         for id in ids {
-            let text = if is_first && self.inputs.inventory.stopped.contains(id) {
+            let text = if is_known && self.inputs.inventory.stopped.contains(id) {
                 "keep Kafka stopped, and disable automatic restarts"
             } else {
                 "stop Kafka cleanly, and disable automatic restarts"
