@@ -46,7 +46,7 @@ fn a_formatted_user_is_deleted_a_disk_is_added_and_an_upgrade_is_validated() {
     let exploration = latest(Profile::Setup);
     let mut unseen = vec![
         vec!["delete-credential admin"],
-        vec!["/second", "ignore-formatted"],
+        vec!["/disk-2", "ignore-formatted"],
         vec!["release-version", "dry-run"],
     ];
     let is_complete = (1..=200).any(|seed| {
