@@ -54,7 +54,7 @@ pub(super) struct PlanRunner<'a> {
     pub(super) stopped: BTreeSet<NodeId>,
     /// Brokers that look decommissioned; `None` until an active controller has loaded the registrations.
     pub(super) unused_brokers: Option<Vec<NodeId>>,
-    /// The nodes that the first start has started, and the running nodes that were up until then.
+    /// The nodes that the first start has started, and the running nodes that worked until then.
     pub(super) started_beside: Option<(Vec<NodeId>, Vec<NodeId>)>,
     pub(super) audit: Option<StepAudit>,
 }
@@ -171,7 +171,8 @@ impl<'a> PlanRunner<'a> {
     fn nodes_to_start(&mut self) -> Vec<NodeId> {
         let (mut running, mut ids) = (self.resume_running_nodes(), self.cluster.ids());
         ids.retain(|id| !running.contains(id) && !self.stopped.contains(id));
-        running.retain(|id| self.run().is_up(*id));
+        // Without a leader, a node has not yet read all its files, and a later exit need not be due to the start.
+        running.retain(|id| self.run().is_up(*id) && self.run().active().is_some());
         self.started_beside = Some((ids.clone(), running));
         ids
     }

@@ -152,3 +152,10 @@ fn a_removed_voter_in_the_static_list_is_a_warning_and_no_missing_voter() {
     assert_eq!(kinds(&diagnosis), ["irregularity"]);
     assert_eq!(super::causes(&diagnosis), ["configuration"]);
 }
+
+#[test]
+fn a_running_node_that_could_not_start_again_is_reported_and_no_start_is_blamed() {
+    let diagnosis = super::Incident::new("seed-001").json("diagnose --on 3.9.2 --live-copies");
+    assert_eq!(diagnosis["now"]["left_out"], json!([1]));
+    assert!(!kinds(&diagnosis).contains(&"harmful-start"), "{diagnosis}");
+}
