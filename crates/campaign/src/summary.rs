@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::changed_lines::ChangedLines;
 use crate::compared_failure::ComparedFailure;
 use crate::counts::Counts;
-use crate::gate::Differences;
+use crate::differences::Differences;
 use crate::result::{
     CoveragePoint, PathEvent, PathFailure, PathOutcome, SeedResult, Transition, ViolationRecord,
 };
@@ -261,14 +261,7 @@ impl Summary {
 
     /// Adds other seeds of the same campaign. Merging is associative and commutative. On an error, the summary is unchanged.
     pub fn merge(&mut self, other: Summary) -> Result<(), Overlap> {
-        for (from, hashes) in &other.hashes {
-            let previous = self.hashes.range(..from + hashes.len() as u64).next_back();
-            if let Some((start, _)) =
-                previous.filter(|(start, existing)| *start + existing.len() as u64 > *from)
-            {
-                return Err(Overlap(*start.max(from)));
-            }
-        }
+        self.check_disjoint(&other)?;
         if self.hashes.is_empty() {
             self.without_effect = other.without_effect;
         } else if !other.hashes.is_empty() {
@@ -340,6 +333,18 @@ impl Summary {
         self.shared.merge(other.shared);
         self.fixed.merge(other.fixed);
         self.skipped.merge(other.skipped);
+        Ok(())
+    }
+
+    fn check_disjoint(&self, other: &Summary) -> Result<(), Overlap> {
+        for (from, hashes) in &other.hashes {
+            let previous = self.hashes.range(..from + hashes.len() as u64).next_back();
+            if let Some((start, _)) =
+                previous.filter(|(start, existing)| *start + existing.len() as u64 > *from)
+            {
+                return Err(Overlap(*start.max(from)));
+            }
+        }
         Ok(())
     }
 

@@ -49,6 +49,7 @@ pub enum Nature {
 }
 
 impl Output {
+    /// A determined output without values.
     pub fn new(at: Time, kind: String, subject: String) -> Self {
         Output {
             at,

@@ -89,6 +89,16 @@ impl From<DiskError> for StartError {
     }
 }
 
+impl From<RaftFault> for StartError {
+    fn from(fault: RaftFault) -> Self {
+        match fault {
+            RaftFault::Disk(error) => StartError::from(error),
+            endless @ RaftFault::EndlessRead { .. } => StartError::Hangs(endless.to_string()),
+            other => StartRefusal::Raft(other).into(),
+        }
+    }
+}
+
 impl From<DirectoriesError> for StartError {
     fn from(error: DirectoriesError) -> Self {
         match error {
@@ -120,8 +130,7 @@ impl Node {
             chance: rngs,
             wall_clock,
         } = start;
-        let rng = rngs.process;
-        let config = reparse_for_release(config, &rules)?;
+        let (rng, config) = (rngs.process, reparse_for_release(config, &rules)?);
         let server = config.server();
         check_config(server, &rules)?;
         let is_controller = server.has_role(ProcessRole::Controller);
@@ -140,15 +149,10 @@ impl Node {
             cluster_id: dirs.cluster_id.as_str().into(),
             ..raft_config(&config, dirs.metadata_directory_id, &partition_dir)
         };
-        let mut replica = Replica::open(raft_config, &rules, now, rngs.raft, disk);
+        let mut replica = Replica::open(raft_config, &rules, now, rngs.raft, disk)?;
         if running.is_leader {
-            replica = replica.and_then(|replica| replica.keep_leading(now, disk));
+            replica = replica.keep_leading(now, disk)?;
         }
-        let mut replica = replica.map_err(|error| match error {
-            RaftFault::Disk(error) => StartError::from(error),
-            endless @ RaftFault::EndlessRead { .. } => StartError::Hangs(endless.to_string()),
-            other => StartRefusal::Raft(other).into(),
-        })?;
         let metadata = match components {
             Components::Server | Components::AllRoles => {
                 let listener = replica.register(ReadMode::Later); // Reads commits asynchronously.
@@ -157,11 +161,8 @@ impl Node {
                     // An earlier run with the same seed may have written this log. Mix in its end offset to get a fresh incarnation id.
                     let rng = rng.fork(&format!("broker at {}", replica.log_end_offset()));
                     let ids = (new_incarnation_id(rng), dirs.log_dirs);
-                    let mut broker = Broker::start(config.clone(), rules.clone(), ids, now, disk)?;
-                    if let Some(session) = running.session {
-                        broker.resume(session);
-                    }
-                    metadata.broker = Some(Box::new(broker));
+                    let broker = Broker::start(config.clone(), rules.clone(), ids, now, disk)?;
+                    metadata.broker = Some(Box::new(broker.with_session(running.session)));
                 }
                 Some(metadata)
             }

@@ -1,7 +1,10 @@
 //! Lets the nodes that were running when they were copied continue with their sessions and leaderships, instead of restarting them.
 
+use std::fmt;
+
 use determinism::Time;
 use disk::{Disk as _, path};
+use engine::describe::nodes;
 use engine::run::Run;
 use node::RunningState;
 use raft_log::offset_checkpoint::CLEAN_SHUTDOWN_FILE;
@@ -93,6 +96,16 @@ impl PlanRunner<'_> {
 pub struct HarmfulStart {
     pub started: Vec<NodeId>,
     pub exited: Vec<NodeId>,
+}
+
+impl fmt::Display for HarmfulStart {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (started, exited) = (nodes(&self.started), nodes(&self.exited));
+        write!(
+            f,
+            "do not start {started}: the running {exited} can then crash"
+        )
+    }
 }
 
 impl PlanRunner<'_> {

@@ -12,13 +12,23 @@ use records::NodeId;
 
 use super::World;
 use super::event::Event;
-use super::machine::{DownReason, ProcessState};
+use super::machine::{DownReason, Machine, ProcessState};
 use super::pending_message::Delivery;
 use super::scheduler::{Order, Scheduler};
 use crate::Direction;
 
 /// The default timeout of a clean shutdown, after which the process is killed.
 pub const STOP_TIMEOUT: Time = Time::from_secs(30);
+
+/// The roles with which the next process continues. Only a rehearsal of running nodes stores any.
+fn take_running_state(machine: &mut Machine) -> RunningState {
+    let file = RunningState::path(machine.config().server());
+    let content = machine.disk.peek(&file);
+    let content = content.filter(|_| machine.disk.remove(&file).is_ok());
+    content
+        .and_then(|it| RunningState::parse(&it))
+        .unwrap_or_default()
+}
 
 impl World {
     /// Starts a process. If startup fails, [`super::Machine::down_reason`] returns the cause.
@@ -42,11 +52,7 @@ impl World {
             return;
         }
         machine.disk.recover();
-        let state_file = RunningState::path(machine.config().server());
-        let running = machine.disk.peek(&state_file).and_then(|content| {
-            machine.disk.remove(&state_file).ok()?;
-            RunningState::parse(&content)
-        });
+        let running = take_running_state(machine);
         // The syncs of the storage tool are not those of this process.
         machine.disk.take_sync_count();
         if trace_options.disk {
@@ -83,7 +89,7 @@ impl World {
                     failure.error
                 })
         } else {
-            Node::start_as(start, running.unwrap_or_default(), now, &mut machine.disk)
+            Node::start_as(start, running, now, &mut machine.disk)
                 .map(Box::new)
                 .map(AnyNode::Model)
         };

@@ -7,13 +7,14 @@ use invariants::signature;
 use releases::Release;
 
 use super::cache::Cache;
-use super::differences::{Differences, Examined};
+use super::differences::Examined;
 use super::reproducer::{ReleaseMapping, Reproducer};
 use super::sample::is_sampled;
 use super::verdicts::{Builds, Comparison, Failures};
 use crate::build_run::distinct;
 use crate::campaign::Campaign;
 use crate::compared_failure::ComparedFailure;
+use crate::differences::Differences;
 use crate::jobs::Jobs;
 use crate::result::{BuildRun, SeedResult};
 use crate::summary::Summary;

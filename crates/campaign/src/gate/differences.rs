@@ -1,10 +1,10 @@
-//! [`Differences`]: what a patch changes in the tool's files, the committed records and the responses, whether or not a check objects.
+//! Chooses the seeds in which the outputs of two builds are compared, and groups their [`Differences`].
 
 use std::collections::BTreeSet;
 
 use invariants::outputs::Difference;
-use serde::Serialize;
 
+use crate::differences::{DifferenceGroup, Differences};
 use crate::jobs::Jobs;
 use crate::summary::Summary;
 
@@ -13,32 +13,6 @@ const SEEDS_PER_EXAMINED_SEED: usize = 2;
 /// This many are examined even if the time is up.
 const MIN_EXAMINED_SEEDS: usize = 10;
 pub(super) const MAX_EXAMINED_SEEDS: usize = 100;
-
-/// The first difference from the baseline in each of some seeds.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct Differences {
-    /// The number of seeds whose outputs were compared, or whose hash is that of the baseline.
-    pub examined_seeds: u64,
-    /// The most frequent first.
-    pub groups: Vec<DifferenceGroup>,
-    /// The seeds whose runs differ first in a way that timing can explain.
-    pub timing_seeds: Vec<u64>,
-    /// The number of seeds that have another hash on the baseline, and were not examined.
-    pub unexamined_seeds: u64,
-}
-
-/// The seeds whose first difference is of one kind.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct DifferenceGroup {
-    /// A type of record, a file, or a kind of response.
-    pub kind: String,
-    /// In ascending order. The other fields are of the first.
-    pub seeds: Vec<u64>,
-    pub at_us: u64,
-    pub what: String,
-}
 
 pub(super) enum Examined {
     Same,

@@ -19,4 +19,3 @@ mod verdicts;
 mod verdicts_tests;
 
 pub use comparison::{Gate, Replacement};
-pub use differences::{DifferenceGroup, Differences};

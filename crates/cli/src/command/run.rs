@@ -11,6 +11,7 @@ pub(crate) mod insertion;
 pub(crate) mod kafka_logs;
 pub(crate) mod keep;
 mod kip_states;
+mod likeness;
 mod measurements;
 pub(crate) mod render;
 pub(crate) mod report;

@@ -25,6 +25,7 @@ mod facts;
 mod liveness;
 mod modelled_keys;
 mod outage;
+mod output_log;
 mod outputs;
 mod partitions;
 mod pending_effects;

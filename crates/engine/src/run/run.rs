@@ -12,7 +12,7 @@ use world::{AdminRequest, AdminResponse, Machine, SimDisk, TraceOptions, World};
 use super::action_output::ActionOutput;
 use super::effects::{Effect, Effects};
 use super::event_stats::EventStats;
-use super::outputs::OutputLog;
+use super::output_log::OutputLog;
 use super::phrase::{Phrase, Wording};
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;

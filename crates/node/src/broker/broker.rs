@@ -104,10 +104,13 @@ impl Broker {
         })
     }
 
-    /// Continues as the unfenced broker with this incarnation id and epoch.
-    pub(crate) fn resume(&mut self, (incarnation_id, epoch): (Uuid, i64)) {
-        self.lifecycle.registration.incarnation_id = incarnation_id;
-        self.lifecycle.resume(epoch);
+    /// Continues as the unfenced broker with this incarnation id and epoch, if there is one.
+    pub(crate) fn with_session(mut self, session: Option<(Uuid, i64)>) -> Self {
+        if let Some((incarnation_id, epoch)) = session {
+            self.lifecycle.registration.incarnation_id = incarnation_id;
+            self.lifecycle.resume(epoch);
+        }
+        self
     }
 
     /// Creates a broker from its registration record. The broker uses the timeouts of `host`, the node that provides its images.

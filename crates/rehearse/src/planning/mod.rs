@@ -11,7 +11,6 @@ mod nodes;
 pub mod scenario_steps;
 mod step_arg;
 
-pub(crate) use self::nodes::finished_broker_rolls;
 pub use assignment::{Assignment, Assignments, initial_releases};
 pub use builder::{MAX_PERMUTED_NODES, NextConfigs, plans};
 pub use error::{PlanError, PlanErrorKind};

@@ -12,7 +12,7 @@ use crate::messages::{
     mismatched_disk_owner,
 };
 use crate::text::{partition_list, truncated_list};
-use crate::verdict::{Inputs, ProblemKind, Status, Verdict, named_brokers};
+use crate::verdict::{Inputs, Problem, ProblemKind, Status, Verdict, named_brokers};
 
 /// Returns the findings, and whether all nodes have the same undamaged log. `baseline` summarizes the runs without any repair.
 pub(super) fn collect(
@@ -60,19 +60,7 @@ pub(super) fn collect(
     let logs_agree = file_findings.is_empty() && inventory.differences().is_empty();
     findings.extend(file_findings);
     findings.extend(inputs.check.warnings.clone());
-    findings.extend(
-        verdict
-            .problems
-            .iter()
-            .filter_map(|problem| match &problem.kind {
-                ProblemKind::Irregularity(finding)
-                    if problem.step.is_some() && finding.cause == Cause::Configuration =>
-                {
-                    Some(finding.clone())
-                }
-                _ => None,
-            }),
-    );
+    findings.extend(verdict.problems.iter().filter_map(setting_of_runs));
     // Without a leader no run shows a loss, but a procedure that restores the quorum can cause one.
     if baseline.loses_metadata()
         || (!logs_agree && verdict.status() >= Status::Unhealthy && !inventory.is_new_cluster())
@@ -103,6 +91,14 @@ pub(super) fn collect(
         findings.extend(inputs.observers_finding(plan, results));
     }
     (findings, logs_agree)
+}
+
+/// A warning about the configuration that only the runs show.
+fn setting_of_runs(problem: &Problem) -> Option<Finding> {
+    let ProblemKind::Irregularity(finding) = &problem.kind else {
+        return None;
+    };
+    (problem.step.is_some() && finding.cause == Cause::Configuration).then(|| finding.clone())
 }
 
 /// Deduplicates and orders the findings. Differing logs rank below the root causes, and are omitted if they do no harm.

@@ -35,7 +35,7 @@ use crate::diagnose::{Cause, Finding, NodeFacts, Position, ProcedureKind, Trial,
 use crate::verdict::{
     Answer, Claim, Inputs, LostRange, MetadataState, ProblemKind, Status, Verdict, message_losses,
 };
-use crate::{RunResults, ToolOutput, entity_list};
+use crate::{Plan, RunResults, ToolOutput, entity_list};
 
 /// What `kraftsim diagnose` prints. It serializes to the document of `--json`.
 #[derive(Clone, Debug)]
@@ -129,38 +129,8 @@ impl<'a> Diagnosis<'a> {
                     reason: reason.clone(),
                 }),
         );
-        let procedures = verified.iter().map(|candidate| {
-            let VerifiedProcedure {
-                schedule,
-                trial,
-                obligations: metadata_checks,
-                ..
-            } = candidate;
-            let remaining = verdict
-                .problems
-                .iter()
-                .filter(|problem| is_unfixable(&problem.kind));
-            let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
-            // The procedure starts the brokers, so it answers for what their retention deletes.
-            let partitions = &inputs.inventory.partitions;
-            let expiring = partitions.losses_to_retention(&schedule.placement);
-            let only_if = evidence::precondition(candidate, &baseline, !expiring.is_empty());
-            let mut trial = trial.clone();
-            trial.messages.losses.extend(expiring);
-            Procedure {
-                kind: candidate.kind(),
-                title: search.title(candidate),
-                only_if,
-                commands: commands(&schedule.plan, &steps),
-                steps,
-                leaves_offline: trial.offline > 0 && inputs.has_broker(),
-                claim: Claim::of(metadata_checks, &trial.messages, remaining),
-                trial,
-                overrides: candidate.overrides.clone(),
-                violations: candidate.violations.clone(),
-                lost_brokers: partitions.empty_brokers(&schedule.placement),
-            }
-        });
+        let offered = |candidate| Procedure::of(candidate, &search, &verdict, commands);
+        let procedures = verified.iter().map(offered);
         let procedures = procedures.collect();
         Diagnosis {
             backup: commands(plan, &backup_steps(&facts)),
@@ -306,6 +276,45 @@ fn backup_steps(facts: &[NodeFacts]) -> Vec<ProcedureStep> {
 }
 
 impl Procedure {
+    fn of<'a>(
+        candidate: &'a VerifiedProcedure,
+        search: &Search<'_>,
+        verdict: &Verdict<'_>,
+        commands: impl Fn(&'a Plan, &[ProcedureStep]) -> Vec<Instruction>,
+    ) -> Self {
+        let inputs = search.inputs;
+        let VerifiedProcedure {
+            schedule,
+            trial,
+            obligations: metadata_checks,
+            ..
+        } = candidate;
+        let remaining = verdict
+            .problems
+            .iter()
+            .filter(|problem| is_unfixable(&problem.kind));
+        let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
+        // The procedure starts the brokers, so it answers for what their retention deletes.
+        let partitions = &inputs.inventory.partitions;
+        let expiring = partitions.losses_to_retention(&schedule.placement);
+        let only_if = evidence::precondition(candidate, search.baseline, !expiring.is_empty());
+        let mut trial = trial.clone();
+        trial.messages.losses.extend(expiring);
+        Procedure {
+            kind: candidate.kind(),
+            title: search.title(candidate),
+            only_if,
+            commands: commands(&schedule.plan, &steps),
+            steps,
+            leaves_offline: trial.offline > 0 && inputs.has_broker(),
+            claim: Claim::of(metadata_checks, &trial.messages, remaining),
+            trial,
+            overrides: candidate.overrides.clone(),
+            violations: candidate.violations.clone(),
+            lost_brokers: partitions.empty_brokers(&schedule.placement),
+        }
+    }
+
     /// Whether no run lost anything or left a partition offline, and every input log is shown to be kept. Messages may be unchecked,
     /// and offline partitions count only if a broker is given.
     pub fn is_lossless(&self) -> bool {

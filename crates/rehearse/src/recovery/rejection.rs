@@ -6,7 +6,6 @@ use std::fmt;
 use engine::describe::nodes;
 use records::NodeId;
 
-use super::search::findings_of;
 use crate::diagnose::{Finding, ProcedureKind};
 use crate::{PhaseOutcome, RunResults};
 
@@ -54,10 +53,11 @@ impl Rejection {
         let exited = nodes.filter(|(_, node)| node.refusal.is_some());
         let exited: BTreeSet<NodeId> = exited.map(|(id, _)| *id).collect();
         let has_leader = |phase: &PhaseOutcome| phase.leader.is_some();
+        let finding = results.last_phases().find_map(|it| it.findings.first());
         Rejection::Unhealthy {
             exited: Vec::from_iter(exited),
             has_leader: results.last_phases().all(has_leader),
-            finding: findings_of(results).next().cloned().map(Box::new),
+            finding: finding.cloned().map(Box::new),
         }
     }
 

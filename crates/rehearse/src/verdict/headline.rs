@@ -57,6 +57,11 @@ fn majority_behind_headline(ids: &[NodeId]) -> String {
     format!("loss is possible: {nodes} can elect a leader without another node's records")
 }
 
+fn all_logs_torn_headline(ids: &[NodeId]) -> String {
+    let nodes = nodes(ids);
+    format!("a loss cannot be ruled out: the logs of {nodes} all end in an incomplete batch")
+}
+
 fn missing_log_end_headline(node: NodeId, folder: &str) -> String {
     let name = disk::path::file_name(folder);
     format!(
@@ -103,10 +108,7 @@ impl Problem {
             Kind::Assumption(assumption) => format!("it is assumed that {assumption}"),
             Kind::Damage(damage) => damage_headline(damage),
             Kind::UnknownLogs(ids) => text::unknown_logs(ids),
-            Kind::AllLogsTorn(ids) => format!(
-                "a loss cannot be ruled out: the logs of {} all end in an incomplete batch",
-                nodes(ids)
-            ),
+            Kind::AllLogsTorn(ids) => all_logs_torn_headline(ids),
             Kind::MissingLogEnd(node, folder) => missing_log_end_headline(*node, folder),
             Kind::EntryPoint(id, exit) => early_exit_headline(*id, exit),
             Kind::IgnoredProperty(property) => {
@@ -115,11 +117,7 @@ impl Problem {
             Kind::KnownBug(bug, _) => format!("the known bug {bug} occurs{in_runs}"),
             Kind::Violation(_) => format!("an invariant does not hold{in_runs}"),
             Kind::Unmet(requirement, _) => unmet_headline(*requirement),
-            Kind::HarmfulStart(start) => format!(
-                "do not start {}: the running {} can then crash{in_runs}",
-                nodes(&start.started),
-                nodes(&start.exited)
-            ),
+            Kind::HarmfulStart(start) => format!("{start}{in_runs}"),
             Kind::NoController => format!("no controller is active {when}{in_runs}"),
             Kind::NoMetadataVersion => {
                 format!("the leader knows no metadata.version {when}{in_runs}")

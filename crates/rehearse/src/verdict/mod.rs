@@ -5,6 +5,7 @@
 
 mod after_start;
 mod answers;
+mod broker_rolls;
 mod brokers;
 mod claim;
 mod detection;
@@ -30,6 +31,7 @@ use engine::judge::{Acceptance, KnownBugsHit, RunResult};
 
 use self::after_start::AfterStart;
 pub use self::answers::Answer;
+pub(crate) use self::broker_rolls::finished_broker_rolls;
 pub use self::brokers::{Unavailable, named_brokers};
 pub(crate) use self::claim::Claim;
 pub use self::claim::MetadataState;
@@ -382,7 +384,7 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
             "no directory is formatted; --new-cluster formats all nodes in memory".to_owned(),
         );
     }
-    let finished = crate::planning::finished_broker_rolls(inputs, &inputs.plans[0]);
+    let finished = finished_broker_rolls(inputs, &inputs.plans[0]);
     notes.extend(finished.into_iter().map(|index| {
         let step = index + 2;
         format!("step {step} has nothing left to do: all brokers are combined nodes, which run that release already")

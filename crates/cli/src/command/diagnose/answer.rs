@@ -35,16 +35,7 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
     let cause = cause.map(|index| findings.remove(index));
     let has_lead = cause.is_none() && status > Status::Passed && !risks.is_empty();
     let lead = has_lead.then(|| risks.remove(0));
-    let damage = verdict.problems.iter().find_map(|it| match &it.kind {
-        Kind::Damage(file) if it.kind.status() == Status::Failed => {
-            let place = cause
-                .filter(|it| it.cause == Cause::DamagedFile)?
-                .evidence
-                .as_ref()?;
-            (place.file == file.file).then_some(file)
-        }
-        _ => None,
-    });
+    let damage = cause.and_then(|finding| damaged_file(diagnosis, finding));
     let mut problems = verdict.problems.iter();
     let harmful_start = problems.find(|it| matches!(it.kind, Kind::HarmfulStart(_)));
     let harmful_start = harmful_start.filter(|_| cause.is_some());
@@ -109,6 +100,24 @@ pub(super) fn summary(cluster: &LoadedCluster, diagnosis: &Diagnosis) -> Summary
     summary.push(rejected_procedures(diagnosis));
     summary.extend(issues::limits(verdict));
     summary.with_all(details(diagnosis))
+}
+
+/// The corrupt file that a finding is about.
+fn damaged_file<'a>(diagnosis: &'a Diagnosis, finding: &Finding) -> Option<&'a FileDamage> {
+    let place = finding
+        .evidence
+        .as_ref()
+        .filter(|_| finding.cause == Cause::DamagedFile)?;
+    diagnosis
+        .verdict
+        .problems
+        .iter()
+        .find_map(|it| match &it.kind {
+            Kind::Damage(file) if it.kind.status() == Status::Failed && place.file == file.file => {
+                Some(file)
+            }
+            _ => None,
+        })
 }
 
 /// What deletes a metadata segment often takes those of the topics too, and then one line tells both.

@@ -170,7 +170,7 @@ impl<'a> RealNodeResult<'a> {
             real_nodes: report.has_real_node(),
             change: report.change.map(super::report::Change::name),
             difference: match &report.likeness {
-                Some(super::baseline::Likeness::Different(it)) => Some(DifferenceDocument {
+                Some(super::likeness::Likeness::Different(it)) => Some(DifferenceDocument {
                     kind: &it.kind,
                     at_us: it.at.as_micros(),
                     what: &it.what,

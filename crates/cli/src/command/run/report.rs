@@ -43,7 +43,7 @@ pub(crate) struct RunReport {
     /// The comparison with the `--baseline` build; `None` without that option, or if the scenario passes on both builds.
     pub(crate) change: Option<Change>,
     /// `None` without `--baseline`.
-    pub(crate) likeness: Option<super::baseline::Likeness>,
+    pub(crate) likeness: Option<super::likeness::Likeness>,
 }
 
 /// The runs of a scenario with other seeds.

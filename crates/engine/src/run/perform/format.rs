@@ -20,6 +20,14 @@ use crate::run::Run;
 use crate::run::effects::Effect;
 use crate::run::setting::{CLUSTER_ID, address};
 
+fn disk_change<E>(result: Option<&Result<(), E>>) -> DiskChange {
+    match result {
+        Some(Ok(())) => DiskChange::Formatted,
+        Some(Err(_)) => DiskChange::LeftUnformatted,
+        None => DiskChange::Edited,
+    }
+}
+
 impl Run {
     fn config_for_release(&self, id: NodeId, release: Release) -> Result<NodeConfig, Problem> {
         let current = self.machine(id).map(Machine::config);
@@ -76,22 +84,13 @@ impl Run {
             };
             disk.recover();
             self.world.finish_tool(id);
-            let change = match result_to_check {
-                Some(Ok(())) => DiskChange::Formatted,
-                Some(Err(_)) => DiskChange::LeftUnformatted,
-                None => DiskChange::Edited,
-            };
-            self.check_files(
-                id,
-                (config.server(), &rules),
-                &before,
-                formatted_version.is_some(),
-            );
+            let has_succeeded = formatted_version.is_some();
+            self.check_files(id, (config.server(), &rules), &before, has_succeeded);
             self.record_tool_run(id, format, &before, effect);
-            if formatted_version.is_some() && directory == DirectoryState::Formatted {
+            if has_succeeded && directory == DirectoryState::Formatted {
                 self.observer.directory_added(self.world.now(), id);
             } else {
-                self.report_disk_change(id, before, change);
+                self.report_disk_change(id, before, disk_change(result_to_check.as_ref()));
                 if let Some(version) = formatted_version.filter(|_| is_controller) {
                     self.report_formatted_disk(id, format, version, &rules);
                 }
