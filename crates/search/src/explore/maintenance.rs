@@ -14,6 +14,18 @@ pub(super) fn run(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     for request in changes.into_iter().chain(feature_downgrades(cluster, rng)?) {
         send_and_wait(cluster, request)?;
     }
+    // A dry run that would enable these features again must change nothing.
+    let level = cluster
+        .run
+        .leading_process()?
+        .rules()
+        .features
+        .latest_production
+        .0;
+    send_and_wait(
+        cluster,
+        parse_action(&format!("upgrade-feature release-version {level} dry-run")),
+    )?;
     liveness::await_catch_up(cluster)?;
     // The leader is among them, so that another activation follows.
     let leader = cluster.run.leader()?;

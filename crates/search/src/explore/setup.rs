@@ -7,7 +7,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
 use scenario::action::{
     DiskAction, Format, FormatVoters, LinkEnds, NetworkAction, Nodes, ProcessAction, QuorumKind,
-    RELEASE_VERSION, ReformatPolicy,
+    ReformatPolicy,
 };
 use scenario::condition::Fact;
 
@@ -83,13 +83,6 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
     let commit_time = recovered_in.and_then(|_| {
         cluster.director.end_faults(&cluster.run);
         if has_all_inputs && is_one_release && rng.chance(3, 4) {
-            // Operators validate the last step of an upgrade first, and that must change nothing.
-            let level = oldest.rules().features.latest_production.0.to_string();
-            cluster.act(upgrade_request(
-                RELEASE_VERSION,
-                &level,
-                Execution::ValidateOnly,
-            ));
             maintenance::run(&mut cluster, &mut rng)?;
             cluster.wait(Fact::READY, ELECTION_BOUND, Some(CLUSTER_RECOVERS))?;
         }
