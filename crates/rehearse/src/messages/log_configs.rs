@@ -196,7 +196,9 @@ impl LogConfigs {
             .unwrap_or((downtime.from_ms, downtime.from_ms));
         let expiry = |ms: i64| ms.saturating_add(by_time.value.saturating_mul(unit));
         // The records of an idle partition reach their age on a running broker too, whether or not it restarts.
-        let is_routine = replica.log.is_live_copy && expiry(0) >= OVERDUE_MS;
+        let is_routine = replica.log.is_live_copy
+            && expiry(0) >= OVERDUE_MS
+            && downtime.to_ms.saturating_sub(downtime.from_ms) < OVERDUE_MS;
         let is_expired = !is_routine
             && expiry(newest) < downtime.to_ms.saturating_add(FIRST_CHECKS_MS)
             || expiry(oldest) < downtime.from_ms.saturating_sub(OVERDUE_MS);
