@@ -236,8 +236,16 @@ impl Search<'_> {
     pub(super) fn title(&self, candidate: &VerifiedProcedure) -> String {
         let procedure = self.known_ids.with_registered_ids(&candidate.procedure);
         let edits = Some(procedure.title().to_owned()).filter(|title| !title.is_empty());
+        let unchanged = self.unchanged_running_nodes(&procedure);
+        let unchanged = unchanged.first().map(|_| {
+            format!(
+                "that changes nothing on {}",
+                engine::describe::nodes(&unchanged)
+            )
+        });
         let parts: Vec<_> = edits
             .into_iter()
+            .chain(unchanged)
             .chain(candidate.schedule.describe_elections())
             .chain(candidate.schedule.describe_second_start())
             .collect();

@@ -75,12 +75,29 @@ impl Search<'_> {
         assumptions.all(is_known).then_some(check.faults)
     }
 
+    /// The running nodes on which the procedure only sets the values that they have. That is no reason to stop them.
+    pub(super) fn unchanged_running_nodes(&self, procedure: &RecoveryProcedure) -> Vec<NodeId> {
+        let mut ids = self.plan().running_nodes();
+        ids.retain(|id| {
+            let own = procedure
+                .edits
+                .iter()
+                .filter(|edit| edit.nodes().contains(id));
+            RecoveryProcedure::new("", own.cloned().collect()).restates(self.plan())
+        });
+        ids
+    }
+
     pub(super) fn schedule(
         &self,
         procedure: &RecoveryProcedure,
         variant: (BrokerDelay, RunningNodes),
     ) -> Option<Schedule> {
-        let with_ids = self.known_ids.with_registered_ids(procedure);
+        let mut with_ids = self.known_ids.with_registered_ids(procedure);
+        let unchanged = self.unchanged_running_nodes(procedure);
+        with_ids
+            .edits
+            .retain(|edit| !edit.nodes().iter().any(|id| unchanged.contains(id)));
         Schedule::of(self.inputs, &with_ids, variant)
             .filter(|_| self.known_ids.has_all_ids_for(procedure))
     }

@@ -159,3 +159,23 @@ fn a_running_node_that_could_not_start_again_is_reported_and_no_start_is_blamed(
     assert_eq!(diagnosis["now"]["left_out"], json!([1]));
     assert!(!kinds(&diagnosis).contains(&"harmful-start"), "{diagnosis}");
 }
+
+#[test]
+fn a_wrong_port_in_one_file_stops_only_that_node() {
+    let dir = Workdir::new();
+    dir.write(
+        "a.scenario",
+        "version 4\ncontrollers 1 2 3\nquorum static\nformat all\nstart all\nrun until stable\n",
+    );
+    dir.run_ok("run a.scenario --keep kept");
+    dir.shell(
+        "sed -i '/^controller.quorum.voters=/s/:9093/:9999/' kept/a/node-3/server.properties",
+    );
+    let nodes = [1, 2, 3]
+        .map(|id| format!("-c kept/a/node-{id}/server.properties"))
+        .join(" ");
+    let diagnosis = dir.json(&format!(
+        "diagnose {nodes} --live-copies --on 4.4.0 --seeds 2 --jobs 1"
+    ));
+    assert_eq!(nodes_with("stop", &diagnosis), json!([3]));
+}
