@@ -45,8 +45,7 @@ fn a_log_that_ends_after_the_metadata_version_reaches_a_partial_bootstrap() {
 fn a_formatted_user_is_deleted_a_disk_is_added_and_an_upgrade_is_validated() {
     let exploration = latest(Profile::Setup);
     let mut unseen = vec![
-        vec!["delete-credential admin"],
-        vec!["/disk-2", "ignore-formatted"],
+        vec!["delete-credential admin", "/disk-2", "ignore-formatted"],
         vec!["release-version", "dry-run"],
     ];
     let is_complete = (1..=200).any(|seed| {
