@@ -116,6 +116,27 @@ grep -c '"diverged": 0' out.json
 "$kraftsim" "${seeds[@]}" --baseline "$baseline" --report passed.html >out
 tr -s ' \n' ' ' <out | grep 'executed 8 of 18 changed lines, and 1 more in part; 2 other changes not measured. In 2 compared seeds, the builds did exactly'
 
+# Only the baseline's runs measure a removed guard, so that patch must not use their cache. One that only edits a line does.
+mkdir edited
+sed 's/"new "/"other "/' new/ScramPublisher.java >edited/ScramPublisher.java
+javac -proc:none -cp "$JARS_4_4_0/*" -d edited edited/ScramPublisher.java
+compare_with() {
+    XDG_CACHE_HOME=$work/own "$kraftsim" "${seeds[@]}" --baseline "$1:$JARS_4_4_0" --json >"$2"
+}
+compare_with old out.json
+[ ! -e own/kraftsim/baselines ]
+compare_with edited fresh.json
+# Forged hashes show that the next search reads the cache.
+sed -i -E 's/"hash":[0-9]+/"hash":1/' own/kraftsim/baselines/*.jsonl
+compare_with edited cached.json
+python3 - <<'PYTHON'
+import json
+fresh, cached = (json.load(open(f"{name}.json")) for name in ("fresh", "cached"))
+assert (fresh["diverged"], cached["diverged"]) == (0, 2), (fresh, cached)
+assert [line["executed"] for line in fresh["changed_lines"]["lines"]] == ["yes"], fresh
+assert cached["changed_lines"] == fresh["changed_lines"], cached
+PYTHON
+
 for shard in 1 2; do
     "$kraftsim" "${seeds[@]}" --baseline "$baseline" --shard "$shard/2" --out "$shard.shard"
 done

@@ -31,6 +31,7 @@ expect_bug() {
 causes=$(dirname "$0")/causes
 expect record-after-checkpoint "$causes/reverted-record.scenario" 0 BOOT-2=RECORD-AFTER-CHECKPOINT
 expect none "$causes/stale-config.scenario" 1 {SNAP-3,BRK-1}=CONFIG-OF-A-DELETED-TOPIC
+expect_bug "$(dirname "$0")/transactions/after-the-version" BOOT-1=PARTIAL-BOOTSTRAP
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 
 expect_bug tests/fixtures/standby-refuses-deletion LIN-2=standby-refuses-deletion
