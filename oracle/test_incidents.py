@@ -13,7 +13,7 @@ from unittest import mock
 
 from kafka_oracle import stored
 from kafka_oracle.batch import crc32c
-from kafka_oracle.incidents import bases, command, draw, given, judge, runs
+from kafka_oracle.incidents import bases, beside, command, draw, given, judge, runs
 from kafka_oracle.incidents.answers import Given, Json
 from kafka_oracle.incidents.history import OBSOLETE, Ledger
 from kafka_oracle.nodes import Nodes
@@ -154,6 +154,31 @@ class Judge(unittest.TestCase):
         for self.procedure["result"] in real_run("stopped"), real_run("observer"), real_run(offline=("orders-0",)):
             self.assert_fails(judge.UNHEALTHY)
 
+    def test_a_crash_of_running_nodes_must_be_predicted(self) -> None:
+        self.recording["plain"]["crashed"] = [2]
+        self.verdict.update(runs=4, problems=[{"kind": "nodes-down", "runs": 4}])
+        self.assert_fails(judge.WRONG_CRASH)
+        self.verdict["problems"] = [{"kind": "harmful-start", "runs": 1}]
+        self.assert_fails()
+
+    def test_a_crash_in_every_seed_must_happen(self) -> None:
+        self.recording["plain"]["crashed"] = []
+        self.verdict.update(runs=4, problems=[{"kind": "harmful-start", "runs": 4}])
+        self.assert_fails(judge.WRONG_CRASH)
+        self.verdict["runs"] = 5
+        self.assert_fails()
+        self.assertEqual([kind for kind, _ in self.judged().excuses], [judge.POSSIBLE_CRASH])
+
+    def test_a_procedure_must_not_crash_a_running_node(self) -> None:
+        self.procedure["crashed"] = [2]
+        self.assert_fails(judge.BYSTANDER_EXITS)
+
+    def test_a_procedure_is_compared_with_its_own_cluster(self) -> None:
+        self.procedure["held"] = {"gone": ["logs-0"], "diminished": []}
+        self.assert_fails(judge.LOSES_MORE)
+        self.procedure["held"], self.way_out["then"]["messages"]["state"] = {"gone": [], "diminished": ["orders-0"]}, "kept"
+        self.assert_fails(judge.FALSELY_GREEN)
+
     def test_four_fifths_need_their_cause(self) -> None:
         explained = self.judged()
         self.report["findings"] = [{"cause": "own-words"}]
@@ -229,6 +254,8 @@ class Answers(unittest.TestCase):
         self.assert_judged()
         self.recording["live_copies"] = [{"node": 1}, {"node": 2}]
         self.assert_judged(judge.UNTRUE)
+        self.recording["when_copied"] = {"leader": 1, "offline": []}
+        self.assert_judged()
 
     def test_what_stays_down_must_be_listed(self) -> None:
         self.assert_each_is_untrue(self.after_start, {"offline_partitions": []}, {"brokers_down": []})
@@ -351,6 +378,22 @@ class Draw(unittest.TestCase):
         for change in "follows_creation_of", "follows_deletion_of":
             self.assertEqual({index > 0 for one in running for index, it in enumerate(one.live_copies) if getattr(it, change)}, {True})
 
+    def test_later_seeds_alternate_between_stopped_and_running_nodes(self) -> None:
+        incidents = [draw.drawn(draw.FIRST_ALTERNATING_SEED + index) for index in range(300)]
+        self.assertEqual([bool(one.live_copies) for one in incidents], [False, True] * 150)
+        healthy = [one.base for one in incidents[1:30:2] if not one.mistakes]
+        self.assertEqual((len(healthy), set(healthy)), (5, set(bases.BASES)))
+        self.assertFalse(any(one.is_beside_running_nodes for one in self.incidents))
+
+    def test_a_mistake_touches_no_running_node(self) -> None:
+        incidents = [one for index in range(1, 1000, 2) if (one := draw.drawn(draw.FIRST_ALTERNATING_SEED + index)).mistakes]
+        self.assertEqual({len(one.stops) for one in incidents}, {1, 2})
+        for incident in incidents:
+            [mistake], running = incident.mistakes, [copy.node for copy in incident.live_copies]
+            self.assertEqual(sorted(running + [stop.node for stop in incident.stops]), incident.base.nodes)
+            for node in *running, r"\*":
+                self.assertNotRegex(mistake.shell, rf"data-{node}\b| {node}\.properties")
+
     def test_every_mistake_has_a_cause_that_names_it(self) -> None:
         causes = {cause for incident in self.incidents for mistake in incident.mistakes for cause in mistake.causes}
         self.assertNotIn("own-words", causes)
@@ -425,6 +468,36 @@ class Pasting(unittest.TestCase):
             with self.assertRaisesRegex(CommandError, "command 1: .* exited with 1"):
                 executor.run([step("wait", "kafka-topics.sh --describe || exit 1"), step("shell", "touch after")])
             self.assertFalse(Path(folder, "after").exists())
+
+    def running(self) -> Nodes:
+        """Three nodes that are only sleeping processes."""
+        nodes = self.enterContext(Nodes(Path(self.enterContext(tempfile.TemporaryDirectory()))))
+        self.enterContext(mock.patch.object(nodes, "start", lambda node, *_: nodes.processes.update({node: subprocess.Popen(["sleep", "60"])})))
+        for node in 1, 2, 3:
+            (config := nodes.folder / f"{node}.properties").write_text(f"node.id={node}\nprocess.roles=broker\nlog.dirs=data\n")
+            nodes.launch(node, "4.4.0", config)
+        self.addCleanup(nodes.shut_down, [1, 2, 3])
+        return nodes
+
+    def test_only_the_named_nodes_are_stopped(self) -> None:
+        executor = Executor(nodes := self.running(), "4.4.0")
+        for change, left in ({"node": None, "text": "keep node 4 stopped permanently"}, [1, 2, 3]), ({}, [2, 3]), ({"node": None}, []):
+            executor.run([step("stop") | change])
+            self.assertEqual(list(nodes.processes), left)
+
+    def test_a_second_start_waits_for_the_exit(self) -> None:
+        nodes = self.running()
+        nodes.shut_down([1])
+        nodes.processes[1] = first = subprocess.Popen(["sleep", "0.2"])
+        Executor(nodes, "4.4.0").run([step("start") | {"text": "start it a second time"}])
+        self.assertEqual((first.poll(), nodes.is_running(1)), (0, True))
+
+    def test_a_later_start_does_not_hide_a_crash(self) -> None:
+        nodes = self.running()
+        stage = beside.Stage(draw.drawn(1), nodes, dict(nodes.processes), {"held": {"gone": [], "diminished": []}})
+        nodes.processes[2].kill()
+        nodes.processes[2].wait()
+        self.assertEqual(stage.paste([step("stop"), step("start") | {"node": 2}, step("edit")])["crashed"], [2])
 
     def test_a_step_in_words_fails(self) -> None:
         with tempfile.TemporaryDirectory() as folder:

@@ -1,4 +1,7 @@
-"""Carries out the commands of a procedure of `kraftsim diagnose --json` on real servers. The `text` of a command is never read."""
+"""Carries out the commands of a procedure of `kraftsim diagnose --json` on real servers.
+
+The `text` of a command is read only where nothing else tells two kinds of stops or starts apart.
+"""
 
 import json
 import os
@@ -8,14 +11,14 @@ import shutil
 import signal
 import subprocess
 import tempfile
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
 from . import home, stored
 from .nodes import Nodes, View
 from .patience import patiently
-from .servers import CLUSTER_ID, write_properties
+from .servers import CLUSTER_ID, wait_until, write_properties
 
 Command = dict[str, Any]
 NewHost = Callable[[int, bool], dict[str, str]]
@@ -71,6 +74,13 @@ def elected_partitions(line: str, folder: Path) -> set[str]:
     return {f"{topic}-{index}" for topic, index in pairs}
 
 
+def stopped_by(command: Command, nodes: Iterable[int]) -> list[int]:
+    """A stop without a node is for all nodes, unless it gives up nodes that are not given."""
+    if command["action"] != "stop" or command["text"].endswith("stopped permanently"):
+        return []
+    return [node for node in nodes if command["node"] in (None, node)]
+
+
 class Executor:
     """A node keeps the id of its given configuration as its name, even if a command changes its node.id."""
 
@@ -111,8 +121,10 @@ class Executor:
             if ELECTION_TOOL in command["shell"]:
                 self.elected |= elected_partitions(command["shell"], host)
         elif action == "stop":
-            self.nodes.shut_down(list(self.nodes.processes) if node is None else [node])
+            self.nodes.shut_down(stopped_by(command, self.nodes.processes))
         elif action == "start" and node is not None and self.config(node).exists():
+            if "a second time" in command["text"] and not wait_until(lambda: not self.nodes.is_running(node), patiently(90)):
+                raise CommandError(f"waited in vain until node {node} exits")
             self.nodes.launch(node, release, self.config(node))
             self.checkpoints.setdefault(node, stored.checkpoint_end(self.nodes.configs[node].metadata))
         elif action == "wait":

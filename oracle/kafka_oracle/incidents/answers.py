@@ -49,8 +49,9 @@ def check_now(now: Json, recording: Json, given: Given) -> list[str]:
     # Other mistakes can change who the voters are.
     if {mistake["kind"] for mistake in recording["mistakes"]} <= {"node-gone"}:
         untrue += differences("missing voters", missing - given.controllers, given.absent_voters)
-    if recording.get("live_copies") and recording["plain"]["leader"] is not None:
-        offline = set(recording["plain"]["offline"])
+    running = recording.get("when_copied") or recording["plain"]
+    if recording.get("live_copies") and running["leader"] is not None:
+        offline = set(running["offline"])
         untrue += listed("omits what the running cluster had offline:", offline - set(now["leaderless_partitions"]))
     if node is None or offset is None:
         return untrue + listed("has no log, but lists", now["fenced_brokers"] + now["leaderless_partitions"])

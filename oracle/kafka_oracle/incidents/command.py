@@ -14,13 +14,14 @@ from dataclasses import asdict
 from pathlib import Path
 
 from .. import home, stored
-from . import bases, cache, given, judge, program, runs
+from ..nodes import Nodes
+from . import bases, beside, cache, given, judge, program, runs
 from .answers import Json, listed
 from .draw import Incident, drawn
 from .judge import Judgement
 
 RECORDINGS = home.HERE.parent / "tests" / "incidents"
-ARCHIVE, RESULT = "input.tar.gz", "result.json"
+ARCHIVE, RESULT, PASTED = "input.tar.gz", "result.json", "pasted.tar.gz"
 
 
 def seeds(text: str) -> list[int]:
@@ -61,25 +62,39 @@ def whole_arguments(folder: Path) -> list[str]:
     return [word for option in options for word in option]
 
 
+def record_stopped(incident: Incident, work: Path, kraftsim: Path) -> Json:
+    ledger, copy = cache.ledger(incident.base), work / "plain"
+    acknowledged = runs.stop_and_break(incident, work / "prepared", ledger)
+    continued = runs.collect_running(incident, work / "prepared", ledger, kraftsim) if incident.live_copies else None
+    cache.copy_disks(work / "prepared", copy)
+    facts, held = pack_input(incident, copy), runs.held(copy, ledger)
+    acknowledged = acknowledged if incident.mistakes else held["messages"]
+    held["diminished"] = runs.diminished(acknowledged, held)
+    plain = continued or runs.plain_start(copy, incident.base.release, held, incident.late_node)
+    return facts | {"acknowledged": acknowledged, "held": held, "plain": plain}
+
+
+def record_beside(incident: Incident, work: Path, kraftsim: Path) -> Json:
+    with beside.staged(incident, work / "plain", kraftsim) as stage:
+        cache.copy_disks(work / "plain", work / "prepared", is_running=True)
+        return pack_input(incident, work / "prepared") | stage.facts | {"plain": stage.plain_start()}
+
+
+def pack_input(incident: Incident, copy: Path) -> Json:
+    runs.pack(copy, copy.parent / ARCHIVE)
+    now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+    return {"now": now, "arguments": ["--on", incident.base.release, "--now", now, *whole_arguments(copy)]}
+
+
 def record(incident: Incident, folder: Path, work: Path, kraftsim: Path) -> Json:
-    base, archive, copy = incident.base, work / ARCHIVE, work / "plain"
-    with cache.reserved(base):
-        ledger = cache.ledger(base)
-        acknowledged = runs.stop_and_break(incident, work / "prepared", ledger)
-        continued = runs.collect_running(incident, work / "prepared", ledger, kraftsim) if incident.live_copies else None
-        cache.copy_disks(work / "prepared", copy)
-        runs.pack(copy, archive)
-        now, held = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), runs.held(copy, ledger)
-        acknowledged = acknowledged if incident.mistakes else held["messages"]
-        held["diminished"] = runs.diminished(acknowledged, held)
-        arguments = ["--on", base.release, "--now", now, *whole_arguments(copy)]
-        plain = continued or runs.plain_start(copy, base.release, held, incident.late_node)
+    with cache.reserved(base := incident.base):
+        facts = (record_beside if incident.is_beside_running_nodes else record_stopped)(incident, work, kraftsim)
     folder.mkdir(parents=True, exist_ok=True)
-    (folder / RESULT).unlink(missing_ok=True)
-    shutil.copy(archive, folder)
+    for name in RESULT, PASTED:
+        (folder / name).unlink(missing_ok=True)
+    shutil.copy(work / ARCHIVE, folder)
     causes = sorted({cause for mistake in incident.mistakes for cause in mistake.causes})
-    head = asdict(incident) | {"base": base.name, "release": base.release, "now": now, "arguments": arguments, "collect": True}
-    return head | {"causes": causes, "acknowledged": acknowledged, "held": held, "plain": plain, "procedure": None}
+    return asdict(incident) | {"base": base.name, "release": base.release, "collect": True, "causes": causes} | facts | {"procedure": None}
 
 
 def diagnose(kraftsim: Path, recording: Json, copy: Path) -> Json:
@@ -93,29 +108,56 @@ def diagnose(kraftsim: Path, recording: Json, copy: Path) -> Json:
         config.path.unlink()
     for disks in list(copy.glob("data-*")):
         shutil.rmtree(disks)
-    return program.diagnose(kraftsim, copy, ["--on", recording["release"], *sorted(path.name for path in copy.glob(program.HOST_ARCHIVES))])
+    return program.diagnose_archives(kraftsim, copy, recording["release"])
+
+
+def as_recorded(way_out: Json, run: Json) -> Json:
+    return run | {key: way_out.get(key) for key in ("kind", "do", "only_if", "lossless", "commands")}
+
+
+def paste_stopped(recording: Json, report: Json, args: Namespace, work: Path) -> None:
+    way_out, base = next(iter(report["ways_out"]), None), bases.named(recording["base"])
+    run = judge.stored_run(recording, way_out) if way_out and not args.again else None
+    if way_out and not run:
+        copy = runs.unpack(args.out / name_of(recording["seed"]) / ARCHIVE, work / "procedure")
+        with cache.reserved(base), Nodes(copy) as nodes:
+            run = runs.paste(nodes, base, recording["held"], way_out["commands"])
+    recording["procedure"] = as_recorded(way_out, run) if way_out and run else None
+
+
+def paste_beside(recording: Json, args: Namespace, work: Path) -> list[Json]:
+    """Returns the procedures for the second staging, whose cluster gets the first of them. There are none without that staging."""
+    archive, release, ways_out = args.out / name_of(recording["seed"]) / PASTED, recording["release"], []
+    if archive.exists():
+        ways_out = program.diagnose_archives(args.kraftsim, runs.unpack(archive, work / "pasted"), release)["ways_out"]
+    if args.verdicts_only or ways_out and judge.stored_run(recording, ways_out[0]):
+        return list(ways_out)
+    incident, hosts = drawn(recording["seed"]), work / "procedure" / "hosts"
+    with cache.reserved(incident.base), beside.staged(incident, hosts.with_name("cluster"), args.kraftsim) as stage:
+        hosts.mkdir()
+        for path in list(stage.nodes.folder.glob(program.HOST_ARCHIVES)):
+            shutil.move(path, hosts)
+        runs.pack(hosts, work / PASTED)
+        ways_out = program.diagnose_archives(args.kraftsim, hosts, release)["ways_out"]
+        recording["procedure"] = as_recorded(ways_out[0], stage.paste(ways_out[0]["commands"])) if ways_out else None
+    shutil.copy(work / PASTED, archive)
+    return list(ways_out)
 
 
 def examine(recording: Json, args: Namespace, work: Path) -> Judgement:
-    archive, base = args.out / name_of(recording["seed"]) / ARCHIVE, bases.named(recording["base"])
+    archive = args.out / name_of(recording["seed"]) / ARCHIVE
     try:
         report = diagnose(args.kraftsim, recording, runs.unpack(archive, work / "given"))
+        if "when_copied" in recording and report["ways_out"]:
+            report["ways_out"] = paste_beside(recording, args, work) or report["ways_out"]
     except program.NoVerdictError as error:
         mistakes = recording["mistakes"]
         if recording["plain"]["nodes"].get(error.refused_node) == "exited":
             return Judgement(True, judge.REFUSED, explained=["configuration" in mistake["causes"] for mistake in mistakes])
         return Judgement(judge.is_broken(recording), failures=[(judge.NO_VERDICT, str(error))], explained=[False] * len(mistakes))
-    # The cluster of live copies has run on, so no directories match a procedure for them.
+    # Any other cluster of live copies has run on, so no directories match a procedure for them.
     if not args.verdicts_only and not recording.get("live_copies"):
-        way_out = next(iter(report["ways_out"]), None)
-        run = judge.stored_run(recording, way_out) if way_out and not args.again else None
-        if way_out and not run:
-            with cache.reserved(base):
-                run = runs.paste(runs.unpack(archive, work / "procedure"), base, recording["held"], way_out["commands"])
-        recording["procedure"] = None
-        if way_out and run:
-            claims = {key: way_out.get(key) for key in ("kind", "do", "only_if", "lossless", "commands")}
-            recording["procedure"] = claims | {"failure": run["failure"], "result": run["result"]}
+        paste_stopped(recording, report, args, work)
     has_answers = "answers" in report["verdict"]
     return judge.judge(recording, report, given.read(recording, runs.unpack(archive, work / "read")) if has_answers else None)
 
@@ -128,6 +170,8 @@ def line(recording: Json, judgement: Judgement | None) -> str:
     facts += [f"no replica of {' '.join(gone)}" for gone in [recording["held"]["gone"]] if gone]
     facts += listed("the mistake has destroyed messages in", recording["held"].get("diminished", []))
     events = [mistake["kind"] for mistake in recording["mistakes"]] + ["collected while running"] * bool(recording.get("live_copies"))
+    if "when_copied" in recording:
+        events[-1] = f"beside the running nodes {' '.join(sorted(str(copy['node']) for copy in recording['live_copies']))}"
     kinds = " + ".join(events) or "stopped under load"
     parts = [
         f"{name_of(recording['seed'])} {recording['base']}: {kinds}",

@@ -12,6 +12,8 @@ from .history import Stop
 
 OTHER_CLUSTER_ID = "b3RoZXItY2x1c3Rlci1pZA"
 ID_INCREMENT = 6
+FIRST_ALTERNATING_SEED = 200001
+"""From this seed on, odd seeds have only stopped nodes, and even ones have running nodes."""
 UNCLEAN_ELECTION, UNCLEAN_SETTING = "unclean-election-enabled", "unclean.leader.election.enable=true"
 # Hours, seconds and gigabytes, where Kafka expects milliseconds and bytes.
 RETENTION_TYPOS = ("log.retention.ms=168", "log.retention.ms=168", "log.retention.ms=604800", "log.retention.bytes=100")
@@ -49,6 +51,11 @@ class Incident:
     live_copies: list[LiveCopy] = field(default_factory=list)
     late_node: int | None = None
     """It starts only when the other nodes have settled."""
+
+    @property
+    def is_beside_running_nodes(self) -> bool:
+        """Whether `stops` leaves nodes running. These are then the `live_copies`."""
+        return 0 < len(self.stops) < len(self.base.nodes)
 
 
 class NotApplicableError(Exception):
@@ -447,14 +454,36 @@ def quiet(seed: int, base: Base, rng: random.Random, kind: Callable[[Operator], 
     return Incident(seed, base, [made], stops, copies, operator.last_broker if made.kind == UNCLEAN_ELECTION else None)
 
 
+def beside_running_nodes(seed: int, base: Base, rng: random.Random) -> Incident:
+    """One mistake that touches only the one or two nodes that are stopped."""
+    count = rng.choice([1, 1, 1, 2])
+    while True:
+        [kind], order = rng.choices(list(KINDS), list(KINDS.values())), rng.sample(base.nodes, len(base.nodes))
+        operator = Operator(base, rng)
+        operator.disks, operator.configs = set(order[:count]), set(order[:count])
+        try:
+            made = kind(operator)
+        except NotApplicableError:
+            continue
+        if " *.properties" not in made.shell:
+            stops = [Stop(node, rng.random() < 0.5, rng.choice([1, 2, 6])) for node in order[:count]]
+            return Incident(seed, base, [made], stops, [LiveCopy(node, rng.choice([0, 1, 2])) for node in order[count:]])
+
+
 def drawn(seed: int) -> Incident:
     """Consecutive seeds take the bases in turn, so that a short range covers all of them. Each round has a healthy and a quiet one."""
     round_number, index = divmod(seed - 1, len(BASES))
     rng, base = random.Random(seed), BASES[index]
+    may_run = seed < FIRST_ALTERNATING_SEED
+    if not may_run and seed % 2 == 0:
+        # Three even seeds in a row have the three bases, and the healthy one moves on by one.
+        triple, position = divmod((seed - FIRST_ALTERNATING_SEED) // 2, len(BASES))
+        return healthy(seed, base, rng, is_running=True) if position == triple % len(BASES) else beside_running_nodes(seed, base, rng)
     if index == round_number % len(BASES):
-        return healthy(seed, base, rng, is_running=round_number % 2 == 1)
+        return healthy(seed, base, rng, is_running=may_run and round_number % 2 == 1)
     if index == (round_number + 1) % len(BASES):
-        return quiet(seed, base, rng, *QUIET_KINDS[round_number % len(QUIET_KINDS)])
+        quiet_kind, is_running = QUIET_KINDS[round_number % len(QUIET_KINDS)]
+        return quiet(seed, base, rng, quiet_kind, may_run and is_running)
     count = rng.choice([1, 1, 2, 2, 3])
     while True:
         kinds, operator = rng.choices(list(KINDS), list(KINDS.values()), k=count), Operator(base, rng)

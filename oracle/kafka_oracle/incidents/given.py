@@ -28,7 +28,8 @@ def read(recording: dict[str, Any], folder: Path) -> Given:
     """`folder` is the unpacked input of the recording."""
     base, configs = bases.named(recording["base"]), stored.configs(folder)
     copied = [copy["node"] for copy in recording.get("live_copies", [])]
-    logs = {node: collected_log(folder, node) for node in copied} or {node: config.metadata for node, config in configs.items()}
+    given = [node for node in configs if not copied or (folder / f"host-{node}.tar.gz").exists()]
+    logs = {node: collected_log(folder, node) if node in copied else configs[node].metadata for node in given}
     partitions = stored.every_record(logs.values()).partitions
     replicas: dict[str, dict[int, Epochs]] = {}
     for node in logs:

@@ -10,7 +10,8 @@ from .answers import Given, Json, listed
 FALSELY_GREEN, LOSES_MORE = "falsely green", "loses more than the verdict said"
 COMMAND_FAILED, UNHEALTHY, NO_VERDICT = "a pasted command failed", "unhealthy after the procedure", "no verdict"
 FALSE_ALARM, REFUSED, UNTRUE = "false alarm", "configuration refused", "untrue line"
-FAILURES = (FALSELY_GREEN, UNTRUE, LOSES_MORE, FALSE_ALARM, COMMAND_FAILED, UNHEALTHY, NO_VERDICT)
+WRONG_CRASH, BYSTANDER_EXITS = "wrong about a crash of running nodes", "the procedure crashes a running node"
+FAILURES = (FALSELY_GREEN, UNTRUE, LOSES_MORE, FALSE_ALARM, WRONG_CRASH, COMMAND_FAILED, UNHEALTHY, BYSTANDER_EXITS, NO_VERDICT)
 # These are no failures, but each is printed and counted.
 ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN = "loss named only as unknown", "loss named only as unknown, with exit status 0"
 ASSUMED, NO_QUORUM = "offline because of a node that is assumed to run", "offline without a quorum, and not listed"
@@ -18,7 +19,8 @@ TRACELESS = "loss of which no metadata log has a trace"
 UNCERTAIN = "down because of a broker that is named as uncertain"
 SPARED = "offline instead of the predicted loss"
 UNDATED = "loss by a restore of killed brokers, named only as not checked"
-EXCUSES = (ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN, ASSUMED, NO_QUORUM, UNCERTAIN, SPARED, TRACELESS, UNDATED)
+POSSIBLE_CRASH = "no crash of running nodes, which only some seeds predict"
+EXCUSES = (ONLY_UNKNOWN, ONLY_UNKNOWN_GREEN, ASSUMED, NO_QUORUM, UNCERTAIN, SPARED, TRACELESS, UNDATED, POSSIBLE_CRASH)
 # The keys of a recording, with the kinds in the `missing` lists of `diagnose`.
 ENTITIES = {"topics": "topic", "acls": "acl", "scram_users": "scram-user"}
 
@@ -219,6 +221,16 @@ def check_messages(judgement: Judgement, recording: Json, report: Json, given: G
     return unknown
 
 
+def check_crashes(judgement: Judgement, crashed: list[int], verdict: Json) -> None:
+    runs = sum(problem["runs"] for problem in verdict["problems"] if problem["kind"] == "harmful-start")
+    if not runs:
+        judgement.fail(WRONG_CRASH, "plain start", listed("does not predict the exit of", crashed))
+    elif not crashed and runs < verdict["runs"]:
+        judgement.excuses.append((POSSIBLE_CRASH, f"{runs} of {verdict['runs']} seeds"))
+    elif not crashed:
+        judgement.fail(WRONG_CRASH, "plain start", ["every seed predicts a crash, but no running node exited"])
+
+
 def judge(recording: Json, report: Json, given: Given | None = None) -> Judgement:
     """`given` is needed for a report with `verdict.answers`."""
     plain, gone, verdict = recording["plain"], recording["held"]["gone"], report["verdict"]
@@ -232,6 +244,8 @@ def judge(recording: Json, report: Json, given: Given | None = None) -> Judgemen
     if state(verdict, "metadata") == "kept":
         erased = [mistake["kind"] for mistake in recording["mistakes"] if mistake.get("kind") == "newest-metadata-lost"]
         judgement.fail(FALSELY_GREEN, "the metadata is called kept", describe(plain["lost"] | {"messages": {}}) + erased)
+    if "crashed" in plain:
+        check_crashes(judgement, plain["crashed"], verdict)
     excused = check_answers(judgement, recording, verdict, given) if given and "answers" in verdict else set()
     unknown = check_messages(judgement, recording, report, given)
     loss = plain["lost"] | {"messages": {name: span for name, span in plain["lost"]["messages"].items() if name not in unknown}}
@@ -240,14 +254,18 @@ def judge(recording: Json, report: Json, given: Given | None = None) -> Judgemen
         # Offline partitions lose nothing, so a warning is enough for them.
         offline = listed("offline:", set(plain["offline"]) - excused) if verdict["status"] == "passed" and not down(plain) else []
         judgement.fail(FALSELY_GREEN, verdict["status"], down(plain) + describe(loss) + without_replica(surely_gone) + offline)
-    diminished = sorted(set(recording["held"].get("diminished", [])) - undated(recording, verdict, given))
-    for trial in [report["now"], *(way_out["then"] for way_out in report["ways_out"][:1])]:
+    # Beside running nodes, the procedure had a cluster of its own.
+    pasted: Json = recording.get("procedure") or {}
+    held, restored = pasted.get("held") or recording["held"], undated(recording, verdict, given)
+    for trial, before in [(report["now"], recording["held"]), *((way_out["then"], held) for way_out in report["ways_out"][:1])]:
         if state(trial, "messages") == "kept":
-            judgement.fail(FALSELY_GREEN, "messages are called kept", diminished)
+            judgement.fail(FALSELY_GREEN, "messages are called kept", sorted(set(before.get("diminished", [])) - restored))
     judgement.check_losses("plain start", loss, surely_gone, report["now"], verdict["lossless"])
     for way_out in report["ways_out"][:1]:
         procedure = stored_run(recording, way_out)
         judgement.procedure = "run" if procedure else "not run"
+        if procedure:
+            judgement.fail(BYSTANDER_EXITS, way_out["kind"], listed("it does not stop", procedure.get("crashed", [])))
         if procedure and procedure["failure"]:
             judgement.fail(COMMAND_FAILED, way_out["kind"], [procedure["failure"]])
         elif procedure:
@@ -255,7 +273,7 @@ def judge(recording: Json, report: Json, given: Given | None = None) -> Judgemen
             # A partition needs a leader even if its messages are lost, because producers cannot write to it otherwise.
             offline = [f"{partition} offline" for partition in run["offline"] if not down(run)]
             judgement.fail(UNHEALTHY, way_out["kind"], down(run) + offline)
-            judgement.check_losses("procedure", run["lost"], gone, way_out["then"], way_out["lossless"])
+            judgement.check_losses("procedure", run["lost"], held["gone"], way_out["then"], way_out["lossless"])
     return judgement
 
 

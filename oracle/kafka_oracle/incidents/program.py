@@ -31,11 +31,16 @@ def collect(kraftsim: Path, folder: Path, node: int) -> None:
         raise NoVerdictError(done)
 
 
+def diagnose_archives(kraftsim: Path, folder: Path, release: str) -> Json:
+    return diagnose(kraftsim, folder, ["--on", release, *sorted(path.name for path in folder.glob(HOST_ARCHIVES))])
+
+
 def diagnose(kraftsim: Path, folder: Path, arguments: list[str]) -> Json:
     done = call(kraftsim, folder, "diagnose", *arguments, "--json")
     if done.returncode not in (0, 1) or not done.stdout.startswith("{"):
         raise NoVerdictError(done)
     (folder / "diagnose.json").write_text(done.stdout)
-    # The procedure is pasted on another copy of this folder.
-    report: Json = json.loads(done.stdout.replace(f"{folder.resolve()}/", ""))
+    # The procedure is pasted in another folder than this one. The archives of running nodes name the one in which they were collected.
+    text = done.stdout.replace(f"{folder.resolve()}/", "")
+    report: Json = json.loads(re.sub(r"(?<![\w.-])/[\w./-]*/(?=\d+\.properties)", "", text))
     return report

@@ -238,20 +238,19 @@ def foreign_addresses(base: bases.Base, commands: list[Command]) -> list[str]:
     return [f"{host}:{port}" for host, port in named if host != bases.HOST or int(port) not in base.ports]
 
 
-def paste(folder: Path, base: bases.Base, before: dict[str, Any], commands: list[Command]) -> dict[str, Any]:
+def paste(nodes: Nodes, base: bases.Base, before: dict[str, Any], commands: list[Command]) -> dict[str, Any]:
     """Like the operator, it stops at the first error. Nothing is counted then, because the procedure claims nothing about that state."""
     if foreign := foreign_addresses(base, commands):
         return {"failure": f"not pasted, because {foreign[0]} is no address of this cluster", "result": None}
-    with Nodes(folder) as nodes:
-        executor = Executor(nodes, base.release)
-        try:
-            executor.run(commands)
-        except CommandError as error:
-            errors = (f"; node {node}: {text}" for node in nodes.processes if not nodes.is_running(node) and (text := nodes.error(node)))
-            return {"failure": f"{error}{''.join(errors)}", "result": None}
-        result = count(nodes, executor.given, before)
-        if quorum := nodes.view().quorum:
-            for node, config in nodes.configs.items():
-                if result["nodes"][str(node)] == "serving" and config.has_role("controller") and config.node_id not in quorum.present:
-                    result["nodes"][str(node)] = "observer"
-        return {"failure": None, "result": result}
+    executor = Executor(nodes, base.release)
+    try:
+        executor.run(commands)
+    except CommandError as error:
+        errors = (f"; node {node}: {text}" for node in nodes.processes if not nodes.is_running(node) and (text := nodes.error(node)))
+        return {"failure": f"{error}{''.join(errors)}", "result": None}
+    result = count(nodes, executor.given, before)
+    if quorum := nodes.view().quorum:
+        for node, config in nodes.configs.items():
+            if result["nodes"][str(node)] == "serving" and config.has_role("controller") and config.node_id not in quorum.present:
+                result["nodes"][str(node)] = "observer"
+    return {"failure": None, "result": result}
