@@ -150,7 +150,9 @@ def fetch(leader: Address, partition: str) -> list[bytes]:
         offset = stored.offsets(received[-1]).stop
 
 
-def produce(leader: Address, partition: str, messages: list[str], timestamp_ms: int, *, is_keyed: bool = False) -> int:
+def produce(
+    leader: Address, partition: str, messages: list[str], timestamp_ms: int, *, is_keyed: bool = False, wait_ms: int | None = None
+) -> int:
     """Appends one batch of short messages with acks=all, and returns its first offset. A keyed message is its own key."""
     records = b""
     for delta, message in enumerate(messages):
@@ -160,7 +162,7 @@ def produce(leader: Address, partition: str, messages: list[str], timestamp_ms: 
         records += bytes([2 * len(record)]) + record
     checked = struct.pack(">hiqqqhii", 0, len(messages) - 1, timestamp_ms, timestamp_ms, -1, -1, -1, len(messages)) + records
     batch = struct.pack(">qiibI", 0, len(checked) + 9, -1, 2, crc32c(checked)) + checked
-    head = NULL_STRING + struct.pack(">h", -1) + timeout_ms()
+    head = NULL_STRING + struct.pack(">h", -1) + (struct.pack(">i", wait_ms) if wait_ms else timeout_ms())
     return request_partition(leader, PRODUCE, 3, head, partition, struct.pack(">i", len(batch)) + batch).integer(8)
 
 

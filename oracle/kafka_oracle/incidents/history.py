@@ -16,6 +16,8 @@ from .bases import BATCH, COMPACTED, EMPTY, OFFSETS_TOPIC, OLD_TOPICS, RECREATED
 
 # Kafka rolls a segment when its timestamps span a week. A limit on its size cannot be below 1 MiB.
 BACKUP_AGE_MS = 8 * 24 * 3600 * 1000
+# A write whose ISR falls below min.insync.replicas gets no response until its timeout, which delays the end of the load.
+LOAD_WAIT_MS = 6000
 OBSOLETE = "obsolete"
 """The text of the messages whose topic is later deleted on purpose."""
 
@@ -79,9 +81,9 @@ class History:
         for topic in topics:
             client.create_topic(broker, topic, self.base.assignments()[topic], configs)
 
-    def produce(self, broker: client.Address, partition: str, text: str, age_ms: int = 0) -> None:
+    def produce(self, broker: client.Address, partition: str, text: str, age_ms: int = 0, wait_ms: int | None = None) -> None:
         messages, timestamp_ms = [f"{text} {index}" for index in range(BATCH)], int(time.time() * 1000) - age_ms
-        self.ledger.ends[partition] = client.produce(broker, partition, messages, timestamp_ms, is_keyed=True) + BATCH
+        self.ledger.ends[partition] = client.produce(broker, partition, messages, timestamp_ms, is_keyed=True, wait_ms=wait_ms) + BATCH
 
     def write(self, topics: tuple[str, ...], batches: int, age_ms: int = 0, text: str | None = None) -> None:
         for partition in self.base.partitions(*topics):
@@ -183,7 +185,7 @@ class History:
             replicas = itertools.cycle(partitions[partition])
             while not is_over.wait(0.3):
                 with suppress(OSError):
-                    self.produce(self.nodes.configs[next(replicas)].listeners["PLAINTEXT"], partition, "load")
+                    self.produce(self.nodes.configs[next(replicas)].listeners["PLAINTEXT"], partition, "load", wait_ms=LOAD_WAIT_MS)
 
         with ThreadPoolExecutor(len(partitions)) as pool:
             producers = [pool.submit(keep_producing, partition) for partition in partitions]
