@@ -437,3 +437,22 @@ fn recorded_raft_responses_take_the_correlation_id_of_the_request() {
     }
     assert!(ApiKey::ALL.iter().all(|api| apis.contains(api)));
 }
+
+#[test]
+fn config_results_list_duplicates_first_and_then_follow_the_request() {
+    let resource = |name: &str| ConfigResource {
+        kind: ResourceKind::Topic,
+        name: name.to_owned(),
+    };
+    let results = |names: [&str; 3]| {
+        ControllerResponse::ConfigsAltered(names.map(|name| (resource(name), Ok(()))).into())
+    };
+    let resources = ["c", "b", "a", "b"].map(|name| (resource(name), Vec::new()));
+    for build in [AlterConfigs::new, AlterConfigs::legacy] {
+        let request = ControllerRequest::AlterConfigs(build(resources.to_vec(), Execution::Apply));
+        let message = ControllerMessage::from_request(&request, 1).unwrap();
+        let response = message.response(&results(["a", "c", "b"])).unwrap();
+        let decoded = round_trip(&request, 1, response);
+        assert_eq!(decoded, Ok(Ok(results(["b", "c", "a"]))));
+    }
+}

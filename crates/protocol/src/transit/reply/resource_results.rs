@@ -231,8 +231,19 @@ pub(super) fn altered_configs(
         .iter()
         .map(|(resource, _)| resource)
         .collect();
-    resource_outcomes(&resources, responses, TOO_MANY_RECORDS)
-        .map(ControllerResponse::ConfigsAltered)
+    let mut outcomes = resource_outcomes(&resources, responses, TOO_MANY_RECORDS)?;
+    // Kafka's order depends on the identity hash of an enum constant (`4.4:clients/…/common/config/ConfigResource.java`), so it has no
+    // meaning. Like the simulated controller, list the duplicated resources first, and the others in the order of the request.
+    let mut positions = BTreeMap::new();
+    for (position, resource) in resources.into_iter().enumerate() {
+        positions
+            .entry(resource)
+            .and_modify(|position| *position = None)
+            .or_insert(Some(position));
+    }
+    outcomes
+        .sort_by_cached_key(|(resource, _)| (positions.get(resource).copied(), resource.clone()));
+    Ok(ControllerResponse::ConfigsAltered(outcomes))
 }
 
 /// Like [`to_outcomes`], for ACL results, which are matched to the request by index.
