@@ -6,7 +6,6 @@ use image::parts::topics::merge;
 use records::feature::Capability;
 use records::metadata::{MetadataRecord, PartitionRecord, VersionedRecord};
 use records::{NodeId, Uuid};
-use releases::client::{ClientFormats, TopicNaming};
 use releases::replication::EligibleLeadersAtAssignment;
 
 use crate::api_error::{ApiError, ErrorCode};
@@ -19,7 +18,7 @@ use crate::request::{
     AlterPartition, AlteredTopic, AssignReplicas, ControllerResponse, IsrChange, PartitionOutcome,
     PartitionState, RequestError, TopicAddressing,
 };
-use crate::result::{ControllerResult, WriteFailure, api_failure};
+use crate::result::{ControllerResult, WriteFailure};
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
 
@@ -34,11 +33,6 @@ pub(crate) fn alter_partition(
     view: View<'_>,
     request: &AlterPartition,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    let naming = ClientFormats::of(view.rules.release.rule_set().line()).alter_partition_topics;
-    if request.form == TopicAddressing::ByName && naming != TopicNaming::ByName {
-        let text = "this release has no version of the request with topic names";
-        return Err(api_failure(ErrorCode::UnsupportedVersion, text));
-    }
     current_registration(view, NodeId(request.broker), request.broker_epoch)?; // Rejects a stale broker epoch.
     let mut records = Vec::new();
     let mut results = Vec::new();

@@ -2,7 +2,7 @@
 //! `4.4:…/controller/ClusterControlManager.java`).
 
 use records::NodeId;
-use records::feature::Capability;
+use records::feature::{Capability, MetadataVersion};
 use records::metadata::{
     ControllerEndpoint, ControllerFeature, RegisterControllerRecord, UnregisterControllerRecord,
     VersionedRecord,
@@ -70,6 +70,13 @@ pub(crate) fn register_controller(
     Ok(ControllerResult::atomic(vec![record]))
 }
 
+pub(crate) fn unsupported_unregistration(view: View<'_>, version: MetadataVersion) -> WriteFailure {
+    WriteFailure::Refused(RequestError::UnsupportedVersion {
+        version: version_name(view.rules.features, version),
+        what: "unregister controllers",
+    })
+}
+
 /// Unregisters a controller. The active controller refuses to unregister itself (`4.4:…/controller/QuorumController.java`).
 pub(crate) fn unregister_controller(
     view: View<'_>,
@@ -83,10 +90,7 @@ pub(crate) fn unregister_controller(
     }
     let version = view.require_metadata_version()?;
     if !features.supports(version, Capability::ControllerUnregistration) {
-        return refuse(RequestError::UnsupportedVersion {
-            version: version_name(features, version),
-            what: "unregister controllers",
-        });
+        return Err(unsupported_unregistration(view, version));
     }
     if view.image().cluster().controller(controller).is_none() {
         return refuse(RequestError::ControllerIdNotRegistered { controller });

@@ -20,7 +20,8 @@ use crate::request::{
     ResourceKind, SetConfigs,
 };
 use crate::result::{ControllerResult, WriteFailure, check_record_limit, without_duplicates};
-use crate::topic_config::{check_topic_name, is_valid_config, static_config_value};
+use crate::tiered_storage;
+use crate::topic_config::{check_topic_name, is_valid_config, new_or_static_value};
 use crate::view::View;
 
 const MIN_ISR: &str = "min.insync.replicas";
@@ -60,13 +61,10 @@ pub(crate) fn alter_configs(
     for (resource, changes) in resources {
         let outcome = new_values(view, resource, changes)?.and_then(|mut values| {
             if request.form == ConfigForm::Legacy {
-                let stored = view
-                    .image()
-                    .configs()
-                    .for_resource(resource.kind as i8, &resource.name);
-                let omitted =
-                    stored.filter(|(key, _)| changes.iter().all(|change| change.name != *key));
-                values.extend(omitted.map(|(key, _)| (key, None)));
+                let order = &view.state.config_order;
+                let mut omitted = order.keys(resource.kind as i8, &resource.name);
+                omitted.retain(|key| changes.iter().all(|change| change.name != *key));
+                values.extend(omitted.into_iter().map(|key| (key, None)));
             }
             records_for_existing_resource(view, resource, &values)
         });
@@ -307,7 +305,8 @@ fn check_resource(
         ),
         ResourceKind::Topic => {
             check_topic_name(name)?;
-            check_topic_configs(view, new_configs)
+            check_topic_configs(view, new_configs)?;
+            tiered_storage::check(view, name, new_configs)
         }
         ResourceKind::Broker if name.is_empty() => Ok(()),
         ResourceKind::Broker => match name.parse() {
@@ -339,21 +338,12 @@ fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> Re
         }
     }
     let effective_number = |name: &str| -> i64 {
-        let topic_value = new_configs.get(name).map(|value| (*value).to_owned());
-        let value = topic_value.or_else(|| {
-            let config = TopicConfig::named_in(release, name)?;
-            static_config_value(view, config)
-        });
-        value
+        new_or_static_value(view, new_configs, name)
             .and_then(|value| parse_java_integer(java_trim(&value)))
             .unwrap_or(0)
     };
     if effective_number("min.compaction.lag.ms") > effective_number("max.compaction.lag.ms") {
         return invalid("min.compaction.lag.ms is above max.compaction.lag.ms".to_owned());
-    }
-    let remote_storage = new_configs.get("remote.storage.enable");
-    if remote_storage.is_some_and(|value| java_trim(value).eq_ignore_ascii_case("true")) {
-        return invalid("tiered storage is disabled".to_owned());
     }
     Ok(())
 }

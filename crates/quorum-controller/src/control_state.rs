@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use determinism::java::{HashTable, hash_all};
-use image::parts::configs::BROKER;
+use image::parts::configs::{BROKER, TOPIC};
 use image::{DecodedCheckpoint, Delta, Dialect, MetadataImage};
 use imbl::{OrdMap, OrdSet};
 use records::metadata::{
@@ -16,6 +16,7 @@ use releases::replication::KeyHash;
 use crate::broker_partitions::{
     BrokerPartitions, IndexedReplicas, Leader, MissingEntry, NO_LEADER, TopicPartition,
 };
+use crate::config_order::ConfigOrder;
 use crate::replay_error::ReplayError;
 use crate::timeline::Revert;
 use crate::timeline_table::{Hash, TimelineSet, TimelineTable};
@@ -39,6 +40,7 @@ pub struct ControlState {
     pub(crate) orphaned_names: OrdSet<String>,
     /// The ids of brokers and controllers that have per-node dynamic configs (`brokersWithConfigs`).
     pub(crate) configured_nodes: TimelineSet<i32>,
+    pub(crate) config_order: ConfigOrder,
     /// The contents of access control entries without their ids (`existingAcls`).
     pub(crate) acl_contents: OrdSet<AclContent>,
     /// The ids of access control entries in the order in which a deletion visits them (`idToAcl`).
@@ -65,6 +67,7 @@ impl ControlState {
             colliding_names: OrdMap::new(),
             orphaned_names: OrdSet::new(),
             configured_nodes: TimelineTable::new(|id| *id),
+            config_order: ConfigOrder::default(),
             acl_contents: OrdSet::new(),
             acl_ids: TimelineTable::new(Uuid::hash_code),
             next_producer_id: None,
@@ -179,7 +182,13 @@ impl ControlState {
         };
         self.update_name_indexes(&record.record);
         match &record.record {
-            MetadataRecord::Config(record) => self.update_configured_nodes(record),
+            MetadataRecord::Config(record) => {
+                self.update_configured_nodes(record);
+                let supported = dialect.supported_configs;
+                if supported.contains(record.resource_type, &record.name) {
+                    self.config_order.apply(record);
+                }
+            }
             MetadataRecord::RemoveAccessControlEntry(record) => {
                 self.acl_ids.remove(&record.id);
                 if let Some(entry) = self.image.acls().get(record.id) {
@@ -261,6 +270,7 @@ impl ControlState {
                 let Some(name) = topic.map(|topic| topic.name().to_owned()) else {
                     return;
                 };
+                self.config_order.remove(TOPIC, &name);
                 if let Some(normalized) = normalized_name(&name)
                     && let Some(names) = self.colliding_names.get_mut(&normalized)
                 {
@@ -364,6 +374,7 @@ impl Revert for ControlState {
             isr_index: self.isr_index.reverted_to(&earlier.isr_index),
             elr_index: self.elr_index.reverted_to(&earlier.elr_index),
             configured_nodes: self.configured_nodes.reverted_to(&earlier.configured_nodes),
+            config_order: self.config_order.reverted_to(&earlier.config_order),
             acl_ids: self.acl_ids.reverted_to(&earlier.acl_ids),
             imbalanced_partitions: self
                 .imbalanced_partitions

@@ -15,6 +15,23 @@ pub(crate) type TimelineSet<K> = TimelineTable<K, ()>;
 const HASH_MULTIPLIER: i64 = -7_046_029_254_386_353_131;
 const MAX_SLOT_BITS: u32 = 30;
 
+fn mix(hash: i32) -> u64 {
+    i64::from(hash)
+        .wrapping_mul(HASH_MULTIPLIER)
+        .cast_unsigned()
+}
+
+/// The slot of a hash code in a table with 2^`slot_bits` slots.
+pub(crate) fn slot_of(hash: i32, slot_bits: u32) -> u64 {
+    mix(hash) >> (64 - slot_bits)
+}
+
+/// The size to which a table with `len` entries grows before an insertion, even of a key that it has.
+pub(crate) fn slot_bits_for_insertion(slot_bits: u32, len: usize) -> u32 {
+    let is_full = (len + 1) * 3 > (1_usize << slot_bits) * 4;
+    slot_bits + u32::from(is_full && slot_bits < MAX_SLOT_BITS)
+}
+
 /// A hash table that iterates slot by slot, newest entry first. The table starts with two slots, doubles when it would average
 /// more than 4/3 entries per slot, and never shrinks.
 #[derive(Clone, Debug)]
@@ -49,8 +66,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     }
 
     fn hashed_key(&self, key: K) -> (u64, K) {
-        let mixed_hash = i64::from((self.hash)(&key)).wrapping_mul(HASH_MULTIPLIER);
-        (mixed_hash.cast_unsigned(), key)
+        (mix((self.hash)(&key)), key)
     }
 
     pub(crate) fn get(&self, key: &K) -> Option<&V> {
@@ -63,10 +79,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     }
 
     fn insert_with_seq(&mut self, key: K, value: V, value_seq: u64) {
-        let slots = 1_usize << self.slot_bits;
-        if (self.entries.len() + 1) * 3 > slots * 4 && self.slot_bits < MAX_SLOT_BITS {
-            self.slot_bits += 1;
-        }
+        self.slot_bits = slot_bits_for_insertion(self.slot_bits, self.entries.len());
         let hashed_key = self.hashed_key(key);
         let existing = self
             .entries

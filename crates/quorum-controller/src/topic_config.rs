@@ -1,5 +1,7 @@
 //! Validates topic names and configs, and resolves effective configs (`4.4:metadata/…/metadata/KafkaConfigSchema.java`).
 
+use std::collections::BTreeMap;
+
 use config::{java_trim, parse_java_double, parse_java_integer};
 use image::parts::configs::{BROKER, TOPIC};
 use records::digest_text::Text as _;
@@ -69,13 +71,24 @@ pub(crate) fn effective_config(
 }
 
 /// The value of a topic config from the controller's static properties, or else its default.
-pub(crate) fn static_config_value(view: View<'_>, config: &'static TopicConfig) -> Option<String> {
+fn static_config_value(view: View<'_>, config: &'static TopicConfig) -> Option<String> {
     let properties = &view.config.static_config;
     let configured = config.synonyms.iter().find_map(|synonym| {
         let value = properties.get(synonym.name)?.clone();
         Some(convert_unit(value, synonym.factor))
     });
     configured.or_else(|| config.default.map(str::to_owned))
+}
+
+/// The value with which a request is validated: the one in `new_configs`, or else the static one. `None` if the release lacks the config.
+pub(crate) fn new_or_static_value(
+    view: View<'_>,
+    new_configs: &BTreeMap<&str, &str>,
+    name: &str,
+) -> Option<String> {
+    let topic_value = new_configs.get(name).map(|value| (*value).to_owned());
+    topic_value
+        .or_else(|| static_config_value(view, TopicConfig::named_in(view.rules.release, name)?))
 }
 
 fn effective_value(view: View<'_>, topic: &str, name: &str) -> String {

@@ -4,9 +4,10 @@
 
 use ConfigKind::{Boolean, ListOf, Number, NumberOr, OneOf, Ratio, Text, ThrottledReplicas};
 use records::feature::ReleaseLine;
-use records::feature::ReleaseLine::{V3_7, V3_8, V3_9, V4_0, V4_1, V4_4};
+use records::feature::ReleaseLine::{V3_7, V3_8, V3_9, V4_0, V4_1, V4_2, V4_4};
 
 use crate::Release;
+use crate::rule::value_at;
 
 /// The definition of a topic config.
 #[derive(Clone, Copy, Debug)]
@@ -110,6 +111,11 @@ impl TopicConfig {
         self.until = line;
         self
     }
+}
+
+/// Whether a topic in tiered storage is refused an empty `cleanup.policy` (KAFKA-19273; `LogConfig.java` of the branches 4.0 to 4.2).
+pub fn tiered_topics_need_a_policy(line: ReleaseLine) -> bool {
+    value_at(line, false, &[(V4_1, true), (V4_2, false)])
 }
 
 const INT_MAX: i64 = i32::MAX as i64;

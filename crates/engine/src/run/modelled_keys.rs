@@ -17,9 +17,23 @@ const UNTYPED_KEYS: &[&str] = &[
     "listener.security.protocol.map",
     "log.cleaner.max.compaction.lag.ms",
     "log.cleaner.min.compaction.lag.ms",
+    TIERED_STORAGE,
     "socket.connection.setup.timeout.max.ms",
     "socket.connection.setup.timeout.ms",
     "unclean.leader.election.enable",
+];
+
+const TIERED_STORAGE: &str = "remote.log.storage.system.enable";
+
+/// Prefixes of the defaults with which a controller validates a topic in tiered storage.
+const TIERED_TOPIC_PREFIXES: &[&str] = &[
+    "log.cleanup.policy",
+    "log.local.retention.",
+    "log.remote.copy.lag.",
+    "log.retention.bytes",
+    "log.retention.hours",
+    "log.retention.minutes",
+    "log.retention.ms",
 ];
 
 /// Keys that decide whether a node with an authorizer or a secured listener admits a request.
@@ -59,7 +73,6 @@ const REAL_NODE_PREFIXES: &[&str] = &[
     "eligible.leader.",
     "internal.metadata.",
     "metadata.",
-    "remote.log.storage.system.enable",
     "unclean.leader.",
     "unstable.",
 ];
@@ -98,7 +111,12 @@ pub(super) fn is_modelled(
         return false;
     }
     let runs_on_jars = release.runs_on_jars() && is_controller;
+    let has_tiered_topics = is_controller
+        && lines
+            .get(TIERED_STORAGE)
+            .is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
     if UNTYPED_KEYS.contains(&key)
+        || has_tiered_topics && TIERED_TOPIC_PREFIXES.iter().any(|it| key.starts_with(it))
         || may_reject(&config) && SECURITY_KEYS.contains(&split_listener_prefix(key).1)
         || runs_on_jars
             && REAL_NODE_PREFIXES

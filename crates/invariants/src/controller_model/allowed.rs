@@ -139,6 +139,12 @@ impl State {
             .map(|(key, value)| (key.clone(), value.clone()))
             .collect();
         topic_configs::check(&configs, release)?;
+        // The config that permits the end of tiering is uncertain, because older releases lack it.
+        let tiering = self.config(TOPIC, topic, topic_configs::REMOTE_STORAGE);
+        require(
+            topic_configs::check_end_of_tiering(tiering, &configs, release).is_ok(),
+            Unknown(Skip::UnknownConfig),
+        )?;
         let is_valid = |(key, value): &(&String, &String)| {
             topic_configs::is_valid(release, key, value) == Some(true)
         };
@@ -261,11 +267,9 @@ impl State {
             has_unregistration(MetadataVersion(self.level(METADATA_VERSION))),
             self.controllers.contains_key(&id),
         ) {
-            _ if id == server.id && has_unregistration(table.latest_testing) => {
-                &[Errors::INVALID_REQUEST]
-            }
-            // Older releases lack this request, but a simulated controller rejects its own id before it checks the version.
-            _ if id == server.id => &[Errors::INVALID_REQUEST, Errors::UNSUPPORTED_VERSION],
+            // Older releases lack this request.
+            _ if !has_unregistration(table.latest_testing) => &[Errors::UNSUPPORTED_VERSION],
+            _ if id == server.id => &[Errors::INVALID_REQUEST],
             (false, true) => &[Errors::UNSUPPORTED_VERSION],
             (false, false) => &[
                 Errors::UNSUPPORTED_VERSION,

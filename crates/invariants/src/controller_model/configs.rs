@@ -220,7 +220,10 @@ impl RequestHandler<'_> {
         }
         self.check_lengths(&new_configs)?;
         if is_topic {
-            let validity = self.check_topic_configs(&new_configs);
+            let stored = old_configs.get(topic_configs::REMOTE_STORAGE);
+            let (stored, release) = (stored.map(String::as_str), self.exchange.config.release);
+            let validity = topic_configs::check_end_of_tiering(stored, &new_configs, release)
+                .and_then(|()| self.check_topic_configs(&new_configs));
             self.before.check_config_update(name, validity)?;
         }
         let writes_min_isr = if is_topic {

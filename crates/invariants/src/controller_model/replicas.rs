@@ -9,7 +9,7 @@ use protocol::controller::{
 };
 use records::Uuid;
 use records::feature::Capability;
-use releases::client::{ClientFormats, TopicNaming};
+use releases::client::{ClientFormats, FixedReplicationFactor, TopicNaming};
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment};
 
 use super::handler::RequestHandler;
@@ -114,6 +114,12 @@ impl<'a> RequestHandler<'a> {
     }
 
     pub(super) fn reassign(&mut self, request: &Reassign) -> Outcome {
+        let formats = ClientFormats::of(self.exchange.config.release.rule_set().line());
+        require(
+            request.replication_factor == ReplicationFactorChange::Allowed
+                || formats.fixed_replication_factor == FixedReplicationFactor::Known,
+            ErrorCode::UnsupportedVersion,
+        )?;
         let topics = request.topics.iter();
         let mut targets: Vec<_> = topics
             .flat_map(|(topic, targets)| {

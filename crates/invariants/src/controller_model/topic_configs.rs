@@ -13,6 +13,8 @@ use crate::Skip;
 
 pub(super) type Configs = BTreeMap<String, String>;
 
+pub(super) const REMOTE_STORAGE: &str = "remote.storage.enable";
+
 /// The values of a config. Those of the most common configs are stated here, so that the check does not depend on the controller's table.
 fn kind(release: Release, key: &str) -> Option<ConfigKind> {
     let defined = TopicConfig::named_in(release, key)?.kind;
@@ -44,9 +46,7 @@ pub(super) fn is_valid(release: Release, key: &str, value: &str) -> Option<bool>
     let items = || value.split(',').map(str::trim_ascii);
     Some(match kind {
         // It depends on whether the servers have tiered storage.
-        ConfigKind::Boolean
-            if key == "remote.storage.enable" && value.eq_ignore_ascii_case("true") =>
-        {
+        ConfigKind::Boolean if key == REMOTE_STORAGE && value.eq_ignore_ascii_case("true") => {
             return None;
         }
         ConfigKind::Boolean => ["TRUE", "FALSE"].contains(&&*value.to_uppercase()),
@@ -82,6 +82,24 @@ fn are_lags_in_order(configs: &Configs) -> Option<bool> {
         [None | Some(0), None] | [None, Some(i64::MAX)] => Some(true),
         _ => None,
     }
+}
+
+/// A topic may leave tiered storage only if its remote data is deleted, in the releases that can do that (KIP-950).
+pub(super) fn check_end_of_tiering(
+    stored: Option<&str>,
+    configs: &Configs,
+    release: Release,
+) -> Outcome<()> {
+    const DELETES: &str = "remote.log.delete.on.disable";
+    let is_true = |value: &str| value.eq_ignore_ascii_case("true");
+    let is_set = |key| configs.get(key).is_some_and(|it| is_true(java_trim(it)));
+    require(
+        !stored.is_some_and(is_true)
+            || is_set(REMOTE_STORAGE)
+            || is_set(DELETES)
+            || kind(release, DELETES).is_none(),
+        ErrorCode::InvalidConfig,
+    )
 }
 
 /// Validates all configs that a topic would have, as Kafka does even if a request changes only one.

@@ -22,8 +22,8 @@ use crate::result::{Atomicity, ControllerResult, RequestResult, WriteFailure};
 use crate::zk_migration::PRE_MIGRATION;
 use crate::{
     acl_control, alter_partition, broker_control, cluster_control, config_control, election,
-    feature_control, partition_control, quota_control, reassignment_control, scram_control,
-    topic_control,
+    feature_control, partition_control, quota_control, reassignment_control, request_versions,
+    scram_control, topic_control,
 };
 
 enum WriteError {
@@ -63,6 +63,9 @@ impl Controller {
         event: &ControllerEvent,
         raft: &mut impl RaftClient,
     ) -> Result<(), WriteError> {
+        if let ControllerEvent::Request(_, request) = event {
+            request_versions::check(self.view(), request)?;
+        }
         let Some(epoch) = self.claim_epoch else {
             return Err(WriteFailure::NotController.into());
         };

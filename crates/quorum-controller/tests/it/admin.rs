@@ -1,13 +1,16 @@
 //! Tests the admin request validation of Kafka's `ControllerApis`, which the differential tests against real Kafka bypass.
 
+use protocol::message::Errors;
+use protocol::payload::error_code;
 use quorum_controller::request::{
-    Acl, AlterConfigs, ConfigChange, ConfigOperation, CreatePartitions, Execution, NewPartitions,
-    ResourceKind,
+    Acl, AlterConfigs, AlterPartition, ConfigChange, ConfigOperation, CreatePartitions, Execution,
+    NewPartitions, Reassign, ReplicationFactorChange, ResourceKind, TopicAddressing,
 };
 use quorum_controller::{ConfigResource, ControllerRequest, ErrorCode, NewTopic};
+use records::metadata::MetadataRecord;
 use releases::Release;
 
-use crate::support::active_env;
+use crate::support::{NODE, TestEnv, active_env, config, version};
 
 /// Runs a request. Returns its first error, and the number of records that it wrote.
 fn run_request(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
@@ -132,4 +135,113 @@ fn a_message_format_version_must_name_a_release() {
         let outcome = run_request_on(Release::V3_9_2, ControllerRequest::AlterConfigs(request));
         assert_eq!(outcome, (Some(error), 0), "{value}");
     }
+}
+
+#[test]
+fn a_request_without_a_version_fails_even_at_a_standby() {
+    let same_factor = ControllerRequest::Reassign(Reassign {
+        replication_factor: ReplicationFactorChange::Refused,
+        topics: Vec::new(),
+    });
+    let by_name = ControllerRequest::AlterPartition(AlterPartition {
+        broker: 11,
+        broker_epoch: 0,
+        form: TopicAddressing::ByName,
+        topics: Vec::new(),
+    });
+    let unregister = ControllerRequest::UnregisterController(NODE);
+    for (request, lacks_it, has_it) in [
+        (same_factor, Release::V4_0_2, Release::V4_1_2),
+        (by_name, Release::V4_0_2, Release::V3_9_2),
+        (unregister, Release::V4_3_1, Release::V4_4_0),
+    ] {
+        for release in [lacks_it, has_it] {
+            let standby = TestEnv::new(release, vec![version(21)]);
+            for mut env in [active_env(release, 21), standby] {
+                env.process(request.clone());
+                let outcome = env.controller.poll_reply().unwrap().outcome;
+                assert_eq!(
+                    outcome.is_err_and(|error| error_code(&error) == Errors::UNSUPPORTED_VERSION),
+                    release == lacks_it,
+                    "{} on {release}",
+                    request.name()
+                );
+            }
+        }
+    }
+}
+
+fn set(key: &str, value: &str) -> ConfigChange {
+    ConfigChange::new(key, ConfigOperation::Set, Some(value.to_owned()))
+}
+
+#[test]
+fn releases_differ_in_their_rules_for_tiered_topics() {
+    use Release::{V3_9_2, V4_1_2, V4_4_0};
+    for (release, configs, is_valid) in [
+        (V3_9_2, "cleanup.policy=", true),
+        (V4_1_2, "cleanup.policy=", false),
+        (V4_4_0, "cleanup.policy=", true),
+        (V4_4_0, "remote.copy.lag.ms=9 local.retention.ms=9", true),
+        (V4_4_0, "remote.copy.lag.ms=9 local.retention.ms=8", false),
+        (V4_4_0, "remote.copy.lag.bytes=9", true),
+        (V4_4_0, "remote.copy.lag.bytes=9 retention.bytes=8", false),
+    ] {
+        let mut config = config();
+        let key = "remote.log.storage.system.enable".to_owned();
+        config.static_config.insert(key, "true".to_owned());
+        let mut env = TestEnv::with_config(&release.rules(), config, vec![version(21)]);
+        env.become_leader(1).unwrap();
+        let resource = ConfigResource {
+            kind: ResourceKind::Topic,
+            name: "a".to_owned(),
+        };
+        let pairs = configs.split(' ').filter_map(|pair| pair.split_once('='));
+        let pairs = pairs.chain([("remote.storage.enable", "true")]);
+        let changes = pairs.map(|(key, value)| set(key, value)).collect();
+        let request = AlterConfigs::new(vec![(resource, changes)], Execution::Apply);
+        env.process(ControllerRequest::AlterConfigs(request));
+        env.commit_all().unwrap();
+        let response = env.controller.poll_reply().unwrap().outcome.unwrap();
+        // The configs are validated before the topic is looked up.
+        assert_eq!(
+            response.first_error().unwrap().error == ErrorCode::UnknownTopicOrPartition,
+            is_valid,
+            "{configs} on {release}"
+        );
+    }
+}
+
+/// The jars of 4.4.0 gave this order.
+#[test]
+fn a_legacy_request_deletes_in_the_order_of_kafkas_table() {
+    let cluster = || ConfigResource {
+        kind: ResourceKind::Broker,
+        name: String::new(),
+    };
+    let keys = [
+        "log.roll.ms",
+        "max.connections",
+        "num.replica.fetchers",
+        "log.retention.ms",
+        "message.max.bytes",
+        "log.retention.bytes",
+        "log.flush.interval.ms",
+    ];
+    let mut env = active_env(Release::V4_4_0, 21);
+    let mut sorted = keys;
+    sorted.sort_unstable();
+    for key in sorted {
+        let request = AlterConfigs::new(vec![(cluster(), vec![set(key, "1")])], Execution::Apply);
+        env.process(ControllerRequest::AlterConfigs(request));
+    }
+    let request = AlterConfigs::legacy(vec![(cluster(), Vec::new())], Execution::Apply);
+    env.process(ControllerRequest::AlterConfigs(request));
+    env.commit_all().unwrap();
+    let records = env.raft.records().into_iter();
+    let deleted = records.filter_map(|(_, record)| match record.record {
+        MetadataRecord::Config(config) if config.value.is_none() => Some(config.name),
+        _ => None,
+    });
+    assert_eq!(deleted.collect::<Vec<_>>(), keys);
 }

@@ -44,7 +44,9 @@ pub(crate) fn corrected_commands(
                 "diagnose --seeds 1 --on 4.4.0 host-1.tar.gz host-2.tar.gz host-3.tar.gz --json",
                 &["unverified-batches"],
             ),
+            SAME_FACTOR_COMMAND,
         ],
+        "0.1.4" => &[SAME_FACTOR_COMMAND],
         _ => &[],
     }
 }
@@ -74,6 +76,18 @@ const UNSKIPPED_COMMANDS: [(&str, &[&str]); 2] = [
         &["25a050f011710fc0", r#""skipped": {}"#, r#""new": 0"#],
     ),
 ];
+
+/// In seed 6, 0.1.3 and 0.1.4 let a controller of 3.9.2 respond to `reassign … same-factor`. Only version 1 of the request has that option
+/// (`4.1:clients/…/message/AlterPartitionReassignmentsRequest.json`), so the jars of 3.9.2 give `UNSUPPORTED_VERSION`. The other seeds keep
+/// their hashes, and all keep their results.
+const SAME_FACTOR_COMMAND: (&str, &[&str]) = (
+    "explore --from 3.9.2 --to 4.4.0 --seeds 1..7 --no-failures --json",
+    &[
+        "81e61b3e8ca82403",
+        r#""passed_count": 5"#,
+        r#""hazard_count": 1"#,
+    ],
+);
 
 #[test]
 fn results_that_were_wrong_in_a_release_are_now_correct() {
