@@ -137,14 +137,19 @@ impl<'a> Mismatch<'a> {
         if self.is_of_input() {
             return None;
         }
-        let extra = |side: usize| {
-            let output = *self.rests[side].first()?;
+        let if_extra = |side: usize, output: &'a Output| {
             let count = |side: usize| {
                 let rest = self.rests[side].iter();
                 rest.filter(|it| it.has_same_content(output)).count()
             };
             let is_extra = count(side) > count(1 - side) && output.at <= ends[1 - side];
             (is_extra && output.nature != Nature::Clock).then_some(output)
+        };
+        let extra = |side: usize| if_extra(side, self.rests[side].first()?);
+        // What this side has in the place of the other's extra output. It can come later, and so after a no-op record.
+        let replacement = |side: usize| {
+            let mut rest = self.rests[side].iter();
+            if_extra(side, rest.find(|it| it.nature != Nature::Clock)?)
         };
         let verb = self.verb;
         match (self.pair(), extra(0), extra(1)) {
@@ -153,19 +158,34 @@ impl<'a> Mismatch<'a> {
                     && !a.has_same_content(b)
                     && (a.asked_at.is_some() || ours.is_some() && theirs.is_some()) =>
             {
-                let found = difference(a, &format!("{} has {}", a.subject, changed_values(a, b)));
+                let found = difference(a, &self.describe_pair(a, b));
                 let at = a.at.min(b.at);
                 Some(Difference { at, ..found })
             }
             (_, Some(a), theirs) if theirs.is_none_or(|b| a.at <= b.at) => {
-                let what = format!("it {verb} {}, and the baseline does not", describe(a));
+                let what = match replacement(1) {
+                    Some(b) => self.describe_pair(a, b),
+                    None => format!("it {verb} {}, and the baseline does not", describe(a)),
+                };
                 Some(difference(a, &what))
             }
             (_, _, theirs) => theirs.map(|b| {
-                let what = format!("only the baseline {verb} {}", describe(b));
+                let what = match replacement(0) {
+                    Some(a) => self.describe_pair(a, b),
+                    None => format!("only the baseline {verb} {}", describe(b)),
+                };
                 difference(b, &what)
             }),
         }
+    }
+
+    /// Describes two outputs with different contents at the same place.
+    fn describe_pair(&self, ours: &Output, theirs: &Output) -> String {
+        if ours.subject == theirs.subject {
+            return format!("{} has {}", ours.subject, changed_values(ours, theirs));
+        }
+        let (verb, ours, theirs) = (self.verb, describe(ours), describe(theirs));
+        format!("it {verb} {ours}, where the baseline {verb} {theirs}")
     }
 }
 

@@ -94,6 +94,21 @@ fn a_difference_says_which_build_has_what() {
 }
 
 #[test]
+fn a_replaced_record_is_named_with_its_replacement() {
+    let text = |a, b| run(a).difference_from(&run(b)).unwrap().what;
+    let replaced = "it commits b with value 0, where the baseline commits a with value 0";
+    for ours in ["b@4 c@9", "b@5 c@9", "b@6 c@9", "noop@6 b@7 c@9"] {
+        assert_eq!(text(ours, "a@5 c@9"), replaced, "{ours}");
+    }
+    assert_eq!(text("noop@6 a=1@7", "a@5"), "a has value 1 instead of 0");
+    // A record that both builds commit replaces nothing.
+    assert_eq!(
+        text("c@9 b@10", "a@5 c@9"),
+        "only the baseline commits a with value 0"
+    );
+}
+
+#[test]
 fn another_key_is_a_difference_unless_the_salt_differs_too() {
     let with = |salt, key| {
         let mut run = run("a@1");
