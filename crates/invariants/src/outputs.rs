@@ -14,7 +14,7 @@ use records::Uuid;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 pub use self::difference::Difference;
-use crate::record_fields::{RecordFields, topic_id};
+use crate::record_fields::{RandomIds, RecordFields, topic_id};
 
 /// One file or result of the storage tool, one committed record, or one response.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -135,7 +135,7 @@ impl RecordOutputs {
         }
         let records = batch.records().map_while(Result::ok);
         let outputs = records.filter_map(|record| {
-            let fields = RecordFields::of_control(&record.key?, &record.value?)?;
+            let fields = RecordFields::of_control(&record.key?, &record.value?, RandomIds::Hidden)?;
             let mut output = Output::of_fields(at, fields, Nature::Clock);
             // Voters update their own entries whenever they find a leader.
             if output.kind.starts_with("KRaft") {
@@ -166,7 +166,8 @@ impl RecordOutputs {
             _ => Nature::Determined,
         };
         let topic = topic_id(record).map(|id| self.topics.get(&id).map_or("(an id)", |it| it));
-        let mut output = Output::of_fields(at, RecordFields::of(record, topic), nature);
+        let fields = RecordFields::of(record, topic, RandomIds::Hidden);
+        let mut output = Output::of_fields(at, fields, nature);
         if output.values.iter().all(|(name, _)| *name != "version") {
             output.values.push(("version", record.version.to_string()));
         }

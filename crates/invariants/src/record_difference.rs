@@ -10,7 +10,7 @@ use records::metadata::VersionedRecord;
 use releases::loader::ElrInSnapshot;
 
 use crate::plain_entries::Key;
-use crate::record_fields::{RecordFields, topic_id};
+use crate::record_fields::{RandomIds, RecordFields, topic_id};
 
 /// A record that only one of two images would write to a snapshot.
 #[derive(Clone, Debug, PartialEq)]
@@ -101,7 +101,8 @@ pub(crate) fn describe_pair(
 }
 
 fn fields(record: &VersionedRecord, topic_name: &dyn Fn(Uuid) -> Option<String>) -> RecordFields {
-    RecordFields::of(record, topic_id(record).and_then(topic_name).as_deref())
+    let topic = topic_id(record).and_then(topic_name);
+    RecordFields::of(record, topic.as_deref(), RandomIds::Shown)
 }
 
 /// Describes the first record in which two overlapping batches differ.
@@ -133,7 +134,7 @@ pub(crate) fn batch_difference(
     let [wanted, found] = [(expected, wanted), (actual, found)].map(|(batch, record)| {
         let value = record.value?;
         if batch.is_control() {
-            return RecordFields::of_control(&record.key?, &value);
+            return RecordFields::of_control(&record.key?, &value, RandomIds::Shown);
         }
         Some(fields(&Schemas::Declared.decode(&value).ok()?, topic_name))
     });

@@ -19,6 +19,14 @@ pub(crate) const CONTENT: [&str; 2] = ["featureLevel", "value"];
 /// More differing fields than these are only counted.
 const MAX_DIFFERENCES: usize = 3;
 
+/// How the ids that Kafka draws at random are written.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum RandomIds {
+    Shown,
+    /// They all have the same text, so that the records of two runs can be compared.
+    Hidden,
+}
+
 /// A record as its top-level fields.
 #[derive(Debug)]
 pub(crate) struct RecordFields {
@@ -33,8 +41,6 @@ struct Field {
     name: &'static str,
     /// `None` for a secret.
     text: Option<String>,
-    /// The same without random ids.
-    comparable: Option<String>,
     encoded: Vec<u8>,
 }
 
@@ -50,13 +56,13 @@ pub(crate) fn topic_id(record: &VersionedRecord) -> Option<Uuid> {
 
 impl RecordFields {
     /// `topic` is the name that belongs to the record's [`topic_id`].
-    pub(crate) fn of(record: &VersionedRecord, topic: Option<&str>) -> Self {
+    pub(crate) fn of(record: &VersionedRecord, topic: Option<&str>, ids: RandomIds) -> Self {
         let mut value = Vec::new();
         // A record that cannot be encoded and decoded is described by its type and the fields that could be read.
         _ = record.encode(&mut value);
         let is_public = matches!(&record.record, MetadataRecord::Config(config)
             if !scenario::is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
-        let collector = Collector::new(&value, is_public);
+        let collector = Collector::new(&value, is_public, ids);
         _ = VersionedRecord::decode_traced(&value, &collector);
         let mut fields = collector.fields.into_inner();
         if let MetadataRecord::Config(config) = &record.record
@@ -67,7 +73,6 @@ impl RecordFields {
                 BROKER => field.text = Some("BROKER".to_owned()),
                 _ => {}
             }
-            field.comparable.clone_from(&field.text);
         }
         RecordFields {
             kind: record.record.name(),
@@ -76,8 +81,8 @@ impl RecordFields {
         }
     }
 
-    pub(crate) fn of_control(key: &[u8], value: &[u8]) -> Option<Self> {
-        let collector = Collector::new(value, false);
+    pub(crate) fn of_control(key: &[u8], value: &[u8], ids: RandomIds) -> Option<Self> {
+        let collector = Collector::new(value, false, ids);
         let record = ControlRecord::decode_traced(key, value, &collector).ok()?;
         Some(RecordFields {
             kind: record.type_name(),
@@ -131,14 +136,11 @@ impl RecordFields {
         digests.collect()
     }
 
-    /// The type, the entity and the values of the record, without what differs between two right runs: random ids, secrets, and the
-    /// offsets that serve as broker epochs.
+    /// The type, the entity and the values of the record, without what differs between two right runs: secrets, and the offsets that
+    /// serve as broker epochs. The fields must have been read with [`RandomIds::Hidden`].
     pub(crate) fn into_comparable(mut self) -> (&'static str, String, Vec<(&'static str, String)>) {
         self.fields
             .retain(|field| !["brokerEpoch", "epoch", "topicId"].contains(&field.name));
-        for field in &mut self.fields {
-            field.text = field.comparable.take();
-        }
         let subject = self.with_fields(&[]);
         let values = self.fields.into_iter();
         let values = values.filter_map(|field| Some((field.name, field.text?)));
@@ -169,14 +171,16 @@ struct Collector<'a> {
     value: &'a [u8],
     /// Whether the record is known to hold no secret, although its type can.
     is_public: bool,
+    ids: RandomIds,
     fields: RefCell<Vec<Field>>,
 }
 
 impl<'a> Collector<'a> {
-    fn new(value: &'a [u8], is_public: bool) -> Self {
+    fn new(value: &'a [u8], is_public: bool, ids: RandomIds) -> Self {
         Collector {
             value,
             is_public,
+            ids,
             fields: RefCell::default(),
         }
     }
@@ -193,14 +197,17 @@ impl FieldTrace for Collector<'_> {
         let (Path::Root(name) | Path::Field(Path::Root(_), name)) = *path else {
             return;
         };
-        let format = |mut text: OneLineFormatter| {
+        let text = (self.is_public || secrecy == Secrecy::Public).then(|| {
+            let mut text = match self.ids {
+                RandomIds::Shown => OneLineFormatter::default(),
+                RandomIds::Hidden => OneLineFormatter::hiding_random_ids(),
+            };
             visit_value(&mut text);
-            (self.is_public || secrecy == Secrecy::Public).then(|| text.finish())
-        };
+            text.finish()
+        });
         self.fields.borrow_mut().push(Field {
             name,
-            text: format(OneLineFormatter::default()),
-            comparable: format(OneLineFormatter::hiding_random_ids()),
+            text,
             encoded: self.value.get(bytes).unwrap_or_default().to_vec(),
         });
     }
