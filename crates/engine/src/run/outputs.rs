@@ -7,26 +7,33 @@ use invariants::outputs::{Nature, Output, Outputs, RecordOutputs};
 use raft_log::batch::read_batches;
 use records::NodeId;
 use scenario::action::{DiskAction, Format};
-use world::{AdminResponse, EPOCH_MS, SimDisk};
+use world::{AdminResponse, EPOCH_MS};
 
 use super::effects::{AMBIGUOUS_ERRORS, Effect};
 use super::output_log::ToolRun;
 use super::responses::response_code;
 use super::{RefusedItem, Run};
-use crate::observer::{ResponseCode, changed_files};
+use crate::observer::ResponseCode;
 
 impl Run {
+    /// Whether the run can be compared with another: it uses jars, or it is forced onto a release, as the model is for a comparison with
+    /// jars. What the model's tool writes before any jars are used is the same for all builds.
+    pub(super) fn keeps_tool_runs(&self) -> bool {
+        self.has_used_jars() || self.spec.forced_release.is_some()
+    }
+
     pub(super) fn record_tool_run(
         &mut self,
         node: NodeId,
         format: &Format,
-        before: &SimDisk,
+        changed: &[String],
         effect: Effect,
     ) {
-        let Some(disk) = self.world.machine(node).map(world::Machine::disk) else {
+        let disk = self.world.machine(node).map(world::Machine::disk);
+        let Some(disk) = disk.filter(|_| self.keeps_tool_runs()) else {
             return;
         };
-        let files = changed_files(before, disk).map(|name| (name.to_owned(), disk.peek(name)));
+        let files = changed.iter().map(|name| (name.clone(), disk.peek(name)));
         self.output_log.tool_runs.push(ToolRun {
             at: self.world.now(),
             node,

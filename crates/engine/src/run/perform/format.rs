@@ -85,8 +85,10 @@ impl Run {
             disk.recover();
             self.world.finish_tool(id);
             let has_succeeded = formatted_version.is_some();
-            self.check_files(id, (config.server(), &rules), &before, has_succeeded);
-            self.record_tool_run(id, format, &before, effect);
+            let changed = self.files_changed_by_tool(id, &before);
+            let files = (&before, &changed[..]);
+            self.check_files(id, (config.server(), &rules), files, has_succeeded);
+            self.record_tool_run(id, format, &changed, effect);
             if has_succeeded && directory == DirectoryState::Formatted {
                 self.observer.directory_added(self.world.now(), id);
             } else {

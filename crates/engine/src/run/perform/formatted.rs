@@ -20,12 +20,20 @@ use crate::observer::{changed_files, checkpoint_content, legacy_records};
 use crate::run::Run;
 
 impl Run {
-    /// In strict mode, reports which files the tool has changed since `before`.
+    /// The files that the tool has changed since `before`. The list is empty if neither a check nor a comparison needs it.
+    pub(super) fn files_changed_by_tool(&self, id: NodeId, before: &SimDisk) -> Vec<String> {
+        let machine = self.machine(id);
+        let machine = machine.filter(|_| self.spec.is_strict || self.keeps_tool_runs());
+        let changed = machine.map(|machine| changed_files(before, machine.disk()));
+        changed.into_iter().flatten().map(str::to_owned).collect()
+    }
+
+    /// In strict mode, reports which files the tool has `changed` since `before`.
     pub(super) fn check_files(
         &mut self,
         id: NodeId,
         (config, tool): (&ServerConfig, &Rules),
-        before: &SimDisk,
+        (before, changed): (&SimDisk, &[String]),
         has_succeeded: bool,
     ) {
         let Some(disk) = self
@@ -49,8 +57,8 @@ impl Run {
                 has(disk, &zero_checkpoint) || has(disk, legacy::FILE_NAME);
             files.directories.push(directory);
         }
-        let changed = changed_files(before, disk);
         files.changed = changed
+            .iter()
             .map(|file| (path::normalize(file), disk.has_entry(file)))
             .collect();
         files.has_succeeded = has_succeeded;
