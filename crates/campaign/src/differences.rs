@@ -14,6 +14,8 @@ pub struct Differences {
     pub timing_seeds: Vec<u64>,
     /// The number of seeds that have another hash on the baseline, and were not examined.
     pub unexamined_seeds: u64,
+    /// The seeds that have another hash on the baseline, and could not be compared, because one of the runs has no outputs.
+    pub seeds_without_outputs: Vec<u64>,
 }
 
 /// The seeds whose first difference is of one kind.

@@ -117,8 +117,8 @@ impl Gate {
             if is_same(baseline.hash) {
                 return Examined::Same;
             }
-            let outputs = campaign.run_seed(seed, &[]).outputs.zip(baseline.outputs);
-            Examined::Diverged(outputs.and_then(|(ours, theirs)| ours.difference_from(&theirs)))
+            let ours = campaign.run_seed(seed, &[]);
+            Examined::of(ours.outputs.as_deref(), baseline.outputs.as_deref())
         });
     }
 

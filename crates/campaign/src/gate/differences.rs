@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use invariants::outputs::Difference;
+use invariants::outputs::{Difference, Outputs};
 
 use crate::differences::{DifferenceGroup, Differences};
 use crate::jobs::Jobs;
@@ -16,8 +16,20 @@ pub(super) const MAX_EXAMINED_SEEDS: usize = 100;
 
 pub(super) enum Examined {
     Same,
+    /// The hashes differ, and a run has no outputs.
+    NotCompared,
     /// The hashes differ. There is no [`Difference`] if only the timing does.
     Diverged(Option<Difference>),
+}
+
+impl Examined {
+    /// Compares two runs whose hashes differ.
+    pub(super) fn of(ours: Option<&Outputs>, baseline: Option<&Outputs>) -> Self {
+        match ours.zip(baseline) {
+            Some((ours, baseline)) => Examined::Diverged(ours.difference_from(baseline)),
+            None => Examined::NotCompared,
+        }
+    }
 }
 
 impl Differences {
@@ -40,10 +52,11 @@ impl Differences {
             ..Differences::default()
         };
         for (seed, result) in results {
-            found.examined_seeds += 1;
+            found.examined_seeds += u64::from(!matches!(result, Examined::NotCompared));
             found.unexamined_seeds -= u64::from(summary.diverged_seeds.contains(&seed));
             match result {
                 Examined::Same => {}
+                Examined::NotCompared => found.seeds_without_outputs.push(seed),
                 Examined::Diverged(None) => found.timing_seeds.push(seed),
                 Examined::Diverged(Some(difference)) => found.add(seed, difference),
             }
@@ -89,7 +102,7 @@ mod tests {
     use std::sync::Arc;
 
     use determinism::Time;
-    use invariants::outputs::{Output, Outputs};
+    use invariants::outputs::Output;
 
     use super::*;
     use crate::result::{BuildRun, SeedResult};
@@ -100,8 +113,8 @@ mod tests {
         outputs
     }
 
-    #[test]
-    fn diverged_seeds_and_those_with_rare_outputs_are_examined() {
+    /// Examines a search in which the seeds 2 and 3 have diverged, and seed 31 has a rare output.
+    fn find(examine: impl Fn(u64) -> Examined + Sync) -> Differences {
         let mut summary = Summary::default();
         for seed in 1..=40 {
             // Only the seeds 1 to 3 have run on the baseline, and the first of them has the same hash there.
@@ -119,9 +132,26 @@ mod tests {
             summary.merge(Summary::of(&result)).unwrap();
         }
         let jobs = Jobs::without_interrupt_handler(Some(1)).unwrap();
-        let found = Differences::find(&summary, &jobs, &|| true, |seed, _| {
+        Differences::find(&summary, &jobs, &|| true, |seed, _| examine(seed))
+    }
+
+    #[test]
+    fn a_seed_without_outputs_is_not_compared() {
+        let usual = outputs("usual");
+        let found = find(|seed| {
+            let [ours, baseline] = [2, 3].map(|lacking| Some(&usual).filter(|_| seed != lacking));
+            Examined::of(ours, baseline)
+        });
+        assert_eq!(found.seeds_without_outputs, [2, 3]);
+        assert_eq!(found.timing_seeds, [31]);
+        assert_eq!((found.examined_seeds, found.unexamined_seeds), (2, 0));
+    }
+
+    #[test]
+    fn diverged_seeds_and_those_with_rare_outputs_are_examined() {
+        let found = find(|seed| {
             let ours = outputs(if seed == 2 { "usual" } else { "rare" });
-            Examined::Diverged(ours.difference_from(&outputs("usual")))
+            Examined::of(Some(&ours), Some(&outputs("usual")))
         });
         let groups: Vec<_> = found
             .groups

@@ -30,5 +30,8 @@ expect '[(it["kind"], it["seeds"]) for it in out["differences"]["groups"]] == [(
     explore --profile tiny --seeds 1..=2 --no-failures
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 
+"$kraftsim" run start.scenario --kafka "jars:$build" --baseline "$JARS_4_4_0" >out
+head -1 out | grep '^passed, but differs from the baseline: '
+
 build=$JARS_4_4_0
 expect 'out["scenarios"][0]["difference"] is None' run start.scenario

@@ -38,6 +38,13 @@ pub(super) fn blocks(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
             "Timing can explain the first difference in {seeds}, such as seed {first}."
         ))
     }));
+    blocks.extend(found.seeds_without_outputs.first().map(|first| {
+        let seeds = counted(found.seeds_without_outputs.len() as u64, "seed");
+        let text = format!(
+            "Not compared: {seeds} with another hash, such as seed {first}. A run on one of the builds has left no outputs."
+        );
+        Block::Text(Some(Tone::Warning), text)
+    }));
     blocks.extend((found.unexamined_seeds > 0).then(|| {
         let seeds = counted(found.unexamined_seeds, "more seed");
         Block::text(format!("Not examined: {seeds} with another hash."))

@@ -10,6 +10,7 @@ use terminal::Exit;
 use super::findings::{self, Finding, bootstrap_loss};
 use super::insertion::FileLines;
 use super::kip_states::KipStates;
+use super::likeness::Likeness;
 use super::measurements;
 use super::report::{Change, RunReport, RunStatus, SeedRuns, all_runs, hash};
 use crate::accept::describe_results;
@@ -149,6 +150,7 @@ impl Answer<'_> {
         if let [report] = reports {
             mark_outage(&mut summary, report);
         }
+        Likeness::mark(&mut summary, reports.iter().flat_map(|it| &it.likeness));
         summary
     }
 
@@ -337,6 +339,7 @@ fn row(report: &RunReport, findings: &[Finding], run: Option<usize>) -> [Cell; 2
     };
     let mut verdict = headline(report.result(), exit, "");
     mark_outage(&mut verdict, report);
+    Likeness::mark(&mut verdict, &report.likeness);
     let mut result = Cell::new(verdict.tone, whole(verdict.label));
     result.run = run;
     let shown = findings.iter().enumerate();
