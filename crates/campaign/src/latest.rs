@@ -3,7 +3,7 @@
 use crate::profile::ProfileKind;
 
 /// Counts the changes of what the seeds of `latest` generate. Stored results record it, because their seeds mean nothing under another.
-pub const LATEST_REVISION: u32 = 5;
+pub const LATEST_REVISION: u32 = 6;
 
 /// The profiles with their round-robin slots. Those with cheap seeds or many inputs get more.
 const MIX: [(&str, usize); 18] = [

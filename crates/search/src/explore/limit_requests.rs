@@ -171,6 +171,7 @@ pub(super) const SEQUENCES: &[&[&str]] = &[
     &[
         "downgrade-feature eligible.leader.replicas.version 0",
         "replace-config broker 101 set min.insync.replicas 2 and replace-config broker 102 set log.retention.ms 1 and replace-config cluster",
+        "upgrade-feature eligible.leader.replicas.version 1 dry-run",
         "upgrade-feature eligible.leader.replicas.version 1",
         "replace-config cluster and replace-config broker 101 set min.insync.replicas 2 and replace-config broker 102",
     ],

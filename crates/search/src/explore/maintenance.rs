@@ -5,6 +5,7 @@ use determinism::{Rng, Time};
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::Action;
+use scenario::action::RELEASE_VERSION;
 use workload::{Cluster, maintenance, parse_action};
 
 use super::liveness::{self, send_and_wait};
@@ -14,18 +15,9 @@ pub(super) fn run(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     for request in changes.into_iter().chain(feature_downgrades(cluster, rng)?) {
         send_and_wait(cluster, request)?;
     }
-    // A dry run that would enable these features again must change nothing.
-    let level = cluster
-        .run
-        .leading_process()?
-        .rules()
-        .features
-        .latest_production
-        .0;
-    send_and_wait(
-        cluster,
-        parse_action(&format!("upgrade-feature release-version {level} dry-run")),
-    )?;
+    for request in dry_runs(cluster)? {
+        send_and_wait(cluster, request)?;
+    }
     liveness::await_catch_up(cluster)?;
     // The leader is among them, so that another activation follows.
     let leader = cluster.run.leader()?;
@@ -46,6 +38,25 @@ fn feature_downgrades(cluster: &Cluster, rng: &mut Rng) -> Option<Vec<Action>> {
     let features = features.filter(|_| rng.chance(2, 3));
     let requests = features.map(|name| parse_action(&format!("downgrade-feature {name} 0")));
     Some(requests.collect())
+}
+
+/// Dry runs that would enable the features again, which must change nothing. That shows only where the real request would change
+/// something, so the config that an upgrade adds is deleted first. One refused feature fails a whole request, so each also has its own.
+fn dry_runs(cluster: &Cluster) -> Option<Vec<Action>> {
+    let leader = cluster.run.leading_process()?;
+    let (table, levels) = (leader.rules().features, leader.image().features());
+    let mut requests = Vec::new();
+    // Broker processes would fall back to their own minimum, which could keep their partitions from accepting writes.
+    if cluster.run.spec().brokers.is_empty() {
+        requests.push("alter-config cluster delete min.insync.replicas".to_owned());
+    }
+    let features = table.features.iter();
+    let upgrades = features.map(|feature| (feature.name, feature.latest_production));
+    let upgrades = upgrades.filter(|(name, level)| levels.level(name) < *level);
+    let upgrades = upgrades.chain([(RELEASE_VERSION, table.latest_production.0)]);
+    requests
+        .extend(upgrades.map(|(name, level)| format!("upgrade-feature {name} {level} dry-run")));
+    Some(requests.iter().map(|line| parse_action(line)).collect())
 }
 
 fn restart_with_script(cluster: &mut Cluster, id: NodeId, rng: &mut Rng) {

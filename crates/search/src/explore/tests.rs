@@ -194,3 +194,19 @@ fn a_bootstrap_that_is_interrupted_twice_recovers_and_replays() {
     .unwrap();
     assert_eq!(replay.hash, outcome.hash, "{text}");
 }
+
+#[test]
+fn a_dry_run_is_accepted_where_the_real_upgrade_would_add_a_config() {
+    const DRY_RUN: &str = "upgrade-feature eligible.leader.replicas.version 1 dry-run\n";
+    const STATE: &str = "run until answered within 70s\nexpect response NONE\nexpect no config cluster min.insync.replicas\n";
+    let exploration = explore(Profile::Setup, &[Release::V4_4_0], BugOverrides::default()).latest();
+    let is_reached = |seed| {
+        let text = exploration.run_seed(seed).scenario().to_string();
+        text.split_once(DRY_RUN).is_some_and(|(before, _)| {
+            let scenario = parse(&format!("{before}{DRY_RUN}{STATE}")).unwrap();
+            let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
+            outcome.unwrap().failures.is_empty()
+        })
+    };
+    assert!((1..20).any(is_reached));
+}
