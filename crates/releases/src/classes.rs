@@ -53,9 +53,20 @@ fn table() -> &'static BTreeMap<&'static str, Vec<Release>> {
     })
 }
 
-/// The simulated releases that ship `class`, oldest first; `None` if it is not a known plug-in class of Kafka.
+/// The simulated releases that ship `class`, oldest first; `None` if it is neither a plug-in class of Kafka nor a misspelling of one.
 pub fn releases_with(class: &str) -> Option<&'static [Release]> {
-    table().get(class).map(Vec::as_slice)
+    let misspelled = || intended(class).map(|_| &[][..]);
+    table().get(class).map(Vec::as_slice).or_else(misspelled)
+}
+
+/// The class that `name` misspells. Nobody names a plug-in of their own like that, in a package of Kafka.
+fn intended(name: &str) -> Option<&'static str> {
+    const MAX_TYPOS: usize = 2;
+    let distances = table()
+        .keys()
+        .map(|it| (strsim::osa_distance(name, it), *it));
+    let (distance, class) = distances.min()?;
+    (1..=MAX_TYPOS).contains(&distance).then_some(class)
 }
 
 /// Whether `name` is a plug-in class of Kafka without its package.
@@ -65,10 +76,12 @@ pub fn lacks_its_package(name: &str) -> bool {
     !name.contains('.') && classes.any(|class| class.rsplit('.').next() == Some(name))
 }
 
-/// The class to use instead of a removed one.
+/// The class to use instead of a removed or misspelled one.
 pub fn replacement(class: &str) -> Option<&'static str> {
     let mut pairs = REPLACEMENTS.iter();
-    pairs.find_map(|(removed, successor)| (*removed == class).then_some(*successor))
+    let intended = intended(class);
+    let successor = pairs.find(|(removed, _)| *removed == intended.unwrap_or(class));
+    successor.map(|(_, successor)| *successor).or(intended)
 }
 
 /// The release that removed `class`; `None` if no simulated release up to `release` removed it.
@@ -76,4 +89,23 @@ pub fn removed_in(class: &str, release: Release) -> Option<Release> {
     let last_with_class = releases_with(class)?.last()?;
     let next = Release::ALL.into_iter().find(|next| next > last_with_class);
     next.filter(|next| *next <= release)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_misspelled_class_is_in_no_release_and_a_plug_in_is_unknown() {
+        let typo = "org.apache.kafka.metadata.authorizer.StandardAuthoriser";
+        assert_eq!(releases_with(typo), Some(&[][..]));
+        assert_eq!(replacement(typo), Some(STANDARD_AUTHORIZER));
+        for class in [
+            "com.example.StandardAuthorizer",
+            "kafka.security.authorizer.OpaAuthorizer2",
+        ] {
+            assert_eq!((releases_with(class), replacement(class)), (None, None));
+        }
+        assert_eq!(replacement(STANDARD_AUTHORIZER), None);
+    }
 }
