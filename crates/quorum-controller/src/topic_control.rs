@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use image::parts::topics::TopicImage;
-use records::Uuid;
 use records::metadata::{
     PartitionRecord, RecordKind, RemoveTopicRecord, TopicRecord, VersionedRecord,
 };
+use records::{METADATA_TOPIC, Uuid};
 use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::topic_configs::{TopicConfig, Visibility};
 
@@ -32,7 +32,6 @@ const MAX_PARTITIONS_PER_REQUEST: i64 = 10_000;
 /// Bounds the simulator's memory. Kafka releases without a per-request limit place any number of partitions, and only
 /// then check that the records fit into a batch.
 const MAX_PLACED_PARTITIONS: usize = 100_000;
-const METADATA_TOPIC: &str = "__cluster_metadata";
 const NO_LEADER_MESSAGE: &str = "all its brokers are fenced or shutting down";
 
 pub(crate) fn create_topics(

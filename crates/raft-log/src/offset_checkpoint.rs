@@ -22,6 +22,18 @@ pub const FILE_NAMES: [&str; 4] = [
     CLEANER_OFFSETS,
 ];
 
+/// The content of [`CLEAN_SHUTDOWN_FILE`] after the shutdown of the process with this broker epoch.
+pub fn clean_shutdown_marker(broker_epoch: i64) -> Bytes {
+    format!("{{\"version\":0,\"brokerEpoch\":{broker_epoch}}}").into()
+}
+
+/// The broker epoch in the content of [`CLEAN_SHUTDOWN_FILE`]. Older releases leave that file empty.
+pub fn clean_shutdown_epoch(marker: &[u8]) -> Option<i64> {
+    let text = std::str::from_utf8(marker).ok()?;
+    let (_, rest) = text.split_once("\"brokerEpoch\":")?;
+    rest.split([',', '}']).next()?.trim().parse().ok()
+}
+
 /// The entries of the file, as `("<topic>-<partition>", offset)`.
 pub fn parse(file: &str, bytes: &Bytes) -> Result<Vec<(String, i64)>, Corrupt> {
     checkpoint_entries(file, bytes, |at, line| {

@@ -52,3 +52,6 @@ pub use offset_and_epoch::OffsetAndEpoch;
 pub use replica_key::ReplicaKey;
 pub use uuid::{ParseUuidError, Uuid};
 pub use wire::{Exposure, FieldKind, FieldSchema, StructSchema, TaggedField, TaggedFields};
+
+/// The name of the topic whose only partition is the metadata log.
+pub const METADATA_TOPIC: &str = "__cluster_metadata";

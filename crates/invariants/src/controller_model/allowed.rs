@@ -9,6 +9,7 @@ use protocol::controller::{
     ResourceKind,
 };
 use raft::message::Errors;
+use records::METADATA_TOPIC;
 use records::feature::{
     Capability, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion, VersionRange,
 };
@@ -54,9 +55,6 @@ fn single_topic_config(request: &AlterConfigs) -> Option<(&String, &String, &Str
         );
     sets_topic_config.then_some((&resource.name, &change.name, change.value.as_ref()?))
 }
-
-/// A server refuses this name before its controller sees the request (`4.4:core/…/server/ControllerApis.scala`).
-pub(super) const METADATA_TOPIC: &str = "__cluster_metadata";
 
 impl Metadata {
     /// Validates the name of a new topic, and returns its configs, which the caller must validate.

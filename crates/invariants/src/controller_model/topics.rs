@@ -211,7 +211,7 @@ impl RequestHandler<'_> {
         let mut sum = 0;
         for group in group_by(topics, |new| &new.topic.name).values() {
             if let [topic] = group[..]
-                && topic.topic.name != super::allowed::METADATA_TOPIC
+                && topic.topic.name != records::METADATA_TOPIC
             {
                 sum += i64::from(self.partition_count(topic)?.max(0));
             }

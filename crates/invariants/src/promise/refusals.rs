@@ -91,7 +91,7 @@ fn exceeds_partition_limit(request: &CreateTopics) -> bool {
         topics().filter(|topic| topics().filter(|other| other.name == topic.name).count() == 1);
     request.topics.len() > 1
         && unique
-            .filter(|topic| topic.name != "__cluster_metadata")
+            .filter(|topic| topic.name != records::METADATA_TOPIC)
             .map(|topic| i64::from(topic.partitions.max(0)))
             .sum::<i64>()
             > MAX_NEW_PARTITIONS

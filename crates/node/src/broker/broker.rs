@@ -138,11 +138,7 @@ impl Broker {
         });
         let registration = BrokerRegistration {
             broker_id: NodeId(record.broker_id),
-            incarnation_id: if keeps_incarnation {
-                record.incarnation_id
-            } else {
-                new_ids[0]
-            },
+            incarnation_id: new_ids[0],
             endpoints: endpoints.collect(),
             features: match &rules {
                 Some(rules) => broker_features(rules, UnstableFeatureVersions::Disabled),
@@ -158,10 +154,8 @@ impl Broker {
         let features = rules.as_ref().map_or(features, |rules| rules.features);
         let mut broker = Broker::new(host, rules, features, registration, now);
         broker.cordoned_dirs = record.cordoned_log_dirs.clone().unwrap_or_default();
-        if keeps_incarnation {
-            broker.lifecycle.resume(record.broker_epoch);
-        }
         broker
+            .with_session(keeps_incarnation.then_some((record.incarnation_id, record.broker_epoch)))
     }
 
     fn new(

@@ -6,14 +6,15 @@ use bytes::Bytes;
 use disk::{Disk, DiskError, Entry, EntryKind, Operation, path};
 use image::MetadataImage;
 use raft_log::file::{read_if_exists, remove_if_exists};
-use raft_log::offset_checkpoint::CLEAN_SHUTDOWN_FILE;
+use raft_log::offset_checkpoint::{
+    CLEAN_SHUTDOWN_FILE, clean_shutdown_epoch, clean_shutdown_marker,
+};
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use raft_log::{Corrupt, Damage, leader_epochs, offset_checkpoint};
-use records::{NodeId, Uuid};
+use records::{METADATA_TOPIC, NodeId, Uuid};
 
 use super::fault::BrokerFault;
 
-const METADATA_TOPIC: &str = "__cluster_metadata";
 const REMOTE_INDEX_CACHE: &str = "remote-log-index-cache";
 
 /// A topic id and a partition index.
@@ -71,12 +72,7 @@ impl LogDirs {
         let mut epochs = Vec::new();
         for dir in &self.dirs {
             let file = read_if_exists(disk, &path::join(&dir.path, CLEAN_SHUTDOWN_FILE))?;
-            epochs.push(file.and_then(|bytes| {
-                let (_, rest) = std::str::from_utf8(&bytes)
-                    .ok()?
-                    .split_once("\"brokerEpoch\":")?;
-                rest.split([',', '}']).next()?.trim().parse::<i64>().ok()
-            }));
+            epochs.push(file.and_then(|bytes| clean_shutdown_epoch(&bytes)));
         }
         epochs.dedup();
         match epochs[..] {
@@ -91,9 +87,8 @@ impl LogDirs {
         epoch: i64,
     ) -> Result<(), BrokerFault> {
         self.for_each_online(|dirs, index| {
-            let content = format!("{{\"version\":0,\"brokerEpoch\":{epoch}}}");
             let file = path::join(&dirs.dirs[index].path, CLEAN_SHUTDOWN_FILE);
-            write_synced(disk, &file, &content.into()).map_err(BrokerFault::Disk)
+            write_synced(disk, &file, &clean_shutdown_marker(epoch)).map_err(BrokerFault::Disk)
         })
     }
 

@@ -4,14 +4,12 @@ use std::fmt;
 use std::sync::{Arc, LazyLock};
 
 use raft_log::batch::CorruptBatch;
-use records::OffsetAndEpoch;
 use records::wire::{Described, message};
+use records::{METADATA_TOPIC, OffsetAndEpoch};
 
 use super::node::NodeEndpoint;
 use crate::{Address, Endpoints, ListenerName, SupportedVersionRange};
 
-/// The topic of the metadata log. It has only one partition.
-const METADATA_TOPIC: &str = "__cluster_metadata";
 pub(super) const METADATA_PARTITION: i32 = 0;
 
 /// A message of Raft, together with its wire struct in Kafka's schema. The wire struct defines its binary and JSON encodings.
